@@ -1,12 +1,21 @@
 namespace KvStore.Commands;
 
 /// <summary>
-/// A command that is understood: no argument is wrong as it stands. Either a function of what one key holds (<see cref="KeyCommand"/>), or one of those for
-/// each of several keys (<see cref="SpreadCommand"/>). Immutable.
+/// A command that is understood: no argument is wrong as it stands. A function of what one key holds (<see cref="KeyCommand"/>), one of those for each of
+/// several keys (<see cref="SpreadCommand"/>), or a function of several keys at one moment (<see cref="JointCommand"/>). Immutable.
 /// </summary>
 public abstract record Command
 {
     private protected Command()
     {
     }
+
+    /// <summary>The keys that it may touch, as often as it names them.</summary>
+    /// <param name="invocation">What it was made of.</param>
+    public IEnumerable<ReadOnlyMemory<byte>> KeysIn(Invocation invocation) => this switch
+    {
+        JointCommand joint => joint.Keys,
+        SpreadCommand spread => spread.Parts.Select(part => part.Arguments[0]),
+        _ => [invocation.Arguments[0]],
+    };
 }

@@ -1,0 +1,16 @@
+namespace KvStore.Commands;
+
+/// <summary>Tells arguments apart by their bytes.</summary>
+public sealed class SameBytes : IEqualityComparer<ReadOnlyMemory<byte>>
+{
+    public static readonly SameBytes Instance = new();
+
+    public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);
+
+    public int GetHashCode(ReadOnlyMemory<byte> obj)
+    {
+        var hash = new HashCode();
+        hash.AddBytes(obj.Span);
+        return hash.ToHashCode();
+    }
+}
