@@ -25,24 +25,20 @@ public sealed partial class KvClient
         async Task<IReadOnlyList<BucketDefinition>> Asked() => (await RingOf(ClientActor.AskRing.Instance)).Buckets.Definitions;
     }
 
-    /// <summary>Creates a bucket. N and the policy are fixed from then on.</summary>
+    /// <summary>Creates a bucket, placed by tag once all nodes can do that. N and the policy are fixed from then on.</summary>
     /// <param name="name">Its name.</param>
     /// <param name="policy">What it does with concurrent writes.</param>
     /// <param name="quorum">Copies, and what a request needs; null for majorities of as many copies as the default bucket keeps.</param>
     /// <param name="defaultTtl">How long a value lives that is written without an expiry; null for ever.</param>
     /// <param name="cancellationToken">Ends the wait; the change may be decided all the same.</param>
     public Task<BucketResult> CreateBucketAsync(BucketName name, BucketPolicy policy = BucketPolicy.Siblings, Quorum? quorum = null,
-        TimeSpan? defaultTtl = null, CancellationToken cancellationToken = default)
-    {
-        return CallersContext.Without(Created);
+        TimeSpan? defaultTtl = null, CancellationToken cancellationToken = default) =>
+        CallersContext.Without(() => Create(name, placement: null, policy, quorum, defaultTtl, cancellationToken));
 
-        async Task<BucketResult> Created()
-        {
-            var numbers = quorum ?? Quorum.OfMajorities(
-                (await GetRingAsync()).Buckets.Find(BucketName.Default)!.Quorum.N, sloppy: policy != BucketPolicy.Strong);
-            return await ChangeBucketAsync(new BucketChange.Create(name, policy, numbers, defaultTtl), cancellationToken);
-        }
-    }
+    /// <summary>As <see cref="CreateBucketAsync"/>, and says which of its keys lie together.</summary>
+    public Task<BucketResult> CreatePlacedBucketAsync(BucketName name, KeyPlacement placement, BucketPolicy policy = BucketPolicy.Siblings,
+        Quorum? quorum = null, TimeSpan? defaultTtl = null, CancellationToken cancellationToken = default) =>
+        CallersContext.Without(() => Create(name, placement, policy, quorum, defaultTtl, cancellationToken));
 
     /// <summary>Gives a bucket other numbers and another time to live. Its N stays; values written before keep their expiry.</summary>
     /// <param name="name">Its name.</param>
@@ -58,6 +54,10 @@ public sealed partial class KvClient
     /// <param name="cancellationToken">Ends the wait; the change may be decided all the same.</param>
     public Task<BucketResult> EmptyBucketAsync(BucketName name, CancellationToken cancellationToken = default) =>
         ChangeBucketAsync(new BucketChange.Empty(name), cancellationToken);
+
+    /// <summary>As <see cref="EmptyBucketAsync"/>, and gives the bucket another placement from then on.</summary>
+    public Task<BucketResult> EmptyAndPlaceBucketAsync(BucketName name, KeyPlacement placement, CancellationToken cancellationToken = default) =>
+        ChangeBucketAsync(new BucketChange.Empty(name) { Placement = placement }, cancellationToken);
 
     /// <summary>Drops a bucket with everything in it. One that is created under the same name later begins with nothing.</summary>
     /// <param name="name">Its name.</param>
@@ -82,6 +82,13 @@ public sealed partial class KvClient
                 Status = StrongStatus.NotDone,
                 Problem = "Keys of a strong bucket can expire only after all nodes have been updated. Nothing was changed.",
             };
+    }
+
+    private async Task<BucketResult> Create(
+        BucketName name, KeyPlacement? placement, BucketPolicy policy, Quorum? quorum, TimeSpan? defaultTtl, CancellationToken cancelled)
+    {
+        var numbers = quorum ?? Quorum.OfMajorities((await GetRingAsync()).Buckets.Find(BucketName.Default)!.Quorum.N, sloppy: policy != BucketPolicy.Strong);
+        return await ChangeBucketAsync(new BucketChange.Create(name, policy, numbers, defaultTtl) { Placement = placement }, cancelled);
     }
 
     private Task<BucketResult> ChangeBucketAsync(BucketChange change, CancellationToken cancelled) =>

@@ -11,22 +11,37 @@ namespace KvStore.Node;
 public static class StaticRing
 {
     /// <param name="settings">The node's.</param>
-    /// <param name="buckets">What the cluster begins with; the default bucket, with the settings' numbers, when null.</param>
-    public static Ring Of(NodeSettings settings, BucketCatalogue? buckets = null)
+    /// <param name="buckets">What the cluster begins with; the default bucket, with the settings' numbers and placement, when null.</param>
+    public static Ring Of(NodeSettings settings, BucketCatalogue? buckets = null) => Of(settings, buckets, settings.Cluster.Placement, ClusterId.None);
+
+    /// <summary>The ring that a node's cluster began with. Once its data names a cluster, that says how keys were placed then, whatever is set now.</summary>
+    internal static Ring Of(NodeSettings settings, NodeStartup startup, ClusterId joined) =>
+        Of(settings, startup.Buckets, startup.Highest < RingLevel.Commands ? KeyPlacement.Key : settings.Cluster.Placement, joined);
+
+    private static Ring Of(NodeSettings settings, BucketCatalogue? buckets, KeyPlacement placement, ClusterId joined)
     {
         var members = settings.Cluster.Members
             .OrderBy(member => member.Id)
             .Select(member => RingMember.Of(member.Id, $"{member.Host}:{member.Port}", member.Rack))
             .ToImmutableArray();
         var quorum = Quorum.Create(settings.Quorum.N, settings.Quorum.R, settings.Quorum.W, sloppy: settings.Quorum.Sloppy);
+        buckets ??= Placed(BucketCatalogue.New(quorum), placement);
+        var wanted = buckets.Definitions.Max(bucket => bucket.Placement);
+        var founded = Enum.GetValues<KeyPlacement>().FirstOrDefault(earlier => ClusterOf(members, earlier) == joined, wanted);
         return RingPlanner.Create(
-            ClusterOf(members), members, settings.Cluster.Partitions, quorum.N, buckets ?? BucketCatalogue.New(quorum));
+            ClusterOf(members, founded), members, settings.Cluster.Partitions, quorum.N, founded == wanted ? buckets : Placed(buckets, founded));
     }
 
-    /// <summary>A cluster whose members are configured is named by them: nodes with different lists are of different clusters.</summary>
-    private static ClusterId ClusterOf(ImmutableArray<RingMember> members)
+    private static BucketCatalogue Placed(BucketCatalogue buckets, KeyPlacement placement) =>
+        new([.. buckets.Definitions.Select(bucket => bucket with { Placement = placement })], buckets.Dropped);
+
+    /// <summary>
+    /// A cluster whose members are configured is named by them: nodes with different lists are of different clusters. So are founders who would look for a
+    /// key in different places: nobody votes on the first ring, and nothing else would keep them apart.
+    /// </summary>
+    private static ClusterId ClusterOf(ImmutableArray<RingMember> members, KeyPlacement placement)
     {
-        ulong high = 0, low = 0;
+        ulong high = 0, low = (ulong)placement;
         foreach (var member in members)
         {
             var bytes = new byte[2 * NodeId.Size];

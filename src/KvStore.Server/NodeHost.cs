@@ -128,7 +128,7 @@ internal static class NodeHost
         builder.Services.AddOpenTelemetry().ConfigureResource(resource => resource
             .AddService("kvstore", serviceVersion: Version, serviceInstanceId: node.Settings.Id.ToString()).AddEnvironmentVariableDetector())
             .WithMetrics(metrics => metrics.AddMeter("KvStore.*").AddRuntimeInstrumentation().AddPrometheusExporter());
-        builder.Services.AddSingleton(new RespConnections(doors.Resp.MaxConnections, doors.Resp.Password.Length > 0));
+        builder.Services.AddSingleton(new RespConnections(doors.Resp.MaxConnections, doors.Resp.Password.Length > 0) { FirstBucket = doors.Resp.Bucket });
         builder.Services.AddSingleton(services => new KeySpaces(
             new KeyValueGateway(node.Coordinator, node.Settings), new BucketChanges(node.RingOwner), () => node.Ring,
             services.GetRequiredService<DoorMetrics>()));

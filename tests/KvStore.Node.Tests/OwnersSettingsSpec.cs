@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -39,7 +40,7 @@ public sealed class OwnersSettingsSpec
             Assert.Equal(PutResult.Done, (await node.Coordinator.Ask<ClientProtocol.PutDone>(put, Patience)).Result);
             var get = new ClientProtocol.Get(request, Fruit, budget);
             Assert.Equal(GetResult.Done, (await node.Coordinator.Ask<ClientProtocol.GetDone>(get, Patience)).Result);
-            var list = new ClientProtocol.ListKeys(request, Fruit.Bucket, ScanPosition.Of(Fruit), Max: 1, budget);
+            var list = new ClientProtocol.ListKeys(request, Fruit.Bucket, ScanPosition.Of(Token.Of(Fruit, KeyPlacement.Tag)), Max: 1, budget);
             Assert.Equal(Fruit.Key, Assert.Single((await node.Coordinator.Ask<ClientProtocol.KeysListed>(list, Patience)).Outcome.Keys).Key);
             await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Patience);
             await system.WhenTerminated.WaitAsync(Patience); // only then its data is let go of

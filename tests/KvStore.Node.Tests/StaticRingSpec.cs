@@ -1,5 +1,7 @@
 using Akka.Configuration;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Node.Settings;
 
 namespace KvStore.Node.Tests;
@@ -28,6 +30,25 @@ public sealed class StaticRingSpec
         var ring = StaticRing.Of(Settings(Members));
         foreach (var partition in ring.Partitions)
             Assert.Equal(3, ring.PreferenceList(partition, 3).Primaries.Distinct().Count());
+    }
+
+    [Fact]
+    public void A_new_cluster_places_by_tag_from_its_first_ring_on()
+    {
+        var ring = StaticRing.Of(Settings(Members));
+        Assert.Equal((RingLevel.Commands, KeyPlacement.Tag), (ring.Level, ring.Buckets.Find(BucketName.Default)!.Placement));
+    }
+
+    [Theory]
+    [InlineData(KeyPlacement.Key, RingLevel.First)]
+    [InlineData(KeyPlacement.Together, RingLevel.Commands)]
+    public void Founders_that_place_keys_otherwise_are_another_cluster_and_stay_that_whatever_is_set_later(KeyPlacement placement, int level)
+    {
+        var settings = Settings(Members);
+        var founded = StaticRing.Of(settings with { Cluster = settings.Cluster with { Placement = placement } });
+        Assert.Equal(level, founded.Level);
+        Assert.NotEqual(StaticRing.Of(settings).Cluster, founded.Cluster);
+        Assert.True(StaticRing.Of(settings, new NodeStartup(NodeId.None), founded.Cluster).IsSameAs(founded));
     }
 
     private static NodeSettings Settings(string[] members) => NodeSettings.Read(ConfigurationFactory.ParseString(

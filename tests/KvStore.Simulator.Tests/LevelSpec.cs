@@ -27,7 +27,7 @@ public sealed class LevelSpec
     public void They_work_together_and_the_level_rises_once_the_last_of_them_can_do_it(int seed)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None);
+        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None, settings: "kv-store.cluster.placement = key");
         world.Run(async () =>
         {
             for (var node = 0; node < 3; node++) cluster.Install(node, node == 2 ? Earlier : Later);

@@ -58,7 +58,12 @@ internal static class WireSamples
     }
 
     /// <summary>A ring whose members can do more than the first release could.</summary>
-    public static Ring Raised() => RingSteps.Raise(Settled, _ => 300)!;
+    public static Ring Raised()
+    {
+        var create = new BucketChange.Create(BucketName.Create("tagged"), BucketPolicy.Siblings, Quorum.OfMajorities(1));
+        RingSteps.ChangeBucket(RingSteps.Raise(Settled, _ => 300)!, create, out var ring);
+        return ring!;
+    }
 
     /// <summary>Buckets of each kind, and one that was dropped.</summary>
     private static BucketCatalogue Buckets(RingEpoch at) => new(
@@ -133,6 +138,9 @@ internal static class WireSamples
         ("alter-bucket", new ClientProtocol.ChangeBucket(Request, new BucketChange.Alter(Key.Bucket, Quorum.Create(3, 2, 3, pw: 1), null))),
         ("drop-bucket", new ClientProtocol.ChangeBucket(Request, new BucketChange.Drop(Key.Bucket))),
         ("empty-bucket", new ClientProtocol.ChangeBucket(Request, new BucketChange.Empty(Key.Bucket))),
+        ("create-placed-bucket", new ClientProtocol.ChangeBucket(
+            Request, new BucketChange.Create(Key.Bucket, BucketPolicy.Siblings, Quorum.Default) { Placement = KeyPlacement.Together })),
+        ("empty-and-place-bucket", new ClientProtocol.ChangeBucket(Request, new BucketChange.Empty(Key.Bucket) { Placement = KeyPlacement.Tag })),
         ("bucket-changed", new ClientProtocol.BucketChanged(
             Request, ClientProtocol.BucketOutcome.Refused, "There is a bucket 'users' already.", Epoch)),
         ("get-ring", new ClientProtocol.GetRing(Epoch)),

@@ -4,26 +4,27 @@ using KvStore.Cli.Output;
 
 namespace KvStore.Cli.Commands;
 
-/// <summary>kv bucket list|create|change|drop. A change is agreed on by the ring's members, and in force everywhere with the next epoch.</summary>
+/// <summary>kv bucket list|create|change|empty|drop. A change is agreed on by the ring's members, and in force everywhere with the next epoch.</summary>
 internal static class BucketCommands
 {
     private static readonly string[] Numbers = ["n", "r", "w", "pr", "pw", "dw"];
 
-    public static Command Create() => new("bucket", "List, create, change and drop buckets.")
+    public static Command Create() => new("bucket", "List, create, change, empty and drop buckets.")
     {
         NodeVerb.Create("list", "List the buckets.", List),
         Put("create", "Create a bucket. Its N and its policy cannot be changed later.", mustExist: false),
         Put("change", "Change the numbers or the time to live of a bucket.", mustExist: true),
+        Empty(),
         Drop(),
     };
 
     private static Task<int> List(Visit visit) => NodeVerb.Show(visit, "/v1/buckets", answer =>
     {
-        var table = new TextTable("bucket", "policy", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl s", "created");
+        var table = new TextTable("bucket", "policy", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl s", "created", "placement");
         foreach (var bucket in answer.Items("buckets"))
             table.Add(
                 bucket.Text("name"), bucket.Text("policy"), bucket.Text("n"), bucket.Text("r"), bucket.Text("w"), bucket.Text("pr"),
-                bucket.Text("pw"), bucket.Text("dw"), bucket.Text("sloppy"), bucket.Text("ttl_seconds"), bucket.Text("created"));
+                bucket.Text("pw"), bucket.Text("dw"), bucket.Text("sloppy"), bucket.Text("ttl_seconds"), bucket.Text("created"), bucket.Text("placement"));
         table.Write(Console.Out);
     });
 
@@ -35,7 +36,8 @@ internal static class BucketCommands
         var sloppy = new Option<bool?>("--sloppy") { Description = "whether other nodes can stand in for primaries: true or false" };
         var policy = new Option<string?>("--policy") { Description = "siblings (the default), lww or strong" };
         policy.CompletionSources.Add("siblings", "lww", "strong");
-        Symbol[] symbols = mustExist ? [name, .. numbers.Skip(1), ttl, sloppy] : [name, .. numbers, ttl, sloppy, policy];
+        var placement = PlacementOption("tag (the default), key or together");
+        Symbol[] symbols = mustExist ? [name, .. numbers.Skip(1), ttl, sloppy] : [name, .. numbers, ttl, sloppy, policy, placement];
         return NodeVerb.Create(verb, description, async visit =>
         {
             var parsed = visit.Parsed;
@@ -45,6 +47,7 @@ internal static class BucketCommands
                 .Select(number => $"{number.Name}={number.Value}");
             if (parsed.GetValue(sloppy) is { } counts) query = query.Append($"sloppy={(counts ? "true" : "false")}");
             if (!mustExist && parsed.GetValue(policy) is { } wanted) query = query.Append($"policy={Uri.EscapeDataString(wanted)}");
+            if (!mustExist && parsed.GetValue(placement) is { } placed) query = query.Append($"placement={Uri.EscapeDataString(placed)}");
             return await Put(visit, parsed.GetValue(name)!, string.Join('&', query), mustExist);
         }, symbols);
     }
@@ -62,6 +65,26 @@ internal static class BucketCommands
             var answer = await door.Send(HttpMethod.Put, $"/v1/buckets/{Uri.EscapeDataString(name)}?{query}", visit.Cancelled);
             return NodeVerb.Say(visit, answer, said => $"{(mustExist ? "changed" : "created")}: bucket {name}, from ring {said.Text("epoch")} on");
         }
+    }
+
+    private static Command Empty()
+    {
+        var (name, placement) = (NameArgument(), PlacementOption("tag, key or together. Left out: as before"));
+        return NodeVerb.Create("empty", "Delete all keys of a bucket. The bucket stays.", visit =>
+        {
+            var bucket = visit.Parsed.GetValue(name)!;
+            var query = visit.Parsed.GetValue(placement) is { } placed ? $"?placement={Uri.EscapeDataString(placed)}" : "";
+            return NodeVerb.Do(
+                visit, HttpMethod.Post, $"/v1/buckets/{Uri.EscapeDataString(bucket)}/empty{query}",
+                said => $"emptied: bucket {bucket}, from ring {said.Text("epoch")} on");
+        }, name, placement);
+    }
+
+    private static Option<string?> PlacementOption(string choices)
+    {
+        var option = new Option<string?>("--placement") { Description = $"which keys lie together: {choices}" };
+        option.CompletionSources.Add("tag", "key", "together");
+        return option;
     }
 
     private static Command Drop()

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 
 namespace KvStore.Core.Buckets;
 
@@ -49,6 +50,9 @@ public sealed class BucketCatalogue
     /// <summary>The ones dropped or emptied most recently, the latest last.</summary>
     public ImmutableArray<DroppedBucket> Dropped { get; }
 
+    /// <summary>The lowest level of a ring that has these buckets.</summary>
+    internal int Level => Definitions.All(bucket => bucket.Placement == KeyPlacement.Key) ? RingLevel.First : RingLevel.Commands;
+
     /// <summary>The bucket of that name; null when there is none (now).</summary>
     public BucketDefinition? Find(BucketName name) => _byName.GetValueOrDefault(name);
 
@@ -86,9 +90,9 @@ public sealed class BucketCatalogue
             return refusal;
         BucketDefinition? made = change switch
         {
-            BucketChange.Create create => new(create.Name, epoch, create.Policy, create.Quorum, create.DefaultTtl),
+            BucketChange.Create create => new(create.Name, epoch, create.Policy, create.Quorum, create.DefaultTtl) { Placement = create.Placement ?? default },
             BucketChange.Alter alter => Find(alter.Name)! with { Quorum = alter.Quorum, DefaultTtl = alter.DefaultTtl },
-            BucketChange.Empty => Find(change.Name)! with { CreatedAt = epoch },
+            BucketChange.Empty empty => Find(empty.Name)! with { CreatedAt = epoch, Placement = empty.Placement ?? Find(empty.Name)!.Placement },
             _ => null,
         };
         if (made?.Problem(replicas) is { } problem)

@@ -9,6 +9,9 @@ public abstract record BucketChange(BucketName Name)
     /// <summary>A new bucket.</summary>
     public sealed record Create(BucketName Name, BucketPolicy Policy, Quorum Quorum, TimeSpan? DefaultTtl = null) : BucketChange(Name)
     {
+        /// <summary>How it spreads its keys; null for by tag, or by key while the ring's level allows nothing else.</summary>
+        public KeyPlacement? Placement { get; init; }
+
         public override string ToString() => $"create {Name}";
     }
 
@@ -27,6 +30,9 @@ public abstract record BucketChange(BucketName Name)
     /// <summary>Everything in the bucket goes; the bucket stays, as it is from the epoch of the change on.</summary>
     public sealed record Empty(BucketName Name) : BucketChange(Name)
     {
+        /// <summary>How it spreads its keys from then on; null for as before.</summary>
+        public KeyPlacement? Placement { get; init; }
+
         public override string ToString() => $"empty {Name}";
     }
 }

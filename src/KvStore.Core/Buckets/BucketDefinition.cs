@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 
 namespace KvStore.Core.Buckets;
 
@@ -23,6 +24,9 @@ public sealed record BucketDefinition(
     /// <summary>The longest default time to live.</summary>
     public static readonly TimeSpan MaxTtl = TimeSpan.FromDays(3653);
 
+    /// <summary>How its keys are spread. It changes only when the bucket is emptied.</summary>
+    public KeyPlacement Placement { get; init; }
+
     /// <summary>Whether its keys are registers, not sibling sets.</summary>
     public bool IsStrong => Policy == BucketPolicy.Strong;
 
@@ -36,6 +40,17 @@ public sealed record BucketDefinition(
     /// <param name="replicas">The most copies that a bucket of the cluster may ask for.</param>
     public static BucketDefinition Default(int replicas) => new(
         BucketName.Default, RingEpoch.None, BucketPolicy.Siblings, Quorum.OfMajorities(Math.Min(3, replicas)), null);
+
+    /// <summary>Whether two keys lie in one partition, however many partitions there are.</summary>
+    public bool KeepsTogether(Key a, Key b) => Placement switch
+    {
+        KeyPlacement.Together => true,
+        KeyPlacement.Tag => HashSlot.Of(a.Span) == HashSlot.Of(b.Span),
+        _ => a == b,
+    };
+
+    /// <summary>Where a key of this bucket lies on the ring.</summary>
+    public Token TokenOf(Key key) => Token.Of(new BucketKey(Name, key), Placement);
 
     /// <summary>When a value written now expires: as asked for, else by the default; 0 for never.</summary>
     /// <param name="asked">Milliseconds since 1970 (UTC) given with the write; 0 when none was.</param>
@@ -68,6 +83,8 @@ public sealed record BucketDefinition(
     {
         if (!Enum.IsDefined(Policy))
             return $"{(byte)Policy} is not a policy. Use siblings, lww or strong.";
+        if (!Enum.IsDefined(Placement))
+            return $"{(byte)Placement} is not a placement. Use {PlacementNames.All}.";
         if (Quorum.N > replicas)
             return $"N is {Quorum.N}; this cluster keeps at most {replicas} copies.";
         if (IsStrong && Quorum != Quorum.OfMajorities(Quorum.N, sloppy: false))

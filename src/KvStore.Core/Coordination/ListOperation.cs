@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -16,7 +17,7 @@ namespace KvStore.Core.Coordination;
 /// <param name="quorum">How many owners have to answer: its R.</param>
 /// <param name="isReachable">This node's opinion of who can be reached now.</param>
 public sealed class ListOperation(
-    PreferenceList plan, BucketName bucket, int partitionCount, Quorum quorum, Func<NodeId, bool> isReachable)
+    PreferenceList plan, BucketDefinition bucket, int partitionCount, Quorum quorum, Func<NodeId, bool> isReachable)
 {
     private readonly int _needed = quorum.Among(plan.Primaries.Length).R;
     private readonly HashSet<NodeId> _asked = [];
@@ -82,11 +83,11 @@ public sealed class ListOperation(
         var counts = new Dictionary<Key, int>();
         foreach (var key in _pages.Values.SelectMany(page => page.Keys))
         {
-            if (next is null || ScanPosition.Of(new BucketKey(bucket, key)) < next)
+            if (next is null || ScanPosition.Of(bucket.TokenOf(key)) < next)
                 counts[key] = counts.GetValueOrDefault(key) + 1;
         }
 
-        var keys = counts.OrderBy(entry => Token.Of(new BucketKey(bucket, entry.Key)))
+        var keys = counts.OrderBy(entry => bucket.TokenOf(entry.Key))
             .Select(entry => new ListedKey(entry.Key, entry.Value == _pages.Count))
             .ToImmutableArray();
         return new ListOutcome(GetResult.Done, keys, next ?? NextPartition());

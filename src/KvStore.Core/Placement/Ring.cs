@@ -105,7 +105,8 @@ public sealed class Ring
     /// <summary>How many voters a decision on the next epoch needs.</summary>
     public int Majority => Members.Length / 2 + 1;
 
-    public PartitionId PartitionOf(BucketKey name) => Token.Of(name).PartitionOf(PartitionCount);
+    /// <summary>Where an object lies, by its bucket's placement.</summary>
+    public PartitionId PartitionOf(BucketKey name) => PartitionOf(Token.Of(name, Buckets.Find(name.Bucket)?.Placement ?? KeyPlacement.Key));
 
     public PartitionId PartitionOf(Token token) => token.PartitionOf(PartitionCount);
 

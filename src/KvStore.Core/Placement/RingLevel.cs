@@ -7,10 +7,10 @@ namespace KvStore.Core.Placement;
 /// </summary>
 public static class RingLevel
 {
-    /// <summary>Where every cluster begins; also that of a ring, a node or a client that says none.</summary>
+    /// <summary>That of the first release; also that of a ring, a node or a client that says none.</summary>
     public const int First = 1;
 
-    /// <summary>Commands travel to their keys, and what becomes of them is remembered there.</summary>
+    /// <summary>Commands travel to their keys, and what becomes of them is remembered there. Buckets have a placement.</summary>
     public const int Commands = 2;
 
     /// <summary>

@@ -13,7 +13,7 @@ namespace KvStore.Core.Placement;
 /// </summary>
 public static class RingPlanner
 {
-    /// <summary>The first ring of a cluster: the members given, balanced, with nothing under way.</summary>
+    /// <summary>The first ring of a cluster: the members given, balanced, with nothing under way, at the lowest level that its buckets allow.</summary>
     /// <param name="cluster">The id drawn for it.</param>
     /// <param name="members">Who is in it; the order does not matter.</param>
     /// <param name="partitionCount">Q: a power of two, 64 to 4,096; it cannot be changed later.</param>
@@ -33,7 +33,7 @@ public static class RingPlanner
         var targets = RingShares.Of(sorted, partitionCount, new Dictionary<NodeId, int>());
         var nobody = ImmutableArray.Create(new NodeId[partitionCount]);
         var owners = RingClaim.Claim(nobody, sorted, replicas, targets);
-        return new Ring(cluster, RingEpoch.First, replicas, sorted, owners, buckets: buckets);
+        return new Ring(cluster, RingEpoch.First, replicas, sorted, owners, buckets: buckets) { Level = buckets?.Level ?? RingLevel.First };
     }
 
     /// <summary>What the changes would do to a ring at rest.</summary>

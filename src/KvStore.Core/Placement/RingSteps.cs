@@ -98,8 +98,12 @@ public static class RingSteps
         next = null;
         if (ring.IsChanging && (change is BucketChange.Drop or BucketChange.Empty))
             return new BucketRefusal(BucketProblem.Moving, "Partitions are on the move. Nothing was changed. Wait until the change of the ring is done.");
+        if (change is BucketChange.Create { Placement: null } create && ring.Level >= RingLevel.Commands)
+            change = create with { Placement = KeyPlacement.Tag };
         if (ring.Buckets.Apply(change, ring.Epoch.Next(), ring.Replicas, out var buckets) is { } refusal)
             return refusal;
+        if (buckets!.Level > ring.Level)
+            return new BucketRefusal(BucketProblem.Invalid, "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.");
         next = new Ring(
             ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners, ring.NextOwners, ring.Phases, ring.Removed, buckets)
         {

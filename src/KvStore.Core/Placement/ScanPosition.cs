@@ -33,7 +33,7 @@ public readonly record struct ScanPosition : IComparable<ScanPosition>
     public Token First => new(Value << Dropped);
 
     /// <summary>The position that a key is met at.</summary>
-    public static ScanPosition Of(BucketKey name) => new(Token.Of(name).Value >> Dropped);
+    public static ScanPosition Of(Token token) => new(token.Value >> Dropped);
 
     /// <summary>Where a partition begins.</summary>
     public static ScanPosition Of(PartitionId partition, int partitionCount) =>

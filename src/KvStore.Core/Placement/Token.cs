@@ -1,17 +1,29 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Placement;
 
 /// <summary>
 /// A position on the ring: the <see cref="StableHash"/> of <c>bucket, 0x00, key</c> (a bucket name has no zero byte, so no two
-/// objects share that form). The highest bits are the partition: the ring is cut into Q equal arcs.
+/// objects share that form). The highest bits are the partition: the ring is cut into Q equal arcs. Where keys are to lie together, the 14 bits of
+/// their <see cref="HashSlot"/> come before the hash. Q has 12 bits at most, so a slot lies in one partition.
 /// </summary>
 public readonly record struct Token(ulong Value) : IComparable<Token>
 {
-    /// <summary>Where an object lies.</summary>
+    /// <summary>Where an object lies in a bucket that is placed so.</summary>
+    public static Token Of(BucketKey name, KeyPlacement placement) => placement switch
+    {
+        KeyPlacement.Tag => InSlot(HashSlot.Of(name.Key.Span), name),
+        KeyPlacement.Together => InSlot(HashSlot.Of(name.Bucket), name),
+        _ => Of(name),
+    };
+
+    /// <summary>
+    /// Where an object lies in a bucket that is placed by key. Hash trees go by this in every bucket: it spreads keys over the leaves though they share a slot.
+    /// </summary>
     public static Token Of(BucketKey name)
     {
         var bucket = name.Bucket.Value;
@@ -37,4 +49,6 @@ public readonly record struct Token(ulong Value) : IComparable<Token>
     public static bool operator >=(Token a, Token b) => a.Value >= b.Value;
 
     public override string ToString() => Value.ToString("x16", CultureInfo.InvariantCulture);
+
+    private static Token InSlot(int slot, BucketKey name) => new(HashSlot.StartOf(slot).Value | (Of(name).Value >> HashSlot.Bits));
 }

@@ -196,7 +196,7 @@ public sealed class CoordinatorActor : ReceiveActor
         {
             var ring = _context.Ring;
             var plan = ring.PreferenceList(ring.PartitionOf(request.From.First), bucket.Quorum.N);
-            StartChild(QuorumList.Props(_context, plan, ring.PartitionCount, bucket.Quorum, new QuorumList.Listing(request, Sender)), "list");
+            StartChild(QuorumList.Props(_context, plan, ring.PartitionCount, bucket, new QuorumList.Listing(request, Sender)), "list");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Placement;
 using KvStore.Wire;
@@ -19,10 +20,10 @@ public sealed class QuorumList : ReceiveActor, IWithTimers
     private readonly ListOperation _operation;
     private readonly List<ListEffect> _effects = [];
 
-    public QuorumList(RequestContext context, PreferenceList plan, int partitionCount, Quorum quorum, Listing listing)
+    public QuorumList(RequestContext context, PreferenceList plan, int partitionCount, BucketDefinition bucket, Listing listing)
     {
         (_context, _plan, _request, _client) = (context, plan, listing.Request, listing.Client);
-        _operation = new ListOperation(plan, _request.Bucket, partitionCount, quorum, context.IsReachable);
+        _operation = new ListOperation(plan, bucket, partitionCount, bucket.Quorum, context.IsReachable);
         Receive<ReplicaProtocol.ReplicaListed>(m => Do(() => _operation.OnPage(m.Node, m.Page, _effects)));
         Receive<ReplicaProtocol.ReplicaRefused>(m => Do(() => _operation.OnRefused(m.Node, _effects)));
         Receive<Slow>(_ => Do(() => _operation.OnSlow(_effects)));
@@ -31,8 +32,8 @@ public sealed class QuorumList : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(RequestContext context, PreferenceList plan, int partitionCount, Quorum quorum, Listing listing) =>
-        LocalProps.Of(() => new QuorumList(context, plan, partitionCount, quorum, listing));
+    public static Props Props(RequestContext context, PreferenceList plan, int partitionCount, BucketDefinition bucket, Listing listing) =>
+        LocalProps.Of(() => new QuorumList(context, plan, partitionCount, bucket, listing));
 
     protected override void PreStart()
     {

@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Core.Placement;
@@ -78,6 +79,9 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
     /// <summary>What fails together with this node; of a node that joins.</summary>
     public string Rack { get; init; } = "";
 
+    /// <summary>How the default bucket of a new cluster spreads its keys.</summary>
+    public KeyPlacement Placement { get; init; } = KeyPlacement.Tag;
+
     private const int MinSecret = 16;
 
     internal static ClusterSettings Read(SettingsReader reader)
@@ -103,7 +107,16 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
         {
             Seeds = [.. seeds],
             Rack = reader.Text("kv-store.node.rack"),
+            Placement = ReadPlacement(reader),
         };
+    }
+
+    private static KeyPlacement ReadPlacement(SettingsReader reader)
+    {
+        const string path = "kv-store.cluster.placement";
+        var placement = PlacementNames.Find(reader.Text(path));
+        if (placement is null && reader.AreGood(path)) reader.Mistake(path, $"must be {PlacementNames.All}");
+        return placement ?? KeyPlacement.Tag;
     }
 
     private static string ReadSecret(SettingsReader reader)

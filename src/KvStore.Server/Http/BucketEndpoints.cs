@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Routing;
 namespace KvStore.Server.Http;
 
 /// <summary>
-/// The buckets over HTTP: listed, created or changed, dropped. A change is an epoch of the ring, answered as the ring's changes are
+/// The buckets over HTTP: listed, created or changed, emptied, dropped. A change is an epoch of the ring, answered as the ring's changes are
 /// (<see cref="RingEndpoints"/>); what is no request at all is answered 400, and nothing was changed.
 /// </summary>
 internal static class BucketEndpoints
@@ -19,8 +19,8 @@ internal static class BucketEndpoints
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
         routes.MapRead("/v1/buckets", () => List(node.Ring));
-        routes.MapPut("/v1/buckets/{name}", (string name, HttpRequest request) => Change(node, request, BucketRequest.Put(
-            name, request.Query.ToDictionary(pair => pair.Key, pair => pair.Value.ToString()), node.Ring)));
+        routes.MapPut("/v1/buckets/{name}", (string name, HttpRequest request) => Change(node, request, BucketRequest.Put(name, QueryOf(request), node.Ring)));
+        routes.MapPost("/v1/buckets/{name}/empty", (string name, HttpRequest request) => Change(node, request, BucketRequest.Empty(name, QueryOf(request))));
         routes.MapDelete("/v1/buckets/{name}", (string name, HttpRequest request) =>
             Change(node, request, BucketRequest.Of(name, bucket => new BucketChange.Drop(bucket))));
     }
@@ -33,6 +33,7 @@ internal static class BucketEndpoints
         {
             name = bucket.Name.Value,
             policy = BucketRequest.NameOf(bucket.Policy),
+            placement = PlacementNames.Of(bucket.Placement),
             created = bucket.CreatedAt.ToString(),
             n = bucket.Quorum.N,
             r = bucket.Quorum.R,
@@ -50,6 +51,8 @@ internal static class BucketEndpoints
             dropped = bucket.DroppedAt.ToString(),
         }),
     });
+
+    private static Dictionary<string, string> QueryOf(HttpRequest request) => request.Query.ToDictionary(pair => pair.Key, pair => pair.Value.ToString());
 
     private static async Task<IResult> Change(KvNode node, HttpRequest request, Outcome<BucketChange> asked)
     {

@@ -9,7 +9,7 @@ namespace KvStore.Server.Http;
 
 /// <summary>
 /// What a request about a bucket asks for: <c>n r w pr pw dw</c> (numbers), <c>sloppy</c> (true or false), <c>ttl</c> (whole seconds, 0 for
-/// none), <c>policy</c> (siblings, lww or strong). What is left out is as it was, or the default in a new bucket. Pure.
+/// none), <c>policy</c> (siblings, lww or strong), <c>placement</c>. What is left out is as it was, or the default in a new bucket. Pure.
 /// </summary>
 internal static class BucketRequest
 {
@@ -28,18 +28,35 @@ internal static class BucketRequest
     public static Outcome<BucketChange> Put(string name, IReadOnlyDictionary<string, string> parameters, Ring ring)
     {
         if (!BucketName.TryCreate(name, out var bucket, out var wrong)) return Problem.Wrong($"{wrong} Nothing was changed.");
-        if (parameters.Keys.FirstOrDefault(key => !Numbers.Contains(key) && key is not ("sloppy" or "ttl" or "policy")) is { } unknown)
+        if (parameters.Keys.FirstOrDefault(key => !Numbers.Contains(key) && key is not ("sloppy" or "ttl" or "policy" or "placement")) is { } unknown)
         {
             return Problem.Wrong(
-                $"'{unknown}' is not a parameter of a bucket. Those are n, r, w, pr, pw, dw, sloppy, ttl and policy. Nothing was changed.");
+                $"'{unknown}' is not a parameter of a bucket. Those are n, r, w, pr, pw, dw, sloppy, ttl, policy and placement. Nothing was changed.");
         }
         var known = ring.Buckets.Find(bucket);
         if (!PolicyOf(parameters, known).TryGet(out var policy, out var problem)) return problem;
         if (!QuorumOf(parameters, known?.Quorum ?? Default(parameters, policy, ring)).TryGet(out var quorum, out problem)) return problem;
         if (!TtlOf(parameters, known?.DefaultTtl).TryGet(out var ttl, out problem)) return problem;
-        return known is null
-            ? new BucketChange.Create(bucket, policy, quorum, ttl.Value)
-            : new BucketChange.Alter(bucket, quorum, ttl.Value);
+        if (ReadPlacement(parameters, out var placement) is { } unplaced) return unplaced;
+        if (known is null) return new BucketChange.Create(bucket, policy, quorum, ttl.Value) { Placement = placement };
+        if (placement is null || placement == known.Placement) return new BucketChange.Alter(bucket, quorum, ttl.Value);
+        return Problem.Wrong($"The placement of '{bucket}' is {PlacementNames.Of(known.Placement)}. Nothing was changed. "
+            + "A bucket gets another one only when all its keys are deleted: see kv bucket empty.");
+    }
+
+    /// <summary>The bucket without its keys, and with the placement that is named, if one is.</summary>
+    public static Outcome<BucketChange> Empty(string name, IReadOnlyDictionary<string, string> parameters)
+    {
+        if (parameters.Keys.FirstOrDefault(key => key != "placement") is { } unknown)
+            return Problem.Wrong($"'{unknown}' is not a parameter here. The only one is placement. Nothing was changed.");
+        if (ReadPlacement(parameters, out var placement) is { } problem) return problem;
+        return Of(name, bucket => new BucketChange.Empty(bucket) { Placement = placement });
+    }
+
+    private static Problem? ReadPlacement(IReadOnlyDictionary<string, string> parameters, out KeyPlacement? placement)
+    {
+        placement = parameters.TryGetValue("placement", out var text) ? PlacementNames.Find(text) : null;
+        return text is not null && placement is null ? Problem.Wrong($"'{text}' is not a placement. Use {PlacementNames.All}. Nothing was changed.") : null;
     }
 
     private static Outcome<BucketPolicy> PolicyOf(IReadOnlyDictionary<string, string> parameters, BucketDefinition? known)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using KvStore.Core.Identity;
 
 namespace KvStore.Server.Resp;
 
@@ -11,6 +12,9 @@ public sealed class RespConnections(int max, bool needsPassword)
     private int _count;
 
     public int Max => max;
+
+    /// <summary>The bucket in which each of them begins.</summary>
+    public BucketName FirstBucket { get; init; } = BucketName.Default;
 
     public int Count => Volatile.Read(ref _count);
 
@@ -31,7 +35,7 @@ public sealed class RespConnections(int max, bool needsPassword)
             Interlocked.Decrement(ref _count);
             return null;
         }
-        var session = new RespSession(Interlocked.Increment(ref _lastId), peer, needsPassword);
+        var session = new RespSession(Interlocked.Increment(ref _lastId), peer, needsPassword, FirstBucket);
         _open[session.Id] = session;
         return session;
     }

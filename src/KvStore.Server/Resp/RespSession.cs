@@ -6,7 +6,7 @@ namespace KvStore.Server.Resp;
 /// What one connection has agreed on and chosen. Owner: its connection; changed only by commands that run alone on it
 /// (<see cref="CommandFlags.ChangesSession"/>), read by all.
 /// </summary>
-public sealed class RespSession(long id, string peer, bool needsPassword)
+public sealed class RespSession(long id, string peer, bool needsPassword, BucketName? firstBucket = null)
 {
     /// <summary>Counts the connections of this node, from 1.</summary>
     public long Id { get; } = id;
@@ -25,7 +25,7 @@ public sealed class RespSession(long id, string peer, bool needsPassword)
     public string LibraryVersion { get; set; } = "";
 
     /// <summary>Where this connection's keys live until it says otherwise (KV.USE).</summary>
-    public BucketName Bucket { get; set; } = BucketName.Default;
+    public BucketName Bucket { get; set; } = firstBucket ?? BucketName.Default;
 
     /// <summary>
     /// Whether it has selected the database there is; false when it has only asked for others, null when for none. Some libraries drop that answer, and go on
@@ -44,7 +44,7 @@ public sealed class RespSession(long id, string peer, bool needsPassword)
     {
         Version = RespVersion.Resp2;
         Name = "";
-        Bucket = BucketName.Default;
+        Bucket = firstBucket ?? BucketName.Default;
         HasSelected = null;
         IsAuthenticated = !needsPassword;
     }

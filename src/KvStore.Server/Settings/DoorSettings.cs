@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Akka.Configuration;
+using KvStore.Core.Identity;
 using KvStore.Node.Settings;
 
 namespace KvStore.Server.Settings;
@@ -36,6 +37,7 @@ public sealed record DoorSettings(RespDoorSettings Resp, HttpDoorSettings Http, 
             Endpoint(reader, respDoor), reader.Int($"{respDoor}.max-connections", 1, 1_000_000), reader.Text($"{respDoor}.password"))
         {
             Public = Public(reader, respDoor),
+            Bucket = Bucket(reader, $"{respDoor}.bucket"),
         };
         var http = new HttpDoorSettings(Endpoint(reader, httpDoor), reader.Text($"{httpDoor}.password")) { Public = Public(reader, httpDoor) };
         var isInsecure = reader.Flag(Escape);
@@ -89,6 +91,13 @@ public sealed record DoorSettings(RespDoorSettings Resp, HttpDoorSettings Http, 
         return string.Join(" and ", missing);
     }
 
+    private static BucketName Bucket(SettingsReader reader, string path)
+    {
+        if (BucketName.TryCreate(reader.Text(path), out var bucket, out var wrong)) return bucket;
+        if (reader.AreGood(path)) reader.Mistake(path, wrong.TrimEnd('.'));
+        return BucketName.Default;
+    }
+
     private static PublicAddress Public(SettingsReader reader, string section)
     {
         var text = reader.Text($"{section}.public-address");
@@ -109,6 +118,9 @@ public sealed record DoorSettings(RespDoorSettings Resp, HttpDoorSettings Http, 
 /// <summary>Section <c>kv-store.doors.resp</c>.</summary>
 public sealed record RespDoorSettings(IPEndPoint Endpoint, int MaxConnections, string Password)
 {
+    /// <summary>The bucket in which connections begin.</summary>
+    public BucketName Bucket { get; init; } = BucketName.Default;
+
     /// <summary>Where it is reached from outside.</summary>
     public PublicAddress Public { get; init; } = PublicAddress.None;
 }

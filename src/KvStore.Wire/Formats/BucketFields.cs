@@ -49,25 +49,48 @@ internal static class BucketFields
         }
     }
 
+    /// <summary>One byte for each bucket, in the catalogue's order.</summary>
+    public static void Placements(this WireWriter writer, BucketCatalogue catalogue)
+    {
+        foreach (var bucket in catalogue.Definitions)
+            writer.Byte((byte)bucket.Placement);
+    }
+
+    public static BucketCatalogue Placements(this ref WireReader reader, BucketCatalogue catalogue)
+    {
+        var placed = catalogue.Definitions.ToBuilder();
+        for (var i = 0; i < placed.Count; i++)
+            placed[i] = placed[i] with { Placement = reader.Choice<KeyPlacement>() };
+        return new BucketCatalogue(placed.ToImmutable(), catalogue.Dropped);
+    }
+
     /// <summary>
     /// The bytes of a change: <c>kind (1 create, 2 alter, 3 drop, 4 empty) | name</c>, then of the first two <c>[policy] | quorum | TTL in ms</c>.
+    /// 5 and 6 are 1 and 4 with a placement at the end: kinds of their own, which an earlier release refuses, where it would pass over a field.
     /// </summary>
     public static void BucketChange(this WireWriter writer, BucketChange change)
     {
         switch (change)
         {
             case Core.Buckets.BucketChange.Create create:
-                writer.Byte(1);
+                writer.Byte(create.Placement is null ? (byte)1 : (byte)5);
                 writer.Bucket(create.Name);
                 writer.Byte((byte)create.Policy);
                 writer.Quorum(create.Quorum);
                 writer.Number((ulong)(create.DefaultTtl?.TotalMilliseconds ?? 0));
+                if (create.Placement is { } asked)
+                    writer.Byte((byte)asked);
                 break;
             case Core.Buckets.BucketChange.Alter alter:
                 writer.Byte(2);
                 writer.Bucket(alter.Name);
                 writer.Quorum(alter.Quorum);
                 writer.Number((ulong)(alter.DefaultTtl?.TotalMilliseconds ?? 0));
+                break;
+            case Core.Buckets.BucketChange.Empty { Placement: { } placement }:
+                writer.Byte(6);
+                writer.Bucket(change.Name);
+                writer.Byte((byte)placement);
                 break;
             default:
                 writer.Byte(change is Core.Buckets.BucketChange.Drop ? (byte)3 : (byte)4);
@@ -76,12 +99,14 @@ internal static class BucketFields
         }
     }
 
-    public static BucketChange BucketChange(this ref WireReader reader) => reader.Choice(4, first: 1) switch
+    public static BucketChange BucketChange(this ref WireReader reader) => reader.Choice(6, first: 1) switch
     {
-        1 => new Core.Buckets.BucketChange.Create(reader.Bucket(), reader.Choice<BucketPolicy>(), reader.Quorum(), reader.Ttl()),
+        1 => reader.Creation(),
         2 => new Core.Buckets.BucketChange.Alter(reader.Bucket(), reader.Quorum(), reader.Ttl()),
         3 => new Core.Buckets.BucketChange.Drop(reader.Bucket()),
-        _ => new Core.Buckets.BucketChange.Empty(reader.Bucket()),
+        4 => new Core.Buckets.BucketChange.Empty(reader.Bucket()),
+        5 => reader.Creation() with { Placement = reader.Choice<KeyPlacement>() },
+        _ => new Core.Buckets.BucketChange.Empty(reader.Bucket()) { Placement = reader.Choice<KeyPlacement>() },
     };
 
     public static void QuorumOrNone(this WireWriter writer, Quorum? quorum)
@@ -112,6 +137,9 @@ internal static class BucketFields
             reader.Flag(), out var quorum, out var wrong);
         return isOne ? quorum! : throw new WireFormatException(wrong!);
     }
+
+    private static Core.Buckets.BucketChange.Create Creation(this ref WireReader reader) =>
+        new(reader.Bucket(), reader.Choice<BucketPolicy>(), reader.Quorum(), reader.Ttl());
 
     private static TimeSpan? Ttl(this ref WireReader reader) =>
         reader.Number((ulong)BucketDefinition.MaxTtl.TotalMilliseconds) is var milliseconds and > 0

@@ -6,8 +6,8 @@ namespace KvStore.Wire.Formats;
 
 /// <summary>
 /// The bytes of a ring: <c>cluster | epoch | replicas | members | Q | owner of each partition | changing (1 byte) |
-/// [next owners | phase of each partition] | removed | buckets | dropped buckets | [level]</c>. Owners are places in the list of members, as varints: a ring
-/// of 256 partitions and 10 nodes takes about 1 KB.
+/// [next owners | phase of each partition] | removed | buckets | dropped buckets | [level | placement of each bucket]</c>. Owners are places in the list of
+/// members, as varints: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>These are the bytes on disks too. Whatever release reads them must come as far as the level, to say that it cannot do it: so fields keep their
 /// places and their values, and what members, partitions or buckets have in addition comes behind the level, as lists of its own. The first level is not
 /// written.</para>
@@ -36,8 +36,10 @@ internal static class RingFields
             writer.Byte((byte)ring.Phases[i]);
         writer.List(ring.Removed, static (target, node) => target.Node(node));
         writer.Catalogue(ring.Buckets);
-        if (ring.Level > RingLevel.First)
-            writer.Count(ring.Level);
+        if (ring.Level == RingLevel.First)
+            return;
+        writer.Count(ring.Level);
+        writer.Placements(ring.Buckets);
     }
 
     public static Ring Ring(this ref WireReader reader)
@@ -55,6 +57,8 @@ internal static class RingFields
         var removed = reader.List(WireLimits.MaxText, NodeId.Size, static (ref WireReader source) => source.Node());
         var buckets = reader.Catalogue();
         var level = reader.HasMore ? reader.Count(RingLevel.Most) : RingLevel.First;
+        if (level > RingLevel.First)
+            buckets = reader.Placements(buckets);
         try
         {
             return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets) { Level = level };

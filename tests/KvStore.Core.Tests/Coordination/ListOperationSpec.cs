@@ -1,3 +1,4 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -8,6 +9,8 @@ namespace KvStore.Core.Tests.Coordination;
 public sealed class ListOperationSpec
 {
     private const int Partitions = 64;
+
+    private static readonly BucketDefinition Bucket = BucketDefinition.Default(3) with { Name = SomeKey.Bucket };
 
     /// <summary>Keys of one partition in the order of the walk.</summary>
     private static readonly Key[] Keys =
@@ -69,7 +72,7 @@ public sealed class ListOperationSpec
     [Fact]
     public void The_one_owner_there_is_lists_its_keys_alone()
     {
-        var list = new ListOperation(Few(1, MovePhase.None, [A], [A]), SomeKey.Bucket, Partitions, Quorum.Default, AllReachable);
+        var list = new ListOperation(Few(1, MovePhase.None, [A], [A]), Bucket, Partitions, Quorum.Default, AllReachable);
         list.Start(_effects);
         list.OnPage(A, Page(Keys[0]), _effects);
         Assert.Equal(GetResult.Done, Assert.Single(Replies()).Result);
@@ -93,7 +96,7 @@ public sealed class ListOperationSpec
     public void The_last_partition_is_the_end_of_the_walk()
     {
         var plan = new PreferenceList(new RingEpoch(1, 1), new PartitionId(Partitions - 1), 3, MovePhase.None, [A, B, C], [A, B, C]);
-        var list = new ListOperation(plan, SomeKey.Bucket, Partitions, Quorum.Create(3, 1, 3), Without(B, C));
+        var list = new ListOperation(plan, Bucket, Partitions, Quorum.Create(3, 1, 3), Without(B, C));
         list.Start(_effects);
         list.OnPage(A, Page(), _effects);
         Assert.Null(Assert.Single(Replies()).Next);
@@ -101,7 +104,7 @@ public sealed class ListOperationSpec
 
     private ListOperation Started(Func<NodeId, bool>? isReachable = null)
     {
-        var list = new ListOperation(Settled(), SomeKey.Bucket, Partitions, Quorum.Default, isReachable ?? AllReachable);
+        var list = new ListOperation(Settled(), Bucket, Partitions, Quorum.Default, isReachable ?? AllReachable);
         list.Start(_effects);
         return list;
     }
@@ -110,7 +113,7 @@ public sealed class ListOperationSpec
 
     private static KeyPage Page(params Key[] keys) => new([.. keys], null);
 
-    private static ScanPosition PositionOf(Key key) => ScanPosition.Of(Named(key));
+    private static ScanPosition PositionOf(Key key) => ScanPosition.Of(Bucket.TokenOf(key));
 
     private static BucketKey Named(Key key) => new(SomeKey.Bucket, key);
 }

@@ -14,7 +14,7 @@ using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Coordination;
 
-/// <summary>One operation on a strong key by itself; the acceptor, the ring's owner and the client are the test.</summary>
+/// <summary>One operation on a strong key by itself, at the first level; the acceptor, the ring's owner and the client are the test.</summary>
 public sealed class QuorumRegisterSpec : TestKit
 {
     private static readonly BucketKey Door = new(BucketName.Default, Key.Of("door"));
@@ -27,7 +27,7 @@ public sealed class QuorumRegisterSpec : TestKit
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
         var current = new CurrentRing();
-        current.Publish(_ring = StaticRing.Of(settings));
+        current.Publish(_ring = StaticRing.Of(settings, BucketCatalogue.New(replicas: 1)));
         _self = settings.Id;
         _context = new RequestContext(
             current, TestActor, new Peers("kv", _self), TestActor, new CurrentReachability(), settings.Timeouts,

@@ -109,6 +109,17 @@ public sealed class ConnectingSpec : IDisposable
         "a pattern has at most 8192 bytes, and this one has more; nothing was done, ask with a shorter one",
         Assert.IsType<RespReply.Error>(await Ask($"{command} {new string('*', 8193)}")).Text);
 
+    [Fact]
+    public void A_connection_begins_in_the_bucket_that_is_set_and_RESET_takes_it_back_there()
+    {
+        var locks = BucketName.Create("locks");
+        var session = new RespConnections(max: 1, needsPassword: false) { FirstBucket = locks }.TryEnter("test")!;
+        Assert.Equal(locks, session.Bucket);
+        session.Bucket = BucketName.Default;
+        session.Reset();
+        Assert.Equal(locks, session.Bucket);
+    }
+
     public void Dispose() => _metrics.Dispose();
 
     private async Task<RespReply> Ask(string command)
