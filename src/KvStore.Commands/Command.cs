@@ -10,6 +10,9 @@ public abstract record Command
     {
     }
 
+    /// <summary>Whether it may store a value. Other commands go on when a disk is full.</summary>
+    public abstract bool NeedsRoom { get; }
+
     /// <summary>The keys that it may touch, as often as it names them.</summary>
     /// <param name="invocation">What it was made of.</param>
     public IEnumerable<ReadOnlyMemory<byte>> KeysIn(Invocation invocation) => this switch

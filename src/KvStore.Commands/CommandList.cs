@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands.Expiries;
 using KvStore.Commands.Keys;
 using KvStore.Commands.Strings;
+using KvStore.Commands.Transactions;
 
 namespace KvStore.Commands;
 
@@ -13,7 +14,8 @@ namespace KvStore.Commands;
 public static class CommandList
 {
     private static readonly FrozenDictionary<string, CommandDefinition> ByName =
-        new[] { KeyCommands.All, StringCommands.All, ExpiryCommands.All }.SelectMany(list => list).ToFrozenDictionary(command => command.Name);
+        new[] { KeyCommands.All, StringCommands.All, ExpiryCommands.All, Transaction.All }
+            .SelectMany(list => list).ToFrozenDictionary(command => command.Name);
 
     /// <summary>All of them, by name.</summary>
     public static IEnumerable<CommandDefinition> All => ByName.Values.OrderBy(command => command.Name, StringComparer.Ordinal);

@@ -12,6 +12,9 @@ public readonly record struct Held(bool Exists, ReadOnlyMemory<byte> Bytes, long
 {
     public static readonly Held Nothing;
 
+    /// <summary>Outside strong buckets: a number that is another after each change of the key; 0 where nothing is stored.</summary>
+    public ulong Stamp { get; init; }
+
     /// <summary>The value; null for none. (A bare null would become an empty value: bytes convert from a null array.)</summary>
     public ReadOnlyMemory<byte>? BytesOrNull => Exists ? Bytes : default(ReadOnlyMemory<byte>?);
 
@@ -32,5 +35,5 @@ public readonly record struct Held(bool Exists, ReadOnlyMemory<byte> Bytes, long
     public bool IsPast(long now) => ExpiresAt != 0 && ExpiresAt <= now;
 
     /// <summary>The same key without a value.</summary>
-    public Held Emptied() => new(false, default, ExpiresAt: 0, Version);
+    public Held Emptied() => new(false, default, ExpiresAt: 0, Version) { Stamp = Stamp };
 }

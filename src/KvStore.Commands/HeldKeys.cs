@@ -60,14 +60,14 @@ public sealed class HeldKeys
     private Answer Run(SpreadCommand command, Circumstances at)
     {
         var draft = Draft(command.Parts.Select(part => part.Arguments[0]));
-        var answers = new List<Answer>();
+        var answers = new GatheredAnswers();
         foreach (var part in command.Parts)
         {
             var answer = CommandList.TryParse(part, out var one, out var wrong) ? draft.Run(one, part, at) : wrong;
             if (answer is Answer.Error) return answer;
-            answers.Add(answer);
+            if (!answers.TryAdd(answer)) return GatheredAnswers.TooLarge;
         }
         Keep(draft);
-        return command.Gather(answers);
+        return command.Gather(answers.All);
     }
 }

@@ -17,6 +17,8 @@ public abstract record JointCommand : Command
     /// <summary>Whether it may change them.</summary>
     public virtual Access Access => Access.Updates;
 
+    public override bool NeedsRoom => Access != Access.Reads;
+
     /// <summary>Reads and changes <paramref name="keys"/>, which has all of <see cref="Keys"/>.</summary>
     public abstract Answer Run(HeldKeys keys, Circumstances at);
 }

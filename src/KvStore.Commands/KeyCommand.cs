@@ -15,6 +15,8 @@ public abstract record KeyCommand : Command
     /// <summary>Whether it looks at what the key holds, and whether it may change that.</summary>
     public abstract Access Access { get; }
 
+    public override bool NeedsRoom => Access != Access.Reads;
+
     /// <summary>Whether who does not know if it was done may send it again: what is there then is the same.</summary>
     public virtual bool IsRepeatable => Access != Access.Updates;
 

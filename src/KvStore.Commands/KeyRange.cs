@@ -8,6 +8,7 @@ public readonly record struct KeyRange(int First, int Last, int Step)
 {
     public static readonly KeyRange None = new(0, 0, 0);
     public static readonly KeyRange One = new(1, 1, 1);
+    public static readonly KeyRange Two = new(1, 2, 1);
     public static readonly KeyRange All = new(1, -1, 1);
     public static readonly KeyRange Pairs = new(1, -1, 2);
 

@@ -25,7 +25,7 @@ internal sealed class CommandSender(IActorRef coordinator, TimeSpan budget, Time
         var number = _numbers.Begin();
         try
         {
-            return await Send(new ClientProtocol.RunCommand(new RequestId(_session, number), key, Encode(invocation), budget), cancelled);
+            return await Send(new ClientProtocol.RunCommand(new RequestId(_session, number), key, InvocationCodec.Encode(invocation), budget), cancelled);
         }
         catch (TimeoutException)
         {
@@ -61,10 +61,4 @@ internal sealed class CommandSender(IActorRef coordinator, TimeSpan budget, Time
 
     private static bool IsLostOnItsWay(IWireMessage answer) =>
         answer is ClientProtocol.CommandDone { Result: not CommandResult.Done, Failure: CommandFailure.Unreachable or CommandFailure.StaleRing };
-
-    private static ReadOnlyMemory<byte> Encode(Invocation invocation)
-    {
-        var bytes = new byte[InvocationCodec.MaxSize(invocation)];
-        return bytes.AsMemory(0, InvocationCodec.Write(bytes, invocation));
-    }
 }

@@ -38,6 +38,9 @@ public static class ReplicaProtocol
     {
         /// <summary>What the commands answered that made the state; to be remembered with it.</summary>
         public ImmutableArray<RememberedAnswer> Answers { get; init; } = [];
+
+        /// <summary>The states of other keys, each named once, that were made at the same moment; to be stored in one batch with it.</summary>
+        public ImmutableArray<KeyState> Others { get; init; } = [];
     }
 
     /// <summary>What do you hold of the key? Answered by <see cref="ReplicaRead"/> or <see cref="ReplicaRefused"/>.</summary>

@@ -98,7 +98,19 @@ public sealed class CasesSpec
         v@11499    | TTL k                      | :1                     | v@11499
         v@11499    | PTTL k                     | :1499                  | v@11499
         v@11500    | EXPIRETIME k               | :12                    | v@11500
+        v@9223372036854775807 | EXPIRETIME k    | :9223372036854776      | v@9223372036854775807
         v@11499    | PEXPIRETIME k              | :11499                 | v@11499
+        -          | MSETNX k w j x             | :1                     | w
+        v          | MSETNX j x k w             | :0                     | v
+        v          | RENAME k j                 | +OK                    | -
+        v@9000     | RENAME k j                 | -ERR no such key       | v@9000
+        v          | RENAMENX k k               | :0                     | v
+        v          | COPY k j                   | :1                     | v
+        v          | KV.EXEC k                  | -ERR syntax error      | v
+        v#2        | KV.EXEC 1 k 2 1            | *0                     | v#2
+        v#3        | KV.EXEC 1 k 2 1            | $-1                    | v#3
+        v@9000     | KV.EXEC 1 k 0 1            | $-1                    | v@9000
+        -          | KV.EXEC 1 k 2 0            | *0                     | -
         v#2        | KV.PUT k w VERSION 2       | *4 $5 value $1 w $7 version :3         | w#3
         -          | KV.PUT k w VERSION 0       | *4 $5 value $1 w $7 version :1         | w#1
         v#2        | KV.PUT k w VERSION 1       | -MISMATCH the key has version 2; nothing was changed, read it and decide again | v#2

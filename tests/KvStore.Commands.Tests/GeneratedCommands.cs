@@ -57,7 +57,9 @@ internal sealed class GeneratedCommands(Random random)
         "GETEX" => [Key(), .. Some(2, () => Option(["EX", "PX", "EXAT", "PXAT", "PERSIST", "persist", "KEEPTTL", "FOO"]))],
         "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "PEXPIREAT" => [Key(), random.Next(4) == 0 ? Pick(Over) : Time(), .. Some(3, () => [Pick(ExpireWords)])],
         "DEL" or "UNLINK" or "EXISTS" or "MGET" => [Key(), .. Some(3, () => [Key()])],
-        "MSET" => [Key(), Value(), .. Some(2, () => [Key(), Value()])],
+        "RENAME" or "RENAMENX" => [Key(), Key()],
+        "COPY" => [Key(), Key(), .. Some(2, () => Pick(["REPLACE", "replace", "DB 0", "DB 99", "DB x", "FOO"]).Split(' '))],
+        "MSET" or "MSETNX" => [Key(), Value(), .. Some(2, () => [Key(), Value()])],
         _ => [Key()],
     };
 

@@ -68,7 +68,7 @@ public sealed class LawsSpec
         {
             var generated = new GeneratedCommands(new Random(seed));
             var (invocation, held) = (TestKeys.Read(generated.Next()), generated.Found());
-            if (!CommandList.TryParse(invocation, out var command, out _)) continue;
+            if (!CommandList.TryParse(invocation, out var command, out _) || command is JointCommand) continue;
             foreach (var part in command is SpreadCommand spread ? spread.Parts : [invocation])
             {
                 Assert.True(CommandList.TryParse(part, out var one, out _));

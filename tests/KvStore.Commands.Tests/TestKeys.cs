@@ -34,10 +34,10 @@ internal sealed class TestKeys
     private Answer Run(Invocation invocation, Circumstances at)
     {
         if (!CommandList.TryParse(invocation, out var command, out var wrong)) return wrong;
-        if (command is SpreadCommand spread) return spread.Gather([.. spread.Parts.Select(part => Run(part, at))]);
-        var key = Encoding.Latin1.GetString(invocation.Arguments[0].Span);
-        var decision = ((KeyCommand)command).Run(this[key], at);
-        if (decision.Change is { } change) this[key] = change.After(this[key]);
-        return decision.Answer;
+        var (keys, named) = (new HeldKeys(), command.KeysIn(invocation).Select(key => Encoding.Latin1.GetString(key.Span)).ToList());
+        foreach (var key in named) keys.Add(Bytes(key), this[key]);
+        var answer = keys.Run(command, invocation, at);
+        foreach (var key in named) this[key] = keys.ChangeOf(Bytes(key)) ?? this[key];
+        return answer;
     }
 }

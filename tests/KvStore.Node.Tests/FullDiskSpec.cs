@@ -1,5 +1,7 @@
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Storage.Vfs;
@@ -26,10 +28,18 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
         files.CapacityBytes -= files.FreeBytes("/data");
         for (var i = 0; !node.Disk.IsFull; i++) await Put(node, $"new{i}", new byte[500_000]);
 
-        for (var i = 0; i < Old; i++) Assert.Equal(PutResult.Done, (await Put(node, $"old{i}", null)).Result);
+        for (var i = 1; i < Old; i++) Assert.Equal(PutResult.Done, (await Put(node, $"old{i}", null)).Result);
+        Assert.Equal(CommandResult.Done, (await Run(node, "DEL", "old0")).Result);
+        Assert.Equal(CommandResult.NotDone, (await Run(node, "INCR", "refused")).Result);
         Assert.True(node.Disk.IsFull);
         Assert.NotEqual(PutResult.Done, (await Put(node, "refused", [1])).Result);
     }
+
+    private Task<ClientProtocol.CommandDone> Run(KvNode node, string command, string key) => node.Coordinator.Ask<ClientProtocol.CommandDone>(
+        new ClientProtocol.RunCommand(
+            new RequestId(1, ++_requests), new BucketKey(BucketName.Default, Key.Of(key)),
+            InvocationCodec.Encode(new Invocation(command, [Key.Of(key).Memory])), Patience),
+        Patience);
 
     private Task<ClientProtocol.PutDone> Put(KvNode node, string key, byte[]? value)
     {

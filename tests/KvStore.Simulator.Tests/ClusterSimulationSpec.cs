@@ -57,6 +57,7 @@ public sealed class ClusterSimulationSpec
     [Theory]
     [InlineData(nameof(PlantedHomeBugs.RepeatRuns), "commands")]
     [InlineData(nameof(PlantedHomeBugs.NoReading), "commands")]
+    [InlineData(nameof(PlantedHomeBugs.SendsOneKey), "commands")]
     [InlineData(nameof(PlantedHomeBugs.NoHandover), "commands-restart")]
     [InlineData(nameof(PlantedHomeBugs.StandInsFirst), "commands-away")]
     public void A_planted_bug_of_homes_is_caught(string bug, string scenario)

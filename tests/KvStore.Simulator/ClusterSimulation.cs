@@ -37,7 +37,7 @@ public static class ClusterSimulation
         var cluster = new SimulatedCluster(world, scenario.Nodes, bugs, scenario.Settings, scenario.Buckets) { HomeBugs = homeBugs };
         var clients = new Clients(world, cluster, Clients, Keys, scenario.HasDeletes);
         var strong = scenario.Buckets is null ? null : new RegisterClients(world, cluster, Clients, Keys);
-        var commands = scenario.HasCommands ? new CommandClients(world, cluster, Clients, keys: 2) : null;
+        var commands = scenario.HasCommands ? new CommandClients(world, cluster, Clients, keys: 4) : null;
         var (healed, violations) = (TimeSpan.Zero, new List<string>());
         world.Run(() => Bounded(world, cluster, longest ?? Longest, async () =>
         {

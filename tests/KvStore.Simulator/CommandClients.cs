@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Simulator.Histories;
@@ -10,8 +11,8 @@ using KvStore.Wire;
 namespace KvStore.Simulator;
 
 /// <summary>
-/// Clients that increment a few counters through any node, and write down what they are told. An increment whose home was lost is asked for again, as the
-/// ports do, under the same number.
+/// Clients that increment a few counters through any node, and write down what they are told. Counters come in pairs of one tag, and some increments are a
+/// transaction on both. An increment whose home was lost is asked for again, as the ports do, under the same number.
 /// </summary>
 public sealed class CommandClients(World world, SimulatedCluster cluster, int clients, int keys)
 {
@@ -31,8 +32,8 @@ public sealed class CommandClients(World world, SimulatedCluster cluster, int cl
         var (ends, session) = (new Dictionary<BucketKey, long?>(), ++_lastSession);
         for (var key = 0; key < keys; key++)
         {
-            var call = await Send(KeyOf(key), "INCRBY", "0", new RequestId(session, (ulong)key + 1), settled: 0);
-            ends[KeyOf(key)] = call.Answer;
+            var calls = await Send([KeyOf(key)], 0, new RequestId(session, (ulong)key + 1), settled: 0);
+            ends[KeyOf(key)] = calls[0].Answer;
         }
         return ends;
     }
@@ -42,16 +43,19 @@ public sealed class CommandClients(World world, SimulatedCluster cluster, int cl
         var session = ++_lastSession;
         for (var i = 1; i <= increments; i++)
         {
-            var key = KeyOf(world.Random.Next(keys));
-            History.Add(await Send(key, "INCRBY", "1", new RequestId(session, (ulong)i), settled: (ulong)i - 1));
+            var key = world.Random.Next(keys);
+            BucketKey[] counters = world.Random.Next(3) == 0 ? [KeyOf(key), KeyOf(key ^ 1)] : [KeyOf(key)];
+            History.AddRange(await Send(counters, 1, new RequestId(session, (ulong)i), settled: (ulong)i - 1));
             await world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)));
         }
     }
 
-    private async Task<CommandCall> Send(BucketKey key, string name, string argument, RequestId id, ulong settled)
+    private async Task<CommandCall[]> Send(BucketKey[] counters, long amount, RequestId id, ulong settled)
     {
         var (sent, mayHaveRun) = (world.Now, false);
-        var request = new ClientProtocol.RunCommand(id, key, Encode(key, name, argument), Budget) { Settled = settled };
+        var steps = Array.ConvertAll(counters, key => new Invocation("INCRBY", [key.Key.Memory, Words.OfInteger(amount)]));
+        var command = InvocationCodec.Encode(steps is [var only] ? only : Transaction.Of([], steps));
+        var request = new ClientProtocol.RunCommand(id, counters[0], command, Budget) { Settled = settled };
         while (true)
         {
             var answer = cluster.Coordinator(world.Random.Next(cluster.Count)) is { } coordinator
@@ -60,12 +64,12 @@ public sealed class CommandClients(World world, SimulatedCluster cluster, int cl
             var done = answer as ClientProtocol.CommandDone;
             if (done?.Result == CommandResult.Done)
             {
-                long? value = AnswerCodec.TryRead(done.Answer, out var said) ? ((Answer.Integer)said).Value : null;
-                return new CommandCall(key, sent, world.Now, CommandResult.Done, value);
+                var values = !AnswerCodec.TryRead(done.Answer, out var said) ? null : said is Answer.List list ? list.Items : [said];
+                return [.. counters.Select((key, i) => new CommandCall(key, sent, world.Now, CommandResult.Done, ((Answer.Integer?)values?[i])?.Value))];
             }
             mayHaveRun |= answer is null || done?.Result == CommandResult.Unknown;
             if (world.Now - sent > Patience || done?.Failure is CommandFailure.Forgotten)
-                return new CommandCall(key, sent, world.Now, mayHaveRun ? CommandResult.Unknown : CommandResult.NotDone, null);
+                return [.. counters.Select(key => new CommandCall(key, sent, world.Now, mayHaveRun ? CommandResult.Unknown : CommandResult.NotDone, null))];
             await world.Delay(Pause);
         }
     }
@@ -77,12 +81,5 @@ public sealed class CommandClients(World world, SimulatedCluster cluster, int cl
         return await Task.WhenAny(answer, world.Delay(Patience)) == answer ? await answer : null;
     }
 
-    private static ReadOnlyMemory<byte> Encode(BucketKey key, string name, string argument)
-    {
-        var invocation = new Invocation(name, [key.Key.Memory, System.Text.Encoding.ASCII.GetBytes(argument)]);
-        var bytes = new byte[InvocationCodec.MaxSize(invocation)];
-        return bytes.AsMemory(0, InvocationCodec.Write(bytes, invocation));
-    }
-
-    private static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"counter{number}"));
+    private static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"{{counter{number / 2}}}{number % 2}"));
 }

@@ -10,6 +10,14 @@ public sealed class ClientProtocolSpec
     private static readonly BucketKey Fruit = new(BucketName.Default, Key.Of("fruit"));
 
     [Fact]
+    public void Keys_that_changed_together_travel_together_and_each_once()
+    {
+        var (store, other) = (new ReplicaProtocol.StoreReplica(default, default, Fruit, SiblingSet.Empty, null, default), Fruit with { Key = Key.Of("nut") });
+        Assert.Equal(other, Assert.Single(RoundTrip(store with { Others = [new(other, SiblingSet.Empty)] }).Others).Key);
+        Assert.Throws<WireFormatException>(() => RoundTrip(store with { Others = [new(Fruit, SiblingSet.Empty)] }));
+    }
+
+    [Fact]
     public void A_delete_stays_a_delete_on_the_wire() =>
         Assert.Null(RoundTrip(new ClientProtocol.Put(new RequestId(1, 2), Fruit, Value: null, TimeSpan.FromSeconds(1))).Value);
 

@@ -54,7 +54,8 @@ public sealed class WireCodecSpec
         for (var length = 0; length < bytes.Length; length++)
         {
             var cut = bytes.AsMemory(0, length);
-            if (bytes.Length - length == ends) Assert.Equal([.. cut.Span, 0], WireCodec.Encode(WireCodec.Decode(WireCodec.ManifestOf(message), cut)));
+            if (bytes.Length - length == ends)
+                Assert.Equal([.. cut.Span, .. new byte[LaterFields(message)]], WireCodec.Encode(WireCodec.Decode(WireCodec.ManifestOf(message), cut)));
             else Assert.Throws<WireFormatException>(() => WireCodec.Decode(WireCodec.ManifestOf(message), cut));
         }
     }
@@ -143,10 +144,12 @@ public sealed class WireCodecSpec
 
     /// <summary>How many bytes of a sample an earlier release does without. 0 for none.</summary>
     private static int EndsInEarlierReleases(IWireMessage message) => AsEarlier(message) is { } earlier
-        ? WireCodec.Encode(message).Length - WireCodec.Encode(earlier).Length + 1
+        ? WireCodec.Encode(message).Length - WireCodec.Encode(earlier).Length + LaterFields(message)
         : 0;
 
-    /// <summary>The message with nothing in the field that came later, which is one byte then; null where there is none.</summary>
+    private static int LaterFields(IWireMessage message) => message is ReplicaProtocol.StoreReplica ? 2 : 1;
+
+    /// <summary>The message with nothing in the fields that came later, which are one byte each then; null where there is none.</summary>
     private static IWireMessage? AsEarlier(IWireMessage message) => message switch
     {
         ReplicaProtocol.StoreReplica { Answers.IsEmpty: true } or ReplicaProtocol.ReadReplica { Repeats.IsEmpty: true }

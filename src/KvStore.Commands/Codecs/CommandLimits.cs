@@ -12,6 +12,9 @@ public static class CommandLimits
     /// <summary>A command with all its arguments, or an answer, in bytes: half of the largest message.</summary>
     public const int MaxBytes = 32 * 1024 * 1024;
 
+    /// <summary>What runs at one moment, or what it answers, in bytes: half of what may wait on a link.</summary>
+    public const int MaxTogether = 16 * 1024 * 1024;
+
     /// <summary>How deep lists may lie in lists.</summary>
     public const int MaxDepth = 32;
 }

@@ -16,6 +16,13 @@ public static class InvocationCodec
     public static long MaxSize(Invocation invocation) =>
         1 + 2 * ClockCodec.MaxVarint + invocation.Name.Length + invocation.Arguments.Sum(argument => (long)ClockCodec.MaxVarint + argument.Length);
 
+    /// <summary>A command's bytes, in memory of their own.</summary>
+    public static ReadOnlyMemory<byte> Encode(Invocation invocation)
+    {
+        var bytes = new byte[MaxSize(invocation)];
+        return bytes.AsMemory(0, Write(bytes, invocation));
+    }
+
     /// <summary>Writes a command; returns its length, at most <see cref="MaxSize"/>.</summary>
     public static int Write(Span<byte> target, Invocation invocation)
     {

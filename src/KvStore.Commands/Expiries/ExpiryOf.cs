@@ -23,5 +23,5 @@ internal sealed record ExpiryOf(ExpiryUnit Unit) : KeyCommand
         _ => throw new UnreachableException(),
     };
 
-    private static long Rounded(long milliseconds) => (milliseconds + 500) / 1000;
+    private static long Rounded(long milliseconds) => (long)(((ulong)milliseconds + 500) / 1000);
 }

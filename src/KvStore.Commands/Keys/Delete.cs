@@ -5,6 +5,8 @@ internal sealed record Delete : KeyCommand
 {
     public override Access Access => Access.Updates;
 
+    public override bool NeedsRoom => false;
+
     public override bool IsRepeatable => true;
 
     private protected override Decision Decide(Held held, Circumstances at) =>

@@ -14,6 +14,12 @@ internal static class KeyCommands
         new("MSET", -3, KeyRange.Pairs, invocation => invocation.Arguments.Count % 2 == 0
             ? new SpreadCommand(invocation.Arguments.Chunk(2).Select(pair => new Invocation("SET", pair)), _ => Answer.Ok)
             : CommandErrors.WrongNumber(invocation.Name)),
+        new("MSETNX", -3, KeyRange.Pairs, invocation => invocation.Arguments.Count % 2 == 0
+            ? new SetAllIfNone(invocation.Arguments)
+            : CommandErrors.WrongNumber(invocation.Name)),
+        new("RENAME", 3, KeyRange.Two, invocation => new Rename(invocation.Arguments[0], invocation.Arguments[1], IfNone: false)),
+        new("RENAMENX", 3, KeyRange.Two, invocation => new Rename(invocation.Arguments[0], invocation.Arguments[1], IfNone: true)),
+        new("COPY", -3, KeyRange.Two, Copy.Parse),
     ];
 
     /// <summary>The command on one key; on several as often as there are keys, and the answers add up.</summary>

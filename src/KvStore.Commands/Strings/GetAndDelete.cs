@@ -5,5 +5,7 @@ internal sealed record GetAndDelete : KeyCommand
 {
     public override Access Access => Access.Updates;
 
+    public override bool NeedsRoom => false;
+
     private protected override Decision Decide(Held held, Circumstances at) => new(held.Exists ? Change.Deletion : null, Answer.Of(held));
 }

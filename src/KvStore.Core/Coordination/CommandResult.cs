@@ -36,4 +36,7 @@ public enum CommandFailure : byte
 
     /// <summary>The key with all that is kept of it would be too large.</summary>
     TooLarge = 6,
+
+    /// <summary>The values of its keys together are more than one turn reads or writes.</summary>
+    TooMuch = 7,
 }

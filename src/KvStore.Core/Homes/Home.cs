@@ -24,13 +24,11 @@ public sealed class Home(NodeId self)
     /// <summary>Commands in one turn.</summary>
     public const int MostInTurn = 4096;
 
-    private readonly Dictionary<BucketKey, HomeKey> _keys = [];
-    private readonly Queue<HomeKey> _cooling = new();
+    private readonly HomeQueues _queues = new();
     private readonly HashSet<NodeId> _yielded = [];
     private readonly Dictionary<(NodeId Node, NodeId For), (ulong Number, TimeSpan At)> _asked = [];
     private readonly List<Asker> _askers = [];
     private readonly HashSet<(NodeId Node, NodeId For)> _vouched = [];
-    private List<HomeKey> _ready = [];
     private NodeId? _holder;
     private bool _isHolderAway;
     private RingEpoch _epoch;
@@ -44,27 +42,22 @@ public sealed class Home(NodeId self)
     private bool _isClosed;
 
     /// <summary>How many keys are remembered.</summary>
-    public int Keys => _keys.Count;
+    public int Keys => _queues.Count;
 
     /// <summary>Defects that tests switch on.</summary>
-    internal PlantedHomeBugs Bugs { get; init; }
+    internal PlantedHomeBugs Bugs
+    {
+        get => _queues.Bugs;
+        init => _queues.Bugs = value;
+    }
 
     private TimeSpan Patience => (Bugs & PlantedHomeBugs.WordNeverOld) == 0 ? Freshness : TimeSpan.FromDays(1);
 
-    /// <summary>A command came for a key of this partition.</summary>
-    public void OnCall(BucketKey key, BucketDefinition bucket, TurnCall call, in HomeView view, List<HomeEffect> effects)
+    /// <summary>A command came for keys of this partition, each named once.</summary>
+    public void OnCall(ReadOnlySpan<BucketKey> keys, BucketDefinition bucket, TurnCall call, in HomeView view, List<HomeEffect> effects)
     {
-        if (_isClosing)
-        {
-            effects.Add(new HomeEffect.Refuse(call, CommandFailure.Unreachable));
-            return;
-        }
-        if (!_keys.TryGetValue(key, out var known)) _keys.Add(key, known = new HomeKey(key));
-        known.Bucket = bucket;
-        known.Waiting.Add(call);
-        if (known.IsInTurn || known.Waiting.Count > 1) return;
-        _ready.Add(known);
-        Advance(view, effects);
+        if (_isClosing) effects.Add(new HomeEffect.Refuse(call, CommandFailure.Unreachable));
+        else if (_queues.Add(keys, bucket, call)) Advance(view, effects);
     }
 
     /// <summary>Another owner wants to run commands.</summary>
@@ -120,24 +113,16 @@ public sealed class Home(NodeId self)
     public void OnTick(in HomeView view, List<HomeEffect> effects) => Advance(view, effects);
 
     /// <summary>A turn's calls are answered.</summary>
-    /// <param name="key">Whose turn it was.</param>
+    /// <param name="turn">Which.</param>
     /// <param name="isDone">Whether its change is acknowledged, if there was one.</param>
     /// <param name="readAt">When it was asked what R owners have now said; null when they have not, or were not asked.</param>
     /// <param name="view">The world.</param>
     /// <param name="effects">What to do.</param>
-    public void OnTurnEnded(BucketKey key, bool isDone, TimeSpan? readAt, in HomeView view, List<HomeEffect> effects)
+    public void OnTurnEnded(KeyTurn turn, bool isDone, TimeSpan? readAt, in HomeView view, List<HomeEffect> effects)
     {
-        var known = _keys[key];
-        known.IsInTurn = false;
         _turns--;
-        if (!isDone) known.FreshUntil = TimeSpan.Zero;
-        if (readAt is { } at)
-        {
-            known.FreshUntil = at + Patience;
-            if (at > _heardAt) _heardAt = at;
-        }
-        if (known.Waiting.Count > 0) _ready.Add(known);
-        else Cool(known);
+        _queues.End(turn, isDone ? readAt + Patience : TimeSpan.Zero);
+        if (readAt > _heardAt) _heardAt = readAt.Value;
         Advance(view, effects);
     }
 
@@ -145,34 +130,30 @@ public sealed class Home(NodeId self)
     public void OnClose(in HomeView view, List<HomeEffect> effects)
     {
         _isClosing = true;
-        foreach (var key in _keys.Values)
-        {
-            foreach (var call in key.Take(int.MaxValue)) effects.Add(new HomeEffect.Refuse(call, CommandFailure.Unreachable));
-        }
-        _ready.Clear();
+        _queues.RefuseAll(CommandFailure.Unreachable, effects);
         Advance(view, effects);
     }
 
     private void Advance(in HomeView view, List<HomeEffect> effects)
     {
         Forget(view);
-        _isAsking &= _ready.Count > 0;
+        _isAsking &= _queues.HasReady;
         if (_turns == 0) Yield(view, effects);
         if (_isClosing && _turns == 0 && !_isClosed)
         {
             _isClosed = true;
             effects.Add(HomeEffect.Closed.Instance);
         }
-        if (_ready.Count == 0 || (!_isAsking && IsAsked(view))) return;
+        if (!_queues.HasReady || (!_isAsking && IsAsked(view))) return;
         if (!MayBegin(view, effects))
         {
             _isAsking = true;
-            RefuseLate(view.Now, effects);
+            _queues.RefuseLate(view.Now, effects);
             effects.Add(HomeEffect.StartTimer.Instance);
             return;
         }
         (_isAsking, _holder, _isHolderAway) = (false, self, false);
-        Begin(view.Now, effects);
+        for (; _queues.Next(_term, view.Now, effects) is { } turn; _turns++) effects.Add(new HomeEffect.Begin(turn));
     }
 
     /// <summary>What was heard no longer holds: another home may have acted since.</summary>
@@ -188,19 +169,7 @@ public sealed class Home(NodeId self)
         }
         if (isChanged || view.Now - _heardAt >= Patience) NewTerm();
         (_epoch, _opinion) = (view.Plan.Epoch, view.Opinion);
-        while (_cooling.TryPeek(out var key) && (key.IsInTurn || key.Waiting.Count > 0 || key.FreshUntil <= view.Now || key.Term != _term))
-        {
-            _cooling.Dequeue().IsCooling = false;
-            if (!key.IsInTurn && key.Waiting.Count == 0) _keys.Remove(key.Key);
-        }
-    }
-
-    /// <summary>Nobody wants the key now: it is remembered for as long as its reading serves.</summary>
-    private void Cool(HomeKey key)
-    {
-        if (key.IsCooling) return;
-        key.IsCooling = true;
-        _cooling.Enqueue(key);
+        _queues.Forget(_term, view.Now);
     }
 
     private void NewTerm()
@@ -317,48 +286,6 @@ public sealed class Home(NodeId self)
             if (owner != self && !view.IsReachable(owner)) away = away.Add(owner);
         }
         return away;
-    }
-
-    private void Begin(TimeSpan now, List<HomeEffect> effects)
-    {
-        var ready = _ready;
-        _ready = [];
-        foreach (var key in ready)
-        {
-            var calls = key.Take(MostInTurn);
-            RefuseLate(calls, now, effects);
-            if (calls.Count == 0)
-            {
-                Cool(key);
-                continue;
-            }
-            var isFresh = key.Term == _term && now < key.FreshUntil;
-            (key.IsInTurn, key.Term) = (true, _term);
-            if (!isFresh) key.FreshUntil = TimeSpan.Zero;
-            _turns++;
-            var reads = (!isFresh || calls.Exists(static call => call.IsRepeat)) && (Bugs & PlantedHomeBugs.NoReading) == 0;
-            effects.Add(new HomeEffect.Begin(new KeyTurn(key.Key, key.Bucket, calls) { Bugs = Bugs }, reads));
-        }
-    }
-
-    private void RefuseLate(TimeSpan now, List<HomeEffect> effects)
-    {
-        foreach (var key in _ready)
-        {
-            RefuseLate(key.Waiting, now, effects);
-            if (key.Waiting.Count == 0) Cool(key);
-        }
-        _ready.RemoveAll(static key => key.Waiting.Count == 0);
-    }
-
-    /// <summary>Whoever sent them has been told that nothing is known: at least they don't run any more.</summary>
-    private static void RefuseLate(List<TurnCall> calls, TimeSpan now, List<HomeEffect> effects)
-    {
-        foreach (var call in calls)
-        {
-            if (call.Deadline <= now) effects.Add(new HomeEffect.Refuse(call, CommandFailure.TooFewOwners));
-        }
-        calls.RemoveAll(call => call.Deadline <= now);
     }
 
     private readonly record struct Asker(NodeId By, NodeId For, ulong Number, ImmutableArray<NodeId> Away, TimeSpan At);

@@ -25,9 +25,11 @@ public abstract record HomeEffect
     public sealed record Yield(NodeId Node, NodeId For, ulong Number) : HomeEffect;
 
     /// <summary>Run this turn and answer its calls; then call OnTurnEnded.</summary>
-    /// <param name="Turn">The commands.</param>
-    /// <param name="Reads">Whether to read from R owners first.</param>
-    public sealed record Begin(KeyTurn Turn, bool Reads) : HomeEffect;
+    public sealed record Begin(KeyTurn Turn) : HomeEffect
+    {
+        /// <summary>Whether to read from R owners first.</summary>
+        public bool Reads => Turn.Keys.Any(static key => key.NeedsReading);
+    }
 
     /// <summary>Answer this call: it was not run.</summary>
     public sealed record Refuse(TurnCall Call, CommandFailure Failure) : HomeEffect;

@@ -8,16 +8,24 @@ namespace KvStore.Core.Homes;
 /// <param name="ExpiresAt">When it goes, in milliseconds since 1970 (UTC); 0 for never.</param>
 public readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes, long ExpiresAt)
 {
+    /// <summary>Is another after each change: the hash of the stored state, until a command of the turn has changed the key.</summary>
+    public ulong Stamp { get; init; }
+
     public static KeyContent Of(SiblingSet state, ConflictPolicy policy, long wallMilliseconds) =>
-        SiblingView.LatestShown(state, policy, wallMilliseconds, out _) is { } shown ? new KeyContent(true, shown.Value, shown.ExpiresAt) : default;
+        SiblingView.LatestShown(state, policy, wallMilliseconds, out _) is { } shown
+            ? new KeyContent(true, shown.Value, shown.ExpiresAt) { Stamp = state.Hash }
+            : new KeyContent { Stamp = state.Hash };
 }
 
-/// <summary>A command as a function of what its key holds. Run once, and on nothing else than the turn's content.</summary>
+/// <summary>A command as a function of what its keys hold. Run once, and on nothing else than the turn's content.</summary>
 public interface IKeyFunction
 {
-    /// <param name="content">What the key holds, and what it holds after the command.</param>
+    /// <summary>Whether it may store a value.</summary>
+    bool NeedsRoom => true;
+
+    /// <param name="found">What its keys hold, in the order in which they came with the call.</param>
+    /// <param name="made">For what they are to hold; left null where the command writes nothing.</param>
     /// <param name="wallMilliseconds">The turn's time, in milliseconds since 1970 (UTC).</param>
-    /// <param name="hasChanged">Whether the command wrote.</param>
     /// <returns>The answer, in the bytes that answers travel in; never empty.</returns>
-    ReadOnlyMemory<byte> Run(ref KeyContent content, long wallMilliseconds, out bool hasChanged);
+    ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
@@ -9,26 +10,32 @@ using KvStore.Core.Replication;
 namespace KvStore.Core.Homes;
 
 /// <summary>
-/// All commands that waited for a key, run one after the other on what its replica holds at that moment: one change and many answers. Made by the home, run
-/// by the replica, whose it is until it has answered.
+/// All commands that waited for some keys, run one after the other on what their replica holds at that moment: one change and many answers. Made by the home,
+/// run by the replica, whose it is until it has answered.
 /// <para>Invariants: (1) a command runs once at most, and a repeated one not at all; (2) what one command leaves is what the next one finds; (3) no answer is
-/// given before the change that it came from is acknowledged.</para>
+/// given before the change that it came from is acknowledged; (4) all changes of a command count, or none.</para>
 /// </summary>
-public sealed class KeyTurn(BucketKey key, BucketDefinition bucket, IReadOnlyList<TurnCall> calls)
+public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucket, IReadOnlyList<TurnCall> calls)
 {
-    private RememberedAnswer[] _answers = [];
+    /// <summary>Keys that one command names.</summary>
+    public const int MostKeys = 4096;
 
-    public BucketKey Key { get; } = key;
+    /// <summary>Bytes of the keys and values that a turn writes: they travel in one message.</summary>
+    public const int MostWritten = 16 * 1024 * 1024;
+
+    /// <summary>Bytes of the values that a turn reads.</summary>
+    public const int MostRead = 64 * 1024 * 1024;
+
+    private RememberedAnswer[] _answers = [];
+    private KeyContent[] _found = [];
+    private KeyContent?[] _made = [];
+    private long _written;
+
+    public ImmutableArray<TurnKey> Keys { get; } = keys;
 
     public BucketDefinition Bucket { get; } = bucket;
 
     public IReadOnlyList<TurnCall> Calls { get; } = calls;
-
-    /// <summary>What other owners hold, merged; goes into the replica before the commands run.</summary>
-    public SiblingSet Reading { get; set; } = SiblingSet.Empty;
-
-    /// <summary>What other owners remember of the repeated ones.</summary>
-    public List<RememberedAnswer> Heard { get; } = [];
 
     /// <summary>The repeated ones, which other owners may remember.</summary>
     public ImmutableArray<RequestId> Repeats { get; } = [.. calls.Where(call => call.IsRepeat).Select(call => call.Request)];
@@ -36,47 +43,100 @@ public sealed class KeyTurn(BucketKey key, BucketDefinition bucket, IReadOnlyLis
     /// <summary>What travels with the change.</summary>
     public ImmutableArray<RememberedAnswer> Answers => ImmutableCollectionsMarshal.AsImmutableArray(_answers);
 
+    /// <summary>What the other owners are sent, in one batch, when the commands have run. Empty when there is nothing to acknowledge.</summary>
+    public ImmutableArray<KeyState> States { get; private set; } = [];
+
     /// <summary>Whether a command was done before: then its change may not be acknowledged yet, and has to be before the answer is given again.</summary>
     public bool HasRecalled { get; private set; }
+
+    /// <summary>Whether it may store a value. Other turns go on when the disk is full.</summary>
+    public bool NeedsRoom => Calls.Any(static call => call.Function.NeedsRoom);
 
     /// <summary>Defects that tests switch on.</summary>
     internal PlantedHomeBugs Bugs { get; init; }
 
-    /// <summary>Runs the commands; null when nothing changes.</summary>
-    internal WriteRequest? Run(SiblingSet held, AnswerMemory memory, ReplicaTime time)
+    /// <summary>What a call is told when the turn has failed: one that only shared it with a larger one is sent again.</summary>
+    public CommandFailure FailureOf(TurnCall call, CommandFailure ofTurn) =>
+        ofTurn == CommandFailure.TooMuch && call.Places.Length < Keys.Length ? CommandFailure.Unreachable : ofTurn;
+
+    /// <summary>Runs the commands on what the replica holds, in the order of <see cref="Keys"/>.</summary>
+    internal void Run(ReadOnlySpan<SiblingSet> held, AnswerMemory memory, ReplicaTime time)
     {
-        var content = KeyContent.Of(held, Bucket.Conflicts, time.WallMilliseconds);
-        var (ran, hasChanged) = (0, false);
-        _answers = new RememberedAnswer[Calls.Count];
+        for (var i = 0; i < Keys.Length; i++) (Keys[i].Content, Keys[i].IsChanged) = (KeyContent.Of(held[i], Bucket.Conflicts, time.WallMilliseconds), false);
+        (_answers, _found, _made, _written) = (new RememberedAnswer[Calls.Count], new KeyContent[Keys.Length], new KeyContent?[Keys.Length], 0);
+        var ran = 0;
         foreach (var call in Calls)
         {
             memory.Settle(call.Request.Session, call.Settled);
-            if (call.IsRepeat && (Bugs & PlantedHomeBugs.RepeatRuns) == 0)
-            {
-                Recall(call, memory, _answers.AsSpan(0, ran));
-                continue;
-            }
-            call.Answer = call.Function.Run(ref content, time.WallMilliseconds, out var changes);
-            call.Result = CommandResult.Done;
-            if (changes) content = content with { ExpiresAt = content.Exists ? Bucket.ExpiryOf(content.ExpiresAt, time.WallMilliseconds) : 0 };
-            hasChanged |= changes;
-            _answers[ran++] = new RememberedAnswer(call.Request, AnswerMemory.Kept(call.Answer));
+            if (call.IsRepeat && (Bugs & PlantedHomeBugs.RepeatRuns) == 0) Recall(call, memory, _answers.AsSpan(0, ran));
+            else if (TryRun(call, time.WallMilliseconds)) _answers[ran++] = new RememberedAnswer(call.Request, AnswerMemory.Kept(call.Answer));
         }
         if (ran < _answers.Length) Array.Resize(ref _answers, ran);
-        return hasChanged ? Write(content) : null;
+    }
+
+    /// <summary>The changes have their dots: this is what the replica holds with them.</summary>
+    internal void OnMinted(ReadOnlySpan<SiblingSet> held)
+    {
+        var states = ImmutableArray.CreateBuilder<KeyState>(Keys.Length);
+        for (var i = 0; i < Keys.Length; i++)
+        {
+            if (Keys[i].IsChanged || HasRecalled) states.Add(new KeyState(Keys[i].Name, held[i]));
+        }
+        if ((Bugs & PlantedHomeBugs.SendsOneKey) != 0) states.Count = Math.Min(states.Count, 1);
+        States = states.DrainToImmutable();
+    }
+
+    private bool TryRun(TurnCall call, long wall)
+    {
+        var places = call.Places;
+        for (var i = 0; i < places.Length; i++) (_found[i], _made[i]) = (Keys[places[i]].Content, null);
+        var answer = call.Function.Run(_found.AsSpan(0, places.Length), _made.AsSpan(0, places.Length), wall);
+        if (!TryTakeRoom(call)) return false;
+        for (var i = 0; i < places.Length; i++)
+        {
+            if (_made[i] is not { } made) continue;
+            var key = Keys[places[i]];
+            key.Content = made with { ExpiresAt = made.Exists ? Bucket.ExpiryOf(made.ExpiresAt, wall) : 0, Stamp = key.Content.Stamp + 1 };
+            key.IsChanged = true;
+        }
+        (call.Result, call.Answer) = (CommandResult.Done, answer);
+        return true;
+    }
+
+    /// <summary>A command that only lacks room beside those before it is sent again, and gets another turn.</summary>
+    private bool TryTakeRoom(TurnCall call)
+    {
+        long own = 0, replaced = 0;
+        for (var i = 0; i < call.Places.Length; i++)
+        {
+            if (_made[i] is not { } made) continue;
+            var key = Keys[call.Places[i]];
+            own += key.Name.Key.Length + made.Bytes.Length;
+            if (key.IsChanged) replaced += key.Name.Key.Length + key.Content.Bytes.Length;
+        }
+        var fits = _written - replaced + own <= MostWritten;
+        if (fits) _written += own - replaced;
+        else (call.Result, call.Failure) = (CommandResult.NotDone, own > MostWritten ? CommandFailure.TooMuch : CommandFailure.Unreachable);
+        return fits;
     }
 
     private void Recall(TurnCall call, AnswerMemory memory, ReadOnlySpan<RememberedAnswer> ofTurn)
     {
-        if (memory.TryFind(call.Request, out var answer) || TryFind(ofTurn, call.Request, out answer)
-            || TryFind(CollectionsMarshal.AsSpan(Heard), call.Request, out answer))
-        {
+        if (memory.TryFind(call.Request, out var answer) || TryFind(ofTurn, call.Request, out answer) || IsHeard(call, out answer))
             (call.Result, call.Answer, HasRecalled) = (CommandResult.Done, answer, true);
-        }
         else
-        {
             (call.Result, call.Failure) = (CommandResult.Unknown, CommandFailure.Forgotten);
+    }
+
+    /// <summary>Each key is read by itself: all of a command's change is here only if an owner that had it has answered for each.</summary>
+    private bool IsHeard(TurnCall call, out ReadOnlyMemory<byte> answer)
+    {
+        answer = default;
+        foreach (var place in call.Places)
+        {
+            if (!TryFind(CollectionsMarshal.AsSpan(Keys[place].Heard), call.Request, out answer)) return false;
         }
+        return true;
     }
 
     private static bool TryFind(ReadOnlySpan<RememberedAnswer> among, RequestId request, out ReadOnlyMemory<byte> answer)
@@ -89,13 +149,4 @@ public sealed class KeyTurn(BucketKey key, BucketDefinition bucket, IReadOnlyLis
         answer = default;
         return false;
     }
-
-    private WriteRequest Write(KeyContent content) => new()
-    {
-        Value = content.Bytes,
-        IsDelete = !content.Exists,
-        Mode = WriteMode.Overwrite,
-        Policy = Bucket.Conflicts,
-        ExpiresAt = content.ExpiresAt,
-    };
 }

@@ -26,4 +26,10 @@ internal enum PlantedHomeBugs
 
     /// <summary>An owner lets a home begin without asking those that the home can't reach.</summary>
     NobodyVouches = 1 << 5,
+
+    /// <summary>A command on several keys takes its first one, and waits for the others.</summary>
+    HoldsItsFirstKey = 1 << 6,
+
+    /// <summary>Of a change to several keys one is sent to the other owners, and the rest is left to healing.</summary>
+    SendsOneKey = 1 << 7,
 }

@@ -1,9 +1,10 @@
+using System.Collections.Immutable;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Homes;
 
-/// <summary>One command that waits for its key's turn, and what it came to. Owned by the home, and lent to the replica for the turn.</summary>
+/// <summary>One command that waits for the turn of its keys, and what it came to. Owned by the home, and lent to the replica for the turn.</summary>
 /// <param name="request">The same for every attempt.</param>
 /// <param name="function">What it does.</param>
 /// <param name="deadline">When its sender has stopped waiting, by the home's monotonic clock.</param>
@@ -20,6 +21,9 @@ public class TurnCall(RequestId request, IKeyFunction function, TimeSpan deadlin
 
     /// <summary>The sender has the answers to all requests of its session up to this number.</summary>
     public ulong Settled { get; init; }
+
+    /// <summary>Where its keys are among those of its turn.</summary>
+    public ImmutableArray<int> Places { get; internal set; } = [0];
 
     /// <summary>What the turn made of it, if the turn's change is acknowledged.</summary>
     public CommandResult Result { get; internal set; } = CommandResult.Unknown;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
@@ -19,6 +20,8 @@ internal enum CallKind : byte
 /// <summary>One call that waits for its key. <see cref="Result"/> is filled in when it is applied.</summary>
 internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
 {
+    private int _firstIn;
+
     public CallId Id { get; } = id;
 
     public CallKind Kind { get; } = kind;
@@ -51,6 +54,20 @@ internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
 
     /// <summary>The dot that a coordinated write has, of this call or of an earlier one of the same client operation.</summary>
     public Dot Result { get; set; }
+
+    /// <summary>The keys of a call on several; null for a call on one.</summary>
+    public PendingKey[]? Keys { get; set; }
+
+    /// <summary>The states to merge into them.</summary>
+    public ImmutableArray<KeyState> States { get; init; } = [];
+
+    /// <summary>Whether nothing is before it at any of its <see cref="Keys"/>. Where that is so it stays so.</summary>
+    public bool IsFirstEverywhere()
+    {
+        while (_firstIn < Keys!.Length && Keys[_firstIn].IsFree && Keys[_firstIn].Waiting[0] == this)
+            _firstIn++;
+        return _firstIn == Keys.Length;
+    }
 }
 
 /// <summary>
@@ -67,8 +84,11 @@ internal sealed class PendingKey(BucketKey key)
     /// <summary>What is being written; null when nothing is.</summary>
     public SiblingSet? Storing { get; set; }
 
-    /// <summary>The write under way.</summary>
-    public StoreTicket Ticket { get; set; }
+    /// <summary>Whether it is neither being read nor written.</summary>
+    public bool IsFree => Held is not null && Storing is null;
+
+    /// <summary>The other keys of the write under way.</summary>
+    public PendingKey[] StoredWith { get; set; } = [];
 
     /// <summary>Whether the write under way is in the log.</summary>
     public bool Logged { get; set; }

@@ -15,17 +15,33 @@ public sealed partial class Replica
     /// </summary>
     public void OnTurn(CallId call, RingEpoch epoch, KeyTurn turn, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        if (Admit(call, epoch, effects))
-            Enqueue(turn.Key, new PendingCall(call, CallKind.Coordinate, epoch) { Turn = turn }, time, effects);
+        if (!Admit(call, epoch, effects))
+            return;
+        var pending = new PendingCall(call, CallKind.Coordinate, epoch) { Turn = turn };
+        if (turn.Keys is [var only])
+            Enqueue(only.Name, pending, time, effects);
+        else
+            EnqueueTogether(turn.Keys.Select(static key => key.Name), pending, time, effects);
     }
 
-    private WriteRequest? Run(KeyTurn turn, ref SiblingSet next, ReplicaTime time)
+    /// <summary>Makes of the states of a turn's keys what its commands leave; false when the turn was refused.</summary>
+    private bool Run(PendingCall call, Span<SiblingSet> next, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        if (!turn.Reading.IsEmpty)
+        var turn = call.Turn!;
+        for (var i = 0; i < next.Length; i++)
         {
-            _writes.Observe(next, turn.Reading, time);
-            next = Merge(next, turn.Reading, SeenEvents.None);
+            if (!turn.Keys[i].Reading.IsEmpty)
+                next[i] = Receive(next[i], turn.Keys[i].Reading, SeenEvents.None, time);
         }
-        return turn.Run(next, Answers, time);
+
+        turn.Run(next, Answers, time);
+        for (var i = 0; i < next.Length; i++)
+        {
+            if (turn.Keys[i].Write(turn.Bucket.Conflicts) is { } write && !Coordinate(call, write, ref next[i], time, effects))
+                return false;
+        }
+
+        turn.OnMinted(next);
+        return true;
     }
 }

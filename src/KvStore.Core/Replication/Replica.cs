@@ -182,7 +182,7 @@ public sealed partial class Replica
         Meta = Meta with { Tenure = incarnation, LeaseEnd = leaseEnd };
         foreach (var pending in _pending.Values.ToArray())
         {
-            if (pending.Held is not null && pending.Storing is null)
+            if (pending.IsFree)
                 Apply(pending, time, effects);
         }
     }
@@ -302,11 +302,15 @@ public sealed partial class Replica
         _stores.Remove(ticket, out var pending);
         _tenure.OnStored(ticket);
         var stored = pending!.Storing!;
-        (pending.Held, pending.Storing, pending.Logged) = (stored, null, false);
+        var others = pending.StoredWith;
+        (pending.Held, pending.Storing, pending.Logged, pending.StoredWith) = (stored, null, false, []);
+        foreach (var other in others)
+            (other.Held, other.Storing) = (other.Storing, null);
         foreach (var call in pending.InFlight)
             Acknowledge(call, stored, time, effects);
         pending.InFlight.Clear();
         Apply(pending, time, effects);
+        GoOn(others, time, effects);
         _fence.Confirm(Bugs, effects);
     }
 
@@ -320,7 +324,7 @@ public sealed partial class Replica
         {
             foreach (var call in pending.InFlight)
                 Refuse(call, Refusal.StorageLost, effects);
-            foreach (var call in pending.Waiting)
+            foreach (var call in pending.Waiting.Where(call => call.Keys is null || call.Keys[0] == pending))
                 Refuse(call, Refusal.Busy, effects);
         }
 
@@ -347,8 +351,13 @@ public sealed partial class Replica
 
     private void Enqueue(BucketKey key, PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        _calls++;
-        _fence.Enter(call.Epoch);
+        Enter(call);
+        if (Wait(key, call, effects) is { IsFree: true } pending)
+            Apply(pending, time, effects);
+    }
+
+    private PendingKey Wait(BucketKey key, PendingCall call, List<ReplicaEffect> effects)
+    {
         if (!_pending.TryGetValue(key, out var pending))
         {
             _pending.Add(key, pending = new PendingKey(key));
@@ -356,34 +365,35 @@ public sealed partial class Replica
         }
 
         pending.Waiting.Add(call);
-        if (pending.Held is not null && pending.Storing is null)
-            Apply(pending, time, effects);
+        return pending;
     }
 
-    /// <summary>Applies everything that waits for a key, and issues one store for all of it.</summary>
+    /// <summary>Applies everything that waits for a key, up to a call on several, and issues one store for all of it.</summary>
     private void Apply(PendingKey pending, ReplicaTime time, List<ReplicaEffect> effects)
     {
         var held = pending.Held!;
         var next = held;
         var lastMinted = _tenure.LastMinted;
-        var parked = 0;
-        for (var i = 0; i < pending.Waiting.Count; i++)
+        var (parked, taken) = (0, 0);
+        for (; taken < pending.Waiting.Count && pending.Waiting[taken].Keys is null; taken++)
         {
-            var call = pending.Waiting[i];
+            var call = pending.Waiting[taken];
             if (call.Kind == CallKind.Coordinate && _tenure.Current is null)
                 pending.Waiting[parked++] = call;
             else if (ApplyOne(pending, call, ref next, time, effects))
                 pending.InFlight.Add(call);
         }
 
-        pending.Waiting.RemoveRange(parked, pending.Waiting.Count - parked);
+        pending.Waiting.RemoveRange(parked, taken - parked);
         if (parked > 0)
             _tenure.Ask(effects);
         if (!ReferenceEquals(next, held) || pending.InFlight.Exists(static call => call.StandsFor is not null))
-            Store(pending, next.DropExpiredBytes(time.WallMilliseconds), lastMinted, effects);
+            effects.Add(StoreOf(Issue(pending, lastMinted, effects), pending, next.DropExpiredBytes(time.WallMilliseconds), pending.StandsFor));
         else
             AcknowledgeUnchanged(pending, time, effects);
         _tenure.Extend(effects);
+        if (pending.Waiting is [{ Keys: not null } together, ..])
+            ApplyTogether(together, time, effects);
     }
 
     /// <summary>Applies one call; false when it was answered at once.</summary>
@@ -395,11 +405,10 @@ public sealed partial class Replica
             case CallKind.Read:
                 return Answer(call, Meta.AnswerOf(pending.Held!, Bugs), effects);
             case CallKind.Merge:
-                _writes.Observe(next, call.Set!, time);
-                next = Merge(next, call.Set!, call.SeenBySender);
+                next = Receive(next, call.Set!, call.SeenBySender, time);
                 return true;
             case CallKind.Coordinate:
-                return Coordinate(call, ref next, time, effects);
+                return call.Write is { } write ? Coordinate(call, write, ref next, time, effects) : Run(call, new Span<SiblingSet>(ref next), time, effects);
             case CallKind.Drop:
                 if (Role == ReplicaRole.Primary || !pending.MayDrop(next, call) || (call.IfRetired && !IsRetired))
                     return true;
@@ -417,18 +426,17 @@ public sealed partial class Replica
         }
     }
 
-    private SiblingSet Merge(SiblingSet held, SiblingSet arriving, SeenEvents seenBySender)
+    private SiblingSet Receive(SiblingSet held, SiblingSet arriving, SeenEvents seenBySender, ReplicaTime time)
     {
+        _writes.Observe(held, arriving, time);
         if ((Bugs & PlantedBugs.MergeKeepsArriving) != 0)
             return arriving;
         var vouches = Role == ReplicaRole.Primary && (Bugs & PlantedBugs.LateArrivalsAccepted) == 0;
         return SiblingSet.Sync(held, arriving, vouches ? Seen : SeenEvents.None, seenBySender);
     }
 
-    private bool Coordinate(PendingCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    private bool Coordinate(PendingCall call, WriteRequest write, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        if ((call.Write ?? Run(call.Turn!, ref next, time)) is not { } write)
-            return true;
         var seen = Role == ReplicaRole.Primary ? Seen : SeenEvents.None;
         var refusal = _writes.Apply(write, next, _tenure, seen, time, Bugs, out var dot, out var after);
         if (refusal != Refusal.None)
@@ -442,15 +450,22 @@ public sealed partial class Replica
         Role == ReplicaRole.Primary && Meta.IsWhole && set.IsDeadAt(time.WallMilliseconds)
         && (Seen.Covers(set.Context) || (Bugs & PlantedBugs.TombstoneReapedEarly) != 0);
 
-    private void Store(PendingKey pending, SiblingSet next, ulong lastMintedBefore, List<ReplicaEffect> effects)
+    /// <summary>Begins a batch, which answers the calls of this key.</summary>
+    private StoreTicket Issue(PendingKey pending, ulong lastMintedBefore, List<ReplicaEffect> effects)
     {
         var ticket = new StoreTicket(++_lastTicket);
-        (pending.Storing, pending.Ticket) = (next, ticket);
         _stores.Add(ticket, pending);
-        _damaged.Remove(pending.Key);
-        _tree.Update(pending.Key, pending.Held!.Hash, next.Hash, Role, effects);
         _tenure.OnIssued(ticket, lastMintedBefore);
-        effects.Add(new ReplicaEffect.Store(ticket, pending.Key, next, pending.StandsFor));
+        _tree.Grow(Role, effects);
+        return ticket;
+    }
+
+    private ReplicaEffect.Store StoreOf(StoreTicket ticket, PendingKey pending, SiblingSet next, IReadOnlyList<NodeId> standsFor)
+    {
+        pending.Storing = next;
+        _damaged.Remove(pending.Key);
+        _tree.Update(pending.Key, pending.Held!.Hash, next.Hash);
+        return new ReplicaEffect.Store(ticket, pending.Key, next, standsFor);
     }
 
     private void AcknowledgeUnchanged(PendingKey pending, ReplicaTime time, List<ReplicaEffect> effects)
@@ -472,7 +487,7 @@ public sealed partial class Replica
     {
         Leave(call);
         Answers.Remember(call.Turn?.Answers ?? call.Answers, time.Now);
-        var differs = call.Kind == CallKind.Merge && !stored.StateEquals(call.Set!);
+        var differs = call.Set is { } sent && !stored.StateEquals(sent);
         effects.Add(new ReplicaEffect.Stored(call.Id, differs ? stored : null));
     }
 
@@ -480,7 +495,8 @@ public sealed partial class Replica
     private void OnUnreadable(PendingKey pending, ReplicaTime time, List<ReplicaEffect> effects)
     {
         OnDamageFound(pending.Key, effects);
-        foreach (var call in pending.TakeAllButMerges())
+        var ended = pending.TakeAllButMerges();
+        foreach (var call in ended)
         {
             if (call.Kind != CallKind.Read)
                 Refuse(call, Refusal.Unreadable, effects);
@@ -488,6 +504,8 @@ public sealed partial class Replica
                 Answer(call, ReadAnswer.Unreadable, effects);
         }
 
+        foreach (var call in ended)
+            Withdraw(call, time, effects);
         if (pending.Waiting.Count == 0)
         {
             _pending.Remove(pending.Key);
@@ -530,6 +548,12 @@ public sealed partial class Replica
         Leave(call);
         effects.Add(answer);
         return false;
+    }
+
+    private void Enter(PendingCall call)
+    {
+        _calls++;
+        _fence.Enter(call.Epoch);
     }
 
     private void Leave(PendingCall call)

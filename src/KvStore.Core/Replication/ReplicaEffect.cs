@@ -25,8 +25,11 @@ public abstract record ReplicaEffect
     /// <param name="Set">The new state.</param>
     /// <param name="StandsFor">Owners for which this is kept as a hint, to be found again after a restart. Empty on
     /// owners.</param>
-    public sealed record Store(StoreTicket Ticket, BucketKey Key, SiblingSet Set, IReadOnlyList<NodeId> StandsFor)
-        : ReplicaEffect;
+    public sealed record Store(StoreTicket Ticket, BucketKey Key, SiblingSet Set, IReadOnlyList<NodeId> StandsFor) : ReplicaEffect
+    {
+        /// <summary>Whether the next effect is a store with the same ticket: they go into one batch, which is answered once.</summary>
+        public bool IsFollowed { get; init; }
+    }
 
     /// <summary>Write what the replica keeps beside the data, in order with the stores. Nobody waits for it.</summary>
     public sealed record SaveMeta(ReplicaMeta Meta) : ReplicaEffect;

@@ -22,10 +22,15 @@ internal sealed class ReplicaTree(HashTree tree)
             effects.Add(new ReplicaEffect.RebuildTree(Current));
     }
 
-    /// <summary>A key's state changed; a tree that has become too small for its keys is rebuilt a level deeper.</summary>
-    public void Update(BucketKey key, ulong before, ulong after, ReplicaRole role, List<ReplicaEffect> effects)
+    /// <summary>A key's state changed.</summary>
+    public void Update(BucketKey key, ulong before, ulong after) => Current.Update(Token.Of(key), before, after);
+
+    /// <summary>
+    /// A tree that has become too small for its keys is rebuilt a level deeper. Asked before a store: its scan does not see that store, so the new tree has to
+    /// be the one that is told of it.
+    /// </summary>
+    public void Grow(ReplicaRole role, List<ReplicaEffect> effects)
     {
-        Current.Update(Token.Of(key), before, after);
         if (Current is { IsComplete: true, IsCrowded: true })
             Rebuild(role, effects, Current.Depth + 1);
     }

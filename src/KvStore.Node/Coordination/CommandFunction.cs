@@ -1,30 +1,22 @@
-using System.Buffers;
 using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Homes;
 
 namespace KvStore.Node.Coordination;
 
-/// <summary>A command as its key's turn runs it.</summary>
-internal sealed class CommandFunction(KeyCommand command, ulong random, int maxValueBytes) : IKeyFunction
+/// <summary>A command as the turn of its keys runs it.</summary>
+internal sealed class CommandFunction(SentCommand command, ulong random, int maxValueBytes) : IKeyFunction
 {
-    public ReadOnlyMemory<byte> Run(ref KeyContent content, long wallMilliseconds, out bool hasChanged)
-    {
-        var held = new Held(content.Exists, content.Bytes, content.ExpiresAt);
-        var decision = command.Run(held, new Circumstances(wallMilliseconds, random, maxValueBytes));
-        hasChanged = decision.Change is not null;
-        if (decision.Change is { } change)
-        {
-            var after = change.After(held);
-            content = new KeyContent(after.Exists, after.Bytes, after.ExpiresAt);
-        }
-        return Encode(decision.Answer);
-    }
+    public bool NeedsRoom => command.Command.NeedsRoom;
 
-    private static ReadOnlyMemory<byte> Encode(Answer answer)
+    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds)
     {
-        var bytes = new ArrayBufferWriter<byte>(16);
-        AnswerCodec.Write(bytes, answer);
-        return bytes.WrittenMemory;
+        var keys = new Held?[found.Length];
+        for (var i = 0; i < keys.Length; i++) keys[i] = new Held(found[i].Exists, found[i].Bytes, found[i].ExpiresAt) { Stamp = found[i].Stamp };
+        var answer = command.Run(keys, new Circumstances(wallMilliseconds, random, maxValueBytes));
+        for (var i = 0; i < keys.Length; i++)
+        {
+            if (keys[i] is { } after) made[i] = new KeyContent(after.Exists, after.Bytes, after.ExpiresAt);
+        }
+        return answer;
     }
 }

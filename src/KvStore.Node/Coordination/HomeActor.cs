@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Homes;
@@ -58,8 +56,8 @@ public sealed class HomeActor : UntypedActor
                 OnRun(run);
                 break;
             case QuorumTurn.Ended m:
-                Leave(m.Calls);
-                _home.OnTurnEnded(m.Key, m.IsDone, m.ReadAt, View(), _effects);
+                Leave(m.Turn.Calls.Count);
+                _home.OnTurnEnded(m.Turn, m.IsDone, m.ReadAt, View(), _effects);
                 break;
             case ReplicaProtocol.AskHome m:
                 _askers[(m.From, m.For)] = Sender;
@@ -89,26 +87,22 @@ public sealed class HomeActor : UntypedActor
     {
         _taken++;
         var request = run.Request;
-        if (!InvocationCodec.TryRead(request.Invocation, out var invocation))
+        if (!SentCommand.TryRead(request, out var sent, out var why))
         {
-            Refuse(request, "The command is damaged. Nothing was done.");
+            Refuse(request, why);
         }
-        else if (!CommandList.TryParse(invocation, out var command, out var wrong))
+        else if (sent.Keys.Length > 1 && !sent.Keys.All(key => run.Bucket.KeepsTogether(request.Key.Key, key.Key)))
         {
-            Refuse(request, wrong.Text);
-        }
-        else if (command is not KeyCommand ofKey)
-        {
-            Refuse(request, $"{invocation.Name} is no command on one key. Nothing was done.");
+            Refuse(request, "The keys of the command do not live together. Nothing was done.");
         }
         else
         {
-            var call = new HomeCall(request, new CommandFunction(ofKey, Draw(request.Request), _context.MaxValueBytes), Now + request.Budget, Sender)
+            var call = new HomeCall(request, new CommandFunction(sent, Draw(request.Request), _context.MaxValueBytes), Now + request.Budget, Sender)
             {
                 IsRepeat = request.IsRepeat,
                 Settled = request.Settled,
             };
-            _home.OnCall(request.Key, run.Bucket, call, View(), _effects);
+            _home.OnCall(sent.Keys, run.Bucket, call, View(), _effects);
         }
     }
 
@@ -138,15 +132,15 @@ public sealed class HomeActor : UntypedActor
     /// <summary>What was sent to a bucket that was dropped or emptied meanwhile must not get into what is now.</summary>
     private void Begin(KeyTurn turn, bool reads)
     {
-        if (_ring!.Buckets.Find(turn.Key.Bucket)?.CreatedAt == turn.Bucket.CreatedAt)
+        if (_ring!.Buckets.Find(turn.Bucket.Name)?.CreatedAt == turn.Bucket.CreatedAt)
         {
             _context.Requests.OnStarted("turn");
-            Context.ActorOf(QuorumTurn.Props(_context, _ring.PreferenceList(turn.Key, turn.Bucket.Quorum.N), turn, reads));
+            Context.ActorOf(QuorumTurn.Props(_context, _ring.PreferenceList(_partition, turn.Bucket.Quorum.N), turn, reads));
             return;
         }
         foreach (var call in turn.Calls) ((HomeCall)call).Tell(CommandResult.NotDone, CommandFailure.StaleRing);
         Leave(turn.Calls.Count);
-        _home.OnTurnEnded(turn.Key, isDone: false, readAt: null, View(), _effects);
+        _home.OnTurnEnded(turn, isDone: false, readAt: null, View(), _effects);
     }
 
     private void Perform(HomeEffect effect)

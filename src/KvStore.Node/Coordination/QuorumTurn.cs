@@ -13,7 +13,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// One turn of a key: reads from R owners if it has to, has this node's replica run the commands, sends the change to the others and answers all callers at W.
+/// One turn: reads from R owners if it has to, has this node's replica run the commands, sends the change to the others and answers all callers at W.
 /// Carries out what a <see cref="GetOperation"/> and then a <see cref="PutOperation"/> ask for. Parent: the key's home, which hears when the callers have
 /// their answers; the actor lives on until every owner has the change or a hint.
 /// </summary>
@@ -55,8 +55,7 @@ public sealed class QuorumTurn : UntypedActor
         if (_reads)
         {
             _readAt = Now;
-            _reading = new TurnReading(_context, _plan, _turn, Self, Rest);
-            _reading.Start();
+            _reading = new TurnReading(_context, _plan, _turn, Self);
             OnReading();
         }
         else
@@ -71,21 +70,23 @@ public sealed class QuorumTurn : UntypedActor
         _context.Alarms.Cancel(_hedge);
         _context.Alarms.Cancel(_timeout);
         // After a failure the callers hear at their deadlines, and the key goes on.
-        if (!_isAnswered) Context.Parent.Tell(new Ended(_turn.Key, _turn.Calls.Count, IsDone: false, ReadAt: null));
+        if (!_isAnswered) Context.Parent.Tell(new Ended(_turn, IsDone: false, ReadAt: null));
     }
 
     protected override void OnReceive(object message)
     {
-        if (_reading is not null)
+        if (message is Tagged read)
         {
-            _reading.On(message);
+            // Owners may answer after enough others have.
+            if (_reading is null) return;
+            _reading.On(read);
             OnReading();
             return;
         }
         switch (message)
         {
             case ReplicaActor.ReplicaMinted m:
-                _changesNothing = m.Dot == default && !_turn.HasRecalled;
+                _changesNothing = _turn.States.IsEmpty;
                 if (_changesNothing) Tell(_readAt);
                 else _put!.OnMinted(m.Dot, m.Set, _effects);
                 break;
@@ -114,12 +115,13 @@ public sealed class QuorumTurn : UntypedActor
 
     private void OnReading()
     {
-        if (_reading!.Outcome is not { } outcome) return;
+        _reading!.GoOn(Rest);
+        if (_reading.Outcome is not { } outcome) return;
         _reading.Stop();
         _plan = _reading.Plan;
         _reading = null;
-        if (outcome == GetResult.Done) Write();
-        else Fail(CommandResult.NotDone, CommandFailure.TooFewOwners);
+        if (outcome == CommandFailure.None) Write();
+        else Fail(CommandResult.NotDone, outcome);
     }
 
     private void Write()
@@ -137,7 +139,7 @@ public sealed class QuorumTurn : UntypedActor
     /// <summary>Goes on under the newer ring, unless the bucket was dropped or emptied meanwhile: what was of it must not get into what is now.</summary>
     private void OnRing(Ring ring)
     {
-        if (ring.Buckets.Admits(_turn.Key.Bucket, _plan.Epoch)) _put!.OnPlan(ring.PreferenceList(_turn.Key, _quorum.N), _effects);
+        if (ring.Buckets.Admits(_turn.Bucket.Name, _plan.Epoch)) _put!.OnPlan(ring.PreferenceList(_plan.Partition, _quorum.N), _effects);
         else _put!.OnTimeout(_effects);
     }
 
@@ -156,9 +158,10 @@ public sealed class QuorumTurn : UntypedActor
                 break;
             case PutEffect.Send send:
                 _context.ReplicaOf(send.Node, _plan.Partition, send.Epoch).Tell(
-                    new ReplicaProtocol.StoreReplica(send.Epoch, _plan.Partition, _turn.Key, send.Set, send.StandsFor, Rest)
+                    new ReplicaProtocol.StoreReplica(send.Epoch, _plan.Partition, _turn.States[0].Key, _turn.States[0].Set, send.StandsFor, Rest)
                     {
                         Answers = _turn.Answers,
+                        Others = _turn.States[1..],
                     });
                 break;
             case PutEffect.StartTimer timer:
@@ -174,7 +177,7 @@ public sealed class QuorumTurn : UntypedActor
                 _context.RingOwner.Tell(new RingCommands.AwaitEpoch(_refusedBy, refresh.AtLeast));
                 break;
             case PutEffect.LeaveHint hint:
-                _context.Hints.Tell(new HintActor.KeepHint(hint.Owner, _plan.Partition, _turn.Key, hint.Set.ValueBytes()));
+                foreach (var (key, set) in _turn.States) _context.Hints.Tell(new HintActor.KeepHint(hint.Owner, _plan.Partition, key, set.ValueBytes()));
                 break;
             case PutEffect.MarkDirty dirty:
                 _context.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(_plan.Partition, dirty.Owner));
@@ -218,7 +221,7 @@ public sealed class QuorumTurn : UntypedActor
     private void Tell(CommandResult result, CommandFailure failure)
     {
         if (_isAnswered) return;
-        foreach (var call in _turn.Calls) ((HomeCall)call).Tell(result, failure);
+        foreach (var call in _turn.Calls) ((HomeCall)call).Tell(result, _turn.FailureOf(call, failure));
         OnAnswered(result, readAt: null);
     }
 
@@ -226,13 +229,12 @@ public sealed class QuorumTurn : UntypedActor
     {
         _isAnswered = true;
         RequestCounters.OnTurn(result, Now - _began);
-        Context.Parent.Tell(new Ended(_turn.Key, _turn.Calls.Count, result == CommandResult.Done, readAt));
+        Context.Parent.Tell(new Ended(_turn, result == CommandResult.Done, readAt));
     }
 
     /// <summary>To the parent: the callers have their answers, and the key's next turn may begin.</summary>
-    /// <param name="Key">Whose turn it was.</param>
-    /// <param name="Calls">How many there were.</param>
+    /// <param name="Turn">Which.</param>
     /// <param name="IsDone">Whether its change is acknowledged, if there was one.</param>
     /// <param name="ReadAt">When it was asked what R owners have now said; null when they have not, or were not asked.</param>
-    internal sealed record Ended(BucketKey Key, int Calls, bool IsDone, TimeSpan? ReadAt) : ILocalMessage;
+    internal sealed record Ended(KeyTurn Turn, bool IsDone, TimeSpan? ReadAt) : ILocalMessage;
 }

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
-using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -88,12 +86,11 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
 
     private void OnRun(ClientProtocol.RunCommand run)
     {
-        if (!InvocationCodec.TryRead(run.Invocation, out var invocation)) Refuse(run, "The command is damaged. Nothing was done.");
-        else if (!CommandList.TryParse(invocation, out var command, out var wrong)) Refuse(run, wrong.Text);
-        else if (command is not KeyCommand ofKey) Refuse(run, $"{invocation.Name} is no command on one key. Nothing was done.");
+        if (!SentCommand.TryRead(run, out var sent, out var why)) Refuse(run, why);
+        else if (sent.Keys.Length > 1) Refuse(run, "In a strong bucket a command has one key. Nothing was done.");
         else
         {
-            Add(run.Key, new RegisterRequest(run.Request, new RegisterFunction(ofKey, _context.MaxValueBytes), Now + run.Budget)
+            Add(run.Key, new RegisterRequest(run.Request, new RegisterFunction(sent, _context.MaxValueBytes), Now + run.Budget)
             {
                 IsRepeat = run.IsRepeat,
                 Settled = run.Settled,

@@ -1,121 +1,62 @@
 using Akka.Actor;
 using KvStore.Core.Coordination;
 using KvStore.Core.Homes;
-using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Node.Membership;
-using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// What a turn begins with: the merged state of R whole owners, or, where so many can't be reached, what the bucket's numbers admit. Owned by the turn's actor,
-/// which hands every message to it until there is an outcome. It repairs nothing: the turn's change goes to every owner.
+/// What a turn begins with: a <see cref="KeyReading"/> for each of its keys that needs one, some at a time. Owned by the turn's actor, which hands it what
+/// comes <see cref="Tagged"/> until there is an outcome.
 /// </summary>
-internal sealed class TurnReading(RequestContext context, PreferenceList plan, KeyTurn turn, IActorRef self, TimeSpan patience)
+internal sealed class TurnReading(RequestContext context, PreferenceList plan, KeyTurn turn, IActorRef self)
 {
-    private readonly List<GetEffect> _effects = [];
-    private GetOperation _get = null!;
-    private NodeId _refusedBy;
-    private Alarm? _hedge;
-    private Alarm? _deadline;
-    private bool _isSloppy;
+    /// <summary>So many values of the usual largest size have room on a link.</summary>
+    private const int AtOnce = 16;
 
-    /// <summary>Null until it has ended.</summary>
-    public GetResult? Outcome { get; private set; }
+    private readonly Dictionary<long, KeyReading> _open = [];
+    private int _next;
+    private long _bytes;
+
+    /// <summary>Null until it has ended; <see cref="CommandFailure.None"/> when all is read.</summary>
+    public CommandFailure? Outcome { get; private set; }
 
     /// <summary>By the newest ring that it has met.</summary>
     public PreferenceList Plan { get; private set; } = plan;
 
-    public void Start()
+    public void GoOn(TimeSpan patience)
     {
-        var quorum = turn.Bucket.Quorum;
-        var strict = Quorum.Create(quorum.N, quorum.R, quorum.W, quorum.PR, quorum.PW, quorum.DW, sloppy: false);
-        var options = new ReadOptions
+        for (; Outcome is null && _open.Count < AtOnce && _next < turn.Keys.Length; _next++)
         {
-            Deadline = patience,
-            HedgeAfter = context.Timeouts.Hedge,
-            ReplaceAfter = context.Timeouts.Replica,
-            AskFirst = turn.Repeats.IsEmpty ? quorum.R : int.MaxValue,
-            Nearest = context.Self,
-        };
-        _get = new GetOperation(Plan, _isSloppy ? quorum : strict, context.IsReachable, options);
-        _get.Start(_effects);
-        Perform();
+            if (!turn.Keys[_next].NeedsReading) continue;
+            var reading = new KeyReading(context, Plan, turn, turn.Keys[_next], new TaggedRef(self, _next), patience);
+            _open.Add(_next, reading);
+            reading.Start();
+            Look(_next, reading);
+        }
+        if (_open.Count == 0) Outcome ??= CommandFailure.None;
+    }
+
+    public void On(Tagged message)
+    {
+        if (!_open.TryGetValue(message.Tag, out var reading)) return;
+        reading.On(message.Answer);
+        Look((int)message.Tag, reading);
     }
 
     public void Stop()
     {
-        context.Alarms.Cancel(_hedge);
-        context.Alarms.Cancel(_deadline);
+        foreach (var reading in _open.Values) reading.Stop();
     }
 
-    public void On(object message)
+    private void Look(int place, KeyReading reading)
     {
-        switch (message)
-        {
-            case ReplicaProtocol.ReplicaRead m:
-                turn.Heard.AddRange(m.Answers);
-                _get.OnAnswer(m.Node, m.Answer, _effects);
-                break;
-            case ReplicaProtocol.ReplicaRefused m:
-                _refusedBy = m.Node;
-                _get.OnRefused(m.Node, m.Refusal, m.Epoch, _effects);
-                break;
-            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(turn.Key.Bucket, Plan.Epoch):
-                Plan = m.Ring.PreferenceList(turn.Key, Plan.N);
-                _get.OnPlan(Plan, _effects);
-                break;
-            case CurrentRing.RingChanged:
-                _get.OnTimeout(_effects);
-                break;
-            case Alarm alarm:
-                if (alarm == _hedge) _get.OnHedge(_effects);
-                else if (alarm == _deadline) _get.OnTimeout(_effects);
-                break;
-        }
-        Perform();
-    }
-
-    private void Perform()
-    {
-        for (var i = 0; i < _effects.Count && Outcome is null; i++) Perform(_effects[i]);
-        _effects.Clear();
-    }
-
-    private void Perform(GetEffect effect)
-    {
-        switch (effect)
-        {
-            case GetEffect.Ask ask:
-                context.ReplicaOf(ask.Node, Plan.Partition, ask.Epoch).Tell(
-                    new ReplicaProtocol.ReadReplica(ask.Epoch, Plan.Partition, turn.Key, patience) { Repeats = turn.Repeats }, self);
-                break;
-            case GetEffect.StartTimer timer:
-                context.Alarms.Set(ref _deadline, timer.After, self);
-                break;
-            case GetEffect.StartHedgeTimer timer:
-                context.Alarms.Set(ref _hedge, timer.After, self);
-                break;
-            case GetEffect.RefreshRing refresh:
-                context.RingOwner.Tell(new RingCommands.AwaitEpoch(_refusedBy, refresh.AtLeast), self);
-                break;
-            case GetEffect.Reply reply:
-                OnReply(reply.Outcome);
-                break;
-        }
-    }
-
-    private void OnReply(GetOutcome outcome)
-    {
-        if (outcome.Result == GetResult.QuorumImpossible && !_isSloppy && turn.Bucket.Quorum.Sloppy)
-        {
-            _isSloppy = true;
-            _effects.Clear();
-            Start();
-            return;
-        }
-        turn.Reading = outcome.State;
-        Outcome = outcome.Result;
+        if (reading.Outcome is not { } outcome) return;
+        reading.Stop();
+        _open.Remove(place);
+        if (reading.Plan.Epoch > Plan.Epoch) Plan = reading.Plan;
+        _bytes += turn.Keys[place].Reading.ValueBytes();
+        if (outcome != GetResult.Done) Outcome = CommandFailure.TooFewOwners;
+        else if (_bytes > KeyTurn.MostRead) Outcome = CommandFailure.TooMuch;
     }
 }

@@ -43,8 +43,9 @@ public sealed class HintActor : ReceiveActor, IWithTimers
         _life = context.Disk.NextLife();
         // What the deliveries of an earlier life still say may be in the mailbox.
         _book = new HintBook(context.Settings.Keeping, (ulong)_life << 40);
-        Receive<ReplicaProtocol.StoreReplica>(m => Admit(m, m.StandsFor, m.Partition, m.Key, SizeOf(m.Set.ValueBytes())));
-        Receive<ReplicaActor.MintReplica>(m => Admit(m, m.StandsFor, m.Partition, m.Key, SizeOf(m.Write.Value.Length)));
+        Receive<ReplicaProtocol.StoreReplica>(m => Admit(
+            m, m.StandsFor, m.Partition, [(m.Key, m.Set.ValueBytes()), .. m.Others.Select(other => (other.Key, other.Set.ValueBytes()))]));
+        Receive<ReplicaActor.MintReplica>(m => Admit(m, m.StandsFor, m.Partition, [(m.Key, m.Write.Value.Length)]));
         Receive<KeepHint>(OnKeep);
         Receive<CopyStored>(OnStored);
         Receive<HintDelivery.Delivered>(OnDelivered);
@@ -85,18 +86,18 @@ public sealed class HintActor : ReceiveActor, IWithTimers
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    /// <summary>A copy for somebody else: booked, then on to the replica, which answers the sender.</summary>
-    private void Admit(object request, NodeId? standsFor, PartitionId partition, BucketKey key, int bytes)
+    /// <summary>Copies for somebody else: booked, then on to the replica, which answers the sender.</summary>
+    private void Admit(object request, NodeId? standsFor, PartitionId partition, (BucketKey Key, long ValueBytes)[] copies)
     {
         if (standsFor is not { } owner)
         {
             _context.Replicas.Forward(request);
             return;
         }
-        var id = new HintId(owner, partition, Own(key));
+        var kept = Array.ConvertAll(copies, copy => new CopyStored(new HintId(owner, partition, Own(copy.Key)), SizeOf(copy.ValueBytes)));
         if (!IsReady) Refuse(Core.Coordination.Refusal.NotReady);
-        else if (_book.TryKeep(id, bytes, counts: true, Now, _effects))
-            _context.Replicas.Tell(request, new KeptCopyRef(Sender, Self, new CopyStored(id, bytes)));
+        else if (kept.All(copy => _book.TryKeep(copy.Hint, copy.Bytes, counts: true, Now, _effects)))
+            _context.Replicas.Tell(request, new KeptCopyRef(Sender, Self, kept));
         else Refuse(Core.Coordination.Refusal.Busy);
         Perform();
     }

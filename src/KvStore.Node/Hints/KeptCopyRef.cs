@@ -6,7 +6,7 @@ namespace KvStore.Node.Hints;
 /// <summary>
 /// Where the replica's answer about a booked copy goes: on to who asked for it, and before that, if it is stored, to the hint actor. Any thread.
 /// </summary>
-internal sealed class KeptCopyRef(IActorRef asker, IActorRef hints, HintActor.CopyStored stored) : MinimalActorRef
+internal sealed class KeptCopyRef(IActorRef asker, IActorRef hints, HintActor.CopyStored[] copies) : MinimalActorRef
 {
     public override ActorPath Path => hints.Path / "kept-copy";
 
@@ -14,7 +14,10 @@ internal sealed class KeptCopyRef(IActorRef asker, IActorRef hints, HintActor.Co
 
     protected override void TellInternal(object message, IActorRef? sender)
     {
-        if (message is ReplicaProtocol.ReplicaStored) hints.Tell(stored, ActorRefs.NoSender);
+        if (message is ReplicaProtocol.ReplicaStored)
+        {
+            foreach (var stored in copies) hints.Tell(stored, ActorRefs.NoSender);
+        }
         asker.Tell(message, sender);
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Homes;
@@ -138,15 +139,16 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
 
     private void OnTurn(RunTurn m)
     {
-        if (!Admits(m, isWrite: true)) return;
+        if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && !m.Turn.NeedsRoom)) return;
         _replica!.OnTurn(NewCall(), m.Epoch, m.Turn, Now, _effects);
         Perform();
     }
 
     private void OnStore(ReplicaProtocol.StoreReplica m)
     {
-        if (!Admits(m, isWrite: true, IsDeleted(m.Set))) return;
-        _replica!.OnMerge(NewCall(), m.Epoch, m.Key, m.Set, m.StandsFor, Now, _effects, m.Answers);
+        if (!Admits(m, isWrite: true, IsDeleted(m.Set) && m.Others.All(static other => IsDeleted(other.Set)))) return;
+        if (m.Others.IsEmpty) _replica!.OnMerge(NewCall(), m.Epoch, m.Key, m.Set, m.StandsFor, Now, _effects, m.Answers);
+        else _replica!.OnMergeTogether(NewCall(), m.Epoch, [new KeyState(m.Key, m.Set), .. m.Others], m.StandsFor, m.Answers, Now, _effects);
         Perform();
     }
 

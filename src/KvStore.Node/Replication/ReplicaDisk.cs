@@ -26,6 +26,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     private readonly SortedDictionary<long, ReplicaEffect> _promised = [];
     private readonly Dictionary<long, HashTree> _scans = [];
+    private readonly List<StorageProtocol.DataWrite> _batch = [];
     private long _lastTag;
     private bool _isMissed;
 
@@ -87,15 +88,15 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         // Not "null : bytes": that null would be an empty value, and not the absence of one.
         ReadOnlyMemory<byte>? bytes = null;
         if (!store.Set.IsEmpty) bytes = BytesOf(store.Set);
-        var state = new StorageProtocol.DataWrite(DataKeys.State(partition, store.Key), bytes);
-        StorageProtocol.DataWrite[] writes = [state];
-        if (store.StandsFor.Count > 0)
+        _batch.Add(new StorageProtocol.DataWrite(DataKeys.State(partition, store.Key), bytes));
+        for (var i = 0; i < store.StandsFor.Count; i++)
         {
-            var hint = new HintRecord(wallMilliseconds, state.Value?.Length ?? 0, Counts: true).ToBytes();
-            writes = [state, .. store.StandsFor.Select(owner =>
-                new StorageProtocol.DataWrite(DataKeys.Hint(new HintId(owner, partition, store.Key)), hint))];
+            var hint = new HintRecord(wallMilliseconds, bytes?.Length ?? 0, Counts: true).ToBytes();
+            _batch.Add(new StorageProtocol.DataWrite(DataKeys.Hint(new HintId(store.StandsFor[i], partition, store.Key)), hint));
         }
-        Send(store.Ticket.Value, writes, synced: false, wantsLogged);
+        if (store.IsFollowed) return;
+        Send(store.Ticket.Value, [.. _batch], synced: false, wantsLogged);
+        _batch.Clear();
     }
 
     /// <summary>In order with the stores; nobody waits for it.</summary>

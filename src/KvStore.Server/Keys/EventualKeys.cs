@@ -11,13 +11,9 @@ namespace KvStore.Server.Keys;
 /// <summary>Buckets of siblings and of the last writer. Of several siblings the latest is shown, and counted as a conflict.</summary>
 internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy policy, Func<Ring> ring, DoorMetrics metrics) : IKeySpace
 {
-    public async Task<Outcome<Held>> Read(BucketKey key, CancellationToken cancelled)
-    {
-        var answer = await gateway.Ask(gateway.Get(key), cancelled);
-        return answer is ClientProtocol.GetDone { Result: GetResult.Done } done
-            ? Show(done.State, gateway.CircumstancesNow().Now)
-            : Problems.OfRead(answer);
-    }
+    public Task<Outcome<Held>> Read(BucketKey key, CancellationToken cancelled) => Read(gateway.Get(key), cancelled);
+
+    public Task<Outcome<Held>> ReadMonotonic(BucketKey key, CancellationToken cancelled) => Read(gateway.Get(key) with { Monotonic = true }, cancelled);
 
     /// <summary>
     /// What looks at the key before it writes is run where the key lives, as soon as every node can do that. Before, two ports may decide on the same value.
@@ -40,6 +36,14 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
         var put = gateway.Put(key, after.BytesOrNull) with { ExpiresAt = after.ExpiresAt };
         if (found is not null) put = put with { Mode = WriteMode.WithContext, Context = found.Context };
         return Problems.OfWrite(await gateway.Ask(put, cancelled), command.IsRepeatable) is { } problem ? problem : decision.Answer;
+    }
+
+    private async Task<Outcome<Held>> Read(ClientProtocol.Get get, CancellationToken cancelled)
+    {
+        var answer = await gateway.Ask(get, cancelled);
+        return answer is ClientProtocol.GetDone { Result: GetResult.Done } done
+            ? Show(done.State, gateway.CircumstancesNow().Now) with { Stamp = done.State.Hash }
+            : Problems.OfRead(answer);
     }
 
     private Held Show(SiblingSet state, long now)

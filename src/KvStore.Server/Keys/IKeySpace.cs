@@ -11,6 +11,9 @@ public interface IKeySpace
 {
     Task<Outcome<Held>> Read(BucketKey key, CancellationToken cancelled);
 
+    /// <summary>What the key holds, with its stamp or version, such that no later read finds anything older.</summary>
+    Task<Outcome<Held>> ReadMonotonic(BucketKey key, CancellationToken cancelled) => Read(key, cancelled);
+
     /// <summary>Has the command look at the key and decide, and writes what it made.</summary>
     /// <param name="key">The key.</param>
     /// <param name="command">What the client wants.</param>

@@ -17,6 +17,9 @@ public sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, Fu
     /// <summary>The keys as they are, for doors that know versions.</summary>
     internal VersionedKeys Versions { get; } = new(gateway);
 
+    /// <summary>Keys that are worked on at one moment.</summary>
+    internal JointKeys Together { get; } = new(gateway, ring);
+
     public BucketChanges Changes => changes;
 
     public Ring Ring => ring();

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
+using KvStore.Core.Homes;
 using KvStore.Core.Registers;
 using KvStore.Wire;
 
@@ -59,6 +60,8 @@ internal static class Problems
             : new Problem("UNKNOWN", "the command was done, and this node cannot read its answer: read the key to find out"),
         ClientProtocol.CommandDone { Failure: CommandFailure.TooLarge } => Problem.Wrong(
             "the key with all its siblings would be too large; nothing was changed. Read it (KV.GET), merge, and write with that context."),
+        ClientProtocol.CommandDone { Result: CommandResult.NotDone, Failure: CommandFailure.TooMuch } => Problem.Wrong(
+            $"{Why(CommandFailure.TooMuch)}; nothing was changed. Name fewer keys at a time."),
         ClientProtocol.CommandDone { Result: CommandResult.NotDone } not => new Problem("TRYAGAIN", $"{Why(not.Failure)}; nothing was changed, try again"),
         ClientProtocol.CommandDone unknown => new Problem(
             "UNKNOWN", $"{Why(unknown.Failure)}; the command may or may not have been done: read the key to find out"),
@@ -111,6 +114,7 @@ internal static class Problems
         CommandFailure.Contention => "other clients were faster until the deadline",
         CommandFailure.StaleRing => "the ring has just changed",
         CommandFailure.Unreachable => "the node that was to run the command can't be reached",
+        CommandFailure.TooMuch => $"at one moment at most {KeyTurn.MostRead} bytes of values are read, and {KeyTurn.MostWritten} written",
         CommandFailure.Forgotten => "the connection broke while the command was on its way, and nobody remembers it",
         _ => throw new UnreachableException(),
     };

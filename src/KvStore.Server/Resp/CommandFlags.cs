@@ -19,4 +19,7 @@ public enum CommandFlags
 
     /// <summary>Touches keys that it does not name: runs after all before it on the connection, and before all after it.</summary>
     TouchesAnyKey = 32,
+
+    /// <summary>Its second argument says how many keys follow.</summary>
+    CountsKeys = 64,
 }

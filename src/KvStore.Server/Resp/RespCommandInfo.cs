@@ -1,4 +1,5 @@
 using KvStore.Commands;
+using KvStore.Server.Keys;
 
 namespace KvStore.Server.Resp;
 
@@ -15,6 +16,15 @@ public sealed record RespCommandInfo(
     string Name, int Arity, KeyRange Keys, CommandFlags Flags, Fidelity InEventual, Fidelity InStrong, string Summary,
     Func<RespRequest, ValueTask<RespAnswer>> Execute)
 {
+    /// <summary>What travels to the home of its keys when it is a part of a transaction; null for a command that can't run there.</summary>
+    public Func<RespRequest, ValueTask<Outcome<Invocation>>>? Resolve { get; init; }
+
+    /// <summary>Which of these arguments are keys.</summary>
+    public KeyRange KeysAmong(IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
+        Has(CommandFlags.CountsKeys) && Words.TryInteger(arguments[1], out var count) && count > 0 && count <= arguments.Count - 2
+            ? new KeyRange(3, 2 + (int)count, 1)
+            : Keys;
+
     /// <summary>Whether the number of arguments, the name counted, is one that the command takes.</summary>
     public bool Takes(int count) => Arity >= 0 ? count == Arity : count >= -Arity;
 

@@ -104,7 +104,7 @@ public sealed class RespConnectionHandler(RespDoor door, RespLimits limits, Door
         RespSession session, PipeReader input, RespPipeline pipeline, CancellationToken stopping, CancellationToken gone)
     {
         var reader = new RespCommandReader(session.IsAuthenticated ? limits : RespLimits.BeforeAuthentication);
-        var (wasAuthenticated, transaction) = (session.IsAuthenticated, new RefusedTransaction());
+        var wasAuthenticated = session.IsAuthenticated;
         while (true)
         {
             var read = await input.ReadAsync(gone);
@@ -113,7 +113,7 @@ public sealed class RespConnectionHandler(RespDoor door, RespLimits limits, Door
             {
                 while (!stopping.IsCancellationRequested && reader.TryRead(ref buffer, out var command))
                 {
-                    if (!await pipeline.Begin(command, transaction.Refuse(command, isFollowed: !buffer.IsEmpty), gone)) return;
+                    if (!await pipeline.Begin(command, gone)) return;
                     if (session.IsAuthenticated == wasAuthenticated) continue;
                     wasAuthenticated = session.IsAuthenticated;
                     reader = new RespCommandReader(wasAuthenticated ? limits : RespLimits.BeforeAuthentication);

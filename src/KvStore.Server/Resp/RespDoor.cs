@@ -36,7 +36,7 @@ public sealed class RespDoor
         [
             .. ConnectionCommands.All(this), .. TopologyCommands.All(), .. ServerCommands.All(this), .. MonitoringCommands.All(this),
             .. KeyCommands.All(keys), .. ManyKeyCommands.All(keys), MemoryCommand.Of(keys), .. ListingCommands.All(spaces), .. VersionCommands.All(keys),
-            .. RefusedCommands.All(),
+            .. TransactionCommands.All(keys), .. RefusedCommands.All(),
         ]);
     }
 

@@ -47,24 +47,28 @@ internal sealed class RespPipeline(
 
     /// <summary>Begins a command; waits while there are too many. False when no more may come: the connection ends after this one.</summary>
     /// <param name="command">The next one.</param>
-    /// <param name="unwanted">What to answer in its place; null to carry it out.</param>
     /// <param name="closed">Ends the wait.</param>
     /// <exception cref="ConnectionAbortedException">The client does not read what it is answered.</exception>
-    public async ValueTask<bool> Begin(RespCommand command, RespReply.Error? unwanted, CancellationToken closed)
+    public async ValueTask<bool> Begin(RespCommand command, CancellationToken closed)
     {
         var info = commands.Admit(command, session, out var refused);
         // Whatever waits for room waits without a value that will be refused anyway.
-        if ((refused ?? unwanted ?? TooLarge(info!, command.Arguments)) is { } refusal)
+        refused ??= TooLarge(info!, command.Arguments);
+        var open = session.Transaction is { IsOpen: true } ? session.Transaction : null;
+        if ((open?.Take(command, info, refused) ?? refused) is { } reply)
         {
-            var size = CommandSize + refusal.Size;
+            var size = CommandSize + reply.Size;
             await Take(size, closed);
-            return Enqueue(NewUnderWay(info?.Name ?? "unknown", Task.FromResult<RespAnswer>(refusal), size));
+            return Enqueue(NewUnderWay(info?.Name ?? "unknown", Task.FromResult<RespAnswer>(reply), size));
         }
 
+        var ended = command.Name == "EXEC" ? open : null;
+        if (ended is not null) session.Transaction = null;
         // Each takes its share at least, so that no more than may be under way have room.
-        var bytes = Math.Max(limits.MaxBytesUnderWay / limits.MaxUnderWay, BytesOf(command.Arguments) + MostOfReply(info!, command.Arguments.Count));
+        var bytes = Math.Max(
+            limits.MaxBytesUnderWay / limits.MaxUnderWay, ended is null ? BytesOf(command.Arguments) + MostOfReply(info!, command.Arguments) : MostOf(ended));
         await Take(bytes, closed);
-        var request = new RespRequest(session, session.Bucket, command.Name, command.Arguments, closed);
+        var request = new RespRequest(session, session.Bucket, command.Name, command.Arguments, closed) { Transaction = ended };
         if (info!.Has(CommandFlags.ChangesSession))
         {
             await Task.WhenAll(_lanes);
@@ -141,9 +145,10 @@ internal sealed class RespPipeline(
 
     private UnderWay Start(RespCommandInfo info, RespRequest request, long bytes)
     {
+        var (range, arguments) = request.Transaction is { } ended ? (KeyRange.All, ended.Keys) : (info.KeysAmong(request.Arguments), request.Arguments);
         // One on more keys than there are lanes touches about all of them anyway.
-        var keys = info.Keys.CountOf(request.Arguments.Count);
-        if (info.Has(CommandFlags.TouchesAnyKey) || keys > Lanes || BytesOf(request.Arguments) > LargeBytes)
+        var keys = range.CountOf(arguments.Count);
+        if (info.Has(CommandFlags.TouchesAnyKey) || keys > Lanes || (request.Transaction?.Bytes ?? BytesOf(arguments)) > LargeBytes)
         {
             var alone = NewUnderWay(info.Name, After(Task.WhenAll(_lanes), info, request), bytes);
             Array.Fill(_lanes, alone.End);
@@ -151,8 +156,8 @@ internal sealed class RespPipeline(
         }
         Span<int> mine = stackalloc int[keys];
         var count = 0;
-        var last = info.Keys.LastOf(request.Arguments.Count);
-        for (var i = info.Keys.First; i <= last; i += info.Keys.Step) mine[count++] = LaneOf(request.Arguments[i - 1].Span);
+        var last = range.LastOf(arguments.Count);
+        for (var i = range.First; i <= last; i += range.Step) mine[count++] = LaneOf(arguments[i - 1].Span);
         var before = Unfinished(mine[..count]);
         var started = NewUnderWay(
             info.Name, before.IsCompletedSuccessfully ? Now(info, request) : After(before, info, request), bytes);
@@ -226,10 +231,13 @@ internal sealed class RespPipeline(
     }
 
     /// <summary>What a command may have to hold before it knows better: a value of each key that it reads.</summary>
-    private long MostOfReply(RespCommandInfo info, int arguments) =>
+    private long MostOfReply(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
         info.Has(CommandFlags.TouchesAnyKey) ? RespLimits.MaxReplyBytes
         : info.Keys == KeyRange.Pairs ? 0 // writes, and reads none
-        : Math.Min((long)info.Keys.CountOf(arguments) * limits.MaxValueBytes, RespLimits.MaxReplyBytes);
+        : Math.Min((long)info.KeysAmong(arguments).CountOf(arguments.Count) * limits.MaxValueBytes, RespLimits.MaxReplyBytes);
+
+    private long MostOf(RespTransaction transaction) =>
+        transaction.Bytes + Math.Min(transaction.Commands.Sum(step => CommandSize + MostOfReply(step.Info, step.Command.Arguments)), RespLimits.MaxReplyBytes);
 
     /// <summary>False when the client reads no more.</summary>
     private async ValueTask<bool> Flush(CancellationToken closed)

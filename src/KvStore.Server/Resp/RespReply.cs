@@ -14,6 +14,7 @@ public abstract record RespReply
 
     public static readonly RespReply Ok = new Simple("OK");
     public static readonly RespReply Null = new Nothing();
+    public static readonly RespReply NullArray = new Nothing(IsArray: true);
     public static readonly RespReply Zero = new Integer(0);
     public static readonly RespReply One = new Integer(1);
     public static readonly RespReply Empty = new Array([]);
@@ -40,8 +41,8 @@ public abstract record RespReply
 
     public sealed record Bulk(ReadOnlyMemory<byte> Bytes) : RespReply;
 
-    /// <summary>There is none: RESP2 writes a bulk string of length -1, RESP3 has a type for it.</summary>
-    public sealed record Nothing : RespReply;
+    /// <summary>There is none: RESP2 writes a bulk string or an array of length -1, RESP3 has a type for it.</summary>
+    public sealed record Nothing(bool IsArray = false) : RespReply;
 
     public sealed record Array(IReadOnlyList<RespReply> Items) : RespReply;
 

@@ -9,4 +9,8 @@ namespace KvStore.Server.Resp;
 /// <param name="Arguments">What came after the name.</param>
 /// <param name="Cancelled">The client has gone.</param>
 public sealed record RespRequest(
-    RespSession Session, BucketName Bucket, string Name, IReadOnlyList<ReadOnlyMemory<byte>> Arguments, CancellationToken Cancelled);
+    RespSession Session, BucketName Bucket, string Name, IReadOnlyList<ReadOnlyMemory<byte>> Arguments, CancellationToken Cancelled)
+{
+    /// <summary>What an EXEC has taken over from the connection.</summary>
+    internal RespTransaction? Transaction { get; init; }
+}

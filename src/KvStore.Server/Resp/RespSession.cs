@@ -39,10 +39,14 @@ public sealed class RespSession(long id, string peer, bool needsPassword, Bucket
     /// <summary>How many commands have been answered on it. Written by whoever writes its replies, and read by others.</summary>
     public long Answered { get; set; }
 
+    /// <summary>What it has gathered for its next EXEC; null for nothing. Only for the connection's reader.</summary>
+    internal RespTransaction? Transaction { get; set; }
+
     /// <summary>RESET: as if it had just connected.</summary>
     public void Reset()
     {
         Version = RespVersion.Resp2;
+        Transaction = null;
         Name = "";
         Bucket = firstBucket ?? BucketName.Default;
         HasSelected = null;

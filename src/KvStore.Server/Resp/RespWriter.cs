@@ -26,8 +26,8 @@ public static class RespWriter
             case RespReply.Integer integer:
                 Number(output, (byte)':', integer.Value);
                 break;
-            case RespReply.Nothing:
-                output.Write(version == RespVersion.Resp3 ? "_\r\n"u8 : "$-1\r\n"u8);
+            case RespReply.Nothing nothing:
+                output.Write(version == RespVersion.Resp3 ? "_\r\n"u8 : nothing.IsArray ? "*-1\r\n"u8 : "$-1\r\n"u8);
                 break;
             case RespReply.Bulk bulk:
                 Counted(output, (byte)'$', bulk.Bytes.Span);

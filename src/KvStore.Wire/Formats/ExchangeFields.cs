@@ -177,6 +177,11 @@ internal static class ExchangeFields
     private static void States(this WireWriter writer, byte kind, IReadOnlyList<KeyState> states)
     {
         writer.Byte(kind);
+        writer.KeyStates(states);
+    }
+
+    public static void KeyStates(this WireWriter writer, IReadOnlyList<KeyState> states)
+    {
         writer.Count(states.Count);
         foreach (var entry in states)
         {
@@ -185,7 +190,7 @@ internal static class ExchangeFields
         }
     }
 
-    private static ImmutableArray<KeyState> KeyStates(this ref WireReader reader) => reader.List(
+    public static ImmutableArray<KeyState> KeyStates(this ref WireReader reader) => reader.List(
         WireLimits.MaxList, MinKey + 2, static (ref WireReader source) => new KeyState(source.Key(), source.State()));
 
     private static void Hashes(this WireWriter writer, IReadOnlyList<ulong> hashes)

@@ -22,12 +22,9 @@ internal static class ReplicaFormats
                 writer.NodeOrNone(message.StandsFor);
                 writer.Budget(message.Budget);
                 writer.LaterAnswers(message.Answers);
+                writer.KeyStates(message.Others.IsEmpty ? Array.Empty<KeyState>() : message.Others);
             },
-            static (ref WireReader reader) => new(
-                reader.Epoch(), reader.Partition(), reader.Key(), reader.State(), reader.NodeOrNone(), reader.Budget())
-            {
-                Answers = reader.LaterAnswers(),
-            }),
+            ReadStore),
         new MessageFormat<ReplicaProtocol.ReadReplica>(
             2,
             static (writer, message) =>
@@ -192,6 +189,17 @@ internal static class ReplicaFormats
         writer.Node(node);
         writer.Partition(partition);
         writer.Epoch(epoch);
+    }
+
+    private static ReplicaProtocol.StoreReplica ReadStore(ref WireReader reader)
+    {
+        var store = new ReplicaProtocol.StoreReplica(reader.Epoch(), reader.Partition(), reader.Key(), reader.State(), reader.NodeOrNone(), reader.Budget());
+        if (!reader.HasMore) return store;
+        var (answers, others) = (reader.LaterAnswers(), reader.KeyStates());
+        if (answers.IsEmpty && others.IsEmpty) return store;
+        if (!others.IsEmpty && others.Select(static other => other.Key).Append(store.Key).Distinct().Count() <= others.Length)
+            throw new WireFormatException("A key is stored twice in one batch.");
+        return store with { Answers = answers, Others = others };
     }
 
     private static ReadAnswer ReadAnswer(ref WireReader reader)

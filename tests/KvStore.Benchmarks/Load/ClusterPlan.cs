@@ -17,6 +17,9 @@ internal sealed record ClusterPlan(
     /// <summary>Whether all increment one key, and nothing else is done.</summary>
     public bool IsCounting => Mix == "i";
 
+    /// <summary>Whether each operation increments two keys of one tag, by a transaction or by a script.</summary>
+    public bool IsOfPairs => Mix is "t" or "s";
+
     public string DoorName => Contacts.Count > 0 ? "client" : "resp";
 
     public static readonly Options.Option[] Known =
@@ -24,7 +27,7 @@ internal sealed record ClusterPlan(
         new("endpoints", "LIST", "127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382", "the nodes' Redis doors; that of a redis-server alone, for scale"),
         new("door", "NAME", "resp", "resp: Redis connections; client: the .NET client, one for all of them"),
         new("contacts", "LIST", "127.0.0.1:4053,127.0.0.1:4054,127.0.0.1:4055", "the nodes' remoting, for the .NET client"),
-        new("mix", "NAME", "a", "a: 50 % reads; b: 95 %; c: reads alone; w: writes alone; i: all increment one key"),
+        new("mix", "NAME", "a", "a: 50 % reads; b: 95 %; c: reads alone; w: writes alone; i: all increment one key; t: transactions; s: scripts"),
         new("bucket", "NAME", "", "where the keys are; it must be there"),
         new("distribution", "NAME", "zipfian", "zipfian or uniform"),
         new("keys", "N", "100000", "how many keys there are"),
@@ -45,7 +48,7 @@ internal sealed record ClusterPlan(
         var door = options.Text("door");
         if (door is not ("resp" or "client")) throw new UsageException($"--door is resp or client, not '{door}'.");
         var mix = options.Text("mix");
-        if (mix == "i" && door == "client") throw new UsageException("--mix i increments by Redis connections: leave out --door client.");
+        if (mix is "i" or "t" or "s" && door == "client") throw new UsageException($"--mix {mix} increments by Redis connections: leave out --door client.");
         var distribution = options.Text("distribution");
         if (distribution is not ("zipfian" or "uniform")) throw new UsageException($"--distribution is zipfian or uniform, not '{distribution}'.");
         return new ClusterPlan(
@@ -53,7 +56,14 @@ internal sealed record ClusterPlan(
             door == "client" ? options.Text("contacts").Split(',') : [],
             options.Text("bucket"),
             mix,
-            mix switch { "a" => 50, "b" => 95, "c" => 100, "w" or "i" => 0, _ => throw new UsageException($"--mix is a, b, c, w or i, not '{mix}'.") },
+            mix switch
+            {
+                "a" => 50,
+                "b" => 95,
+                "c" => 100,
+                "w" or "i" or "t" or "s" => 0,
+                _ => throw new UsageException($"--mix is a, b, c, w, i, t or s, not '{mix}'."),
+            },
             distribution == "zipfian",
             options.Number("keys", 1, 100_000_000),
             options.Number("value-size", 1, 1024 * 1024),
@@ -61,7 +71,7 @@ internal sealed record ClusterPlan(
             TimeSpan.FromSeconds(options.Number("seconds", 1, 3600)),
             TimeSpan.FromSeconds(options.Number("warmup", 0, 3600)),
             options.Number("rate", 0, 10_000_000),
-            mix != "i" && !options.Flag("no-load"),
+            mix is not ("i" or "t" or "s") && !options.Flag("no-load"),
             options.Number("seed", 0, int.MaxValue));
     }
 

@@ -67,9 +67,9 @@ internal sealed class ClusterRun(ClusterPlan plan, LoadDoors doors, int connecti
             var due = interval == 0 ? Stopwatch.GetTimestamp() : begin + (long)((i + (double)number / connections) * interval);
             if (due >= end) return loop;
             await Until(due, door.Blocks);
-            if (plan.IsCounting)
+            if (plan.IsCounting || plan.IsOfPairs)
             {
-                var count = ((RespConnection)door).Increment(counter);
+                var count = plan.IsCounting ? ((RespConnection)door).Increment(counter) : IncrementPair((RespConnection)door, keys.Next());
                 loop.Ended(isRead: false, (long)(Stopwatch.GetElapsedTime(due).TotalMilliseconds * 1e6), count.Error?.Split(' ')[0]);
                 continue;
             }
@@ -78,6 +78,12 @@ internal sealed class ClusterRun(ClusterPlan plan, LoadDoors doors, int connecti
             var answer = isRead ? await door.Get(key) : await door.Set(key, ValueOf(key, plan.ValueBytes));
             loop.Ended(isRead, (long)(Stopwatch.GetElapsedTime(due).TotalMilliseconds * 1e6), Verdict(isRead, key, answer));
         }
+    }
+
+    private Answer IncrementPair(RespConnection connection, long tag)
+    {
+        var (one, other) = (Encoding.ASCII.GetBytes($"{{{tag}}}a"), Encoding.ASCII.GetBytes($"{{{tag}}}b"));
+        return plan.Mix == "t" ? connection.IncrementInTransaction(one, other) : connection.IncrementInScript(one, other);
     }
 
     /// <summary>Increments that were answered and are not there: there should be none.</summary>

@@ -51,6 +51,32 @@ internal sealed class RespConnection : ILoadDoor
         return Exchange();
     }
 
+    public Answer IncrementInTransaction(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
+    {
+        Begin(1);
+        Argument("MULTI"u8);
+        for (var i = 0; i < 2; i++)
+        {
+            Append((byte)'*', 2);
+            Argument("INCR"u8);
+            Argument(i == 0 ? one : other);
+        }
+        Append((byte)'*', 1);
+        Argument("EXEC"u8);
+        return Exchange(passedOver: "+OK\r\n+QUEUED\r\n+QUEUED\r\n".Length);
+    }
+
+    public Answer IncrementInScript(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
+    {
+        Begin(5);
+        Argument("EVAL"u8);
+        Argument("redis.call('incr', KEYS[1]) return redis.call('incr', KEYS[2])"u8);
+        Argument("2"u8);
+        Argument(one);
+        Argument(other);
+        return Exchange();
+    }
+
     /// <summary>From now on the keys are those of that bucket.</summary>
     public Answer Use(string bucket)
     {
@@ -106,7 +132,7 @@ internal sealed class RespConnection : ILoadDoor
         if (_output.Length - _length < bytes + 2) Array.Resize(ref _output, Math.Max(2 * _output.Length, _length + bytes + 2));
     }
 
-    private Answer Exchange()
+    private Answer Exchange(int passedOver = 0)
     {
         for (var sent = 0; sent < _length;) sent += _socket.Send(_output.AsSpan(sent, _length - sent));
         _filled = 0;
@@ -116,20 +142,21 @@ internal sealed class RespConnection : ILoadDoor
             var read = _socket.Receive(_input.AsSpan(_filled));
             if (read == 0) throw new IOException("The node closed the connection.");
             _filled += read;
-            if (Whole() is { } answer) return answer;
+            if (_filled > passedOver && Whole(_input.AsMemory(passedOver.._filled)) is { } answer) return answer;
         }
     }
 
-    /// <summary>The answer, once all of it is there.</summary>
-    private Answer? Whole()
+    /// <summary>The answer, once all of it is there. An array is one of numbers.</summary>
+    private static Answer? Whole(ReadOnlyMemory<byte> input)
     {
-        var line = _input.AsSpan(0, _filled).IndexOf("\r\n"u8);
+        var line = input.Span.IndexOf("\r\n"u8);
         if (line < 0) return null;
-        var head = _input.AsSpan(1, line - 1);
-        if (_input[0] == '-') return new Answer(Encoding.ASCII.GetString(head), default);
-        if (_input[0] != '$') return new Answer(null, _input.AsMemory(1, line - 1));
-        if (!Utf8Parser.TryParse(head, out int length, out _)) throw new IOException("The node answered no RESP.");
+        var (type, head) = (input.Span[0], input[1..line]);
+        if (type == '-') return new Answer(Encoding.ASCII.GetString(head.Span), default);
+        if (type != '$' && type != '*') return new Answer(null, head);
+        if (!Utf8Parser.TryParse(head.Span, out int length, out _)) throw new IOException("The node answered no RESP.");
         if (length < 0) return new Answer(null, default);
-        return _filled < line + 2 + length + 2 ? null : new Answer(null, _input.AsMemory(line + 2, length));
+        if (type == '*') return input.Span.Count((byte)'\n') > length ? new Answer(null, input) : null;
+        return input.Length < line + 2 + length + 2 ? null : new Answer(null, input.Slice(line + 2, length));
     }
 }

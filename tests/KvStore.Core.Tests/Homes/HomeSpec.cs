@@ -52,13 +52,13 @@ public sealed class HomeSpec
     {
         var (home, effects, began) = (new Home(A) { Bugs = Enum.Parse<PlantedHomeBugs>(bug) }, new List<HomeEffect>(), TimeSpan.FromSeconds(10));
         var view = new HomeView(Settled(), 1, AllReachable, began);
-        home.OnCall(SomeKey, Bucket, Call(1), view, effects);
+        home.OnCall([SomeKey], Bucket, Call(1), view, effects);
         foreach (var ask in effects.OfType<HomeEffect.Ask>().ToList()) home.OnYielded(ask.Node, ask.For, ask.Number, view, effects);
         Assert.True(Assert.Single(effects.OfType<HomeEffect.Begin>()).Reads);
-        home.OnTurnEnded(SomeKey, isDone: true, readAt: began, view, effects);
+        home.OnTurnEnded(effects.OfType<HomeEffect.Begin>().Single().Turn, isDone: true, readAt: began, view, effects);
         effects.Clear();
 
-        home.OnCall(SomeKey, Bucket, Call(2), view with { Now = began + TimeSpan.FromSeconds(secondsLater) }, effects);
+        home.OnCall([SomeKey], Bucket, Call(2), view with { Now = began + TimeSpan.FromSeconds(secondsLater) }, effects);
         Assert.Equal(expected, string.Join(", ", effects.Where(effect => effect is not HomeEffect.StartTimer).Select(effect => effect switch
         {
             HomeEffect.Begin { Reads: false } => "begin",
@@ -78,7 +78,7 @@ public sealed class HomeSpec
         effects.Clear();
 
         view = view with { Opinion = 2, IsReachable = Without(A, C) };
-        home.OnCall(SomeKey, Bucket, Call(1), view, effects);
+        home.OnCall([SomeKey], Bucket, Call(1), view, effects);
         Assert.Equal(A, Assert.Single(effects.OfType<HomeEffect.Ask>()).Node);
         Assert.Empty(effects.OfType<HomeEffect.Begin>());
         home.OnTick(view with { Now = view.Now + Home.Freshness }, effects);
@@ -123,14 +123,15 @@ public sealed class HomeSpec
     {
         var (home, effects) = (new Home(A), new List<HomeEffect>());
         var view = new HomeView(Settled(), 1, Without(B, C), TimeSpan.FromSeconds(10));
-        home.OnCall(SomeKey, Bucket, Call(1), view, effects);
-        home.OnCall(SomeKey, Bucket, Call(2), view, effects);
+        home.OnCall([SomeKey], Bucket, Call(1), view, effects);
+        home.OnCall([SomeKey], Bucket, Call(2), view, effects);
+        var turn = effects.OfType<HomeEffect.Begin>().Single().Turn;
         effects.Clear();
         home.OnClose(view, effects);
         Assert.Equal(new RequestId(1, 2), Assert.IsType<HomeEffect.Refuse>(Assert.Single(effects)).Call.Request);
-        home.OnTurnEnded(SomeKey, isDone: true, readAt: null, view, effects);
+        home.OnTurnEnded(turn, isDone: true, readAt: null, view, effects);
         Assert.IsType<HomeEffect.Closed>(effects[^1]);
-        home.OnCall(SomeKey, Bucket, Call(3), view, effects);
+        home.OnCall([SomeKey], Bucket, Call(3), view, effects);
         Assert.IsType<HomeEffect.Refuse>(effects[^1]);
     }
 

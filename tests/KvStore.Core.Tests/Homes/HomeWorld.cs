@@ -82,7 +82,7 @@ internal sealed class HomeWorld
     {
         Open++;
         var call = new TurnCall(new RequestId(1, ++_requests), null!, TimeSpan.MaxValue);
-        _homes[node].OnCall(new BucketKey(BucketName.Default, Key.Of($"k{key}")), Bucket, call, ViewOf(node), _effects);
+        _homes[node].OnCall([new BucketKey(BucketName.Default, Key.Of($"k{key}"))], Bucket, call, ViewOf(node), _effects);
         Perform(node);
     }
 
@@ -109,7 +109,7 @@ internal sealed class HomeWorld
         if (_turns.Count == 0) return;
         var (home, turn) = _turns[_random.Next(_turns.Count)];
         _turns.Remove((home, turn));
-        _homes[home].OnTurnEnded(turn.Key, isDone: true, _now, ViewOf(home), _effects);
+        _homes[home].OnTurnEnded(turn, isDone: true, _now, ViewOf(home), _effects);
         Perform(home);
     }
 

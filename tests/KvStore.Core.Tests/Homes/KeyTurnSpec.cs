@@ -34,7 +34,7 @@ public sealed class KeyTurnSpec
     public void What_other_owners_hold_is_merged_before_the_commands_run()
     {
         var elsewhere = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Dot(B, 1), new byte[] { 41 }));
-        var turn = new KeyTurn(SomeKey, Bucket, Calls(1)) { Reading = elsewhere };
+        var turn = new KeyTurn([new(SomeKey) { Reading = elsewhere }], Bucket, Calls(1));
         Run(Ready(A), turn);
         Assert.Equal(42, turn.Calls[0].Answer.Span[0]);
         Assert.Single(Minted().Siblings.ToArray());
@@ -60,8 +60,8 @@ public sealed class KeyTurnSpec
     [Fact]
     public void What_another_owner_remembers_is_answered_too()
     {
-        var turn = new KeyTurn(SomeKey, Bucket, [new TurnCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
-        turn.Heard.Add(new RememberedAnswer(new RequestId(1, 7), new byte[] { 9 }));
+        var turn = new KeyTurn([new(SomeKey)], Bucket, [new TurnCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
+        turn.Keys[0].Heard.Add(new RememberedAnswer(new RequestId(1, 7), new byte[] { 9 }));
         Run(Ready(A), turn);
         Assert.Equal((CommandResult.Done, 9), (turn.Calls[0].Result, turn.Calls[0].Answer.Span[0]));
     }
@@ -88,7 +88,7 @@ public sealed class KeyTurnSpec
     private static TurnCall[] Calls(params ulong[] numbers) =>
         [.. numbers.Select(number => new TurnCall(new RequestId(1, number), Count.One, TimeSpan.MaxValue))];
 
-    private KeyTurn Run(Replica replica, IReadOnlyList<TurnCall> calls) => Run(replica, new KeyTurn(SomeKey, Bucket, calls));
+    private KeyTurn Run(Replica replica, IReadOnlyList<TurnCall> calls) => Run(replica, new KeyTurn([new(SomeKey)], Bucket, calls));
 
     private KeyTurn Run(Replica replica, KeyTurn turn)
     {
@@ -128,11 +128,10 @@ public sealed class KeyTurnSpec
     {
         public static readonly Count One = new();
 
-        public ReadOnlyMemory<byte> Run(ref KeyContent content, long wallMilliseconds, out bool hasChanged)
+        public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds)
         {
-            hasChanged = true;
-            byte[] after = [(byte)(content.Exists ? content.Bytes.Span[0] + 1 : 1)];
-            content = new KeyContent(true, after, 0);
+            byte[] after = [(byte)(found[0].Exists ? found[0].Bytes.Span[0] + 1 : 1)];
+            made[0] = new KeyContent(true, after, 0);
             return after;
         }
     }

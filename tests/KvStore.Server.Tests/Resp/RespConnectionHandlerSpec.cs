@@ -58,32 +58,6 @@ public sealed class RespConnectionHandlerSpec : IDisposable
     }
 
     [Fact]
-    public async Task What_comes_with_a_refused_MULTI_is_not_done_and_what_follows_is()
-    {
-        var served = Serve();
-        await Send("MULTI\r\nPING one\r\nPING two\r\nEXEC\r\nPING\r\nQUIT\r\n");
-        await served.WaitAsync(Patience);
-        await _toClient.Writer.CompleteAsync();
-        string[] refused = ["-ERR MULTI is not offered", "-ERR PING was not done", "-ERR PING was not done", "-ERR EXEC is not offered"];
-        var replies = (await Receive(int.MaxValue)).Split("\r\n");
-        Assert.Equal(7, replies.Length);
-        Assert.All(refused.Zip(replies), pair => Assert.StartsWith(pair.First, pair.Second, StringComparison.Ordinal));
-        Assert.Equal(["+PONG", "+OK", ""], replies[4..]);
-    }
-
-    [Fact]
-    public async Task Who_waits_for_the_answer_to_MULTI_may_go_on_without_a_transaction()
-    {
-        var served = Serve();
-        await Send("MULTI\r\n");
-        Assert.StartsWith("-ERR MULTI is not offered", await Receive(1), StringComparison.Ordinal);
-        await Send("PING\r\n");
-        Assert.Equal("+PONG\r\n", await Receive(1));
-        _stopping.RequestClose();
-        await served.WaitAsync(Patience);
-    }
-
-    [Fact]
     public async Task A_client_that_goes_on_sending_and_never_reads_is_cut_off()
     {
         var served = Serve(new RespLimits { MaxBytesUnderWay = 10_000, ReadsWithin = TimeSpan.FromMilliseconds(1) });

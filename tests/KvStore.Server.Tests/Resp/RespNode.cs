@@ -1,5 +1,8 @@
 using System.Net;
 using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
 using KvStore.Node.Tests;
 using KvStore.Server.Keys;
 using KvStore.Server.Resp;
@@ -14,6 +17,9 @@ namespace KvStore.Server.Tests.Resp;
 /// <summary>A node that is a cluster by itself, with its Redis door on a free port: for real connections.</summary>
 public sealed class RespNode : IAsyncLifetime
 {
+    /// <summary>Its buckets beside the default one.</summary>
+    public const string Strong = "strong", Together = "together";
+
     private readonly ActorSystem _system = ActorSystem.Create("resp-node", TestNodes.ConfigOf(TestNodes.Alone));
     private WebApplication? _app;
 
@@ -22,10 +28,14 @@ public sealed class RespNode : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var node = await TestNodes.Start(_system);
+        var (buckets, alone) = (new BucketChanges(node.RingOwner), Quorum.OfMajorities(1, sloppy: false));
+        Assert.Null(await buckets.Make(new BucketChange.Create(BucketName.Create(Strong), BucketPolicy.Strong, alone), default));
+        Assert.Null(await buckets.Make(
+            new BucketChange.Create(BucketName.Create(Together), BucketPolicy.Siblings, alone) { Placement = KeyPlacement.Together }, default));
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<DoorMetrics>().AddSingleton(new RespLimits()).AddSingleton(services => new RespDoor(
             new KeySpaces(
-                new KeyValueGateway(node.Coordinator, node.Settings), new BucketChanges(node.RingOwner), () => node.Ring,
+                new KeyValueGateway(node.Coordinator, node.Settings), buckets, () => node.Ring,
                 services.GetRequiredService<DoorMetrics>()),
             new RespConnections(max: 100, needsPassword: false), password: "", () => []));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(Port, listen =>

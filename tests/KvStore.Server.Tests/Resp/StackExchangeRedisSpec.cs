@@ -47,15 +47,22 @@ public sealed class StackExchangeRedisSpec(RespNode node) : IClassFixture<RespNo
     public async Task What_there_is_not_ends_with_the_reason_and_the_connection_serves_on()
     {
         var keys = _redis.GetDatabase();
-        var transaction = keys.CreateTransaction();
-        var inside = transaction.StringSetAsync("inside", 1);
         foreach (var call in (Func<Task>[])
                  [
                      () => keys.HashGetAsync("cache", ["absexp", "sldexp", "data"]), () => keys.SortedSetScoreAsync("scores", "one"),
                      () => keys.ScriptEvaluateAsync("return 1"), () => keys.PublishAsync(RedisChannel.Literal("news"), "none"),
-                     () => transaction.ExecuteAsync(), () => inside,
                  ])
-            Assert.Matches("is not offered: .* Nothing was done.|was not done", (await Assert.ThrowsAsync<RedisServerException>(call)).Message);
-        Assert.False(await keys.KeyExistsAsync("inside"));
+            Assert.Matches("is not offered: .* Nothing was done.", (await Assert.ThrowsAsync<RedisServerException>(call)).Message);
+        Assert.False(await keys.KeyExistsAsync("cache"));
+    }
+
+    [Fact]
+    public async Task Only_who_has_taken_a_lock_extends_and_releases_it()
+    {
+        var (keys, day) = (_redis.GetDatabase(), TimeSpan.FromDays(1));
+        Assert.Equal((true, false), (await keys.LockTakeAsync("door", "mine", day), await keys.LockTakeAsync("door", "yours", day)));
+        Assert.Equal((false, true), (await keys.LockExtendAsync("door", "yours", day), await keys.LockExtendAsync("door", "mine", day)));
+        Assert.Equal((false, true), (await keys.LockReleaseAsync("door", "yours"), await keys.LockReleaseAsync("door", "mine")));
+        Assert.False(await keys.KeyExistsAsync("door"));
     }
 }

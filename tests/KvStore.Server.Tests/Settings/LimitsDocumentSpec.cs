@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Homes;
@@ -55,6 +56,11 @@ public sealed class LimitsDocumentSpec
         $"memory of one connection: arguments, values that may be answered, answers that were not read | {Bytes(Resp.MaxBytesUnderWay)} |",
         $"time to read answers, when this memory is full | {Resp.ReadsWithin.TotalSeconds} s |",
         $"arguments before the password was given | {Number(Before.MaxArguments)} of {Bytes(Before.MaxArgumentBytes)} each |",
+        $"keys of a transaction, a script or `MSETNX` | {Number(KeyTurn.MostKeys)} |",
+        $"commands of a transaction | {Number(RespTransaction.MostCommands)} |",
+        $"its commands together, and its answers together | {Bytes(CommandLimits.MaxTogether)} each |",
+        $"the values that its keys hold | {Bytes(KeyTurn.MostRead)} |",
+        $"the keys and values that it writes | {Bytes(KeyTurn.MostWritten)} |",
         $"connections | {Number(Private(typeof(DoorListeners), "HttpConnections"))} with TLS",
         $"values of all clients together, on their way in or out | {Bytes(Private(typeof(ValueEndpoints), "MaxHeldBytes"))} |",
         $"parameters in a body | {Bytes(Private(typeof(BodyParameters), "MaxBytes"))} |",

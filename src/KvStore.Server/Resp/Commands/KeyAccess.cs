@@ -9,15 +9,27 @@ internal sealed class KeyAccess(KeySpaces spaces)
 {
     public KeySpaces Spaces => spaces;
 
-    /// <summary>Carries out a command on one key, which is its first argument.</summary>
-    public async ValueTask<RespAnswer> Run(RespRequest request)
+    /// <summary>A command that travels as the client sent it.</summary>
+    public static ValueTask<Outcome<Invocation>> AsSent(RespRequest request) => new(new Invocation(request.Name, request.Arguments));
+
+    /// <summary>Carries out the command as it was sent.</summary>
+    public ValueTask<RespAnswer> Run(RespRequest request) => Run(request, new Invocation(request.Name, request.Arguments));
+
+    /// <summary>Carries out a command on one key, or on several at one moment, in the request's bucket.</summary>
+    public async ValueTask<RespAnswer> Run(RespRequest request, Invocation invocation)
     {
-        var invocation = new Invocation(request.Name, request.Arguments);
         if (!CommandList.TryParse(invocation, out var command, out var wrong)) return Replies.Of(wrong);
-        if (!Find(request, request.Arguments[0]).TryGet(out var target, out var problem)) return Arguments.Error(problem);
-        var run = await target.Space.Run(target.Key, (KeyCommand)command, invocation, request.Cancelled);
-        return run.TryGet(out var answer, out problem) ? Replies.Of(answer) : Arguments.Error(problem);
+        var run = command is not KeyCommand one ? await RunTogether(request, command, invocation)
+            : Find(request, invocation.Arguments[0]).TryGet(out var target, out var unknown)
+                ? await target.Space.Run(target.Key, one, invocation, request.Cancelled)
+                : unknown;
+        return run.TryGet(out var answer, out var problem) ? Replies.Of(answer) : Arguments.Error(problem);
     }
+
+    public async Task<Outcome<Answer>> RunTogether(RespRequest request, Command command, Invocation invocation) =>
+        spaces.Bucket(request.Bucket).TryGet(out var bucket, out var problem)
+            ? await spaces.Together.Run(bucket, command, invocation, request.Cancelled)
+            : problem;
 
     public Outcome<(IKeySpace Space, BucketKey Key)> Find(RespRequest request, ReadOnlyMemory<byte> name)
     {

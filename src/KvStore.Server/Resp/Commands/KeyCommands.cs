@@ -2,7 +2,7 @@ using KvStore.Commands;
 
 namespace KvStore.Server.Resp.Commands;
 
-/// <summary>Commands on one key, as this door says them; what they do is <see cref="CommandList"/>'s.</summary>
+/// <summary>Commands on one key, or on several that live together, as this door says them; what they do is <see cref="CommandList"/>'s.</summary>
 internal static class KeyCommands
 {
     private const CommandFlags Reads = CommandFlags.ReadOnly | CommandFlags.Fast, Writes = CommandFlags.Write | CommandFlags.Fast;
@@ -35,11 +35,18 @@ internal static class KeyCommands
         ("EXPIRETIME", Reads, Exact, Exact, "When the key goes, in seconds since 1970."),
         ("PEXPIRETIME", Reads, Exact, Exact, "When the key goes, in milliseconds since 1970."),
         ("TYPE", Reads, Exact, Exact, "string or none."),
+        ("MSETNX", CommandFlags.Write, Eventual, Exact, "Sets several values if none of the keys has one. The keys must live together."),
+        ("RENAME", CommandFlags.Write, Eventual, Fidelity.Refused, "Moves the value and its expiry to another key. The keys must live together."),
+        ("RENAMENX", Writes, Eventual, Fidelity.Refused, "As RENAME, if the other key has no value."),
+        ("COPY", CommandFlags.Write, Eventual, Fidelity.Refused, "Copies the value and its expiry to another key. The keys must live together. [REPLACE]"),
     ];
 
     public static IEnumerable<RespCommandInfo> All(KeyAccess keys) =>
         from command in Known
         let definition = CommandList.Find(command.Name)!
         select new RespCommandInfo(
-            command.Name, definition.Arity, definition.Keys, command.Flags, command.InEventual, command.InStrong, command.Summary, keys.Run);
+            command.Name, definition.Arity, definition.Keys, command.Flags, command.InEventual, command.InStrong, command.Summary, keys.Run)
+        {
+            Resolve = KeyAccess.AsSent,
+        };
 }

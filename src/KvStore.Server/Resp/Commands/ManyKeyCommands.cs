@@ -5,8 +5,8 @@ using KvStore.Server.Keys;
 namespace KvStore.Server.Resp.Commands;
 
 /// <summary>
-/// Commands on several keys. The keys may live anywhere and are worked on side by side, each for itself: where one fails, the others stay
-/// done, and the error says how many. Those that read do so by so many keys at a time that their values have room.
+/// Commands that take any keys. Keys that live together are worked on at one moment. Others are worked on side by side, each for itself: where one fails, the
+/// others stay done, and the error says how many. Those that read do so by so many keys at a time that their values have room.
 /// </summary>
 internal static class ManyKeyCommands
 {
@@ -22,31 +22,42 @@ internal static class ManyKeyCommands
 
     public static IEnumerable<RespCommandInfo> All(KeyAccess keys) =>
     [
-        Many("MGET", CommandFlags.ReadOnly | CommandFlags.Fast, Fidelity.Exact, Fidelity.Exact,
-            $"The values, each as of its own moment; of more than {RespLimits.MaxReplyBytes / (1024 * 1024)} MiB together an error.",
+        Many(keys, "MGET", CommandFlags.ReadOnly | CommandFlags.Fast, Fidelity.Exact, Fidelity.Exact,
+            $"The values; of more than {RespLimits.MaxReplyBytes / (1024 * 1024)} MiB together an error.",
             (command, request) => Read(keys, command, request)),
-        Many("MSET", CommandFlags.Write, Fidelity.Eventual, Fidelity.Eventual,
-            "Sets several values, each for itself.", (command, request) => Write(keys, command, request, "set")),
-        Many("DEL", CommandFlags.Write, Fidelity.Eventual, Fidelity.Exact,
+        Many(keys, "MSET", CommandFlags.Write, Fidelity.Eventual, Fidelity.Eventual,
+            "Sets several values: at one moment if the keys live together, else each for itself.", (command, request) => Write(keys, command, request, "set")),
+        Many(keys, "DEL", CommandFlags.Write, Fidelity.Eventual, Fidelity.Exact,
             "Deletes; answers how many there were.", (command, request) => Write(keys, command, request, "deleted")),
-        Many("UNLINK", CommandFlags.Write | CommandFlags.Fast, Fidelity.Eventual, Fidelity.Exact,
+        Many(keys, "UNLINK", CommandFlags.Write | CommandFlags.Fast, Fidelity.Eventual, Fidelity.Exact,
             "As DEL.", (command, request) => Write(keys, command, request, "deleted")),
-        Many("EXISTS", CommandFlags.ReadOnly | CommandFlags.Fast, Fidelity.Exact, Fidelity.Exact,
+        Many(keys, "EXISTS", CommandFlags.ReadOnly | CommandFlags.Fast, Fidelity.Exact, Fidelity.Exact,
             "How many of them there are; one that is named twice counts twice.", (command, request) => Read(keys, command, request)),
     ];
 
     private static RespCommandInfo Many(
-        string name, CommandFlags flags, Fidelity inEventual, Fidelity inStrong, string summary,
+        KeyAccess keys, string name, CommandFlags flags, Fidelity inEventual, Fidelity inStrong, string summary,
         Func<SpreadCommand, RespRequest, ValueTask<RespAnswer>> execute)
     {
         var definition = CommandList.Find(name)!;
-        return new RespCommandInfo(name, definition.Arity, definition.Keys, flags, inEventual, inStrong, summary, request =>
+        return new RespCommandInfo(name, definition.Arity, definition.Keys, flags, inEventual, inStrong, summary, Execute) { Resolve = KeyAccess.AsSent };
+
+        async ValueTask<RespAnswer> Execute(RespRequest request)
         {
             var invocation = new Invocation(name, request.Arguments);
-            return CommandList.TryParse(invocation, out var command, out var wrong)
-                ? execute(command as SpreadCommand ?? new SpreadCommand([invocation], answers => answers[0]), request)
-                : ValueTask.FromResult<RespAnswer>(Replies.Of(wrong));
-        });
+            if (!CommandList.TryParse(invocation, out var command, out var wrong)) return Replies.Of(wrong);
+            if (definition.Keys.CountOf(request.Arguments.Count) > 1 && Final(await keys.RunTogether(request, command, invocation), flags) is { } reply)
+                return reply;
+            return await execute(command as SpreadCommand ?? new SpreadCommand([invocation], answers => answers[0]), request);
+        }
+    }
+
+    /// <summary>What came of it at one moment; null where the keys are apart, too many or too large for that, and nothing was done.</summary>
+    private static RespReply? Final(Outcome<Answer> together, CommandFlags flags)
+    {
+        if (together.TryGet(out var answer, out var problem)) return answer is Answer.Error ? null : Replies.Of(answer);
+        // A read whose home was lost can be answered by the other owners.
+        return problem.Code is "ERR" or "CROSSSLOT" || flags.HasFlag(CommandFlags.ReadOnly) ? null : Arguments.Error(problem);
     }
 
     private static async ValueTask<RespAnswer> Read(KeyAccess keys, SpreadCommand command, RespRequest request)

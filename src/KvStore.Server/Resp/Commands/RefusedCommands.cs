@@ -6,22 +6,18 @@ namespace KvStore.Server.Resp.Commands;
 /// <summary>Commands of Redis that this store will not do, each with the reason: better than "unknown command" to whoever looks for it.</summary>
 internal static class RefusedCommands
 {
-    private const string Transactions = "there are no transactions over several commands; a strong bucket's KV.PUT ... VERSION is a compare-and-set";
     private const string Types = "values are strings; there are no lists, sets, hashes, sorted sets or streams";
     private const string Messages = "this is a store and no message broker";
     private const string Scripts = "there are no scripts; a strong bucket's KV.PUT ... VERSION is a compare-and-set";
     private const string OneByOne = "buckets are emptied one by one; KV.USE takes you to one, and FLUSHDB empties that";
-    private const string Names = "keys live on different nodes, and no two of them change at one moment; read the one and write the other";
 
     private static readonly (string Reason, string[] Names)[] Reasons =
     [
-        (Transactions, ["MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH"]),
         (Types, ["LPUSH", "RPUSH", "LPOP", "RPOP", "LRANGE", "SADD", "SREM", "SMEMBERS", "HSET", "HGET", "HGETALL", "HDEL",
             "ZADD", "ZRANGE", "XADD", "XREAD"]),
         (Messages, ["SUBSCRIBE", "PSUBSCRIBE", "PUBLISH"]),
         (Scripts, ["EVAL", "EVALSHA", "FCALL", "SCRIPT"]),
         (OneByOne, ["FLUSHALL"]),
-        (Names, ["RENAME", "RENAMENX", "COPY", "MSETNX"]),
     ];
 
     /// <summary>The rest of each kind in redis-server 7.0, which the list of commands does not show one by one.</summary>
@@ -40,8 +36,9 @@ internal static class RefusedCommands
         (Scripts, "EVAL_RO EVALSHA_RO FCALL_RO FUNCTION"),
     }.SelectMany(kind => kind.Names.Split(' '), (kind, name) => KeyValuePair.Create(name, kind.Reason)).ToFrozenDictionary();
 
-    /// <summary>What to say of a command that the list does not have; null where nothing is known of it.</summary>
-    public static RespReply.Error? Explain(string name) => Others.TryGetValue(name, out var reason) ? Refuse(name, reason) : null;
+    /// <summary>Why a command is not offered; null where nothing is known of it.</summary>
+    public static RespReply.Error? Explain(string name) =>
+        (Others.GetValueOrDefault(name) ?? Array.Find(Reasons, kind => kind.Names.Contains(name)).Reason) is { } reason ? Refuse(name, reason) : null;
 
     public static IEnumerable<RespCommandInfo> All() =>
         from reason in Reasons

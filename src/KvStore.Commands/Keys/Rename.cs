@@ -1,0 +1,24 @@
+namespace KvStore.Commands.Keys;
+
+/// <summary>RENAME and RENAMENX: the value and its expiry go to another key.</summary>
+/// <param name="From">Who has them.</param>
+/// <param name="To">Who gets them.</param>
+/// <param name="IfNone">Whether only a key without a value does. The answer then says whether it did.</param>
+internal sealed record Rename(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To, bool IfNone) : JointCommand
+{
+    private static readonly Answer.Error NoSuchKey = new("ERR", "no such key");
+
+    public override IReadOnlyList<ReadOnlyMemory<byte>> Keys => [From, To];
+
+    public override Answer Run(HeldKeys keys, Circumstances at)
+    {
+        if (keys.Find(From, at.Now) is not { Exists: true } held) return NoSuchKey;
+        if (IfNone && keys.Find(To, at.Now).Exists) return Answer.Zero;
+        if (!From.Span.SequenceEqual(To.Span))
+        {
+            keys.Apply(To, new Change.Put(held.Bytes, held.ExpiresAt));
+            keys.Apply(From, Change.Deletion);
+        }
+        return IfNone ? Answer.One : Answer.Ok;
+    }
+}

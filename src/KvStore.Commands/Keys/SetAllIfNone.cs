@@ -1,0 +1,19 @@
+namespace KvStore.Commands.Keys;
+
+/// <summary>MSETNX: sets all the keys if none of them has a value. Answers whether it did.</summary>
+/// <param name="Pairs">Key and value in turn.</param>
+internal sealed record SetAllIfNone(IReadOnlyList<ReadOnlyMemory<byte>> Pairs) : JointCommand
+{
+    public override IReadOnlyList<ReadOnlyMemory<byte>> Keys => [.. KeyRange.Pairs.Of(Pairs)];
+
+    public override Answer Run(HeldKeys keys, Circumstances at)
+    {
+        for (var i = 0; i < Pairs.Count; i += 2)
+        {
+            if (Pairs[i + 1].Length > at.MaxValueBytes) return CommandErrors.TooLarge(Pairs[i + 1].Length, at.MaxValueBytes);
+            if (keys.Find(Pairs[i], at.Now).Exists) return Answer.Zero;
+        }
+        for (var i = 0; i < Pairs.Count; i += 2) keys.Apply(Pairs[i], new Change.Put(Pairs[i + 1]));
+        return Answer.One;
+    }
+}

@@ -1,0 +1,67 @@
+using KvStore.Commands.Codecs;
+
+namespace KvStore.Commands.Transactions;
+
+/// <summary>
+/// What came between MULTI and EXEC, as one command: <c>KV.EXEC watched (key mark exists)... command...</c>. Answers nothing where a watched key has changed,
+/// and else what each command answered. As in Redis, an error of one command does not stop the others.
+/// </summary>
+public sealed record Transaction : JointCommand
+{
+    private const string Name = "KV.EXEC";
+
+    internal static readonly CommandDefinition[] All = [new(Name, -2, KeyRange.None, Parse)];
+
+    private readonly List<WatchedKey> _watched = [];
+    private readonly List<(Invocation Invocation, Parsed Parsed)> _steps = [];
+    private readonly List<ReadOnlyMemory<byte>> _keys = [];
+
+    private Transaction()
+    {
+    }
+
+    public override IReadOnlyList<ReadOnlyMemory<byte>> Keys => _keys;
+
+    public override bool NeedsRoom => _steps.Exists(step => step.Parsed.Command is { NeedsRoom: true });
+
+    /// <summary>The transaction as it travels.</summary>
+    public static Invocation Of(IReadOnlyCollection<WatchedKey> watched, IEnumerable<Invocation> commands)
+    {
+        List<ReadOnlyMemory<byte>> arguments = [Words.OfInteger(watched.Count)];
+        foreach (var key in watched) arguments.AddRange(key.Key, Words.OfInteger((long)key.Mark), Words.OfInteger(key.Exists ? 1 : 0));
+        arguments.AddRange(commands.Select(InvocationCodec.Encode));
+        return new Invocation(Name, arguments);
+    }
+
+    public override Answer Run(HeldKeys keys, Circumstances at)
+    {
+        if (_watched.Exists(watched => !watched.IsStill(keys.Find(watched.Key, at.Now)))) return Answer.None;
+        var (draft, answers) = (keys.Draft(_keys), new GatheredAnswers());
+        foreach (var (invocation, (command, wrong)) in _steps)
+        {
+            at = at with { Random = at.Random + 1 };
+            if (!answers.TryAdd(command is null ? wrong! : draft.Run(command, invocation, at))) return GatheredAnswers.TooLarge;
+        }
+        keys.Keep(draft);
+        return new Answer.List(answers.All);
+    }
+
+    private static Parsed Parse(Invocation invocation)
+    {
+        var (arguments, transaction, next) = (invocation.Arguments, new Transaction(), 1);
+        if (!Words.TryInteger(arguments[0], out var watched) || watched < 0 || watched > (arguments.Count - 1) / 3) return CommandErrors.Syntax;
+        for (; watched > 0; watched--, next += 3)
+        {
+            if (!Words.TryInteger(arguments[next + 1], out var mark) || !Words.TryInteger(arguments[next + 2], out var exists)) return CommandErrors.Syntax;
+            transaction._watched.Add(new WatchedKey(arguments[next], (ulong)mark, exists != 0));
+            transaction._keys.Add(arguments[next]);
+        }
+        for (; next < arguments.Count; next++)
+        {
+            if (!InvocationCodec.TryRead(arguments[next], out var step) || step.Name == Name) return CommandErrors.Syntax;
+            if (CommandList.TryParse(step, out var command, out var wrong)) transaction._keys.AddRange(command.KeysIn(step));
+            transaction._steps.Add((step, new Parsed(command, wrong)));
+        }
+        return transaction;
+    }
+}

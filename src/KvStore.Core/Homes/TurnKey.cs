@@ -1,0 +1,34 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Replication;
+
+namespace KvStore.Core.Homes;
+
+/// <summary>One key of a <see cref="KeyTurn"/>: what others have said of it, and what the commands make of it.</summary>
+public sealed class TurnKey(BucketKey name)
+{
+    public BucketKey Name { get; } = name;
+
+    /// <summary>Whether R owners are to be asked for it before the commands run.</summary>
+    public bool NeedsReading { get; init; }
+
+    /// <summary>What other owners hold, merged; goes into the replica before the commands run.</summary>
+    public SiblingSet Reading { get; set; } = SiblingSet.Empty;
+
+    /// <summary>What those owners remember of the turn's repeated commands.</summary>
+    public List<RememberedAnswer> Heard { get; } = [];
+
+    internal KeyContent Content { get; set; }
+
+    internal bool IsChanged { get; set; }
+
+    /// <summary>What is to be written; null when no command has changed it.</summary>
+    internal WriteRequest? Write(ConflictPolicy policy) => !IsChanged ? null : new WriteRequest
+    {
+        Value = Content.Bytes,
+        IsDelete = !Content.Exists,
+        Mode = WriteMode.Overwrite,
+        Policy = policy,
+        ExpiresAt = Content.ExpiresAt,
+    };
+}

@@ -1,0 +1,101 @@
+using System.Collections.Immutable;
+using KvStore.Core.AntiEntropy;
+using KvStore.Core.Causality;
+using KvStore.Core.Homes;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Replication;
+
+/// <summary>
+/// Calls on several keys. One enters the queues of all its keys in one step, is applied when it is first in each, and is stored in one batch. Those behind it
+/// wait for this node's disk and for nothing else.
+/// </summary>
+public sealed partial class Replica
+{
+    private readonly Queue<PendingKey> _freed = new();
+    private bool _isGoingOn;
+
+    /// <summary>Merges the states of different keys at one moment. Answered with Stored or Refused.</summary>
+    public void OnMergeTogether(
+        CallId call, RingEpoch epoch, ImmutableArray<KeyState> states, NodeId? standsFor, ImmutableArray<RememberedAnswer> answers, ReplicaTime time,
+        List<ReplicaEffect> effects)
+    {
+        if (!Admit(call, epoch, effects))
+            return;
+        var merge = new PendingCall(call, CallKind.Merge, epoch) { States = states, StandsFor = standsFor, Answers = answers };
+        EnqueueTogether(states.Select(static state => state.Key), merge, time, effects);
+    }
+
+    private void EnqueueTogether(IEnumerable<BucketKey> keys, PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        Enter(call);
+        call.Keys = [.. keys.Select(key => Wait(key, call, effects))];
+        ApplyTogether(call, time, effects);
+    }
+
+    private void ApplyTogether(PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        if (!call.IsFirstEverywhere())
+            return;
+        if (call.Turn is not null && _tenure.Current is null)
+        {
+            _tenure.Ask(effects);
+            return;
+        }
+
+        var keys = call.Keys!;
+        var (next, lastMinted) = (Array.ConvertAll(keys, static key => key.Held!), _tenure.LastMinted);
+        foreach (var key in keys)
+            key.Waiting.RemoveAt(0);
+        for (var i = 0; i < call.States.Length; i++)
+            next[i] = Receive(next[i], call.States[i].Set, SeenEvents.None, time);
+        if (call.Turn is null || Run(call, next, time, effects))
+            StoreTogether(call, next, lastMinted, time, effects);
+        _tenure.Extend(effects);
+        GoOn(keys, time, effects);
+    }
+
+    /// <summary>The last key that is stored stands for all: it has the call, and its store is the one that is answered.</summary>
+    private void StoreTogether(PendingCall call, SiblingSet[] next, ulong lastMinted, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        var keys = call.Keys!;
+        int[] changed = [.. Enumerable.Range(0, keys.Length).Where(i => call.StandsFor is not null || !ReferenceEquals(next[i], keys[i].Held))];
+        var last = keys[changed.LastOrDefault()];
+        last.InFlight.Add(call);
+        if (changed.Length == 0)
+        {
+            AcknowledgeUnchanged(last, time, effects);
+            return;
+        }
+
+        last.StoredWith = [.. changed[..^1].Select(i => keys[i])];
+        var ticket = Issue(last, lastMinted, effects);
+        foreach (var i in changed)
+            effects.Add(StoreOf(ticket, keys[i], next[i].DropExpiredBytes(time.WallMilliseconds), last.StandsFor) with { IsFollowed = keys[i] != last });
+    }
+
+    /// <summary>A call that was refused at one of its keys waits at none any more.</summary>
+    private void Withdraw(PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        foreach (var key in call.Keys ?? [])
+            key.Waiting.Remove(call);
+        GoOn(call.Keys, time, effects);
+    }
+
+    /// <summary>Applies what has waited at these keys. In a loop: each call may free the next, and there may be thousands.</summary>
+    private void GoOn(ReadOnlySpan<PendingKey> keys, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        foreach (var key in keys)
+            _freed.Enqueue(key);
+        if (_isGoingOn)
+            return;
+        _isGoingOn = true;
+        while (_freed.TryDequeue(out var key))
+        {
+            if (key.IsFree)
+                Apply(key, time, effects);
+        }
+
+        _isGoingOn = false;
+    }
+}

@@ -1,0 +1,67 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Core.Homes;
+using KvStore.Core.Identity;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>A command that has come to its home, understood. Immutable.</summary>
+internal sealed class SentCommand(Command command, Invocation invocation, BucketKey[] keys)
+{
+    public Command Command => command;
+
+    /// <summary>Each once. The first is the one that it was sent to.</summary>
+    public BucketKey[] Keys => keys;
+
+    /// <summary>Understands it, or says why nothing is done.</summary>
+    public static bool TryRead(ClientProtocol.RunCommand request, [NotNullWhen(true)] out SentCommand? sent, [NotNullWhen(false)] out string? why)
+    {
+        (sent, why) = (null, null);
+        if (!InvocationCodec.TryRead(request.Invocation, out var invocation)) why = "The command is damaged. Nothing was done.";
+        else if (!CommandList.TryParse(invocation, out var command, out var wrong)) why = wrong.Text;
+        else if (KeysOf(command, invocation, request.Key) is { } keys) sent = new SentCommand(command, invocation, keys);
+        else why = $"The keys of {invocation.Name} are too many, or one is empty or too long. Nothing was done.";
+        return sent is not null;
+    }
+
+    /// <summary>Runs it, and answers in the bytes that answers travel in.</summary>
+    /// <param name="held">What each of <see cref="Keys"/> holds. Afterwards what it is to hold; null for as before.</param>
+    /// <param name="at">What else it may know.</param>
+    public ReadOnlyMemory<byte> Run(Span<Held?> held, Circumstances at)
+    {
+        var bytes = new ArrayBufferWriter<byte>(32);
+        AnswerCodec.Write(bytes, command is KeyCommand one ? Run(one, ref held[0], at) : RunTogether(held, at));
+        return bytes.WrittenMemory;
+    }
+
+    private static Answer Run(KeyCommand one, ref Held? held, Circumstances at)
+    {
+        var decision = one.Run(held!.Value, at);
+        held = decision.Change?.After(held.Value);
+        return decision.Answer;
+    }
+
+    private Answer RunTogether(Span<Held?> held, Circumstances at)
+    {
+        var all = new HeldKeys();
+        for (var i = 0; i < keys.Length; i++) all.Add(keys[i].Key.Memory, held[i]!.Value);
+        var answer = all.Run(command, invocation, at);
+        for (var i = 0; i < keys.Length; i++) held[i] = all.ChangeOf(keys[i].Key.Memory);
+        return answer;
+    }
+
+    private static BucketKey[]? KeysOf(Command command, Invocation invocation, BucketKey first)
+    {
+        if (command is KeyCommand) return [first];
+        var keys = new List<BucketKey>();
+        foreach (var name in command.KeysIn(invocation).Prepend(first.Key.Memory).Distinct(SameBytes.Instance))
+        {
+            if (keys.Count == KeyTurn.MostKeys || !Key.TryCreate(name, out var key, out _)) return null;
+            keys.Add(first with { Key = key });
+        }
+        return [.. keys];
+    }
+}

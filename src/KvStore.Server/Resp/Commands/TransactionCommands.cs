@@ -1,0 +1,114 @@
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Homes;
+using KvStore.Core.Identity;
+using KvStore.Server.Keys;
+
+namespace KvStore.Server.Resp.Commands;
+
+/// <summary>WATCH, MULTI and EXEC. The connection gathers (<see cref="RespTransaction"/>), and EXEC sends all of it to the keys' home as one command.</summary>
+internal static class TransactionCommands
+{
+    /// <summary>Keys that WATCH reads side by side.</summary>
+    private const int Window = 16;
+
+    private static readonly RespReply.Error Spoiled = new("EXECABORT", "Transaction discarded because of previous errors.");
+
+    public static IEnumerable<RespCommandInfo> All(KeyAccess keys) =>
+    [
+        AtOnce("MULTI", "Begins a transaction.", session =>
+        {
+            if (session.Transaction is { IsOpen: true }) return new RespReply.Error("ERR", "MULTI calls can not be nested");
+            (session.Transaction ??= new RespTransaction()).IsOpen = true;
+            return RespReply.Ok;
+        }),
+        AtOnce("DISCARD", "Ends a transaction, and does nothing of it.",
+            session => session.Transaction is { IsOpen: true } ? Forget(session) : new RespReply.Error("ERR", "DISCARD without MULTI")),
+        AtOnce("UNWATCH", "Watches no key any more.", Forget),
+        new("WATCH", -2, KeyRange.All, CommandFlags.ChangesSession, Fidelity.Eventual, Fidelity.Exact,
+            "The next EXEC does nothing if one of these keys changes before it.", async request => await Watch(keys, request)),
+        new("EXEC", 1, KeyRange.None, CommandFlags.None, Fidelity.Eventual, Fidelity.Exact,
+            "Runs the commands since MULTI at one moment. Their keys must live together.", async request => await Execute(keys, request)),
+    ];
+
+    /// <summary>Without keys it waits for nothing: it is done before the connection's next command is read.</summary>
+    private static RespCommandInfo AtOnce(string name, string summary, Func<RespSession, RespReply> execute) => new(
+        name, 1, KeyRange.None, CommandFlags.Fast, Fidelity.Exact, Fidelity.Exact, summary,
+        request => ValueTask.FromResult<RespAnswer>(execute(request.Session)));
+
+    private static RespReply Forget(RespSession session)
+    {
+        session.Transaction = null;
+        return RespReply.Ok;
+    }
+
+    private static async Task<RespReply> Watch(KeyAccess keys, RespRequest request)
+    {
+        var transaction = request.Session.Transaction ??= new RespTransaction();
+        if (transaction.IsOpen) return new RespReply.Error("ERR", "WATCH inside MULTI is not allowed");
+        foreach (var names in request.Arguments.Chunk(Window))
+        {
+            foreach (var read in await Task.WhenAll(names.Select(name => Read(keys, request, name))))
+            {
+                if (read.TryGet(out var found, out var problem) && (transaction.Watched.Count < KeyTurn.MostKeys || transaction.Watched.ContainsKey(found.Key)))
+                {
+                    transaction.Watched.TryAdd(found.Key, found.Watched);
+                    continue;
+                }
+                transaction.IsBlind = true;
+                return Arguments.Error(problem ?? JointKeys.TooMany);
+            }
+        }
+        return RespReply.Ok;
+    }
+
+    private static async Task<Outcome<(BucketKey Key, WatchedKey Watched)>> Read(KeyAccess keys, RespRequest request, ReadOnlyMemory<byte> name)
+    {
+        if (!keys.Find(request, name).TryGet(out var target, out var problem)) return problem;
+        var read = await target.Space.ReadMonotonic(target.Key, request.Cancelled);
+        return read.TryGet(out var held, out problem) ? (target.Key, WatchedKey.Of(name, held)) : problem;
+    }
+
+    private static async Task<RespReply> Execute(KeyAccess keys, RespRequest request)
+    {
+        if (request.Transaction is not { } transaction) return new RespReply.Error("ERR", "EXEC without MULTI");
+        if (transaction.IsSpoiled) return Spoiled;
+        if (transaction.IsBlind) return RespReply.NullArray;
+        if (transaction.Watched.Keys.Any(key => key.Bucket != request.Bucket)) return Arguments.Error(JointKeys.InTwoBuckets);
+        var (steps, sent, bytes) = (new List<Step>(), new List<Invocation>(), 0L);
+        foreach (var (info, command) in transaction.Commands)
+        {
+            var step = new Step(info, request with { Name = command.Name, Arguments = command.Arguments, Transaction = null });
+            if (info.Resolve is { } resolve)
+            {
+                if (!(await resolve(step.Request)).TryGet(out var invocation, out var unknown)) step = step with { Unknown = unknown };
+                else if ((bytes += InvocationCodec.MaxSize(invocation)) > CommandLimits.MaxTogether) return Arguments.Error(JointKeys.TooLong);
+                else sent.Add(invocation);
+            }
+            steps.Add(step);
+        }
+        var (reply, _) = await keys.Run(request, Transaction.Of(transaction.Watched.Values, sent));
+        return reply is RespReply.Array fromHome ? await Gather(steps, fromHome) : reply == RespReply.Null ? RespReply.NullArray : reply;
+    }
+
+    /// <summary>The home's answers, and between them those of the commands that need no key.</summary>
+    private static async Task<RespReply> Gather(List<Step> steps, RespReply.Array fromHome)
+    {
+        var (replies, next, bytes) = (new List<RespReply>(steps.Count), 0, 0L);
+        foreach (var (info, request, unknown) in steps)
+        {
+            replies.Add(unknown is not null ? Arguments.Error(unknown)
+                : info.Resolve is not null ? fromHome.Items[next++]
+                // What the connection watches by now is for its next transaction.
+                : info.Name == "UNWATCH" ? RespReply.Ok
+                : bytes > RespLimits.MaxReplyBytes ? new RespReply.Error("ERR", $"the answers before it are too large, and {info.Name} was not done")
+                : (await info.Execute(request)).Reply);
+            bytes += replies[^1].Size;
+        }
+        return new RespReply.Array(replies);
+    }
+
+    /// <summary>One command of a transaction; <paramref name="Unknown"/> says why it could not be sent with the others.</summary>
+    private readonly record struct Step(RespCommandInfo Info, RespRequest Request, Problem? Unknown = null);
+}

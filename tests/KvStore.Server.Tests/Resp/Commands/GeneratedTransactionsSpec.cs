@@ -1,0 +1,60 @@
+using KvStore.EndToEnd;
+
+namespace KvStore.Server.Tests.Resp.Commands;
+
+/// <summary>The same generated transactions, right ones and wrong ones, to a real redis-server and to a node: the answers are the same bytes.</summary>
+public sealed class GeneratedTransactionsSpec(RespNode node) : IClassFixture<RespNode>
+{
+    private static readonly int Transactions = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 700 : 10_000;
+
+    /// <summary>K stands for a key, V for a value.</summary>
+    private static readonly string[] Usual =
+    [
+        "GET K", "SET K V", "SET K V NX", "SET K V XX GET", "SET K V KEEPTTL", "SET K V PXAT 99999999999999", "SET K V EX", "SETNX K V", "GETSET K V",
+        "GETDEL K", "INCR K", "DECRBY K V", "APPEND K V", "STRLEN K", "DEL K", "DEL K K", "EXISTS K K", "MGET K K K", "MSET K V K V", "MSET K V K",
+        "MSETNX K V K V", "RENAME K K", "RENAMENX K K", "COPY K K", "COPY K K REPLACE", "PEXPIREAT K 88888888888888", "EXPIRE K -1", "PERSIST K",
+        "PEXPIRETIME K", "TYPE K", "PING", "ECHO V", "SELECT 0",
+    ];
+
+    private static readonly string[] Odd = ["MULTI", "EXEC", "DISCARD", "UNWATCH", "WATCH K", "WATCH", "GET", "DANCE K", "MULTI V"];
+
+    private static readonly string[] Values = ["0", "7", "-3", "abc", "9223372036854775807"];
+
+    [Theory]
+    [InlineData("default", 3, "2")]
+    [InlineData(RespNode.Together, 3, "3")]
+    [InlineData(RespNode.Strong, 1, "2")]
+    public async Task They_are_answered_as_by_redis_server(string bucket, int keys, string protocol)
+    {
+        using var server = await RedisServer.Start();
+        using RawRedis theirs = new(server.Port), ours = new(node.Port.Port);
+        theirs.Ask("HELLO", protocol);
+        ours.Ask("HELLO", protocol);
+        Assert.Equal("+OK\r\n", ours.Ask("KV.USE", bucket));
+        for (var seed = 0; seed < Transactions; seed++)
+        {
+            var random = new Random(seed);
+            string[][] commands = [.. Lines(random).Select(line => line.Split(' ').Select(word => word switch
+            {
+                "K" => $"{{{seed / 10}}}{random.Next(keys)}",
+                "V" => Values[random.Next(Values.Length)],
+                _ => word,
+            }).ToArray())];
+            var (expected, found) = (Ask(theirs, commands), Ask(ours, commands));
+            Assert.True(expected == found, $"seed {seed}: {string.Join("; ", commands.Select(command => string.Join(' ', command)))}\n{expected}\n{found}");
+        }
+    }
+
+    private static string[] Lines(Random random)
+    {
+        return [.. Enumerable.Repeat("WATCH K", random.Next(3)), .. Some(2), "MULTI", .. Some(6), "EXEC", "MGET K K"];
+
+        IEnumerable<string> Some(int most) => Enumerable.Range(0, random.Next(most + 1)).Select(_ => random.GetItems(random.Next(15) == 0 ? Odd : Usual, 1)[0]);
+    }
+
+    private static string Ask(RawRedis redis, string[][] commands)
+    {
+        foreach (var command in commands) redis.Send(command);
+        return string.Concat(commands.Select(_ => redis.Receive())).ReplaceLineEndings(" ");
+    }
+}

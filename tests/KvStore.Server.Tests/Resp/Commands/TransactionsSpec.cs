@@ -1,0 +1,126 @@
+using System.Globalization;
+using KvStore.Core.Homes;
+using KvStore.EndToEnd;
+
+namespace KvStore.Server.Tests.Resp.Commands;
+
+/// <summary>Transactions, and commands on several keys, over real connections to a whole node.</summary>
+public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, IDisposable
+{
+    private const string Apart = "-CROSSSLOT Keys in request don't hash to the same slot. Nothing was done.";
+
+    private readonly RawRedis _redis = new(node.Port.Port);
+
+    public void Dispose() => _redis.Dispose();
+
+    [Fact]
+    public void A_transaction_over_two_tags_is_refused_and_nothing_of_it_runs()
+    {
+        Assert.Equal($"{Apart} Give the keys the same {{tag}}.", Last("MULTI; SET {one}a 1; SET {two}a 2; EXEC"));
+        Assert.StartsWith(Apart, Last("WATCH {two}a; MULTI; SET {one}a 1; EXEC"), StringComparison.Ordinal);
+        Assert.StartsWith(Apart, Last("MSETNX {one}a 1 {two}a 2"), StringComparison.Ordinal);
+        Assert.Equal(":0", Last("EXISTS {one}a {two}a"));
+    }
+
+    [Fact]
+    public void What_took_any_keys_still_does() => Assert.Equal(
+        ["+OK", "*2 $1 1 $1 2", ":2", ":2"], Ask("MSET {one}b 1 {two}b 2; MGET {one}b {two}b; EXISTS {one}b {two}b; DEL {one}b {two}b"));
+
+    [Fact]
+    public void A_bucket_that_keeps_its_keys_together_takes_any() =>
+        Assert.Equal("*3 +OK +OK $1 1", Last($"KV.USE {RespNode.Together}; MULTI; SET left 1; RENAME left right; GET right; EXEC"));
+
+    [Fact]
+    public void In_a_strong_bucket_a_transaction_has_one_key_and_is_one_change()
+    {
+        Assert.Equal("*2 :1 :2", Last($"KV.USE {RespNode.Strong}; WATCH n; MULTI; INCR n; INCR n; EXEC"));
+        Assert.Equal("*4 $5 value $1 2 $7 version :1", Last("KV.GET n"));
+        Assert.Equal("*-1", Last("WATCH n; SET n 2; MULTI; DEL n; EXEC"));
+        Assert.StartsWith($"{Apart} In a strong bucket", Last("MULTI; INCR n; INCR {n}2; EXEC"), StringComparison.Ordinal);
+        Assert.Equal("$1 2", Last("GET n"));
+    }
+
+    [Theory]
+    [InlineData("HSET h f v")]
+    [InlineData("FLUSHDB")]
+    [InlineData("KEYS *")]
+    [InlineData("SELECT 1")]
+    [InlineData("KV.USE default")]
+    [InlineData("KV.PUT spoiled 1")]
+    public void After_a_refused_command_nothing_of_the_transaction_runs(string refused)
+    {
+        var replies = Ask($"MULTI; INCR spoiled; {refused}; INCR spoiled; EXEC; EXISTS spoiled");
+        Assert.Equal(["+OK", "+QUEUED", "-ERR", "+QUEUED", "-EXECABORT", ":0"], replies.Select(reply => reply.Split(' ')[0]));
+    }
+
+    [Fact]
+    public void After_a_WATCH_that_failed_nothing_runs() =>
+        Assert.Equal(["*-1", ":0"], Ask($"WATCH {new string('k', 3000)}; MULTI; INCR blind; EXEC; EXISTS blind")[^2..]);
+
+    [Fact]
+    public void Beyond_the_most_keys_a_new_command_is_refused_and_an_old_one_goes_key_by_key()
+    {
+        string[] keys = [.. Enumerable.Range(0, KeyTurn.MostKeys + 1).Select(key => $"{{many}}{key}")];
+        Assert.StartsWith("-ERR at most 4096 keys", Last($"MSETNX {string.Join(" v ", keys)} v"), StringComparison.Ordinal);
+        Assert.Equal(":1", Last($"MSETNX {string.Join(" v ", keys[1..])} v"));
+        Assert.Equal(":4096", Last($"EXISTS {string.Join(' ', keys)}"));
+    }
+
+    [Theory]
+    [InlineData("COPY {big} {big}#", "-ERR at one moment at most")]
+    [InlineData("GET {big}", "-ERR the answers together have more than")]
+    public void A_transaction_that_writes_or_answers_too_much_changes_nothing(string command, string error)
+    {
+        Assert.Equal("+OK", Last($"SET {{big}} {new string('v', 1 << 20)}"));
+        var many = string.Join("; ", Enumerable.Range(0, 17).Select(i => command.Replace("#", $"{i}", StringComparison.Ordinal)));
+        Assert.StartsWith(error, Last($"MULTI; INCR {{big}}count; {many}; EXEC"), StringComparison.Ordinal);
+        Assert.Equal(":0", Last("EXISTS {big}count {big}0"));
+    }
+
+    [Theory]
+    [InlineData("default")]
+    [InlineData(RespNode.Strong)]
+    public async Task Clients_that_count_by_WATCH_lose_no_step(string bucket)
+    {
+        Last($"KV.USE {bucket}; SET watched 0");
+        await SideBySide((redis, _) =>
+        {
+            for (var done = 0; done < 25;)
+            {
+                var seen = int.Parse(Ask(redis, $"KV.USE {bucket}; WATCH watched; GET watched")[^1].Split(' ')[1], CultureInfo.InvariantCulture);
+                var end = Ask(redis, $"MULTI; SET watched {seen + 1}; EXEC")[^1];
+                Assert.Contains(end, (string[])["*1 +OK", "*-1"]);
+                if (end != "*-1") done++;
+            }
+        });
+        Assert.Equal("$3 100", Last("GET watched"));
+    }
+
+    [Fact]
+    public Task Nobody_sees_half_of_an_MSET_in_whichever_order_its_keys_are_named() => SideBySide((redis, client) =>
+    {
+        for (var i = 0; i < 100; i++)
+        {
+            var seen = Ask(redis, $"MSET {{pair}}{client % 2} {client}-{i} {{pair}}{1 - client % 2} {client}-{i}; MGET {{pair}}0 {{pair}}1")[^1].Split(' ');
+            Assert.Equal(seen[2], seen[4]);
+        }
+    });
+
+    /// <summary>Sends all of them before it reads an answer.</summary>
+    private static string[] Ask(RawRedis redis, string commands)
+    {
+        var each = commands.Split("; ");
+        foreach (var command in each) redis.Send(command.Split(' '));
+        return [.. each.Select(_ => redis.Receive().ReplaceLineEndings(" ").TrimEnd())];
+    }
+
+    private string[] Ask(string commands) => Ask(_redis, commands);
+
+    private string Last(string commands) => Ask(commands)[^1];
+
+    private Task SideBySide(Action<RawRedis, int> client) => Task.WhenAll(Enumerable.Range(0, 4).Select(number => Task.Factory.StartNew(() =>
+    {
+        using var redis = new RawRedis(node.Port.Port);
+        client(redis, number);
+    }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+}
