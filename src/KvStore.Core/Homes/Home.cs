@@ -33,6 +33,7 @@ public sealed class Home(NodeId self)
     private bool _isHolderAway;
     private RingEpoch _epoch;
     private ulong _opinion;
+    private ImmutableArray<NodeId> _away = [];
     private TimeSpan _heardAt;
     private long _term;
     private ulong _questions;
@@ -159,7 +160,9 @@ public sealed class Home(NodeId self)
     /// <summary>What was heard no longer holds: another home may have acted since.</summary>
     private void Forget(in HomeView view)
     {
-        var isChanged = view.Plan.Epoch != _epoch || view.Opinion != _opinion;
+        // An owner can be out of reach before the opinion says so. Those that have yielded were not told to ask him.
+        var away = AwayFrom(view);
+        var isChanged = view.Plan.Epoch != _epoch || view.Opinion != _opinion || !away.SequenceEqual(_away);
         // An answer may have waited for a line that was broken, and its sender has gone on.
         if (isChanged)
         {
@@ -168,7 +171,7 @@ public sealed class Home(NodeId self)
             _isHolderAway = false;
         }
         if (isChanged || view.Now - _heardAt >= Patience) NewTerm();
-        (_epoch, _opinion) = (view.Plan.Epoch, view.Opinion);
+        (_epoch, _opinion, _away) = (view.Plan.Epoch, view.Opinion, away);
         _queues.Forget(_term, view.Now);
     }
 
@@ -275,7 +278,7 @@ public sealed class Home(NodeId self)
         if (isAsked && now - asked.At < Freshness) return;
         var number = isAsked ? asked.Number : ++_questions;
         _asked[(node, @for)] = (number, now);
-        effects.Add(new HomeEffect.Ask(node, @for, number, @for == self ? AwayFrom(view) : []));
+        effects.Add(new HomeEffect.Ask(node, @for, number, @for == self ? _away : []));
     }
 
     private ImmutableArray<NodeId> AwayFrom(in HomeView view)

@@ -119,6 +119,20 @@ public sealed class HomeSpec
     }
 
     [Fact]
+    public void Who_finds_an_owner_out_of_reach_has_him_asked_by_one_that_has_yielded_already()
+    {
+        var (home, effects) = (new Home(A), new List<HomeEffect>());
+        var view = new HomeView(Settled(), 1, AllReachable, TimeSpan.FromSeconds(10));
+        home.OnCall([SomeKey], Bucket, Call(1), view, effects);
+        home.OnYielded(C, A, effects.OfType<HomeEffect.Ask>().Single(ask => ask.Node == C).Number, view, effects);
+        effects.Clear();
+        home.OnNotYielded(B, isAway: true, view with { IsReachable = Without(B) }, effects);
+        var again = Assert.Single(effects.OfType<HomeEffect.Ask>());
+        Assert.Equal((C, B), (again.Node, Assert.Single(again.Away)));
+        Assert.Empty(effects.OfType<HomeEffect.Begin>());
+    }
+
+    [Fact]
     public void A_home_that_closes_refuses_what_waits_and_is_closed_when_its_turns_are_over()
     {
         var (home, effects) = (new Home(A), new List<HomeEffect>());
