@@ -42,6 +42,8 @@ public static class ClusterSimulation
         world.Run(() => Bounded(world, cluster, longest ?? Longest, async () =>
         {
             await cluster.StartAll();
+            // Nodes that have not met yet are split, and with stand-ins each side counts for itself.
+            if (scenario is { HasCommands: true, IsSloppy: true }) await cluster.Connected();
             var faults = scenario.Faults(world, cluster);
             await Task.WhenAll(clients.Run(OperationsPerClient), strong?.Run(OperationsPerClient) ?? Task.CompletedTask,
                 commands?.Run(2 * OperationsPerClient) ?? Task.CompletedTask);
