@@ -11,7 +11,10 @@ public sealed record StrongResult
     /// <summary>What is there after it; null for nothing. Of use only when it is done, or met a mismatch.</summary>
     public ReadOnlyMemory<byte>? Data { get; init; }
 
-    /// <summary>Counts the key's changes, deletes too; 0 for a key that was never written. It is what a compare-and-set compares.</summary>
+    /// <summary>
+    /// Grows with each change of the key, deletes too. It is what a compare-and-set compares. 0 for a key that was never written, or that is forgotten,
+    /// which happens ten minutes or more after its delete.
+    /// </summary>
     public ulong Version { get; init; }
 
     /// <summary>How many times nodes were asked.</summary>

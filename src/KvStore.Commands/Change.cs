@@ -14,9 +14,9 @@ public abstract record Change
     /// <summary>What the key holds after it.</summary>
     public Held After(Held before) => this switch
     {
-        Put put => new Held(true, put.Value, put.ExpiresAt, before.Version + 1),
-        Expire expire => before with { ExpiresAt = expire.At, Version = before.Version + 1 },
-        Delete => before.Emptied() with { Version = before.Version + 1 },
+        Put put => new Held(true, put.Value, put.ExpiresAt, before.NextVersion),
+        Expire expire => before with { ExpiresAt = expire.At, Version = before.NextVersion },
+        Delete => before.Emptied() with { Version = before.NextVersion },
         _ => throw new UnreachableException(),
     };
 

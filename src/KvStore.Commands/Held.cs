@@ -7,13 +7,19 @@ namespace KvStore.Commands;
 /// <param name="Exists">Whether there is a value.</param>
 /// <param name="Bytes">It.</param>
 /// <param name="ExpiresAt">When it goes, in milliseconds since 1970 (UTC); 0 for never.</param>
-/// <param name="Version">How many changes a strong key has had, deletes among them; 0 for any other.</param>
+/// <param name="Version">Grows with each change of a strong key, deletes among them; 0 for any other.</param>
 public readonly record struct Held(bool Exists, ReadOnlyMemory<byte> Bytes, long ExpiresAt, ulong Version = 0)
 {
     public static readonly Held Nothing;
 
     /// <summary>Outside strong buckets: a number that is another after each change of the key; 0 where nothing is stored.</summary>
     public ulong Stamp { get; init; }
+
+    /// <summary>A strong key of version 0 may have had every version up to this, before it was forgotten.</summary>
+    public ulong Floor { get; init; }
+
+    /// <summary>The version that a change makes.</summary>
+    public ulong NextVersion => Math.Max(Version, Floor) + 1;
 
     /// <summary>The value; null for none. (A bare null would become an empty value: bytes convert from a null array.)</summary>
     public ReadOnlyMemory<byte>? BytesOrNull => Exists ? Bytes : default(ReadOnlyMemory<byte>?);
@@ -35,5 +41,5 @@ public readonly record struct Held(bool Exists, ReadOnlyMemory<byte> Bytes, long
     public bool IsPast(long now) => ExpiresAt != 0 && ExpiresAt <= now;
 
     /// <summary>The same key without a value.</summary>
-    public Held Emptied() => new(false, default, ExpiresAt: 0, Version) { Stamp = Stamp };
+    public Held Emptied() => new(false, default, ExpiresAt: 0, Version) { Stamp = Stamp, Floor = Floor };
 }

@@ -34,7 +34,7 @@ public sealed class HeldKeys
     internal void Apply(ReadOnlyMemory<byte> key, Change change)
     {
         var (held, isChanged) = _keys[key];
-        _keys[key] = (change.After(held) with { Version = isChanged ? held.Version : held.Version + 1 }, true);
+        _keys[key] = (change.After(held) with { Version = isChanged ? held.Version : held.NextVersion }, true);
     }
 
     /// <summary>Some of the keys, for work that may be given up: what it changes counts only after <see cref="Keep"/>.</summary>

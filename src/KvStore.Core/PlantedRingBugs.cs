@@ -53,4 +53,16 @@ internal enum PlantedRingBugs
 
     /// <summary>A strong key is read from whichever acceptor has the highest ballot, though no majority has accepted that.</summary>
     ReadBeforeChosen = 1 << 14,
+
+    /// <summary>A register remembers its latest changes by their count, though their senders still wait for the answers.</summary>
+    RememberedByCount = 1 << 15,
+
+    /// <summary>A register is forgotten when a majority has accepted that, not every acceptor.</summary>
+    ForgottenAtMajority = 1 << 16,
+
+    /// <summary>An acceptor forgets a register's promise with it.</summary>
+    NoBallotFloor = 1 << 17,
+
+    /// <summary>An acceptor forgets a register's version with it.</summary>
+    NoVersionFloor = 1 << 18,
 }

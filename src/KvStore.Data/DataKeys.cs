@@ -27,6 +27,7 @@ public static class DataKeys
     private const byte HandoffArea = 0x02;
     private const byte StateArea = 0x10;
     private const byte RegisterArea = 0x11;
+    private const byte FloorArea = 0x16;
     private const int PartitionHeader = 4;
     private const int HintHeader = 2 + NodeId.Size + sizeof(ushort);
 
@@ -142,6 +143,12 @@ public static class DataKeys
 
     /// <summary>What an acceptor holds of a strong key.</summary>
     public static byte[] Register(PartitionId partition, BucketKey name) => Under(partition, RegisterArea, name);
+
+    /// <summary>All registers of one partition: from the first key to before the second.</summary>
+    public static (byte[] Begin, byte[] End) RegistersOf(PartitionId partition) => (Registers(partition), InPartition(partition, RegisterArea + 1));
+
+    /// <summary>What is left of a partition's forgotten registers: a <see cref="Core.Registers.RegisterFloor"/>.</summary>
+    public static byte[] Floor(PartitionId partition) => InPartition(partition, FloorArea);
 
     /// <summary>All states of one bucket in a partition: from the first key to before the second.</summary>
     public static (byte[] Begin, byte[] End) StatesOf(PartitionId partition, BucketName bucket) =>

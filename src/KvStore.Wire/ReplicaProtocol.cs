@@ -128,6 +128,23 @@ public static class ReplicaProtocol
     /// </summary>
     public sealed record ReadRegister(RingEpoch Epoch, PartitionId Partition, BucketKey Key, Ballot Known) : IReplicaRequest;
 
+    /// <summary>
+    /// Every acceptor has accepted a blank at this ballot: forget the strong key if you still hold that. Answered by <see cref="RegisterAnswered"/> or
+    /// <see cref="ReplicaRefused"/>.
+    /// </summary>
+    public sealed record ForgetRegister(RingEpoch Epoch, PartitionId Partition, BucketKey Key, Ballot Ballot) : IReplicaRequest;
+
+    /// <summary>An old owner's floor, for a new one. Answered by <see cref="AcceptorsDone"/> or <see cref="ReplicaRefused"/>.</summary>
+    public sealed record RaiseFloor(RingEpoch Epoch, PartitionId Partition, RegisterFloor Floor) : IReplicaRequest;
+
+    /// <summary>
+    /// You do not own this partition: let go of its strong keys, if you have any. Answered by <see cref="AcceptorsDone"/> or <see cref="ReplicaRefused"/>.
+    /// </summary>
+    public sealed record DropRegisters(RingEpoch Epoch, PartitionId Partition) : IReplicaRequest;
+
+    /// <summary>What was asked of all acceptors of a partition is durable there.</summary>
+    public sealed record AcceptorsDone(NodeId Node, PartitionId Partition) : IWireMessage;
+
     /// <summary>An acceptor's answer; what it says is durable there.</summary>
     public sealed record RegisterAnswered(NodeId Node, BucketKey Key, AcceptorReply<RegisterValue> Reply) : IWireMessage;
 

@@ -142,6 +142,23 @@ public static class WireCodec
         return state;
     }
 
+    /// <summary>What an acceptor keeps of the strong keys that it has forgotten, as it is on its disk.</summary>
+    public static byte[] EncodeFloor(RegisterFloor floor)
+    {
+        var writer = Rent();
+        writer.Floor(floor);
+        return Return(writer).ToArray();
+    }
+
+    /// <exception cref="WireFormatException">The bytes are no floor.</exception>
+    public static RegisterFloor DecodeFloor(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new WireReader(bytes);
+        var floor = reader.Floor();
+        reader.End();
+        return floor;
+    }
+
     /// <summary>A vote on the ring of an epoch, as it is in the ring's journal.</summary>
     public static byte[] EncodeVote(RingEpoch slot, AcceptorState<Ring> vote)
     {

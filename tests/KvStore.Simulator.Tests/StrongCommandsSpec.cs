@@ -15,7 +15,7 @@ using KvStore.Wire;
 namespace KvStore.Simulator.Tests;
 
 /// <summary>Commands on strong keys in a cluster of whole nodes, sent as the ports send them.</summary>
-public sealed class StrongCommandsSpec
+public sealed partial class StrongCommandsSpec
 {
     private const int Callers = 8;
     private static readonly BucketName Bucket = RegisterClients.Bucket;
@@ -109,10 +109,10 @@ public sealed class StrongCommandsSpec
         });
     }
 
-    private static void Run(int seed, Func<World, SimulatedCluster, Task> what)
+    private static void Run(int seed, Func<World, SimulatedCluster, Task> what, string settings = "", int nodes = 3)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "strong commands"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None, buckets: Scenario.Named("strong")!.Buckets);
+        var cluster = new SimulatedCluster(world, nodes, PlantedBugs.None, settings, Scenario.Named("strong")!.Buckets);
         world.Run(async () =>
         {
             await cluster.StartAll();

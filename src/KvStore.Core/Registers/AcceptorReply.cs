@@ -4,7 +4,7 @@ namespace KvStore.Core.Registers;
 public abstract record AcceptorReply<TValue>(Ballot Ballot)
     where TValue : class
 {
-    /// <summary>The ballot is promised; this is what was accepted before, if anything.</summary>
+    /// <summary>The ballot is promised; this is what was accepted before, if anything. Else a strong key's acceptor may name its floor, by a blank.</summary>
     public sealed record Promised(Ballot Ballot, Ballot AcceptedAt, TValue? Value) : AcceptorReply<TValue>(Ballot);
 
     /// <summary>The value is accepted.</summary>

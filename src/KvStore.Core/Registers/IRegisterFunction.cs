@@ -21,8 +21,13 @@ public interface IRegisterFunction
 /// <summary>What a register holds, without what it remembers.</summary>
 /// <param name="Data">The bytes, or null when the key is absent.</param>
 /// <param name="ExpiresAt">When they go, in milliseconds since 1970 (UTC); 0 for never.</param>
-/// <param name="Version">Counts the changes.</param>
-public readonly record struct RegisterContent(ReadOnlyMemory<byte>? Data, long ExpiresAt, ulong Version);
+/// <param name="Version">Grows with each change.</param>
+/// <param name="Floor">See <see cref="RegisterValue.Floor"/>.</param>
+public readonly record struct RegisterContent(ReadOnlyMemory<byte>? Data, long ExpiresAt, ulong Version, ulong Floor = 0)
+{
+    /// <summary>The version that a change makes.</summary>
+    public ulong NextVersion => Math.Max(Version, Floor) + 1;
+}
 
 /// <summary>What a function may know besides the register.</summary>
 /// <param name="Wall">The time, in milliseconds since 1970 (UTC); one for a whole turn.</param>

@@ -78,5 +78,5 @@ public abstract record RegisterCommand : IRegisterFunction
     object IRegisterFunction.Recall(RecentRequest made) => new RegisterOutcome.Done(new RegisterValue(Leaves, made.Version, []), made.Version);
 
     private RegisterDecision Changed(ReadOnlyMemory<byte>? data, in RegisterContent before) =>
-        new(true, data, ExpiresAt, new RegisterOutcome.Done(new RegisterValue(data, before.Version + 1, []), before.Version + 1));
+        new(true, data, ExpiresAt, new RegisterOutcome.Done(new RegisterValue(data, before.NextVersion, []), before.NextVersion));
 }

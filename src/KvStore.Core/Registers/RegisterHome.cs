@@ -33,6 +33,7 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
     private RegisterValue? _known;
     private Ballot _next;
     private Ballot _highest;
+    private ulong _floor;
     private TimeSpan _due = TimeSpan.MaxValue;
     private int _losses;
     private bool _isPausing;
@@ -82,6 +83,8 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
 
         if (_round is not { } round || reply.Ballot != round.Ballot)
             return;
+        if (reply is AcceptorReply<RegisterValue>.Promised { Value: { } promised })
+            _floor = Math.Max(_floor, promised.Floor);
         var before = round.Stage;
         round.OnReply(from, reply);
         // Whoever has promised a ballot of a newer ring rejects every one of this ring from now on, and calls none of them stale.
@@ -330,7 +333,7 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
 
     private void OnPromised(PaxosRound<RegisterValue> round, in HomeMoment at, List<RegisterHomeEffect> effects)
     {
-        var found = round.Value ?? RegisterValue.Absent;
+        var found = round.Value ?? RegisterValue.Blank(_floor);
         var turn = Run(found, at, out var isOpen);
         if (!turn.IsChanged && !isOpen && !_hasOpenProposal && round.IsUnanimous)
         {

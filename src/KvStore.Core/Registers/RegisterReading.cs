@@ -48,6 +48,9 @@ internal sealed class RegisterReading(Electorate electorate, Ballot knownAt, Reg
             (ValueAt, Value) = (holds.AcceptedAt, holds.Value ?? RegisterValue.Absent);
         if (Bugs.HasFlag(PlantedRingBugs.ReadBeforeChosen))
             return HasMajority;
+        // What the asker knows has been forgotten since.
+        if (holds.AcceptedAt.IsNone && !ValueAt.IsNone && _answers.TrueForAll(answer => answer.At.IsNone) && HasMajority)
+            (ValueAt, Value) = (Ballot.None, RegisterValue.Absent);
         // A lower ballot than the highest that was named cannot be the latest one chosen, if that was.
         return electorate.IsMajority(_answers.Where(answer => answer.At == ValueAt).Select(answer => answer.Node).ToHashSet());
     }

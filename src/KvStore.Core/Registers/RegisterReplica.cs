@@ -8,9 +8,9 @@ namespace KvStore.Core.Registers;
 /// only with a state that the caller makes durable first. The caller reads the stored state of a key and handles one message a
 /// key at a time. One owner; not thread-safe.
 /// Invariants: (1) after <see cref="OnFence"/> no message of an earlier epoch changes or reports anything, or is let in; (2) what is let in of
-/// the fence's epoch or a later one does not hold the fence up.
+/// the fence's epoch or a later one does not hold the fence up; (3) the floor never falls.
 /// </summary>
-public sealed class RegisterReplica(RingEpoch fence)
+public sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = default)
 {
     private readonly CallsInside _inside = new();
 
@@ -19,6 +19,12 @@ public sealed class RegisterReplica(RingEpoch fence)
 
     /// <summary>Messages of epochs below this are refused.</summary>
     public RingEpoch Fence { get; private set; } = fence;
+
+    /// <summary>What is left of the registers that were forgotten.</summary>
+    public RegisterFloor Floor { get; private set; } = floor;
+
+    /// <summary>An old owner of the partition hands its floor on. <see cref="Floor"/> is to be stored before the answer goes.</summary>
+    public void OnFloor(RegisterFloor other) => Floor = Floor.RaisedTo(other);
 
     /// <summary>Earlier epochs are over for this partition. Durable before it is acknowledged to anybody.</summary>
     public void OnFence(RingEpoch epoch) => Fence = epoch > Fence ? epoch : Fence;
@@ -47,10 +53,12 @@ public sealed class RegisterReplica(RingEpoch fence)
         next = stored;
         if (IsStale(epoch))
             return null;
-        var reply = stored.OnPrepare(ballot, out next);
-        if (Bugs.HasFlag(PlantedRingBugs.PromiseForgotten))
-            next = stored;
-        return reply;
+        var reply = OrFloor(stored).OnPrepare(ballot, out var after);
+        if (reply is not AcceptorReply<RegisterValue>.Promised promised)
+            return reply;
+        if (!Bugs.HasFlag(PlantedRingBugs.PromiseForgotten))
+            next = after;
+        return promised.Value is null && Floor.Version > 0 ? promised with { Value = RegisterValue.Blank(Floor.Version) } : promised;
     }
 
     /// <summary>Phase 2 for a key whose stored state is given; <paramref name="next"/> is to be stored before the answer goes.</summary>
@@ -64,13 +72,40 @@ public sealed class RegisterReplica(RingEpoch fence)
         Ballot following = default)
     {
         next = stored;
-        return IsStale(epoch) ? null : stored.OnAccept(ballot, value, out next, following);
+        if (IsStale(epoch))
+            return null;
+        var reply = OrFloor(stored).OnAccept(ballot, value, out var after, following);
+        if (reply is AcceptorReply<RegisterValue>.Accepted)
+            next = after;
+        return reply;
+    }
+
+    /// <summary>
+    /// Every acceptor has accepted a blank at this ballot. If that is still what is stored, <paramref name="next"/> is the empty state: the record is to be
+    /// deleted, and <see cref="Floor"/> stored, both or neither.
+    /// </summary>
+    /// <returns>Which ballot is accepted after it, or null when the epoch is stale.</returns>
+    public AcceptorReply<RegisterValue>? OnForget(RingEpoch epoch, Ballot ballot, AcceptorState<RegisterValue> stored, out AcceptorState<RegisterValue> next)
+    {
+        next = stored;
+        if (IsStale(epoch))
+            return null;
+        if (stored.Accepted == ballot && stored.Value is { IsBlank: true } blank)
+        {
+            OnFloor(new RegisterFloor(stored.Promised, Bugs.HasFlag(PlantedRingBugs.NoVersionFloor) ? 0 : blank.Floor));
+            next = AcceptorState<RegisterValue>.Empty;
+        }
+
+        return next.OnRead(next.Accepted);
     }
 
     /// <summary>What a key's stored state, which is given, has accepted. Nothing is promised or stored.</summary>
     /// <returns>The answer, or null when the epoch is stale: answer with the newer ring.</returns>
     public AcceptorReply<RegisterValue>? OnRead(RingEpoch epoch, Ballot known, AcceptorState<RegisterValue> stored) =>
         IsStale(epoch) ? null : stored.OnRead(known);
+
+    private AcceptorState<RegisterValue> OrFloor(AcceptorState<RegisterValue> stored) =>
+        stored.Promised.IsNone && !Floor.Ballot.IsNone && !Bugs.HasFlag(PlantedRingBugs.NoBallotFloor) ? stored with { Promised = Floor.Ballot } : stored;
 
     private bool IsStale(RingEpoch epoch) => epoch < Fence && !Bugs.HasFlag(PlantedRingBugs.StaleEpochAccepted);
 }

@@ -23,7 +23,7 @@ internal sealed class RegisterTurn
     public RegisterTurn(RegisterValue before, long wall, PlantedRingBugs bugs)
     {
         (_before, _wall, _bugs) = (before, wall, bugs);
-        _content = new RegisterContent(before.Data, before.ExpiresAt, before.Version);
+        _content = new RegisterContent(before.Data, before.ExpiresAt, before.Version, before.Floor);
         if (before.ExpiresAt != 0 && before.ExpiresAt <= wall)
             _content = new RegisterContent(null, 0, before.Version + (IsExpiryOnlyTold ? 0u : 1u));
         _keepsMemory = before.Memory is not { } memory || wall - memory.ChangedAt < RegisterMemory.Window.TotalMilliseconds;
@@ -66,10 +66,13 @@ internal sealed class RegisterTurn
             return 0;
         }
 
-        _content = new RegisterContent(decision.Data, decision.Data is null ? 0 : decision.ExpiresAt, _content.Version + 1);
+        _content = new RegisterContent(decision.Data, decision.Data is null ? 0 : decision.ExpiresAt, _content.NextVersion);
         Note(request, decision);
         return _content.Version;
     }
+
+    /// <summary>The register notes this turn's time, though nothing else may have changed.</summary>
+    public void Touch() => _isNoted = true;
 
     /// <summary>What is to be proposed: the same object where nothing has changed.</summary>
     public RegisterValue End()
@@ -80,6 +83,7 @@ internal sealed class RegisterTurn
         return new RegisterValue(_content.Data, _content.Version, recent)
         {
             ExpiresAt = _content.ExpiresAt,
+            Floor = _content.Floor,
             Memory = new RegisterMemory(Math.Max(_wall, _before.Memory?.ChangedAt ?? 0), forgotten, lost, [.. _settled]),
         };
     }
@@ -182,7 +186,7 @@ internal sealed class RegisterTurn
             {
                 if (entry.Id.Sequence <= upTo)
                     continue;
-                if (awaited == RegisterMemory.MaxAwaited)
+                if (awaited == (_bugs.HasFlag(PlantedRingBugs.RememberedByCount) ? RegisterValue.MaxRecent : RegisterMemory.MaxAwaited))
                 {
                     lost = Math.Max(lost, entry.Version);
                     continue;

@@ -4,10 +4,10 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Registers;
 
 /// <summary>
-/// The content of one strong key. A deleted one stays, as a tombstone with its version and its recent requests.
+/// The content of one strong key. A deleted one is a tombstone with its version and its recent requests, until a <see cref="RegisterSweep"/> ends it.
 /// </summary>
 /// <param name="Data">The bytes, or null when the key is absent.</param>
-/// <param name="Version">Counts the changes; 0 before the first.</param>
+/// <param name="Version">Grows with each change; 0 before the first, and when the key is forgotten.</param>
 /// <param name="Recent">
 /// The requests that made the latest changes, oldest first. Where there is no <see cref="Memory"/> they are the latest <see cref="MaxRecent"/>.
 /// </param>
@@ -25,8 +25,17 @@ public sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, Im
     /// <summary>What is known of earlier requests; null where a single operation made the value, as in rings of the first level.</summary>
     public RegisterMemory? Memory { get; init; }
 
+    /// <summary>While the version is 0: the key may have had every version up to this, before it was forgotten.</summary>
+    public ulong Floor { get; init; }
+
+    /// <summary>Whether it says nothing but its floor.</summary>
+    public bool IsBlank => Data is null && Version == 0 && Memory is null;
+
     /// <summary>Whether every release can read it.</summary>
-    public bool IsPlain => ExpiresAt == 0 && Memory is null;
+    public bool IsPlain => ExpiresAt == 0 && Memory is null && Floor == 0;
+
+    /// <summary>A key that was never written, or is forgotten.</summary>
+    public static RegisterValue Blank(ulong floor) => floor == 0 ? Absent : Absent with { Floor = floor };
 
     /// <summary>The value after one more change.</summary>
     public RegisterValue With(ReadOnlyMemory<byte>? data, RequestId request)

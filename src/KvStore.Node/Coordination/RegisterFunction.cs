@@ -12,7 +12,7 @@ internal sealed class RegisterFunction(SentCommand command, int maxValueBytes) :
 
     public RegisterDecision Decide(in RegisterContent content, RegisterMoment at)
     {
-        Span<Held?> key = [new Held(content.Data is not null, content.Data ?? default, content.ExpiresAt, content.Version)];
+        Span<Held?> key = [new Held(content.Data is not null, content.Data ?? default, content.ExpiresAt, content.Version) { Floor = content.Floor }];
         var answer = command.Run(key, new Circumstances(at.Wall, at.Random, maxValueBytes)).ToArray();
         return key[0] is { } after
             ? new RegisterDecision(Changes: true, after.BytesOrNull, after.ExpiresAt, answer, answer)

@@ -51,7 +51,10 @@ public sealed class ReaderActor : ReceiveActor
         var request = open.Request;
         var bytes = Read(DataKeys.Meta(request.Partition));
         var meta = bytes is not null && ReplicaMetaCodec.TryRead(bytes, out var read) ? read : null;
-        request.ReplyTo.Tell(new StorageProtocol.ReplicaOpened(request.Life, open.Generation, meta, Read(DataKeys.Tree(request.Partition))));
+        request.ReplyTo.Tell(new StorageProtocol.ReplicaOpened(request.Life, open.Generation, meta, Read(DataKeys.Tree(request.Partition)))
+        {
+            Floor = RegisterRecords.FloorOf(_disk, request.Partition),
+        });
     }
 
     private byte[]? Read(byte[] key)

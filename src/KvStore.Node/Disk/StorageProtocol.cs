@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 using KvStore.Wire;
 
@@ -58,7 +59,11 @@ public static class StorageProtocol
 
     /// <param name="Meta">Null when there is none, or none that can be read.</param>
     /// <param name="Tree">The bytes of the tree of the last clean stop; null when there are none.</param>
-    public sealed record ReplicaOpened(long Life, long Generation, ReplicaMeta? Meta, byte[]? Tree) : ILocalMessage;
+    public sealed record ReplicaOpened(long Life, long Generation, ReplicaMeta? Meta, byte[]? Tree) : ILocalMessage
+    {
+        /// <summary>Of the partition's strong keys; null when it cannot be read.</summary>
+        public RegisterFloor? Floor { get; init; } = RegisterFloor.None;
+    }
 
     /// <summary>Read all states of a partition as they are after everything sent before. Answered by some <see cref="Scanned"/>.</summary>
     /// <param name="Tenure">An incarnation whose highest counter is looked for.</param>

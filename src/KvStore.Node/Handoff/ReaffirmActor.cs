@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Identity;
@@ -5,6 +6,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Data;
 using KvStore.Node.Coordination;
+using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Storage.Iterators;
@@ -19,7 +21,7 @@ namespace KvStore.Node.Handoff;
 /// all of it again, which harms nothing.
 /// <para>Invariants: (1) the keys are listed after this node's acceptors have fenced the epoch and drained what was older: what is
 /// written later goes to old and new owners by itself; (2) each operation is by a ring of that epoch or later; (3) a key that cannot be
-/// read is vouched for by nobody: the move then needs the other owners.</para>
+/// read is vouched for by nobody: the move then needs the other owners; (4) a majority of the new owners has this node's floor too.</para>
 /// </summary>
 internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
 {
@@ -34,6 +36,9 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
     private readonly RingEpoch _epoch;
     private readonly Queue<BucketKey> _waiting = new();
     private readonly Dictionary<RequestId, BucketKey> _underWay = [];
+    private readonly HashSet<NodeId> _haveFloor = [];
+    private RegisterFloor _floor;
+    private bool _isFloorHandedOn;
     private BucketKey? _after;
     private bool _isFenced;
     private bool _isListed;
@@ -46,13 +51,17 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
         Receive<ReplicaProtocol.ReplicaFenced>(_ => OnFenced());
         Receive<ReplicaProtocol.ReplicaRefused>(_ => { }); // asked again, with the director's next question
         Receive<ClientProtocol.RegisterDone>(OnDone);
+        Receive<ReplicaProtocol.AcceptorsDone>(done => OnFloorTaken(done.Node));
+        Receive<FloorAgain>(_ => HandFloorOn());
         Receive<Again>(again => OnAgain(again.Request));
         Receive<CoordinatorActor.RequestEnded>(_ => { });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private bool IsDone => _isListed && _waiting.Count == 0 && _underWay.Count == 0;
+    private ImmutableArray<NodeId> NewOwners => _context.Ring.Value!.PreferenceList(_partition, _context.Ring.Value.Replicas).NewPrimaries;
+
+    private bool IsDone => _isFloorHandedOn && _isListed && _waiting.Count == 0 && _underWay.Count == 0;
 
     public static Props Props(HandoffContext context, ReplicaProtocol.ReaffirmKeys ask) =>
         LocalProps.Of(() => new ReaffirmActor(context, ask)).WithDispatcher(StorageSettings.ReaderDispatcher);
@@ -69,7 +78,30 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
     {
         if (_isFenced) return;
         _isFenced = true;
+        if (RegisterRecords.FloorOf(_context.Disk, _partition) is not { } floor)
+        {
+            _log.Error("What partition {Partition} keeps of forgotten strong keys cannot be read to move it; the move needs the other owners'", _partition);
+            Context.Stop(Self);
+            return;
+        }
+        (_floor, _isFloorHandedOn) = (floor, floor == RegisterFloor.None);
+        HandFloorOn();
         GoOn();
+    }
+
+    private void HandFloorOn()
+    {
+        if (_isFloorHandedOn) return;
+        foreach (var owner in NewOwners.Except(_haveFloor))
+            (owner == _context.Self ? _context.Replicas : _context.NodeOf(owner)).Tell(new ReplicaProtocol.RaiseFloor(_epoch, _partition, _floor));
+        Timers.StartSingleTimer(FloorAgain.Instance, FloorAgain.Instance, Pause);
+    }
+
+    private void OnFloorTaken(NodeId owner)
+    {
+        if (_isFloorHandedOn || !_haveFloor.Add(owner)) return;
+        _isFloorHandedOn = Electorate.Of(NewOwners).IsMajority(_haveFloor);
+        if (IsDone) Announce();
     }
 
     private void GoOn()
@@ -141,4 +173,9 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
     private void Announce() => _context.Announce(new ReplicaProtocol.KeysReaffirmed(_context.Self, _partition, _epoch));
 
     private sealed record Again(RequestId Request) : ILocalMessage;
+
+    private sealed class FloorAgain : ILocalMessage
+    {
+        public static readonly FloorAgain Instance = new();
+    }
 }

@@ -23,7 +23,7 @@ namespace KvStore.Node.Replication;
 /// <see cref="MaxOfKey"/> of one key; one more, or any while the disk is behind, is refused as busy, and what has waited until its proposer gave
 /// its round up is not done.
 /// </summary>
-public sealed class AcceptorActor : ReceiveActor
+public sealed partial class AcceptorActor : ReceiveActor
 {
     /// <summary>What one key's proposers may ask at a time: with a sync for each, about what can be done within a round.</summary>
     public const int MaxOfKey = 256;
@@ -38,7 +38,7 @@ public sealed class AcceptorActor : ReceiveActor
     private readonly PartitionId _partition;
     private readonly IActorRef _replica;
     private readonly Dictionary<BucketKey, Queue<Question>> _underWay = [];
-    private readonly Dictionary<long, (BucketKey Key, IWireMessage Answer)> _storing = [];
+    private readonly Dictionary<long, (BucketKey Key, IWireMessage Answer, long SweepAt)> _storing = [];
     private readonly List<(ReplicaProtocol.FenceReplica Fence, IActorRef Asker)> _fences = [];
     private int _questions;
     private RingEpoch _servedAt;
@@ -53,6 +53,9 @@ public sealed class AcceptorActor : ReceiveActor
         Receive<ReplicaProtocol.PrepareRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.AcceptRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.ReadRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
+        Receive<ReplicaProtocol.ForgetRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
+        Receive<ReplicaProtocol.RaiseFloor>(OnRaiseFloor);
+        Receive<ReplicaProtocol.DropRegisters>(OnDrop);
         Receive<ReplicaProtocol.FenceReplica>(OnFence);
         Receive<StorageProtocol.ReplicaOpened>(OnOpened, m => m.Life == _life);
         Receive<StorageProtocol.RecordRead>(OnRead, m => m.Life == _life);
@@ -77,6 +80,7 @@ public sealed class AcceptorActor : ReceiveActor
         _underWay.Clear();
         _questions = 0;
         _storing.Clear();
+        _chore = null;
         _context.Storage.Tell(new StorageProtocol.OpenReplica(Self, _life, _partition));
     }
 
@@ -85,7 +89,10 @@ public sealed class AcceptorActor : ReceiveActor
         _generation = opened.Generation;
         // A fence that was acknowledged before this was here is on the disk or follows from the ring that it came with.
         var (stored, inForce) = (opened.Meta?.Fence ?? RingEpoch.None, _context.Ring.Epoch);
-        _registers = new RegisterReplica(stored > inForce ? stored : inForce);
+        _registers = new RegisterReplica(stored > inForce ? stored : inForce, opened.Floor ?? RegisterFloor.None);
+        _isFloorLost = opened.Floor is null;
+        // What the life before was writing has been noted by nobody.
+        _context.Sweeps.Note(_partition, 0);
         PassFencesOn();
     }
 
@@ -98,7 +105,7 @@ public sealed class AcceptorActor : ReceiveActor
         }
         if (IsOfGoneBucket(key, question, _context.Ring)) return;
         var waiting = _underWay.GetValueOrDefault(key);
-        if (_context.Disk.IsBehind || _questions >= MaxQuestions || waiting?.Count >= MaxOfKey)
+        if (_context.Disk.IsBehind || IsDropping || _questions >= MaxQuestions || waiting?.Count >= MaxOfKey)
         {
             StorageMetrics.CountBusy();
             Refuse(question, Refusal.Busy);
@@ -141,7 +148,7 @@ public sealed class AcceptorActor : ReceiveActor
             Next(key);
             return;
         }
-        if (!isReadable || StoredState(bytes) is not { } stored)
+        if (!isReadable || RegisterRecords.StateOf(bytes) is not { } stored || NeedsLostFloor(stored))
         {
             _log.Error("The strong key {Key} in {Partition} cannot be read. This node does not vote on it", _partition, key);
             Refuse(question, Refusal.Unreadable);
@@ -163,8 +170,9 @@ public sealed class AcceptorActor : ReceiveActor
             Next(key);
             return;
         }
-        _storing.Add(++_lastTag, (key, answer));
-        StorageProtocol.DataWrite[] write = [new(DataKeys.Register(_partition, key), WireCodec.EncodeRegister(next))];
+        var isForgotten = next.Promised.IsNone;
+        _storing.Add(++_lastTag, (key, answer, isForgotten ? RegisterSweep.Never : RegisterSweep.DueAt(next.Value)));
+        StorageProtocol.DataWrite[] write = isForgotten ? Forgetting(key) : [new(DataKeys.Register(_partition, key), WireCodec.EncodeRegister(next))];
         _context.Storage.Tell(new StorageProtocol.Commit(new StorageProtocol.Claim(Self, _life, _generation, _lastTag), write, Synced: true));
     }
 
@@ -178,7 +186,9 @@ public sealed class AcceptorActor : ReceiveActor
 
     private void OnCommitted(long tag)
     {
+        if (_chore?.Tag == tag) EndChore(_chore);
         if (!_storing.Remove(tag, out var stored)) return;
+        _context.Sweeps.Note(_partition, stored.SweepAt);
         _underWay[stored.Key].Peek().Asker.Tell(stored.Answer);
         Next(stored.Key);
     }
@@ -244,19 +254,6 @@ public sealed class AcceptorActor : ReceiveActor
     private void Refuse(Question question, Refusal refusal) => question.Asker.Tell(
         new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, _registers?.Fence ?? RingEpoch.None));
 
-    private static AcceptorState<RegisterValue>? StoredState(byte[]? bytes)
-    {
-        if (bytes is null) return AcceptorState<RegisterValue>.Empty;
-        try
-        {
-            return WireCodec.DecodeRegister(bytes);
-        }
-        catch (WireFormatException)
-        {
-            return null;
-        }
-    }
-
     /// <summary>One message to an acceptor, who is to be answered, and when it came.</summary>
     private sealed record Question(IWireMessage Message, RingEpoch Epoch, IActorRef Asker, TimeSpan At)
     {
@@ -269,6 +266,7 @@ public sealed class AcceptorActor : ReceiveActor
                 ReplicaProtocol.PrepareRegister prepare => registers.OnPrepare(Epoch, prepare.Ballot, stored, out next),
                 ReplicaProtocol.AcceptRegister accept => registers.OnAccept(Epoch, accept.Ballot, accept.Value, stored, out next, accept.Next),
                 ReplicaProtocol.ReadRegister read => registers.OnRead(Epoch, read.Known, stored),
+                ReplicaProtocol.ForgetRegister forget => registers.OnForget(Epoch, forget.Ballot, stored, out next),
                 _ => throw new UnreachableException(),
             };
         }

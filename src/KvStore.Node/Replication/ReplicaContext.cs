@@ -6,6 +6,7 @@ using KvStore.Core.Replication;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
+using KvStore.Node.Sweeping;
 
 namespace KvStore.Node.Replication;
 
@@ -32,6 +33,9 @@ public sealed record ReplicaContext(NodeSettings Settings, CurrentRing Current, 
     public ReplicaTable Table { get; init; } = new(Current);
 
     public ReplicaOptions Options { get; init; } = new();
+
+    /// <summary>When each partition has strong keys to sweep.</summary>
+    internal SweepTimes Sweeps { get; } = new();
 
     /// <summary>Defects that tests switch on.</summary>
     internal PlantedBugs Bugs { get; init; }

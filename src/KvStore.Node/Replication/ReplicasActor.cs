@@ -150,6 +150,7 @@ public sealed class ReplicasActor : ReceiveActor, IWithTimers
         ReplicaProtocol.PrepareRegister prepare => prepare.Epoch,
         ReplicaProtocol.AcceptRegister accept => accept.Epoch,
         ReplicaProtocol.ReadRegister read => read.Epoch,
+        ReplicaProtocol.RaiseFloor raise => raise.Epoch,
         ReplicaProtocol.FenceReplica fence => fence.Epoch,
         _ => RingEpoch.None,
     };
@@ -157,6 +158,7 @@ public sealed class ReplicasActor : ReceiveActor, IWithTimers
     private IActorRef TargetOf(ReplicaProtocol.IReplicaRequest request) => request switch
     {
         ReplicaProtocol.PrepareRegister or ReplicaProtocol.AcceptRegister or ReplicaProtocol.ReadRegister => AcceptorOf(request.Partition),
+        ReplicaProtocol.ForgetRegister or ReplicaProtocol.RaiseFloor or ReplicaProtocol.DropRegisters => AcceptorOf(request.Partition),
         ReplicaProtocol.FenceReplica => _acceptors[request.Partition.Value] ?? ReplicaOf(request.Partition),
         _ => ReplicaOf(request.Partition),
     };

@@ -22,6 +22,14 @@ internal static class RegisterFields
     public static Ballot Ballot(this ref WireReader reader) =>
         new(reader.Epoch(), reader.Number(), reader.Node(), (uint)reader.Number(uint.MaxValue));
 
+    public static void Floor(this WireWriter writer, RegisterFloor floor)
+    {
+        writer.Ballot(floor.Ballot);
+        writer.Number(floor.Version);
+    }
+
+    public static RegisterFloor Floor(this ref WireReader reader) => new(reader.Ballot(), reader.Number());
+
     /// <summary>As every release has it, unless it holds more than the first one knew: that is written from <see cref="RingLevel.Commands"/> on.</summary>
     public static void Value(this WireWriter writer, RegisterValue value)
     {

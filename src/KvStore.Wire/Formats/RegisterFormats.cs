@@ -2,7 +2,7 @@ using KvStore.Core.Registers;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>Messages about strong keys, between nodes and with clients: numbers 50 to 59.</summary>
+/// <summary>Messages about strong keys, between nodes and with clients: numbers 50 to 59, and 98 to 101.</summary>
 internal static class RegisterFormats
 {
     public static readonly MessageFormat[] All =
@@ -88,6 +88,41 @@ internal static class RegisterFormats
                 writer.Ballot(message.Known);
             },
             static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Ballot())),
+        new MessageFormat<ReplicaProtocol.ForgetRegister>(
+            98,
+            static (writer, message) =>
+            {
+                writer.Epoch(message.Epoch);
+                writer.Partition(message.Partition);
+                writer.Key(message.Key);
+                writer.Ballot(message.Ballot);
+            },
+            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Ballot())),
+        new MessageFormat<ReplicaProtocol.RaiseFloor>(
+            99,
+            static (writer, message) =>
+            {
+                writer.Epoch(message.Epoch);
+                writer.Partition(message.Partition);
+                writer.Floor(message.Floor);
+            },
+            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Floor())),
+        new MessageFormat<ReplicaProtocol.DropRegisters>(
+            100,
+            static (writer, message) =>
+            {
+                writer.Epoch(message.Epoch);
+                writer.Partition(message.Partition);
+            },
+            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition())),
+        new MessageFormat<ReplicaProtocol.AcceptorsDone>(
+            101,
+            static (writer, message) =>
+            {
+                writer.Node(message.Node);
+                writer.Partition(message.Partition);
+            },
+            static (ref WireReader reader) => new(reader.Node(), reader.Partition())),
     ];
 
     /// <summary>At the end of messages that earlier releases have without it.</summary>

@@ -18,6 +18,8 @@ internal static class RegisterMemoryFields
         writer.Data(value.Data);
         writer.Number(value.Version);
         writer.Number((ulong)value.ExpiresAt);
+        if (value.Version == 0)
+            writer.Number(value.Floor);
         writer.Flag(value.Memory is not null);
         var senders = value.Memory?.Settled ?? [];
         if (value.Memory is { } memory)
@@ -44,6 +46,7 @@ internal static class RegisterMemoryFields
     public static RegisterValue ValueAndMemory(this ref WireReader reader)
     {
         var (data, version, expiresAt) = (reader.Data(), reader.Number(), (long)reader.Number(long.MaxValue));
+        var floor = version == 0 ? reader.Number() : 0;
         var memory = reader.Flag() ? Memory(ref reader) : null;
         var count = reader.Items(RegisterMemory.MaxAwaited + RegisterValue.MaxRecent, MinRecent);
         var recent = ImmutableArray.CreateBuilder<RecentRequest>(count);
@@ -55,7 +58,7 @@ internal static class RegisterMemoryFields
             recent.Add(new RecentRequest(id, version - reader.Number(version)) { Answer = reader.Bytes(RegisterMemory.MaxAnswer) });
         }
 
-        return new RegisterValue(data, version, recent.MoveToImmutable()) { ExpiresAt = expiresAt, Memory = memory };
+        return new RegisterValue(data, version, recent.MoveToImmutable()) { ExpiresAt = expiresAt, Memory = memory, Floor = floor };
     }
 
     private static RegisterMemory Memory(ref WireReader reader) => new(

@@ -7,6 +7,20 @@ namespace KvStore.Core.Tests.Registers;
 public sealed class RegisterTurnSpec
 {
     private long _wall = 1_000_000;
+    private PlantedRingBugs _bugs;
+
+    [Theory]
+    [InlineData(nameof(PlantedRingBugs.None), 0)]
+    [InlineData(nameof(PlantedRingBugs.RememberedByCount), RegisterHome.MaxTurn - RegisterValue.MaxRecent)]
+    public void Of_a_whole_round_whose_answers_were_lost_none_is_unknown_unless_a_bug_is_planted(string bug, int unknown)
+    {
+        _bugs = Enum.Parse<PlantedRingBugs>(bug);
+        var numbers = Enumerable.Range(1, RegisterHome.MaxTurn).Select(number => (ulong)number).ToList();
+        var turn = new RegisterTurn(RegisterValue.Absent, _wall, _bugs);
+        foreach (var number in numbers) turn.Run(Add(session: 1, number, settled: 0), random: 0);
+        var value = turn.End();
+        Assert.Equal(unknown, numbers.Count(number => !Run(value, Add(session: 1, number, settled: 0, isRepeat: true)).Answer.Equals(((long)number, true))));
+    }
 
     [Fact]
     public void A_repetition_is_answered_and_not_run_however_many_others_came_between()
@@ -83,7 +97,7 @@ public sealed class RegisterTurnSpec
     /// <summary>What is there after a request, and its answer, or why there is none.</summary>
     private (RegisterValue Value, object Answer) Run(RegisterValue before, RegisterRequest request)
     {
-        var turn = new RegisterTurn(before, _wall, PlantedRingBugs.None);
+        var turn = new RegisterTurn(before, _wall, _bugs);
         turn.Run(request, random: 0);
         return (turn.End(), request.Result is RegisterResult.Done done ? done.Answer : ((RegisterResult.Unknown)request.Result).Reason);
     }

@@ -23,6 +23,7 @@ internal sealed class RegisterWorld
     private readonly PartitionId _partition;
     private readonly List<Action> _bag = [];
     private readonly List<Action> _timers = [];
+    private readonly List<Action> _echoes = [];
     private readonly Dictionary<NodeId, RegisterReplica> _replicas = [];
     private readonly Dictionary<NodeId, AcceptorState<RegisterValue>> _stored = [];
     private readonly Dictionary<NodeId, BallotSource> _ballots = [];
@@ -58,6 +59,12 @@ internal sealed class RegisterWorld
 
     public List<RegisterCall> History { get; } = [];
 
+    /// <summary>The step from which on the acceptor may be replaced.</summary>
+    public int ReplacedFrom { get; init; }
+
+    /// <summary>Whether some messages come once more, long after all about them is over.</summary>
+    public bool HasEchoes { get; init; }
+
     public Random Random => _random;
 
     public PlantedRingBugs Bugs => _bugs;
@@ -71,11 +78,19 @@ internal sealed class RegisterWorld
 
     public void Run()
     {
-        _timers.Add(() => OnRing(Replacement.Next));
+        if (ReplacedFrom == 0)
+            MuchLater(() => OnRing(Replacement.Next));
         foreach (var client in _clients)
             client.Next();
         for (var step = 0; step < 6_000 && _clients.Any(client => !client.IsFinished); step++)
+        {
+            if (step + 1 == ReplacedFrom)
+                MuchLater(() => OnRing(Replacement.Next));
+            if (_echoes.Count > 0 && _random.Next(10) == 0)
+                Later(_echoes[_random.Next(_echoes.Count)]);
             Step();
+        }
+
         foreach (var client in _clients)
             client.GiveUp();
     }
@@ -126,6 +141,8 @@ internal sealed class RegisterWorld
         if (_random.Next(20) == 0)
             return;
         _bag.Add(deliver);
+        if (HasEchoes)
+            _echoes.Add(deliver);
         if (_random.Next(25) == 0)
             _bag.Add(deliver);
     }
@@ -268,6 +285,8 @@ internal sealed class RegisterWorld
     private void Reaffirm(MoveEffect.AskReaffirm ask)
     {
         Learn(ask.Owner);
+        foreach (var owner in ListAt(ask.Owner).NewPrimaries.Where((_, place) => place != Time % 3))
+            _replicas[owner].OnFloor(_replicas[ask.Owner].Floor);
         var operation = Operation(ask.Owner, new RegisterCommand.Reaffirm(), RequestId.None);
         Call(ask.Owner, operation, OnEnd, list => operation.Start(TimeSpan.Zero, list));
 

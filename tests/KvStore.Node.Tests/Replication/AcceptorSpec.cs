@@ -145,6 +145,22 @@ public sealed class AcceptorSpec : TestKit
         Assert.Equal(Refusal.StaleEpoch, _asker.ExpectMsg<ReplicaProtocol.ReplicaRefused>().Refusal);
     }
 
+    [Fact]
+    public void Without_its_floor_it_does_not_vote_on_a_key_that_it_may_have_forgotten()
+    {
+        _acceptor.Tell(new StorageProtocol.ReplicaOpened(_life, Generation: 1, Meta: null, Tree: null) { Floor = null });
+        Prepare("k");
+        Assert.Equal(Refusal.Unreadable, _asker.ExpectMsg<ReplicaProtocol.ReplicaRefused>().Refusal);
+    }
+
+    [Fact]
+    public void An_owner_does_not_let_go_of_its_partition()
+    {
+        _acceptor.Tell(new ReplicaProtocol.DropRegisters(_ring.Epoch, Partition), _asker.Ref);
+        _asker.ExpectMsg<ReplicaProtocol.ReplicaRefused>();
+        ExpectNoMsg(TimeSpan.Zero);
+    }
+
     private Ring NextRing()
     {
         var create = new BucketChange.Create(

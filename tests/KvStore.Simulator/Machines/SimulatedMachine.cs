@@ -23,8 +23,8 @@ public sealed class SimulatedMachine
 
     public string Host { get; }
 
-    /// <summary>How far its wall clock is off at the start.</summary>
-    public TimeSpan ClockOffset { get; }
+    /// <summary>How far its wall clock is off, drift aside. Setting it makes the clock jump.</summary>
+    public TimeSpan ClockOffset { get; set; }
 
     public bool IsUp => !Process.IsDead;
 

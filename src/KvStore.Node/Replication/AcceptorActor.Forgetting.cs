@@ -1,0 +1,72 @@
+using Akka.Actor;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Registers;
+using KvStore.Data;
+using KvStore.Node.Disk;
+using KvStore.Wire;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>The acceptors' part in forgetting: their floor, and letting go of a partition that is not theirs any more.</summary>
+public sealed partial class AcceptorActor
+{
+    private Chore? _chore;
+    private RingEpoch _droppedAt;
+    private bool _isFloorLost;
+
+    /// <summary>A vote that was cast meanwhile would write back what is being deleted.</summary>
+    private bool IsDropping => _chore?.DropsAt is not null;
+
+    private StorageProtocol.DataWrite FloorWrite => new(DataKeys.Floor(_partition), WireCodec.EncodeFloor(_registers!.Floor));
+
+    /// <summary>A key without a value may have been forgotten, and only the floor says what it had promised.</summary>
+    private bool NeedsLostFloor(AcceptorState<RegisterValue> stored) => _isFloorLost && stored.Value is null or { IsBlank: true };
+
+    private StorageProtocol.DataWrite[] Forgetting(BucketKey key) => [new(DataKeys.Register(_partition, key), Value: null), FloorWrite];
+
+    private void OnRaiseFloor(ReplicaProtocol.RaiseFloor raise)
+    {
+        if (_registers is null || raise.Epoch > _context.Ring.Epoch) RefuseChore(Refusal.NotReady);
+        else if (_isFloorLost) RefuseChore(Refusal.Unreadable);
+        else if (_chore is not null || _context.Disk.IsBehind) RefuseChore(Refusal.Busy);
+        else
+        {
+            _registers.OnFloor(raise.Floor);
+            BeginChore([FloorWrite], dropsAt: null);
+        }
+    }
+
+    /// <summary>Were this node to own the partition again, what it has kept would win against a key that the others have forgotten.</summary>
+    private void OnDrop(ReplicaProtocol.DropRegisters drop)
+    {
+        var ring = _context.Ring;
+        var isOwner = ring.PreferenceList(_partition, ring.Replicas).IsPrimary(_context.Self);
+        if (_registers is null || drop.Epoch != ring.Epoch || ring.IsChanging || isOwner) RefuseChore(Refusal.NotReady);
+        else if (_droppedAt == ring.Epoch) Sender.Tell(new ReplicaProtocol.AcceptorsDone(_context.Self, _partition));
+        else if (_chore is not null || _underWay.Count > 0 || _context.Disk.IsBehind) RefuseChore(Refusal.Busy);
+        else
+        {
+            _registers.OnFence(ring.Epoch);
+            var (begin, end) = DataKeys.RegistersOf(_partition);
+            BeginChore([new StorageProtocol.DataWrite(begin, Value: null, end)], ring.Epoch);
+        }
+    }
+
+    private void BeginChore(StorageProtocol.DataWrite[] writes, RingEpoch? dropsAt)
+    {
+        _chore = new Chore(++_lastTag, Sender, dropsAt);
+        _context.Storage.Tell(new StorageProtocol.Commit(new StorageProtocol.Claim(Self, _life, _generation, _lastTag), writes, Synced: true));
+    }
+
+    private void EndChore(Chore chore)
+    {
+        (_chore, _droppedAt) = (null, chore.DropsAt ?? _droppedAt);
+        chore.Asker.Tell(new ReplicaProtocol.AcceptorsDone(_context.Self, _partition));
+    }
+
+    private void RefuseChore(Refusal refusal) => Sender.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, _context.Ring.Epoch));
+
+    /// <summary>A write for the whole partition that is under way; there is one at a time.</summary>
+    private sealed record Chore(long Tag, IActorRef Asker, RingEpoch? DropsAt);
+}

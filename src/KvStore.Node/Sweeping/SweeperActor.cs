@@ -1,0 +1,200 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Registers;
+using KvStore.Node.Coordination;
+using KvStore.Node.Replication;
+using KvStore.Node.Settings;
+using KvStore.Storage;
+using KvStore.Wire;
+
+namespace KvStore.Node.Sweeping;
+
+/// <summary>
+/// /user/kv/sweeper: goes through this node's partitions now and then, and runs a <see cref="RegisterSweep"/> for each strong key that is due. What fails is
+/// left for the next pass. Parent: the node supervisor; restarted with nothing remembered.
+/// <para>Invariants: (1) a pass works with one ring, in which nothing moves; (2) before a key is swept, every member that does not own its partition has said
+/// that it holds nothing of it; (3) one <see cref="SweepPage"/> at a time, with a pause after it, and none while the disk is behind.</para>
+/// </summary>
+internal sealed class SweeperActor : ReceiveActor, IWithTimers
+{
+    private const string OnlyTimer = "next";
+
+    /// <summary>Acceptors that have only just begun refuse what comes first.</summary>
+    private const int MaxTries = 3;
+
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan UntilReady = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ReplicaContext _replicas;
+    private readonly RequestContext _requests;
+    private readonly Dictionary<BucketKey, RegisterSweep> _sweeps = [];
+    private readonly HashSet<NodeId> _mayHoldCopies = [];
+    private readonly Queue<PartitionId> _ahead = new();
+    private Ring _ring;
+    private PartitionId? _partition;
+    private SweepPage? _page;
+    private byte[]? _from;
+    private int _tries;
+    private long _tag;
+
+    public SweeperActor(ReplicaContext replicas, RequestContext requests)
+    {
+        (_replicas, _requests, _ring) = (replicas, requests, replicas.Ring);
+        Receive<Pass>(_ => OnPass());
+        Receive<Step>(_ => OnStep());
+        Receive<Tagged>(tagged =>
+        {
+            if (tagged.Tag == _tag) OnAnswer(tagged.Answer);
+        });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private static long Wall => Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
+
+    private TimeSpan Interval => _replicas.Settings.AntiEntropy.ReapInterval;
+
+    private bool MayGoOn => _replicas.Ring.Epoch == _ring.Epoch && !_replicas.Disk.IsBehind
+        && _ring.Members.All(member => member.Id == _replicas.Self || _requests.Reachability.IsReachable(member.Id));
+
+    public static Props Props(ReplicaContext replicas, RequestContext requests) =>
+        LocalProps.Of(() => new SweeperActor(replicas, requests)).WithDispatcher(StorageSettings.ReaderDispatcher);
+
+    /// <summary>Nodes that start together take turns: who comes first leaves nothing to do for a partition's other owners.</summary>
+    protected override void PreStart()
+    {
+        var place = _ring.Members.TakeWhile(member => member.Id != _replicas.Self).Count();
+        Timers.StartSingleTimer(OnlyTimer, Pass.Instance, Interval * (place + 1) / _ring.Members.Length);
+    }
+
+    protected override void PostStop() => GivePartitionUp();
+
+    private void OnPass()
+    {
+        _ring = _replicas.Ring;
+        _ahead.Clear();
+        if (_ring.Level >= RingLevel.Commands && !_ring.IsChanging && _ring.Buckets.Definitions.Any(bucket => bucket.IsStrong))
+            foreach (var partition in _ring.PartitionsOf(_replicas.Self, _ring.Replicas)) _ahead.Enqueue(partition);
+        OnStep();
+    }
+
+    /// <summary>Begins the next page, or the one again that has not come to its end.</summary>
+    private void OnStep()
+    {
+        _sweeps.Clear();
+        _tag = _replicas.Disk.NextLife();
+        // A key that cannot be swept must not keep those behind it.
+        if (_tries == MaxTries && _mayHoldCopies.Count == 0) EndPage();
+        else if (_tries == MaxTries) GivePartitionUp();
+        if (!MayGoOn || (_partition ?? TakePartition()) is not { } partition)
+        {
+            GivePartitionUp();
+            Timers.StartSingleTimer(OnlyTimer, Pass.Instance, Interval);
+            return;
+        }
+        _tries++;
+        StepIn(Patience);
+        if (!TryRead(partition)) GivePartitionUp();
+        else if (_page!.Due.Count == 0) EndPage();
+        else if (_mayHoldCopies.Count == 0) BeginSweeps();
+        else Ask(_mayHoldCopies, new ReplicaProtocol.DropRegisters(_ring.Epoch, partition));
+    }
+
+    private PartitionId? TakePartition()
+    {
+        while (_ahead.TryDequeue(out var partition))
+        {
+            if (!_replicas.Sweeps.TryTake(partition, Wall)) continue;
+            _mayHoldCopies.Clear();
+            _mayHoldCopies.UnionWith(_ring.Members.Select(member => member.Id).Except(_ring.PreferenceList(partition, _ring.Replicas).Primaries));
+            return _partition = partition;
+        }
+        return null;
+    }
+
+    private bool TryRead(PartitionId partition)
+    {
+        try
+        {
+            _page = SweepPage.Read(_replicas.Disk.Store, _ring, _replicas.Self, partition, _from, Wall);
+            _replicas.Sweeps.Note(partition, _page.Earliest);
+            return true;
+        }
+        catch (StorageException e)
+        {
+            _log.Warning("The strong keys of partition {0} cannot be read, and the deleted ones stay there: {1}", partition, e.Message);
+            return false;
+        }
+    }
+
+    private void BeginSweeps()
+    {
+        foreach (var (key, list, promised) in _page!.Due)
+        {
+            var sweep = _sweeps[key] = new RegisterSweep(list, _requests.Ballots);
+            Send(key, list, sweep.Begin(promised));
+        }
+    }
+
+    private void OnAnswer(object answer)
+    {
+        switch (answer)
+        {
+            case ReplicaProtocol.ReplicaRefused { Refusal: Refusal.NotReady }:
+                StepIn(UntilReady);
+                break;
+            case ReplicaProtocol.AcceptorsDone done:
+                if (_mayHoldCopies.Remove(done.Node) && _mayHoldCopies.Count == 0) BeginSweeps();
+                break;
+            case ReplicaProtocol.RegisterAnswered m when _sweeps.TryGetValue(m.Key, out var sweep):
+                if (sweep.OnReply(m.Node, m.Reply, Wall) is { } step) Send(m.Key, sweep.List, step);
+                if (sweep.IsEnded && _sweeps.Remove(m.Key) && _sweeps.Count == 0) EndPage();
+                break;
+        }
+    }
+
+    private void Send(BucketKey key, PreferenceList list, SweepStep step) => Ask(list.Primaries, step switch
+    {
+        SweepStep.Prepare prepare => new ReplicaProtocol.PrepareRegister(list.Epoch, list.Partition, key, prepare.Ballot),
+        SweepStep.Accept accept => new ReplicaProtocol.AcceptRegister(list.Epoch, list.Partition, key, accept.Ballot, accept.Value),
+        SweepStep.Forget forget => new ReplicaProtocol.ForgetRegister(list.Epoch, list.Partition, key, forget.Ballot),
+        _ => throw new UnreachableException(),
+    });
+
+    private void Ask(IEnumerable<NodeId> nodes, IWireMessage question)
+    {
+        var answers = new TaggedRef(Self, _tag);
+        foreach (var node in nodes) _requests.ReplicasOf(node).Tell(question, answers);
+    }
+
+    private void EndPage()
+    {
+        (_from, _page, _tries) = (_page!.Next, null, 0);
+        if (_from is null) _partition = null;
+        StepIn(Pace);
+    }
+
+    private void GivePartitionUp()
+    {
+        if (_partition is { } partition) _replicas.Sweeps.Note(partition, 0);
+        (_partition, _from, _page, _tries) = (null, null, null, 0);
+    }
+
+    private void StepIn(TimeSpan time) => Timers.StartSingleTimer(OnlyTimer, Step.Instance, time);
+
+    private sealed class Pass : ILocalMessage
+    {
+        public static readonly Pass Instance = new();
+    }
+
+    private sealed class Step : ILocalMessage
+    {
+        public static readonly Step Instance = new();
+    }
+}

@@ -1,0 +1,53 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Tests.Checking;
+using KvStore.Core.Tests.Placement;
+
+namespace KvStore.Core.Tests.Registers;
+
+/// <summary>A key that is written, deleted and forgotten over and over, while messages are lost, doubled and very late, and an acceptor is replaced.</summary>
+public sealed class ForgettingHistorySpec
+{
+    private const int Seeds = 300;
+
+    [Fact]
+    public void Every_history_is_linearizable_and_no_version_comes_twice()
+    {
+        var begunAnew = 0;
+        for (var seed = 0; seed < Seeds; seed++)
+        {
+            var run = Run(seed, PlantedRingBugs.None);
+            Assert.True(run is { Verdict: LinearizabilityVerdict.Linearizable, RepeatsVersion: false }, $"seed {seed}: {run}");
+            begunAnew += run.BegunAnew;
+        }
+
+        Assert.True(begunAnew > Seeds / 5, $"only {begunAnew} puts on version 0 met a key that was forgotten");
+    }
+
+    [Theory]
+    [InlineData(nameof(PlantedRingBugs.ForgottenAtMajority))]
+    [InlineData(nameof(PlantedRingBugs.NoBallotFloor))]
+    public void A_planted_bug_breaks_linearizability(string bug) => Assert.Contains(
+        Enumerable.Range(0, Seeds), seed => Run(seed, Enum.Parse<PlantedRingBugs>(bug)).Verdict == LinearizabilityVerdict.Violation);
+
+    [Fact]
+    public void Without_a_floor_of_versions_one_comes_twice() =>
+        Assert.Contains(Enumerable.Range(0, Seeds), seed => Run(seed, PlantedRingBugs.NoVersionFloor).RepeatsVersion);
+
+    private static (LinearizabilityVerdict Verdict, bool RepeatsVersion, int BegunAnew) Run(int seed, PlantedRingBugs bugs)
+    {
+        var (clients, underWay) = (new List<DeletingClient>(), new HashSet<RequestId>());
+        var world = new RegisterWorld(seed, bugs, world =>
+        {
+            HomeNode[] homes = [new(world, Rings.Node(2), 0), new(world, Rings.Node(3), 0)];
+            clients.AddRange([new(world, homes, 1, underWay), new(world, homes, 2, underWay)]);
+            return [.. clients, new SweepingClient(world, Rings.Node(4), underWay)];
+        })
+        {
+            ReplacedFrom = seed % 20 * 100,
+            HasEchoes = true,
+        };
+        world.Run();
+        var versions = clients.SelectMany(client => client.Versions).ToList();
+        return (WglChecker.Check(world.History), versions.Distinct().Count() < versions.Count, clients.Sum(client => client.BegunAnew));
+    }
+}

@@ -1,0 +1,126 @@
+using KvStore.Commands;
+using KvStore.Core.Registers;
+using KvStore.Data;
+using KvStore.Node.Disk;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Worlds;
+using KvStore.Storage;
+
+namespace KvStore.Simulator.Tests;
+
+/// <summary>Deleted keys are forgotten. All clocks jump over the time in which a repetition may come.</summary>
+public sealed partial class StrongCommandsSpec
+{
+    private const string SweptOften = "kv-store.anti-entropy.reap-interval = 6s";
+    private static readonly TimeSpan SomeSweeps = TimeSpan.FromSeconds(20);
+    private static readonly string[] Keys = [.. Enumerable.Range(0, 12).Select(number => $"key-{number}")];
+
+    [Fact]
+    public void Deleted_and_expired_keys_leave_no_record_and_begin_above_their_versions_after_all_nodes_have_crashed() => Run(1, async (world, cluster) =>
+    {
+        var caller = new Caller(world, cluster, 1);
+        await caller.Send(0, "SET", "stays", "v");
+        await caller.Send(0, "DEL", "never written");
+        foreach (var key in Keys) await caller.Send(0, "SET", key, "v", "EX", "100");
+        foreach (var key in Keys[..6]) await caller.Send(1, "DEL", key);
+        await world.Delay(SomeSweeps);
+        Assert.Equal(3 * 13, Records(cluster));
+        await Age(world, cluster);
+        Assert.Equal(3 * 7, Records(cluster));
+        await Age(world, cluster);
+        Assert.Equal(3, Records(cluster));
+        foreach (var key in Keys[..6]) Assert.Equal((null, 0ul), await caller.Version(0, key));
+        Assert.Equal(3, Records(cluster));
+
+        for (var node = 0; node < 3; node++) cluster.Crash(node, CrashKind.Silent);
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(node => cluster.Start(node)));
+        await cluster.Connected();
+        await AssertBeginAnew(caller, node: 0);
+        Assert.Equal("v", Text(await caller.Send(2, "GET", "stays")));
+    }, SweptOften);
+
+    [Fact]
+    public void Nothing_is_forgotten_while_an_owner_that_has_missed_the_delete_is_away() => Run(2, async (world, cluster) =>
+    {
+        var caller = new Caller(world, cluster, 1);
+        foreach (var key in Keys) await caller.Send(0, "SET", key, "v");
+        cluster.Crash(2, CrashKind.Reset);
+        foreach (var key in Keys) Assert.Equal(Answer.One, await caller.Send(0, "DEL", key));
+        await Age(world, cluster);
+        Assert.Equal(2 * Keys.Length, Records(cluster));
+        await cluster.Start(2);
+        await world.Delay(SomeSweeps);
+        Assert.Equal(0, Records(cluster));
+        await AssertBeginAnew(caller, node: 2);
+    }, SweptOften);
+
+    [Fact]
+    public void A_former_owner_that_gets_a_partition_back_brings_no_forgotten_key_with_it() => Run(3, async (world, cluster) =>
+    {
+        var caller = new Caller(world, cluster, 1);
+        foreach (var key in Keys) await caller.Send(0, "SET", key, "v");
+        await Join(cluster);
+        foreach (var key in Keys) Assert.Equal(Answer.One, await caller.Send(0, "DEL", key));
+        Assert.True(Records(cluster) > 3 * Keys.Length, "no former owner has kept anything");
+        await Age(world, cluster);
+        Assert.Equal(0, Records(cluster));
+        await Leave(cluster, via: 0, leaver: 3);
+        await AssertBeginAnew(caller, node: 0);
+    }, SweptOften);
+
+    [Fact]
+    public void Versions_go_on_when_no_node_is_left_that_ever_held_the_key() => Run(4, async (world, cluster) =>
+    {
+        var caller = new Caller(world, cluster, 1);
+        foreach (var key in Keys) await caller.Send(0, "SET", key, "v");
+        foreach (var key in Keys) await caller.Send(0, "DEL", key);
+        await Age(world, cluster);
+        Assert.Equal(0, Records(cluster));
+        for (var node = 0; node < 3; node++) await Join(cluster);
+        await Leave(cluster, via: 1, leaver: 0);
+        await AssertBeginAnew(caller, node: 1);
+    }, SweptOften, nodes: 1);
+
+    /// <summary>Each key has had the versions 1 and 2.</summary>
+    private static async Task AssertBeginAnew(Caller caller, int node)
+    {
+        foreach (var key in Keys)
+        {
+            var (_, told) = Assert.IsType<Answer.Map>(await caller.Send(node, "KV.PUT", key, "again", "VERSION", "0")).Entries[1];
+            Assert.Equal(new Answer.Integer(3), told);
+            Assert.Equal(("again", 3ul), await caller.Version(node, key));
+        }
+    }
+
+    private static async Task Age(World world, SimulatedCluster cluster)
+    {
+        for (var node = 0; node < cluster.Count; node++) cluster.Machine(node).ClockOffset += RegisterMemory.Window;
+        await world.Delay(SomeSweeps);
+    }
+
+    private static async Task Join(SimulatedCluster cluster)
+    {
+        cluster.Add();
+        await cluster.CommitStaged(0, ring => ring.Members.Length == cluster.Count);
+        await cluster.Settled();
+    }
+
+    private static async Task Leave(SimulatedCluster cluster, int via, int leaver)
+    {
+        await cluster.StageLeave(via, leaver);
+        await cluster.CommitStaged(via, ring => ring.IsChanging || ring.Members.Length < cluster.Count);
+        await cluster.Settled();
+    }
+
+    /// <summary>The registers on the disks of all nodes that are up.</summary>
+    private static int Records(SimulatedCluster cluster)
+    {
+        var count = 0;
+        foreach (var node in Enumerable.Range(0, cluster.Count).Where(node => cluster.Ring(node) is not null))
+        {
+            using var records = NodeDisk.Get(cluster.System(node)).Store.NewIterator(new IterateOptions());
+            for (records.SeekToFirst(); records.Valid; records.Next()) count += DataKeys.TryReadRegister(records.Key, out _) ? 1 : 0;
+        }
+        return count;
+    }
+}
