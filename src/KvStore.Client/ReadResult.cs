@@ -44,4 +44,7 @@ public sealed record ReadResult
     /// <summary>The only value as UTF-8 text.</summary>
     /// <exception cref="InvalidOperationException">There is none, or there are several.</exception>
     public string Text => Encoding.UTF8.GetString(Value.Span);
+
+    /// <summary>All that is kept of the key; only for the client's own reads.</summary>
+    internal Core.Causality.SiblingSet? State { get; init; }
 }

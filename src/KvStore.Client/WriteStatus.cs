@@ -11,7 +11,10 @@ public enum WriteStatus
 
     /// <summary>
     /// It may be on some replicas and then spreads, or be lost. Writing it again is safe, but for a value without a context, which would be another
-    /// sibling: read the key to find out.
+    /// sibling, an increment, and a write on a condition: read the key to find out.
     /// </summary>
     Unknown = 2,
+
+    /// <summary>Only of a write on a condition: the key is not what was expected. Nothing was changed.</summary>
+    Mismatch = 3,
 }

@@ -20,12 +20,15 @@ internal sealed class CommandSender(IActorRef coordinator, TimeSpan budget, Time
     private readonly SessionNumbers _numbers = new();
 
     /// <summary>The answer; null when none came in time.</summary>
-    public async Task<IWireMessage?> Send(BucketKey key, Invocation invocation, CancellationToken cancelled)
+    public Task<IWireMessage?> Send(BucketKey key, Invocation invocation, CancellationToken cancelled) => Send(key, invocation, budget, cancelled);
+
+    /// <summary>The same, for a client who says how long it may take.</summary>
+    public async Task<IWireMessage?> Send(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled)
     {
         var number = _numbers.Begin();
         try
         {
-            return await Send(new ClientProtocol.RunCommand(new RequestId(_session, number), key, InvocationCodec.Encode(invocation), budget), cancelled);
+            return await Send(new ClientProtocol.RunCommand(new RequestId(_session, number), key, InvocationCodec.Encode(invocation), within), cancelled);
         }
         catch (TimeoutException)
         {
@@ -39,11 +42,11 @@ internal sealed class CommandSender(IActorRef coordinator, TimeSpan budget, Time
 
     private async Task<IWireMessage> Send(ClientProtocol.RunCommand request, CancellationToken cancelled)
     {
-        var (began, pause) = (Stopwatch.GetTimestamp(), TimeSpan.Zero);
+        var (began, pause, within) = (Stopwatch.GetTimestamp(), TimeSpan.Zero, request.Budget);
         while (true)
         {
             var answer = await AwaitedAnswer.To(request with { Settled = _numbers.Settled }, coordinator, request.Budget + grace, cancelled);
-            var rest = budget - Stopwatch.GetElapsedTime(began) - pause;
+            var rest = within - Stopwatch.GetElapsedTime(began) - pause;
             if (!IsLostOnItsWay(answer) || rest <= TimeSpan.Zero) return IsSure(answer, request.IsRepeat);
             if (pause > TimeSpan.Zero) await Task.Delay(pause, cancelled);
             pause = pause == TimeSpan.Zero ? FirstPause : pause < LongestPause ? 2 * pause : pause;

@@ -49,6 +49,10 @@ public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings
     /// </summary>
     public Task<IWireMessage?> Run(BucketKey key, Invocation invocation, CancellationToken cancelled) => _commands.Send(key, invocation, cancelled);
 
+    /// <summary>The same, for a client who says how long it may take.</summary>
+    public Task<IWireMessage?> Run(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled) =>
+        _commands.Send(key, invocation, within, cancelled);
+
     /// <summary>
     /// The coordinator's answer; null when none came in time. A write that was passed on to a node which has just died, or which has just lost
     /// its part in the key, is asked again, under the same id, and goes to another. What may have been applied at first is not called undone by a

@@ -275,6 +275,54 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         Assert.Equal(WriteStatus.Unknown, (await waiting).Status);
     }
 
+    [Fact]
+    public async Task A_command_that_may_have_run_is_asked_for_as_a_repeat_and_never_called_not_done()
+    {
+        var (client, asked) = (AtLevelOfCommands([.. _nodes.Select(node => node.HostAndPort)]), new ConcurrentQueue<ClientProtocol.RunCommand>());
+        AllAnswer(message =>
+        {
+            if (message is not ClientProtocol.RunCommand run) return null;
+            asked.Enqueue(run);
+            return new ClientProtocol.CommandDone(run.Request, run.IsRepeat ? CommandResult.NotDone : CommandResult.Unknown, CommandFailure.StaleRing, default);
+        });
+
+        Assert.Equal(WriteStatus.Unknown, (await Run(client)).Status);
+        Assert.Equal(WriteStatus.Unknown, (await Run(client)).Status);
+
+        Assert.Equal([1UL, 2UL], asked.Where(run => !run.IsRepeat).Select(run => run.Request.Sequence));
+        Assert.Contains(asked, run => run.IsRepeat);
+        Assert.All(asked, run => Assert.Equal(run.Request.Sequence - 1, run.Settled));
+    }
+
+    [Fact]
+    public async Task A_command_for_a_node_that_cannot_be_dialled_has_surely_not_run()
+    {
+        var addresses = _nodes.Select(node => node.HostAndPort).ToArray();
+        foreach (var node in _nodes) await node.DisposeAsync();
+        var client = AtLevelOfCommands(addresses);
+
+        Assert.Equal(WriteStatus.NotDone, (await Run(client, seconds: 0.3)).Status);
+    }
+
+    [Fact]
+    public async Task No_command_is_sent_before_the_level_has_risen()
+    {
+        Assert.Same(CommandOutcome.NotYet, await Run(Connected().Client));
+        Assert.All(_nodes, node => Assert.Empty(node.Asked));
+    }
+
+    private IActorRef AtLevelOfCommands(string[] addresses)
+    {
+        var client = Sys.ActorOf(ClientActor.Props(SmallCluster.Patient with { MaxAttempts = 3 }, [Address.Parse($"akka.tcp://kv@{addresses[0]}")]));
+        var ring = Rings.Of(3, addresses);
+        client.Tell(new ClientProtocol.RingIs(
+            new Ring(ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners) { Level = RingLevel.Commands }));
+        return client;
+    }
+
+    private static Task<CommandOutcome> Run(IActorRef client, double seconds = 60) =>
+        client.Ask<CommandOutcome>(new CommandCall(Rings.SomeKey, new byte[1], TimeSpan.FromSeconds(seconds)));
+
     /// <summary>What cannot be has come: the actor fails on it.</summary>
     private static void Fail(IActorRef client) => client.Tell(new ClientProtocol.RingIs(null!));
 

@@ -48,6 +48,18 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     }
 
     [Fact]
+    public async Task A_counter_counts_and_conditions_hold()
+    {
+        await cluster.LevelRisen();
+        await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.Patient);
+        var visits = await client.IncrementAsync("visits");                         // visits.Value is the sum
+        var first = await client.PutIfAbsentAsync("owner", "anna");                 // Mismatch if there is a value
+        var owner = await client.GetAsync("owner");
+        var next = await client.PutIfUnchangedAsync("owner", "ben", owner.Context); // Mismatch if somebody has written since
+        Assert.Equal((1, true, true), (visits.Value, first.IsDone, next.IsDone));
+    }
+
+    [Fact]
     public async Task A_lock_is_taken_once()
     {
         await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)]);
@@ -61,6 +73,7 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     [Fact]
     public async Task A_lock_goes_by_itself_or_with_who_has_it()
     {
+        await cluster.LevelRisen();
         await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)]);
         await client.CreateBucketAsync(BucketName.Create("gates"), BucketPolicy.Strong);
         var locks = client.Strong(BucketName.Create("gates"));

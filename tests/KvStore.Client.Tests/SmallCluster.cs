@@ -5,6 +5,7 @@ using Akka.Configuration;
 using KvStore.Core.Identity;
 using KvStore.Node;
 using KvStore.Node.Settings;
+using KvStore.Node.Tests;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Client.Tests;
@@ -23,6 +24,7 @@ public sealed class SmallCluster : IAsyncLifetime
 
     private readonly List<int> _ports = FreePorts(3);
     private readonly ActorSystem[] _systems = new ActorSystem[3];
+    private readonly KvNode[] _nodes = new KvNode[3];
     private readonly MemoryFileSystem[] _files = [new(), new(), new()];
 
     public string ContactPoint(int node) => $"127.0.0.1:{_ports[node]}";
@@ -36,6 +38,9 @@ public sealed class SmallCluster : IAsyncLifetime
     {
         foreach (var system in _systems) await system.Terminate();
     }
+
+    /// <summary>Until every node runs commands at their keys' homes.</summary>
+    public Task LevelRisen() => Task.WhenAll(_systems.Select((system, node) => RisenLevel.Reached(system, _nodes[node])));
 
     /// <summary>Ends the node without a word to anybody.</summary>
     public Task Kill(int node) => _systems[node].Terminate();
@@ -67,7 +72,7 @@ public sealed class SmallCluster : IAsyncLifetime
             """).WithFallback(ConfigurationFiles.Reference);
         var system = ActorSystem.Create("kv", config);
         _systems[node] = system;
-        await KvNode.Start(system, NodeSettings.Read(config), new NodeStartup(NodeId.None) { Init = init, FileSystem = _files[node] });
+        _nodes[node] = await KvNode.Start(system, NodeSettings.Read(config), new NodeStartup(NodeId.None) { Init = init, FileSystem = _files[node] });
     }
 
     private static string IdOf(int node) => $"{node + 1:x2}{new string('0', 30)}";

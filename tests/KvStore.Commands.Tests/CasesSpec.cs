@@ -111,6 +111,14 @@ public sealed class CasesSpec
         v#3        | KV.EXEC 1 k 2 1            | $-1                    | v#3
         v@9000     | KV.EXEC 1 k 0 1            | $-1                    | v@9000
         -          | KV.EXEC 1 k 2 0            | *0                     | -
+        -          | KV.WRITEIF k ABSENT 0 w    | :1                     | w
+        v          | KV.WRITEIF k ABSENT 0 w    | :0                     | v
+        v@9000     | KV.WRITEIF k ABSENT 0 w    | :1                     | w
+        v          | KV.WRITEIF k 0 50000 w     | :1                     | w@50000
+        v          | KV.WRITEIF k -7 0 w        | :0                     | v
+        v          | KV.WRITEIF k 0 0           | :1                     | -
+        v          | KV.WRITEIF k x 0           | -ERR syntax error      | v
+        v          | KV.WRITEIF k 0 -1 w        | -ERR syntax error      | v
         v#2        | KV.PUT k w VERSION 2       | *4 $5 value $1 w $7 version :3         | w#3
         -          | KV.PUT k w VERSION 0       | *4 $5 value $1 w $7 version :1         | w#1
         v#2        | KV.PUT k w VERSION 1       | -MISMATCH the key has version 2; nothing was changed, read it and decide again | v#2

@@ -18,7 +18,7 @@ internal static class DataCommands
     /// <summary>Of copies and answers; in strong buckets majorities decide.</summary>
     private const string Numbers = "a number of copies";
 
-    public static IEnumerable<Command> Create() => [Put(), Get(), Delete()];
+    public static IEnumerable<Command> Create() => [Put(), Get(), Delete(), IncrementCommand.Create()];
 
     private static Command Put()
     {
@@ -27,49 +27,56 @@ internal static class DataCommands
         var context = ContextOption();
         var sibling = new Option<bool>("--sibling") { Description = "add the value as a sibling. Replace nothing" };
         var ttl = new Option<double?>("--ttl") { Description = "seconds until the value is deleted" };
-        var version = VersionOption();
+        var (version, unchanged) = (VersionOption(), UnchangedOption());
+        var absent = new Option<bool>("--if-absent") { Description = "write only if the key has no value" };
         return NodeVerb.Create(
             "put", "Write a value. It replaces what is there, or with --context or --version only what was read.",
             async visit =>
             {
                 var parsed = visit.Parsed;
-                var (key, token) = (KeyOf(name, parsed), TokenOf(parsed.GetValue(context)));
+                CheckAlone(parsed, request, absent, unchanged, context, version, sibling);
+                CheckAlone(parsed, request, unchanged, context, version, sibling);
+                var (key, token, seen) = (KeyOf(name, parsed), TokenOf(parsed, context) ?? default, TokenOf(parsed, unchanged));
                 var bytes = await ValueOf(parsed.GetValue(value)!, visit.Cancelled);
                 var options = request.Put(name, parsed) with { ExpiresAt = ExpiryOf(parsed.GetValue(ttl)) };
                 await using var client = await DataAccess.Connect(visit, request.Timeout(parsed));
                 var strong = await StrongKeyVerbs.Find(client, options.Bucket);
-                var expected = StrongKeyVerbs.Version(strong, parsed.GetValue(version));
+                var expected = StrongKeyVerbs.Version(strong, parsed.GetValue(version), seen);
                 if (strong is null)
                 {
-                    return await Write(visit, () => parsed.GetValue(sibling) || !token.IsNone
-                        ? client.PutAsync(key, bytes, token, options, visit.Cancelled)
+                    return await Write(visit, () => parsed.GetValue(absent) ? client.PutIfAbsentAsync(key, bytes, options, visit.Cancelled)
+                        : seen is { } read ? client.PutIfUnchangedAsync(key, bytes, read, options, visit.Cancelled)
+                        : parsed.GetValue(sibling) || !token.IsNone ? client.PutAsync(key, bytes, token, options, visit.Cancelled)
                         : client.OverwriteAsync(key, bytes, options, visit.Cancelled));
                 }
                 StrongKeyVerbs.Refuse(strong, ("--context", !token.IsNone), ("--sibling", parsed.GetValue(sibling)), (Numbers, request.HasNumbers(parsed)));
-                var terms = new StrongPutOptions { ExpectedVersion = expected, ExpiresAt = options.ExpiresAt };
+                var terms = new StrongPutOptions { ExpectedVersion = expected, OnlyIfAbsent = parsed.GetValue(absent), ExpiresAt = options.ExpiresAt };
                 return StrongKeyVerbs.SayWritten(visit, await Checked(() => strong.WriteAsync(key, bytes, terms, visit.Cancelled)));
             },
-            [.. name.All, value, context, version, sibling, ttl, .. request.All]);
+            [.. name.All, value, context, version, absent, unchanged, sibling, ttl, .. request.All]);
     }
 
     private static Command Delete()
     {
         var (name, request, context, version) = (new KeyNameArguments(), new RequestOptions(isRead: false), ContextOption(), VersionOption());
+        var unchanged = UnchangedOption();
         return NodeVerb.Create(
             "delete", "Delete a key. With --context or --version, delete only what was read.",
             async visit =>
             {
                 var parsed = visit.Parsed;
-                var (key, token) = (KeyOf(name, parsed), TokenOf(parsed.GetValue(context)));
+                CheckAlone(parsed, request, unchanged, context, version);
+                var (key, token, seen) = (KeyOf(name, parsed), TokenOf(parsed, context) ?? default, TokenOf(parsed, unchanged));
                 var options = request.Put(name, parsed);
                 await using var client = await DataAccess.Connect(visit, request.Timeout(parsed));
                 var strong = await StrongKeyVerbs.Find(client, options.Bucket);
-                var expected = StrongKeyVerbs.Version(strong, parsed.GetValue(version));
+                var expected = StrongKeyVerbs.Version(strong, parsed.GetValue(version), seen);
+                if (seen is { } read) return await Write(visit, () => client.DeleteIfUnchangedAsync(key, read, options, visit.Cancelled));
                 if (strong is null) return await Write(visit, () => client.DeleteAsync(key, token, options, visit.Cancelled));
                 StrongKeyVerbs.Refuse(strong, ("--context", !token.IsNone), (Numbers, request.HasNumbers(parsed)));
                 return StrongKeyVerbs.SayWritten(visit, await strong.DeleteAsync(key, expected, visit.Cancelled));
             },
-            [.. name.All, context, version, .. request.All]);
+            [.. name.All, context, version, unchanged, .. request.All]);
     }
 
     private static Command Get()
@@ -114,16 +121,24 @@ internal static class DataCommands
             Json.Write(new
             {
                 schema = 1,
-                outcome = result.Status switch { WriteStatus.Done => "done", WriteStatus.NotDone => "refused", _ => "unknown" },
+                outcome = OutcomeOf(result.Status),
                 message = result.Problem,
                 context = result.Context.ToString(),
                 tally = Tally(result.Tally),
                 attempts = result.Attempts,
+                mismatch = result.Status == WriteStatus.Mismatch,
             });
         else if (result.IsDone) Console.WriteLine("OK");
-        if (result.IsDone) return ExitCode.Done;
-        var code = result.Status == WriteStatus.NotDone ? ExitCode.Failed : ExitCode.Unknown;
-        return visit.WantsJson ? code : throw new CliException(code, result.Problem);
+        return End(visit, result.Status, result.Problem);
+    }
+
+    internal static string OutcomeOf(WriteStatus status) => status switch { WriteStatus.Done => "done", WriteStatus.Unknown => "unknown", _ => "refused" };
+
+    internal static int End(Visit visit, WriteStatus status, string problem)
+    {
+        if (status == WriteStatus.Done) return ExitCode.Done;
+        var code = status == WriteStatus.Unknown ? ExitCode.Unknown : ExitCode.Failed;
+        return visit.WantsJson ? code : throw new CliException(code, problem);
     }
 
     private static async Task<int> Show(Visit visit, ReadResult result, bool raw)
@@ -173,7 +188,7 @@ internal static class DataCommands
         failed = tally.Failed,
     };
 
-    private static Key KeyOf(KeyNameArguments name, ParseResult parsed) => Key.TryCreate(name.Bytes(parsed), out var key, out var wrong)
+    internal static Key KeyOf(KeyNameArguments name, ParseResult parsed) => Key.TryCreate(name.Bytes(parsed), out var key, out var wrong)
         ? key
         : throw new CliException(ExitCode.Usage, $"{wrong} Nothing was done.");
 
@@ -183,12 +198,25 @@ internal static class DataCommands
     private static Option<long?> VersionOption() =>
         new("--version") { Description = "the version that kv get --json printed of a key in a strong bucket. The key must still have it" };
 
-    private static CausalToken TokenOf(string? text)
+    private static Option<string?> UnchangedOption() =>
+        new("--if-unchanged") { Description = "the context that kv get --json printed. Refused if the key was written since", HelpName = "context" };
+
+    /// <summary>A condition goes with none of the others, and with the bucket's own numbers.</summary>
+    private static void CheckAlone(ParseResult parsed, RequestOptions request, Option condition, params Option[] others)
     {
-        if (string.IsNullOrEmpty(text)) return CausalToken.None;
+        if (IsGiven(condition) && (request.HasNumbers(parsed) ? Numbers : Array.Find(others, IsGiven)?.Name) is { } other)
+            throw new CliException(ExitCode.Usage, $"{condition.Name} and {other} cannot be used together; nothing was done. Leave one out.");
+
+        bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
+    }
+
+    /// <summary>Null when it is not given. An empty one is that of a key that was never written.</summary>
+    private static CausalToken? TokenOf(ParseResult parsed, Option<string?> option)
+    {
+        if (parsed.GetValue(option) is not { } text) return null;
         return Base64Url.IsValid(text)
             ? CausalToken.FromBytes(Base64Url.DecodeFromChars(text))
-            : throw new CliException(ExitCode.Usage, "--context must be the context that kv get --json printed, unchanged. Nothing was done.");
+            : throw new CliException(ExitCode.Usage, $"{option.Name} must be the context that kv get --json printed, unchanged. Nothing was done.");
     }
 
     private static DateTimeOffset? ExpiryOf(double? seconds) => seconds switch

@@ -17,6 +17,8 @@ internal sealed class RequestOptions(bool isRead)
 
     public Symbol[] All => isRead ? [_n, _needed, _primaries, _strict, _timeout] : [_n, _needed, _primaries, _durable, _strict, _timeout];
 
+    public Symbol TimeoutOption => _timeout;
+
     public TimeSpan Timeout(ParseResult parsed) => parsed.GetValue(_timeout) is > 0 and <= 60 and var seconds
         ? TimeSpan.FromSeconds(seconds)
         : throw new CliException(ExitCode.Usage, "--timeout must be more than 0 and at most 60 seconds. Nothing was done.");

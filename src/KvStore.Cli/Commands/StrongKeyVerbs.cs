@@ -28,10 +28,12 @@ internal static class StrongKeyVerbs
     }
 
     /// <exception cref="CliException">The version makes no sense, or the bucket has none.</exception>
-    public static ulong? Version(StrongBucket? bucket, long? version) => (bucket, version) switch
+    public static ulong? Version(StrongBucket? bucket, long? version, CausalToken? unchanged) => (bucket, version) switch
     {
+        (not null, _) when unchanged is not null =>
+            throw new CliException(ExitCode.Usage, $"bucket '{bucket.Name}' is strong, and has no contexts; nothing was done. Use --version."),
         (_, null) => null,
-        (null, _) => throw new CliException(ExitCode.Usage, "--version is for strong buckets; nothing was done. Others have --context."),
+        (null, _) => throw new CliException(ExitCode.Usage, "--version is for strong buckets; nothing was done. Others have --if-unchanged."),
         (_, >= 0) => (ulong)version,
         _ => throw new CliException(ExitCode.Usage, "--version must be the version that kv get --json printed, or 0 for a new key; nothing was done."),
     };
@@ -48,6 +50,7 @@ internal static class StrongKeyVerbs
                 message = result.Problem,
                 version = result.Version,
                 attempts = result.Attempts,
+                mismatch = result.Status == StrongStatus.Mismatch,
             });
             return code;
         }

@@ -27,6 +27,7 @@ internal static class Examples
         ["put"] = ["put fruit apple", "put photo - --ttl 3600 < photo.jpg"],
         ["get"] = ["get fruit", "get photo --raw > photo.jpg"],
         ["delete"] = ["delete fruit"],
+        ["increment"] = ["increment visits", "increment stock --by -3"],
         ["bucket"] = ["bucket list"],
         ["bucket list"] = ["bucket list"],
         ["bucket create"] = ["bucket create sessions --policy lww --ttl 3600", "bucket create locks --policy strong"],

@@ -44,6 +44,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly List<RunEffect> _effects = [];
     private readonly Random _random;
     private readonly ulong _session = NewSession(Context.System);
+
+    /// <summary>Commands are counted by themselves: nodes are told up to which one the answers need not be remembered.</summary>
+    private readonly ulong _commandSession = NewSession(Context.System);
+    private ulong _commands;
+    private ulong _settled;
     private Routes? _routes;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private ulong _sequence;
@@ -100,13 +105,18 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             Sender.Tell(NotConnectedResultOf(call));
             return;
         }
+        if (call is CommandCall && _routes.Ring.Level < RingLevel.Commands)
+        {
+            Sender.Tell(CommandOutcome.NotYet);
+            return;
+        }
         if (_calls.Count >= _options.MaxInFlight)
         {
             Sender.Tell(BusyResultOf(call));
             return;
         }
         var now = Now;
-        var id = new RequestId(_session, ++_sequence);
+        var id = call is CommandCall ? new RequestId(_commandSession, ++_commands) : new RequestId(_session, ++_sequence);
         var deadline = now + call.Timeout;
         var pending = new PendingCall(call, id, Sender, now, deadline, NewRun(call, deadline, now));
         _calls.Add(id, pending);
@@ -118,6 +128,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         ReadCall => ReadAnswers.Busy(),
         WriteCall => WriteAnswers.Busy(),
         StrongCall => StrongAnswers.Busy(),
+        CommandCall => CommandOutcome.Busy,
         _ => BucketAnswers.Busy(),
     };
 
@@ -126,6 +137,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         ReadCall => ReadAnswers.NotConnected(),
         WriteCall => WriteAnswers.NotConnected(),
         StrongCall => StrongAnswers.NotConnected(),
+        CommandCall => CommandOutcome.NotConnected,
         _ => BucketAnswers.NotConnected(),
     };
 
@@ -134,6 +146,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         ReadCall => ReadAnswers.Of(last: null, pending.Attempts, ConflictPolicy.Siblings, wallMilliseconds: 0),
         WriteCall write => WriteAnswers.Of(last: null, mayBeApplied: true, write.IsRepeatable, pending.Attempts),
         StrongCall strong => StrongAnswers.Of(last: null, strong.Command is RegisterCommand.Get, mayBeApplied: true, pending.Attempts),
+        CommandCall => CommandOutcome.Of(last: null, mayBeApplied: true, pending.Attempts),
         _ => BucketAnswers.Of(last: null),
     };
 
@@ -165,6 +178,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         ClientProtocol.GetDone get => get.Request,
         ClientProtocol.PutDone put => put.Request,
         ClientProtocol.RegisterDone register => register.Request,
+        ClientProtocol.CommandDone command => command.Request,
         ClientProtocol.BucketChanged bucket => bucket.Request,
         ClientProtocol.Busy busy => busy.Request,
         ClientProtocol.BadRequest bad => bad.Request,
@@ -184,9 +198,21 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void Perform(PendingCall pending, RunEffect effect)
     {
-        if (effect is RunEffect.Send send)
-            _routes!.Coordinator(send.Node)?.Tell(pending.Call.RequestOf(pending.Id, send.Budget, pending.Run.MayBeApplied));
+        if (effect is RunEffect.Send send) Send(pending, send);
         else if (effect is RunEffect.Finish finish) Finish(pending, finish.Last);
+    }
+
+    private void Send(PendingCall pending, RunEffect.Send send)
+    {
+        object request = pending.Call.RequestOf(pending.Id, send.Budget, pending.Run.MayBeApplied);
+        if (request is ClientProtocol.RunCommand command)
+        {
+            while (!_calls.ContainsKey(new RequestId(_commandSession, _settled + 1))) _settled++;
+            var parcel = new Parcel(command with { Settled = _settled });
+            pending.Run.TakeBack = () => parcel.Take() is not null;
+            request = parcel;
+        }
+        _routes!.Coordinator(send.Node)?.Tell(request);
     }
 
     private void Finish(PendingCall pending, Verdict? last)
@@ -196,6 +222,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             ReadCall read => ReadResultOf(pending, read, last),
             WriteCall write => WriteResultOf(pending, write, last),
             StrongCall strong => StrongAnswers.Of(last, strong.Command is RegisterCommand.Get, pending.Run.MayBeApplied, pending.Attempts),
+            CommandCall => CommandOutcome.Of(last, pending.Run.MayBeApplied, pending.Attempts),
             _ => BucketAnswers.Of(last),
         };
         if (result is null) return; // it goes on
@@ -219,6 +246,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (last?.Answer is not ClientProtocol.GetDone { Result: GetResult.Done } done)
             return !pending.IsBehind ? result : BeginAgain(pending) ? null : ReadAnswers.BehindSession(result);
         _latencies.Add(Now - pending.Began);
+        if (call.WantsState) result = result with { State = done.State };
         if (call.Session is not { } session) return result;
         if (!session.Memory.IsMetBy(call.Key, done.State.Context))
         {

@@ -26,7 +26,7 @@ internal sealed class NodeWay(
     /// <summary>What may wait for a dial; whatever is more is lost.</summary>
     private const int MostWaiting = 4096;
 
-    private readonly Queue<IWireMessage> _waiting = new();
+    private readonly Queue<object> _waiting = new();
     private Line? _line;
     private bool _hasEnded;
 
@@ -72,14 +72,16 @@ internal sealed class NodeWay(
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is IWireMessage said && !_hasEnded) Say(said);
+        if (message is IWireMessage or Parcel && !_hasEnded) Say(message);
     }
 
-    private void Say(IWireMessage message)
+    private static IWireMessage? Leaving(object message) => message is Parcel parcel ? parcel.Take() : (IWireMessage)message;
+
+    private void Say(object message)
     {
         if (lines is null)
         {
-            byRemoting(message);
+            if (Leaving(message) is { } said) byRemoting(said);
             return;
         }
         switch (state.OnSend(clock(), isAnswered: message is not ClientProtocol.GetRing))
@@ -93,15 +95,15 @@ internal sealed class NodeWay(
             case WayStep.Wait:
                 if (_waiting.Count < MostWaiting) _waiting.Enqueue(message);
                 break;
-            case WayStep.ByLine:
-                WireCodec.EncodeNumbered(message, _line!.Send);
+            case WayStep.ByLine when Leaving(message) is { } said:
+                WireCodec.EncodeNumbered(said, _line!.Send);
                 break;
             case WayStep.ByLineInDoubt:
-                WireCodec.EncodeNumbered(message, _line!.Send);
+                if (Leaving(message) is { } doubted) WireCodec.EncodeNumbered(doubted, _line!.Send);
                 WireCodec.EncodeNumbered(new ClientProtocol.GetRing(RingEpoch.None), _line!.Send);
                 break;
-            case WayStep.ByRemoting:
-                byRemoting(message);
+            case WayStep.ByRemoting when Leaving(message) is { } said:
+                byRemoting(said);
                 break;
             default:
                 break;

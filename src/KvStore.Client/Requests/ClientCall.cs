@@ -19,6 +19,9 @@ internal abstract record KeyCall(BucketKey Key, KvSession? Session, TimeSpan Tim
 
 internal sealed record ReadCall(BucketKey Key, GetOptions Options, TimeSpan Timeout) : KeyCall(Key, Options.Session, Timeout)
 {
+    /// <summary>Whether the result is to bring <see cref="ReadResult.State"/>.</summary>
+    public bool WantsState { get; init; }
+
     public override ClientProtocol.Get RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
         new(id, Key, budget) { Quorum = Options.Quorum, Monotonic = Options.Monotonic, WantsContext = true };
 }
@@ -47,6 +50,13 @@ internal sealed record StrongCall(BucketKey Key, RegisterCommand Command, TimeSp
 {
     public override ClientProtocol.DoRegister RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
         new(id, Key, Command, budget) { IsRepeat = isRepeat };
+}
+
+/// <summary>A command that runs at its key's home, and answers a number.</summary>
+internal sealed record CommandCall(BucketKey Key, ReadOnlyMemory<byte> Invocation, TimeSpan Timeout) : KeyCall(Key, Session: null, Timeout)
+{
+    public override ClientProtocol.RunCommand RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
+        new(id, Key, Invocation, budget) { IsRepeat = isRepeat };
 }
 
 internal sealed record BucketCall(BucketChange Change, TimeSpan Timeout) : ClientCall(Timeout)

@@ -29,6 +29,9 @@ internal sealed class RequestRun(IReadOnlyList<NodeId> order, RunLimits limits, 
     /// <summary>Whether the write may have been applied by an attempt that did not say so.</summary>
     public bool MayBeApplied { get; private set; }
 
+    /// <summary>Takes back the attempt that has met silence; true when it had never left. Null where that is not known.</summary>
+    public Func<bool>? TakeBack { get; set; }
+
     public bool IsFinished => _finished;
 
     /// <summary>When <see cref="OnDue"/> has something to do.</summary>
@@ -87,7 +90,7 @@ internal sealed class RequestRun(IReadOnlyList<NodeId> order, RunLimits limits, 
             health.OnSilence(attempt.Node, now);
             return true;
         });
-        MayBeApplied |= silent > 0;
+        MayBeApplied |= silent > 0 && TakeBack?.Invoke() != true;
         if (now >= limits.Deadline)
         {
             MayBeApplied |= _open.Count > 0;

@@ -17,6 +17,8 @@ internal sealed record Verdict(IWireMessage Answer, bool IsFinal, bool MayBeAppl
         ClientProtocol.PutDone put => new Verdict(put, IsFinalWrite(put), put.Result == PutResult.Unknown),
         ClientProtocol.RegisterDone register => new Verdict(
             register, IsFinalChange(register.Outcome), register.Outcome is RegisterOutcome.Unknown),
+        ClientProtocol.CommandDone command => new Verdict(
+            command, command is { Result: CommandResult.Done } or { Failure: CommandFailure.TooLarge }, command.Result == CommandResult.Unknown),
         ClientProtocol.BucketChanged bucket => new Verdict(
             bucket, IsFinal: true, bucket.Outcome == ClientProtocol.BucketOutcome.Unknown),
         ClientProtocol.Busy busy => new Verdict(busy, IsFinal: false, MayBeApplied: false),

@@ -24,6 +24,7 @@ internal static class StringCommands
             : new Add(-amount)),
         new("KV.PUT", 5, KeyRange.One, invocation => WriteVersion.Parse(invocation.Arguments[1], invocation.Arguments[2], invocation.Arguments[3])),
         new("KV.DEL", 4, KeyRange.One, invocation => WriteVersion.Parse(value: null, invocation.Arguments[1], invocation.Arguments[2])),
+        new(WriteIf.Name, -4, KeyRange.One, WriteIf.Parse),
     ];
 
     private static Parsed SetFor(Invocation invocation, ExpiryUnit unit) =>

@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
-using KvStore.Core.Buckets;
 using KvStore.Core.Registers;
 using KvStore.Server.Keys;
 using Microsoft.AspNetCore.Http;
@@ -10,14 +9,11 @@ using Microsoft.Net.Http.Headers;
 namespace KvStore.Server.Http;
 
 /// <summary>
-/// What <c>If-Match</c> and <c>If-None-Match</c> (RFC 9110, 13.1) ask of a write. An ETag is a key's context, or a strong key's version. A condition that a
-/// bucket cannot hold is refused: a client who sends one counts on it.
+/// What <c>If-Match</c> and <c>If-None-Match</c> (RFC 9110, 13.1) ask of a write. An ETag is a key's context, or a strong key's version. A condition that
+/// cannot be held is refused: a client who sends one counts on it.
 /// </summary>
 internal static class Preconditions
 {
-    private const string StrongOnly = "This works only in a strong bucket. In others two clients could both succeed. "
-        + "Nothing was changed. Leave out the header, or use a strong bucket.";
-
     public static string TagOf(Versions found) => found.Version is { } version
         ? version.ToString(CultureInfo.InvariantCulture)
         : Base64Url.EncodeToString(found.Context.Span);
@@ -33,9 +29,8 @@ internal static class Preconditions
             if (none.ToString().Trim() != "*") return Problem.Wrong("If-None-Match of a write must be *: only if there is no value. Nothing was changed.");
             return options.Bucket.IsStrong
                 ? options with { Expected = new RegisterExpectation.IsAbsent() }
-                : Problem.Wrong($"If-None-Match: * writes only if the key has no value. {StrongOnly}");
+                : options with { IsConditional = true };
         }
-        if (options.Bucket.Policy == BucketPolicy.LastWriterWins) return Problem.Wrong($"If-Match replaces only what was read. {StrongOnly}");
         if (!EntityTagHeaderValue.TryParseStrictList(match, out var tags) || tags is not [{ IsWeak: false } tag] || tag.Tag == "*")
             return Problem.Wrong("If-Match of a write must be the ETag of the answer that you read, with its quotes. Nothing was changed.");
         return OfTag(tag.Tag.AsSpan().Trim('"').ToString(), options);
@@ -46,7 +41,7 @@ internal static class Preconditions
         if (options.Bucket.IsStrong && ulong.TryParse(tag, NumberStyles.None, CultureInfo.InvariantCulture, out var version))
             return options with { Expected = new RegisterExpectation.HasVersion(version) };
         if (!options.Bucket.IsStrong && tag.Length > 0 && Base64Url.IsValid(tag))
-            return options with { Context = Base64Url.DecodeFromUtf8(Encoding.ASCII.GetBytes(tag)), Overwrites = false, IsOfLatest = true };
+            return options with { Context = Base64Url.DecodeFromUtf8(Encoding.ASCII.GetBytes(tag)), IsConditional = true };
         return new Problem("MISMATCH", "the ETag in If-Match is not from an answer about this key; nothing was changed, read the key again");
     }
 }

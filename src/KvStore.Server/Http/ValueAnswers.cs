@@ -46,6 +46,7 @@ internal static class ValueAnswers
         "BUSY" or "TRYAGAIN" => new Later(Answer(StatusCodes.Status503ServiceUnavailable, "refused", problem.Text)),
         "UNKNOWN" => Answer(StatusCodes.Status504GatewayTimeout, "unknown", problem.Text),
         "MISMATCH" => Answer(StatusCodes.Status412PreconditionFailed, "refused", problem.Text),
+        KeyUpdates.Unfit => Answer(StatusCodes.Status409Conflict, "refused", problem.Text),
         ValueBody.TooLarge => Answer(StatusCodes.Status413PayloadTooLarge, "refused", problem.Text),
         _ => Answer(StatusCodes.Status400BadRequest, "refused", problem.Text),
     };

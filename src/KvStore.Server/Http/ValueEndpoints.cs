@@ -1,3 +1,4 @@
+using System.Globalization;
 using KvStore.Server.Keys;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -9,7 +10,7 @@ namespace KvStore.Server.Http;
 /// <summary>
 /// The values over HTTP: read, written and deleted, each by its key's URL. A body is the value as it is, and an ETag what a write is based on
 /// (<see cref="Preconditions"/>). A PUT without one replaces what is there, for that is what PUT means (RFC 9110, 9.3.4); <c>overwrite=false</c> writes
-/// beside it.
+/// beside it. An increment is a POST, which no client sends again by itself.
 /// </summary>
 internal sealed class ValueEndpoints(KeySpaces spaces, HeldBytes held)
 {
@@ -23,6 +24,7 @@ internal sealed class ValueEndpoints(KeySpaces spaces, HeldBytes held)
         {
             routes.MapRead(pattern, (HttpContext context) => values.Read(context));
             routes.MapPut(pattern, (HttpContext context) => values.Write(context)).WithMetadata(BodyIsValue.Instance);
+            routes.MapPost(pattern, (HttpContext context) => values.Increment(context));
             routes.MapDelete(pattern, (HttpContext context) => values.Write(context)).WithMetadata(BodyIsValue.Instance);
         }
     }
@@ -64,10 +66,24 @@ internal sealed class ValueEndpoints(KeySpaces spaces, HeldBytes held)
                 return ValueAnswers.Of(problem);
             value = bytes;
         }
-        if (!(await spaces.Versions.Write(asked.Key, value, asked.Options, context.RequestAborted)).TryGet(out var done, out problem))
-            return ValueAnswers.Of(problem);
+        var written = asked.Options.IsConditional
+            ? await spaces.Updates.Write(asked.Key, value, asked.Options, context.RequestAborted)
+            : await spaces.Versions.Write(asked.Key, value, asked.Options, context.RequestAborted);
+        if (!written.TryGet(out var done, out problem)) return ValueAnswers.Of(problem);
         ValueAnswers.SetTag(context.Response, done);
         return Results.NoContent();
+    }
+
+    private async Task Increment(HttpContext context) => await (await Sum(context)).ExecuteAsync(context);
+
+    private async Task<IResult> Sum(HttpContext context)
+    {
+        if (!long.TryParse(context.Request.Query["increment"].ToString(), NumberStyles.Integer, CultureInfo.InvariantCulture, out var amount))
+            return ValueAnswers.Of(Problem.Wrong("POST needs ?increment=N, a whole number of 64 bits. Nothing was changed. To write a value, use PUT."));
+        if (!Asked(context).TryGet(out var asked, out var problem)) return ValueAnswers.Of(problem);
+        return (await spaces.Updates.Increment(asked.Key, amount, asked.Options, context.RequestAborted)).TryGet(out var sum, out problem)
+            ? Results.Text(sum.ToString(CultureInfo.InvariantCulture))
+            : ValueAnswers.Of(problem);
     }
 
     private Outcome<ValueRequest> Asked(HttpContext context) => ValueRequest.Read(context.Request, context.GetRouteValue("bucket") as string, spaces);

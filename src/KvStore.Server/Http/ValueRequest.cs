@@ -18,6 +18,7 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
     private static readonly string[] OfReads = [.. OfAll, "r", "pr", "monotonic"];
     private static readonly string[] OfDeletes = [.. OfAll, "w", "pw", "dw"];
     private static readonly string[] OfWrites = [.. OfDeletes, "ttl", "overwrite"];
+    private static readonly string[] OfIncrements = ["key", "hex", "timeout", "increment"];
 
     /// <param name="request">The request.</param>
     /// <param name="bucketName">As the path has it; null for the default one.</param>
@@ -25,7 +26,7 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
     public static Outcome<ValueRequest> Read(HttpRequest request, string? bucketName, KeySpaces spaces)
     {
         var (query, isRead) = (request.Query, HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method));
-        var known = isRead ? OfReads : HttpMethods.IsPut(request.Method) ? OfWrites : OfDeletes;
+        var known = isRead ? OfReads : HttpMethods.IsPut(request.Method) ? OfWrites : HttpMethods.IsPost(request.Method) ? OfIncrements : OfDeletes;
         if (query.Keys.FirstOrDefault(name => !known.Contains(name, StringComparer.OrdinalIgnoreCase)) is { } unknown)
             return Problem.Wrong($"'{unknown}' is not a parameter of {request.Method} here. Those are {string.Join(", ", known)}. Nothing was done.");
         if (!BucketName.TryCreate(bucketName ?? BucketName.Default.Value, out var name, out var wrong)) return Problem.Wrong($"{wrong} Nothing was done.");
@@ -33,6 +34,8 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
         if (!KeyOf(request, bucketName is null ? 2 : 4).TryGet(out var bytes, out problem)) return problem;
         if (!Core.Identity.Key.TryCreate(bytes, out var key, out wrong)) return Problem.Wrong($"{wrong} Nothing was done.");
         if (!OptionsOf(query, bucket, spaces.Gateway.Longest).TryGet(out var options, out problem)) return problem;
+        if (known == OfIncrements && request.Headers.IfMatch.Count + request.Headers.IfNoneMatch.Count > 0)
+            return Problem.Wrong("An increment cannot have a condition. Nothing was changed. Leave out If-Match and If-None-Match.");
         if (!isRead && !Preconditions.Read(request.Headers, options).TryGet(out options, out problem)) return problem;
         return new ValueRequest(new BucketKey(name, key), options);
     }

@@ -20,6 +20,8 @@ public sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, Fu
     /// <summary>Keys that are worked on at one moment.</summary>
     internal JointKeys Together { get; } = new(gateway, ring);
 
+    internal KeyUpdates Updates { get; } = new(gateway, ring);
+
     public BucketChanges Changes => changes;
 
     public Ring Ring => ring();

@@ -14,8 +14,8 @@ internal sealed record VersionOptions(BucketDefinition Bucket)
     /// <summary>The token of the read that the write is based on; empty without one.</summary>
     public ReadOnlyMemory<byte> Context { get; init; }
 
-    /// <summary>Whether the write is refused when the key is not what the context has seen: no more and no less.</summary>
-    public bool IsOfLatest { get; init; }
+    /// <summary>Outside strong buckets: whether the key must be just what the context has seen, or without a context have no value.</summary>
+    public bool IsConditional { get; init; }
 
     /// <summary>Whether the write takes the place of what is there, and not only of what the context has seen.</summary>
     public bool Overwrites { get; init; }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -35,8 +34,6 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
             return await Do(key, CommandOf(value, options.Expected) with { ExpiresAt = options.ExpiresAt }, options, cancelled);
         }
         if (options.Expected is not null) return NoExpectation;
-        var began = Stopwatch.GetTimestamp();
-        if (options.IsOfLatest && await WhyNotLatest(key, options, cancelled) is { } stale) return stale;
         var put = gateway.Put(key, value) with
         {
             Quorum = options.Quorum,
@@ -45,25 +42,12 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
             ExpiresAt = options.ExpiresAt,
             WantsContext = true,
         };
-        var budget = (options.Budget ?? put.Budget) - (options.IsOfLatest ? Stopwatch.GetElapsedTime(began) : TimeSpan.Zero);
-        if (budget <= TimeSpan.Zero) return new Problem("TRYAGAIN", "reading the key first took all the time; nothing was changed, try again");
-        var answer = await gateway.Ask(put with { Budget = budget }, cancelled);
+        var answer = await gateway.Ask(put with { Budget = options.Budget ?? put.Budget }, cancelled);
         // A value that takes the place of nothing is one sibling more each time.
         var isRepeatable = value is null || options.Overwrites || !options.Context.IsEmpty;
         if (Problems.OfWrite(answer, isRepeatable) is { } failed) return failed;
         var done = (ClientProtocol.PutDone)answer!;
         return new Versions([], done.Context, Version: null, done.Tally);
-    }
-
-    /// <summary>
-    /// Null when the key is as its writer has read it. What is written between this look and the write is not lost: it stays, as a sibling.
-    /// </summary>
-    private async Task<Problem?> WhyNotLatest(BucketKey key, VersionOptions options, CancellationToken cancelled)
-    {
-        if (!(await Read(key, options, cancelled)).TryGet(out var now, out var problem)) return problem with { Text = $"{problem.Text}; nothing was changed" };
-        return now.Context.Span.SequenceEqual(options.Context.Span)
-            ? null
-            : new Problem("MISMATCH", "the key has been written or deleted since it was read; nothing was changed, read it and decide again");
     }
 
     private static RegisterCommand CommandOf(ReadOnlyMemory<byte>? value, RegisterExpectation? expected) => (expected, value) switch

@@ -21,6 +21,7 @@ public sealed class HttpNode : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var node = await TestNodes.Start(_system);
+        await RisenLevel.Reached(_system, node);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRouting().AddSingleton<DoorMetrics>();
         var endpoint = new IPEndPoint(IPAddress.Loopback, 0);

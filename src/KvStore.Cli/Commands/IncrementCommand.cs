@@ -1,0 +1,38 @@
+using System.CommandLine;
+using System.Globalization;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+using KvStore.Client;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>kv increment: a counter in any kind of bucket, through the .NET client.</summary>
+internal static class IncrementCommand
+{
+    public static Command Create()
+    {
+        var (name, request) = (new KeyNameArguments(), new RequestOptions(isRead: false));
+        var by = new Option<long>("--by") { Description = "what is added; may be negative", DefaultValueFactory = _ => 1 };
+        return NodeVerb.Create(
+            "increment", "Add to a whole number, and print the sum. No value counts as 0.",
+            async visit =>
+            {
+                var parsed = visit.Parsed;
+                var (key, options) = (DataCommands.KeyOf(name, parsed), new PutOptions { Bucket = RequestOptions.BucketOf(name, parsed) });
+                await using var client = await DataAccess.Connect(visit, request.Timeout(parsed));
+                var result = await client.IncrementAsync(key, parsed.GetValue(by), options, visit.Cancelled);
+                if (visit.WantsJson)
+                    Json.Write(new
+                    {
+                        schema = 1,
+                        outcome = DataCommands.OutcomeOf(result.Status),
+                        message = result.Problem,
+                        value = result.IsDone ? result.Value : default(long?),
+                        attempts = result.Attempts,
+                    });
+                else if (result.IsDone) Console.WriteLine(result.Value.ToString(CultureInfo.InvariantCulture));
+                return DataCommands.End(visit, result.Status, result.Problem);
+            },
+            [.. name.All, by, request.TimeoutOption]);
+    }
+}

@@ -1,0 +1,172 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Akka.Actor;
+using KvStore.Client.Connection;
+using KvStore.Client.Requests;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Strings;
+using KvStore.Core.Identity;
+using KvStore.Transport;
+
+namespace KvStore.Client;
+
+/// <summary>Changes that depend on what a key holds. They are decided at the key's home, so of two clients at once one comes first.</summary>
+[SuppressMessage("ApiDesign", "RS0026", Justification = "A Key or a text comes first, as in all its methods: no call fits both.")]
+public sealed partial class KvClient
+{
+    private TimeSpan Now => _system.Scheduler.MonotonicClock;
+
+    /// <summary>Adds to a whole number that is kept as text, in any kind of bucket. No value counts as 0. The expiry stays.</summary>
+    /// <param name="key">1 to 2,048 bytes.</param>
+    /// <param name="amount">What is added; may be negative.</param>
+    /// <param name="options">Its bucket and timeout.</param>
+    /// <param name="cancellationToken">Ends the wait; the change may be applied all the same.</param>
+    /// <exception cref="ArgumentException">Something is too large, or another option is set. Nothing was sent.</exception>
+    public Task<IncrementResult> IncrementAsync(
+        Key key, long amount = 1, PutOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        var (name, timeout) = TermsOf(key, options);
+        if (options?.ExpiresAt is not null)
+            throw new ArgumentException("An increment keeps the key's expiry. Nothing was sent. Leave out ExpiresAt.", nameof(options));
+        return CallersContext.Without(async () =>
+        {
+            var sum = await Run(name, new Invocation("INCRBY", [key.Span.ToArray(), Words.OfInteger(amount)]), Now + timeout, cancellationToken);
+            return new IncrementResult { Status = sum.Status, Value = sum.Number, Attempts = sum.Attempts, Problem = sum.Problem };
+        });
+    }
+
+    /// <summary>The same with text, as UTF-8.</summary>
+    /// <inheritdoc cref="IncrementAsync(Key, long, PutOptions?, CancellationToken)"/>
+    public Task<IncrementResult> IncrementAsync(
+        string key, long amount = 1, PutOptions? options = null, CancellationToken cancellationToken = default) =>
+        IncrementAsync(Key.Of(key), amount, options, cancellationToken);
+
+    /// <summary>Writes a value if the key has none; else the result is <see cref="WriteStatus.Mismatch"/>.</summary>
+    /// <param name="key">1 to 2,048 bytes.</param>
+    /// <param name="value">At most <see cref="KvClientOptions.MaxValueBytes"/>.</param>
+    /// <param name="options">Its bucket, expiry and timeout.</param>
+    /// <param name="cancellationToken">Ends the wait; the change may be applied all the same.</param>
+    /// <exception cref="ArgumentException">Something is too large, or another option is set. Nothing was sent.</exception>
+    public Task<WriteResult> PutIfAbsentAsync(
+        Key key, ReadOnlyMemory<byte> value, PutOptions? options = null, CancellationToken cancellationToken = default) =>
+        WriteOnCondition(key, Checked(value), seen: null, options, cancellationToken);
+
+    /// <summary>The same with text, as UTF-8.</summary>
+    /// <inheritdoc cref="PutIfAbsentAsync(Key, ReadOnlyMemory{byte}, PutOptions?, CancellationToken)"/>
+    public Task<WriteResult> PutIfAbsentAsync(
+        string key, string value, PutOptions? options = null, CancellationToken cancellationToken = default) =>
+        PutIfAbsentAsync(Key.Of(key), Encoding.UTF8.GetBytes(value), options, cancellationToken);
+
+    /// <summary>Writes a value if nothing was written since the key was read; else the result is <see cref="WriteStatus.Mismatch"/>.</summary>
+    /// <param name="key">1 to 2,048 bytes.</param>
+    /// <param name="value">At most <see cref="KvClientOptions.MaxValueBytes"/>.</param>
+    /// <param name="context">That of the read, or of the write before.</param>
+    /// <param name="options">Its bucket, expiry and timeout.</param>
+    /// <param name="cancellationToken">Ends the wait; the change may be applied all the same.</param>
+    /// <exception cref="ArgumentException">Something is too large, or another option is set. Nothing was sent.</exception>
+    public Task<WriteResult> PutIfUnchangedAsync(
+        Key key, ReadOnlyMemory<byte> value, CausalToken context, PutOptions? options = null, CancellationToken cancellationToken = default) =>
+        WriteOnCondition(key, Checked(value), context, options, cancellationToken);
+
+    /// <summary>The same with text, as UTF-8.</summary>
+    /// <inheritdoc cref="PutIfUnchangedAsync(Key, ReadOnlyMemory{byte}, CausalToken, PutOptions?, CancellationToken)"/>
+    public Task<WriteResult> PutIfUnchangedAsync(
+        string key, string value, CausalToken context, PutOptions? options = null, CancellationToken cancellationToken = default) =>
+        PutIfUnchangedAsync(Key.Of(key), Encoding.UTF8.GetBytes(value), context, options, cancellationToken);
+
+    /// <summary>Deletes a key if nothing was written since it was read; else the result is <see cref="WriteStatus.Mismatch"/>.</summary>
+    /// <param name="key">1 to 2,048 bytes.</param>
+    /// <param name="context">That of the read, or of the write before.</param>
+    /// <param name="options">Its bucket and timeout.</param>
+    /// <param name="cancellationToken">Ends the wait; the change may be applied all the same.</param>
+    /// <exception cref="ArgumentException">Something is too large, or another option is set. Nothing was sent.</exception>
+    public Task<WriteResult> DeleteIfUnchangedAsync(
+        Key key, CausalToken context, PutOptions? options = null, CancellationToken cancellationToken = default) =>
+        WriteOnCondition(key, value: null, context, options, cancellationToken);
+
+    /// <summary>The same with text, as UTF-8.</summary>
+    /// <inheritdoc cref="DeleteIfUnchangedAsync(Key, CausalToken, PutOptions?, CancellationToken)"/>
+    public Task<WriteResult> DeleteIfUnchangedAsync(
+        string key, CausalToken context, PutOptions? options = null, CancellationToken cancellationToken = default) =>
+        DeleteIfUnchangedAsync(Key.Of(key), context, options, cancellationToken);
+
+    private (BucketKey Name, TimeSpan Timeout) TermsOf(Key key, PutOptions? options) => options is null or { Quorum: null, Session: null }
+        ? (NameOf(key, options?.Bucket), TimeoutOf(options?.Timeout))
+        : throw new ArgumentException(
+            "Increments and conditions use the bucket's numbers, and belong to no session. Nothing was sent. Leave out Quorum and Session.", nameof(options));
+
+    private Task<WriteResult> WriteOnCondition(Key key, ReadOnlyMemory<byte>? value, CausalToken? seen, PutOptions? options, CancellationToken cancelled)
+    {
+        var (name, timeout) = TermsOf(key, options);
+        // What is due at once is past its time, and not without one.
+        var write = new WriteIf(value, options?.ExpiresAt is { } at ? Math.Max(1, at.ToUnixTimeMilliseconds()) : 0);
+        return CallersContext.Without(() => Decide(name, write, seen, Now + timeout, cancelled));
+    }
+
+    /// <summary>A context is compared with that of a read. The home is told the stamp of what this read has found.</summary>
+    private async Task<WriteResult> Decide(BucketKey key, WriteIf write, CausalToken? seen, TimeSpan deadline, CancellationToken cancelled)
+    {
+        var attempts = 0;
+        for (var tries = 0; tries < WriteIf.MostTries; tries++)
+        {
+            if (seen is { } context)
+            {
+                var found = await ReadState(key, repairs: tries > 0, deadline, cancelled);
+                attempts += found.Attempts;
+                if (found.State is null) return Ended(WriteStatus.NotDone, $"The key was not read, and so not changed. {found.Problem}");
+                if (found.Context != context)
+                    return Ended(WriteStatus.Mismatch, "The key has been written or deleted since it was read. Nothing was changed; read it and decide again.");
+                write = write with { Stamp = found.State.Hash };
+            }
+            var written = await Run(key, write.On(key.Key), deadline, cancelled);
+            attempts += written.Attempts;
+            if (written.Status != WriteStatus.Done) return Ended(written.Status, written.Problem);
+            if (written.Number == 1) return Ended(WriteStatus.Done, "") with { Context = await ContextAfter(key, write, deadline, cancelled) };
+            if (seen is null) return Ended(WriteStatus.Mismatch, "The key has a value. Nothing was changed; read it and decide again.");
+        }
+        return Ended(WriteStatus.NotDone, "The copies of the key did not agree in time. Nothing was changed. Try again.");
+
+        WriteResult Ended(WriteStatus status, string problem) => new() { Status = status, Problem = problem, Attempts = attempts };
+    }
+
+    private async Task<CausalToken> ContextAfter(BucketKey key, WriteIf write, TimeSpan deadline, CancellationToken cancelled)
+    {
+        try
+        {
+            return write.Value is not null && await ReadState(key, repairs: false, deadline, cancelled) is { State: { } state } found && write.IsAllOf(state)
+                ? found.Context
+                : CausalToken.None;
+        }
+        catch (ObjectDisposedException)
+        {
+            return CausalToken.None; // the write is done, and its caller has to hear that
+        }
+    }
+
+    private async Task<ReadResult> ReadState(BucketKey key, bool repairs, TimeSpan deadline, CancellationToken cancelled) =>
+        deadline - Now is { Ticks: > 0 } rest
+            ? await Ask<ReadResult>(new ReadCall(key, new GetOptions { Monotonic = repairs }, rest) { WantsState = true }, cancelled)
+            : new ReadResult { Status = ReadStatus.Timeout, Problem = "No time was left. Try again." };
+
+    private async Task<CommandOutcome> Run(BucketKey key, Invocation invocation, TimeSpan deadline, CancellationToken cancelled)
+    {
+        var bytes = InvocationCodec.Encode(invocation);
+        var outcome = await Sent();
+        if (outcome != CommandOutcome.NotYet || deadline - Now is not { Ticks: > 0 } patience) return outcome;
+        try
+        {
+            // The level may have risen since this client last asked.
+            await Ask<ClientActor.RingKnown>(ClientActor.AskRing.Instance, patience, cancelled);
+        }
+        catch (AskTimeoutException)
+        {
+            return outcome;
+        }
+        return await Sent();
+
+        async Task<CommandOutcome> Sent() => deadline - Now is { Ticks: > 0 } rest
+            ? await Ask<CommandOutcome>(new CommandCall(key, bytes, rest), cancelled)
+            : CommandOutcome.Of(last: null, mayBeApplied: false, attempts: 0);
+    }
+}

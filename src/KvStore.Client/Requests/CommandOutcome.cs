@@ -1,0 +1,44 @@
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Core.Coordination;
+using KvStore.Wire;
+
+namespace KvStore.Client.Requests;
+
+/// <summary>What became of a command that answers a number. Pure.</summary>
+internal sealed record CommandOutcome(WriteStatus Status, string Problem, int Attempts = 0, long Number = 0) : ILocalMessage
+{
+    public static readonly CommandOutcome NotConnected = new(WriteStatus.NotDone, NotConnectedYet.Text);
+
+    public static readonly CommandOutcome Busy = new(WriteStatus.NotDone, WriteAnswers.Busy().Problem);
+
+    public static readonly CommandOutcome NotYet = new(
+        WriteStatus.NotDone, "Increments and conditions work only after all nodes have been updated and have met. Nothing was changed. See kv status.");
+
+    /// <param name="last">The last answer; null when there was none.</param>
+    /// <param name="mayBeApplied">Whether any attempt may have run.</param>
+    /// <param name="attempts">How many there were.</param>
+    public static CommandOutcome Of(Verdict? last, bool mayBeApplied, int attempts) => last?.Answer switch
+    {
+        ClientProtocol.CommandDone { Result: CommandResult.Done } done => (AnswerCodec.TryRead(done.Answer, out var said) ? said : null) switch
+        {
+            Answer.Integer number => new(WriteStatus.Done, "", attempts, number.Value),
+            Answer.Error wrong => new(WriteStatus.NotDone, $"Nothing was changed: {wrong.Text}.", attempts),
+            _ => new(WriteStatus.Unknown, "The command has run, and its answer got lost. Read the key to find out.", attempts),
+        },
+        var other when mayBeApplied => new(WriteStatus.Unknown, $"{Why(other)} The change may have been applied, or not. Read the key to find out.", attempts),
+        ClientProtocol.BadRequest bad => new(WriteStatus.NotDone, bad.Text, attempts),
+        var other => new(WriteStatus.NotDone, $"{Why(other)} Nothing was changed. Try again.", attempts),
+    };
+
+    private static string Why(IWireMessage? answer) => answer switch
+    {
+        ClientProtocol.CommandDone { Failure: CommandFailure.Forgotten } => "An attempt had no answer, and no node remembers it.",
+        ClientProtocol.CommandDone { Failure: CommandFailure.TooLarge } => "The value with all its siblings is too large.",
+        ClientProtocol.CommandDone { Failure: CommandFailure.Contention } => "Other clients were faster until the deadline.",
+        ClientProtocol.CommandDone { Failure: CommandFailure.StaleRing } => "The ring has just changed.",
+        ClientProtocol.CommandDone => "Too few of the key's owners took the change in time.",
+        ClientProtocol.Busy => "The nodes have too many requests.",
+        _ => "No node answered in time.",
+    };
+}

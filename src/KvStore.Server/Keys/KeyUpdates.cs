@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using KvStore.Commands;
+using KvStore.Commands.Strings;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Wire;
+
+namespace KvStore.Server.Keys;
+
+/// <summary>
+/// What HTTP has decided at a key's home: increments, and writes on a condition outside strong buckets. Of two clients at once one comes first. Any thread.
+/// </summary>
+internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
+{
+    /// <summary>The problem of a value that a command can't work on.</summary>
+    public const string Unfit = "UNFIT";
+
+    private static readonly Problem NotYet = new(
+        "TRYAGAIN", "increments and conditions work only after all nodes have been updated and have met. Nothing was changed. See kv status");
+
+    private static readonly Problem NoNumbers = Problem.Wrong(
+        "a write with a condition uses the bucket's numbers of copies. Nothing was changed. Leave out n, w, pw, dw, sloppy and strict");
+
+    private static readonly Problem Present = new("MISMATCH", "the key has a value; nothing was changed, read it and decide again");
+
+    private static readonly Problem Changed = new(
+        "MISMATCH", "the key has been written or deleted since it was read; nothing was changed, read it and decide again");
+
+    private static readonly Problem Unsettled = new("TRYAGAIN", "the copies of the key did not agree in time; nothing was changed, try again");
+
+    /// <summary>Answers the sum.</summary>
+    public async Task<Outcome<long>> Increment(BucketKey key, long amount, VersionOptions options, CancellationToken cancelled) =>
+        ring().Level < RingLevel.Commands ? NotYet : await Run(
+            key, new Invocation("INCRBY", [key.Key.Span.ToArray(), Words.OfInteger(amount)]), options.Budget ?? gateway.Longest, cancelled);
+
+    /// <summary>Writes if the key is what the options' context has seen, or without a context if it has no value. Null deletes.</summary>
+    public async Task<Outcome<Versions>> Write(BucketKey key, ReadOnlyMemory<byte>? value, VersionOptions options, CancellationToken cancelled)
+    {
+        if (options.Quorum is not null) return NoNumbers;
+        if (ring().Level < RingLevel.Commands) return NotYet;
+        var (write, began) = (new WriteIf(value, options.ExpiresAt), Stopwatch.GetTimestamp());
+        for (var tries = 0; tries < WriteIf.MostTries; tries++)
+        {
+            if (!options.Context.IsEmpty)
+            {
+                if (!(await Read(key, repairs: tries > 0, Rest(), cancelled)).TryGet(out var found, out var unread))
+                    return unread with { Text = $"{unread.Text}; nothing was changed" };
+                if (!found.Context.Span.SequenceEqual(options.Context.Span)) return Changed;
+                write = write with { Stamp = found.State.Hash };
+            }
+            if (!(await Run(key, write.On(key.Key), Rest(), cancelled)).TryGet(out var written, out var problem)) return problem;
+            if (written == 1) return new Versions([], await ContextAfter(key, write, Rest(), cancelled), Version: null, default);
+            if (options.Context.IsEmpty) return Present;
+        }
+        return Unsettled;
+
+        TimeSpan Rest() => (options.Budget ?? gateway.Longest) - Stopwatch.GetElapsedTime(began);
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ContextAfter(BucketKey key, WriteIf write, TimeSpan within, CancellationToken cancelled) =>
+        write.Value is not null && (await Read(key, repairs: false, within, cancelled)).TryGet(out var found, out _) && write.IsAllOf(found.State)
+            ? found.Context
+            : default;
+
+    private async Task<Outcome<ClientProtocol.GetDone>> Read(BucketKey key, bool repairs, TimeSpan within, CancellationToken cancelled)
+    {
+        if (within <= TimeSpan.Zero) return Problems.OfRead(null);
+        var answer = await gateway.Ask(gateway.Get(key) with { Budget = within, Monotonic = repairs, WantsContext = true }, cancelled);
+        return answer is ClientProtocol.GetDone { Result: GetResult.Done } done ? done : Problems.OfRead(answer);
+    }
+
+    private async Task<Outcome<long>> Run(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled)
+    {
+        if (within <= TimeSpan.Zero) return Unsettled;
+        if (!Problems.OfCommand(await gateway.Run(key, invocation, within, cancelled)).TryGet(out var answer, out var problem)) return problem;
+        return answer is Answer.Error wrong ? new Problem(Unfit, $"{wrong.Text}. Nothing was changed. Read the key") : ((Answer.Integer)answer).Value;
+    }
+}

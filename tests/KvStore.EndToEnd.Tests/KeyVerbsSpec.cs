@@ -1,0 +1,46 @@
+using System.Globalization;
+using System.Text.Json;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>Increments and conditions of kv, as a script uses them.</summary>
+[Collection(nameof(OneNode))]
+public sealed class KeyVerbsSpec(OneNode node)
+{
+    [Theory]
+    [InlineData("siblings", "--if-unchanged", "context")]
+    [InlineData("strong", "--version", "version")]
+    public async Task A_key_is_made_once_counts_and_is_changed_only_by_who_has_read_it(string policy, string condition, string field)
+    {
+        await node.Cluster.Door(1).Put($"buckets/{policy}?policy={policy}");
+        var made = await Kv(0, "put", "k", "10", "--if-absent", "--ttl", "3600");
+        Assert.True((await Kv(1, "put", "k", "20", "--if-absent")).GetProperty("mismatch").GetBoolean());
+        Assert.Equal(new Ended(0, "7", ""), await node.Cluster.Kv("increment", "k", "--by", "-3", "--bucket", policy));
+        var left = await Programs.Run("redis-cli", ["-p", $"{node.Cluster.RespPort(1)}"], $"KV.USE {policy}\nTTL k\n");
+        Assert.InRange(int.Parse(left.Output.Split('\n')[^1], CultureInfo.InvariantCulture), 1, 3600);
+
+        await Kv(1, "delete", "k", condition, $"{made.GetProperty(field)}");
+        var read = await Kv(0, "get", "k");
+        var written = await Kv(0, "put", "k", "next", condition, $"{read.GetProperty(field)}");
+        await Kv(0, "delete", "k", condition, $"{written.GetProperty(field)}");
+        Assert.Equal("not found", JsonElement.Parse((await Programs.Run(
+            "curl", ["-s", $"http://127.0.0.1:{node.Cluster.HttpPort(1)}/v1/buckets/{policy}/keys/k"])).Output).GetProperty("outcome").GetString());
+
+        async Task<JsonElement> Kv(int code, params string[] arguments)
+        {
+            var ended = await node.Cluster.Kv([.. arguments, "--bucket", policy, "--json"]);
+            Assert.True(ended.ExitCode == code, $"{ended}");
+            return JsonElement.Parse(ended.Output);
+        }
+    }
+
+    [Theory]
+    [InlineData("put k v --if-absent --sibling")]
+    [InlineData("delete k --if-unchanged AQ --w 1")]
+    public async Task A_condition_goes_with_no_other_terms(string line)
+    {
+        var ended = await node.Cluster.Kv(line.Split(' '));
+        Assert.Equal(2, ended.ExitCode);
+        Assert.Contains("cannot be used together; nothing was done.", ended.Errors, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,18 @@
+namespace KvStore.EndToEnd;
+
+/// <summary>A real node that is a cluster by itself, at the highest level. The specs of this collection share it.</summary>
+public sealed class OneNode : IAsyncLifetime
+{
+    internal RealCluster Cluster { get; private set; } = null!;
+
+    public async Task InitializeAsync()
+    {
+        Cluster = await RealCluster.Up(nodes: 1, TestPorts.OffsetOf(nameof(OneNode)));
+        await Waiting.Until(async () => await Cluster.Door(1).Number("status", "level") > 1, "the level has risen");
+    }
+
+    public async Task DisposeAsync() => await Cluster.DisposeAsync();
+
+    [CollectionDefinition(nameof(OneNode))]
+    public sealed class Sharing : ICollectionFixture<OneNode>;
+}
