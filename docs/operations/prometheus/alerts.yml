@@ -34,7 +34,10 @@ groups:
         annotations: { summary: "the disk of {{ $labels.instance }} is full or too slow, and writes are refused" }
 
       - alert: KvDiskDamaged
-        expr: max by (instance) (kv_storage_damage) > 0 or sum by (instance) (increase(kv_replica_damaged_total[1h])) > 0
+        # A counter appears with its first event, which increase() does not see.
+        expr: >
+          max by (instance) (kv_storage_damage) > 0 or sum by (instance) (increase(kv_replica_damaged_total[1h])) > 0
+          or sum by (instance) (kv_replica_damaged_total unless kv_replica_damaged_total offset 1h) > 0
         annotations: { summary: "{{ $labels.instance }} has read damaged data from its disk" }
 
       - alert: KvHintsWait
