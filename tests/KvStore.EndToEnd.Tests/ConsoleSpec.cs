@@ -39,6 +39,15 @@ public sealed class ConsoleSpec(ConsoleSpec.ThreeNodes nodes) : IClassFixture<Co
     }
 
     [Fact]
+    public async Task A_tail_of_the_log_ends_with_its_reader()
+    {
+        var tail = Programs.Run("sh", ["-c", """dotnet "$0" console "$1" log tail | grep -m 1 enough""", Programs.Cli, Place(1)]);
+        await Waiting.Until(
+            async () => (await Programs.Kv("console", Place(1), "log", "append", "-m", "enough")).ExitCode == 0 && tail.IsCompleted, "the tail has ended");
+        Assert.Contains("enough", (await tail).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_line_that_fails_is_told_and_the_next_one_is_obeyed()
     {
         var ended = await Programs.Kv("kv nonsense\ncluster leader\n", ["console", Place(1)]);

@@ -1,0 +1,35 @@
+using System.Text.RegularExpressions;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>The first program of each page in docs/clients, as it stands there but for the ports. eng/install-test-tools installs what they need.</summary>
+[Collection(nameof(OneNode))]
+public sealed partial class ClientPagesSpec(OneNode node)
+{
+    [Theory]
+    [InlineData("python.md", "/usr/bin/python3", "fruit.py")]
+    [InlineData("nodejs.md", "node", "fruit.mjs")]
+    [InlineData("java.md", "java", "Fruit.java")]
+    public async Task The_program_writes_and_reads_though_its_first_nodes_are_down(string page, string runner, string name)
+    {
+        var cluster = node.Cluster;
+        var program = Program().Match(await File.ReadAllTextAsync(Path.Combine(Programs.Root, "docs", "clients", page))).Groups[1].Value;
+        // The page's third node is the one that runs.
+        program = Port().Replace(program, port => $"{(port.Value[0] == '6' ? cluster.RespPort(3) : cluster.HttpPort(3)) - (port.Value[^1] - '0')}");
+        // Two releases of node-redis are installed there.
+        var file = Path.Combine(Programs.Root, "artifacts", "real-clients", name);
+        await File.WriteAllTextAsync(file, program.Replace("from 'redis'", "from 'redis6'", StringComparison.Ordinal));
+        Assert.Equal("OK", await cluster.Redis(1, "SET", "fruit", "pear"));
+
+        var ended = await Programs.Run(runner, [file]);
+
+        Assert.True(ended is { ExitCode: 0, Output: "apple" }, $"{ended}");
+        Assert.Equal("apple", await cluster.Redis(1, "GET", "fruit"));
+    }
+
+    [GeneratedRegex("^```[a-z]+\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex Program();
+
+    [GeneratedRegex(@"\b(638|808)[012]\b")]
+    private static partial Regex Port();
+}
