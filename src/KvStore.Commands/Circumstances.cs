@@ -4,4 +4,5 @@ namespace KvStore.Commands;
 /// <param name="Now">The time, in milliseconds since 1970 (UTC); one for the whole command.</param>
 /// <param name="Random">For commands that choose; new for each.</param>
 /// <param name="MaxValueBytes">The largest value, in bytes.</param>
-public readonly record struct Circumstances(long Now, ulong Random, int MaxValueBytes);
+/// <param name="Clock">A monotonic one. It serves only to stop a script, which then changes nothing.</param>
+public readonly record struct Circumstances(long Now, ulong Random, int MaxValueBytes, Func<TimeSpan>? Clock = null);

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Codecs;
 
 namespace KvStore.Commands;
@@ -26,10 +27,11 @@ internal sealed class GatheredAnswers
     private static long SizeOf(Answer answer) => ItemSize + answer switch
     {
         Answer.Bytes bytes => bytes.Value.Length,
-        Answer.Status status => status.Word.Length,
-        Answer.Error error => error.Code.Length + error.Text.Length,
+        Answer.Status status => Encoding.UTF8.GetByteCount(status.Word),
+        Answer.Error error => Encoding.UTF8.GetByteCount(error.Code) + Encoding.UTF8.GetByteCount(error.Text),
         Answer.List list => list.Items.Sum(SizeOf),
         Answer.Map map => map.Entries.Sum(entry => entry.Key.Length + SizeOf(entry.Value)),
+        Answer.Marked marked => SizeOf(marked.Plain),
         _ => 0,
     };
 }

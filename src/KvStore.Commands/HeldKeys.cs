@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using KvStore.Commands.Scripts;
 
 namespace KvStore.Commands;
 
@@ -9,6 +10,9 @@ namespace KvStore.Commands;
 public sealed class HeldKeys
 {
     private readonly Dictionary<ReadOnlyMemory<byte>, (Held Held, bool IsChanged)> _keys = new(SameBytes.Instance);
+
+    /// <summary>Shared with all drafts.</summary>
+    internal ScriptEffort Effort { get => field ??= new ScriptEffort(); private init; }
 
     /// <summary>Brings a key in, as it is before the command.</summary>
     public void Add(ReadOnlyMemory<byte> key, Held held) => _keys[key] = (held, false);
@@ -40,7 +44,7 @@ public sealed class HeldKeys
     /// <summary>Some of the keys, for work that may be given up: what it changes counts only after <see cref="Keep"/>.</summary>
     internal HeldKeys Draft(IEnumerable<ReadOnlyMemory<byte>> keys)
     {
-        var draft = new HeldKeys();
+        var draft = new HeldKeys { Effort = Effort };
         foreach (var key in keys) draft._keys[key] = _keys[key];
         return draft;
     }

@@ -30,8 +30,9 @@ public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings
     public TimeSpan Longest => settings.Timeouts.Request;
 
     /// <summary>For a command that is run now.</summary>
-    public Circumstances CircumstancesNow() =>
-        new(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), (ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes);
+    public Circumstances CircumstancesNow() => new(
+        DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), (ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes,
+        () => TimeSpan.FromMilliseconds(Environment.TickCount64));
 
     public ClientProtocol.Get Get(BucketKey key) => new(NextRequest(), key, settings.Timeouts.Request);
 

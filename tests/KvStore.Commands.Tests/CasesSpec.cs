@@ -143,8 +143,9 @@ public sealed class CasesSpec
     }
 
     [Fact]
-    public void Every_command_is_in_the_table() =>
-        Assert.All(CommandList.All, command => Assert.Contains($"| {command.Name} k", Cases, StringComparison.Ordinal));
+    public void Every_command_but_scripts_is_in_the_table() => Assert.All(
+        CommandList.All.Where(command => command.Name is not ("EVAL" or "EVAL_RO" or "FCALL" or "FCALL_RO")),
+        command => Assert.Contains($"| {command.Name} k", Cases, StringComparison.Ordinal));
 
     [Fact]
     public void A_command_that_is_not_on_the_list_is_refused() => Assert.Equal(

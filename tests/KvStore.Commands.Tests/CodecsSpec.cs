@@ -12,6 +12,7 @@ public sealed class CodecsSpec
         Answer.Ok, Answer.None, Answer.Zero, new Answer.Integer(long.MinValue), new Answer.Integer(long.MaxValue), new Answer.Integer(-1),
         new Answer.Error("ERR", "it is over: für immer"), new Answer.Bytes(new byte[] { 0, 255, 13, 10 }), new Answer.List([]),
         new Answer.List([Answer.One, Answer.None, new Answer.List([new Answer.Bytes(default)])]),
+        new Answer.Marked(AnswerMark.Members, new Answer.List([new Answer.Marked(AnswerMark.Truth, Answer.One)])),
         new Answer.Map([KeyValuePair.Create("value", Answer.None), KeyValuePair.Create<string, Answer>("version", new Answer.Integer(300))]),
     ];
 

@@ -8,9 +8,10 @@ internal sealed class GeneratedCommands(Random random)
 {
     public static readonly string[] Keys = ["a", "b", "c"];
 
-    /// <summary>The commands that redis-server has too.</summary>
+    /// <summary>The commands that redis-server has too, but for scripts.</summary>
     private static readonly string[] Names =
-        [.. CommandList.All.Select(command => command.Name).Where(name => !name.StartsWith("KV.", StringComparison.Ordinal))];
+        [.. CommandList.All.Where(command => command.Keys != KeyRange.None).Select(command => command.Name)
+            .Where(name => !name.StartsWith("KV.", StringComparison.Ordinal))];
 
     private static readonly string[] Numbers =
     [

@@ -9,6 +9,8 @@ internal static class Resp
     public static string Of(Answer answer) => answer switch
     {
         Answer.Status status => $"+{status.Word}\r\n",
+        Answer.Marked marked => Of(marked.Plain),
+        Answer.Error { Text: "" } error => $"-{error.Code}\r\n",
         Answer.Error error => $"-{error.Code} {Latin(error.Text).Replace('\r', ' ').Replace('\n', ' ')}\r\n",
         Answer.Integer integer => $":{integer.Value}\r\n",
         Answer.Bytes bytes => $"${bytes.Value.Length}\r\n{Encoding.Latin1.GetString(bytes.Value.Span)}\r\n",

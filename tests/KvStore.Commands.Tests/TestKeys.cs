@@ -31,7 +31,7 @@ internal sealed class TestKeys
     /// <summary>Runs a command and answers as redis-server would.</summary>
     public string Ask(long now, params string[] command) => Resp.Of(Run(Read(command), At(now)));
 
-    private Answer Run(Invocation invocation, Circumstances at)
+    public Answer Run(Invocation invocation, Circumstances at)
     {
         if (!CommandList.TryParse(invocation, out var command, out var wrong)) return wrong;
         var (keys, named) = (new HeldKeys(), command.KeysIn(invocation).Select(key => Encoding.Latin1.GetString(key.Span)).ToList());

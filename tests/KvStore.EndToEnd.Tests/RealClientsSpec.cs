@@ -16,7 +16,7 @@ public sealed class RealClientsSpec : IAsyncLifetime
     public async Task Ioredis_and_node_redis_see_what_they_see_of_redis_server()
     {
         using var redis = await RedisServer.Start();
-        var compared = await Programs.Run("node", [Script(), $"{redis.Port}", $"{_cluster.RespPort(2)}"]);
+        var compared = await Programs.Run("node", [Script("compare.mjs"), $"{redis.Port}", $"{_cluster.RespPort(2)}"]);
         Assert.True(compared.ExitCode == 0, $"{compared.Output}\n{compared.Errors}");
         Assert.Matches(@"^ioredis: (\d+) of \1 alike\nnode-redis: (\d+) of \2 alike$", compared.Output);
     }
@@ -32,10 +32,27 @@ public sealed class RealClientsSpec : IAsyncLifetime
         Assert.DoesNotContain("rror", ended.Output + ended.Errors, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_rate_limiter_counts_exactly_through_all_nodes_and_functions_outlast_the_node_that_took_them()
+    {
+        var limited = await Programs.Run("node", [Script("limiter.mjs"), .. Enumerable.Range(1, 3).Select(node => $"{_cluster.RespPort(node)}")]);
+        Assert.True(limited.ExitCode == 0, $"{limited.Output}\n{limited.Errors}");
+        Assert.Equal("100 of 300 let through", limited.Output);
+
+        static string Library(int by) => $"#!lua name=counts\nredis.register_function('add', function(keys) return redis.call('incrby', keys[1], {by}) end)";
+        Assert.Equal("counts", await _cluster.Redis(1, "FUNCTION", "LOAD", Library(1)));
+        Assert.Equal("1", await _cluster.Redis(2, "FCALL", "add", "1", "k"));
+        Assert.Equal("counts", await _cluster.Redis(1, "FUNCTION", "LOAD", "REPLACE", Library(10)));
+        Assert.Contains("ran too long", await _cluster.Redis(3, "EVAL", "redis.call('del', KEYS[1]) while true do end", "1", "k"), StringComparison.Ordinal);
+        Assert.Equal("11", await _cluster.Redis(2, "FCALL", "add", "1", "k"));
+        await _cluster.Kill(1);
+        Assert.Contains("counts", await _cluster.Redis(3, "FUNCTION", "LIST"), StringComparison.Ordinal);
+    }
+
     /// <summary>Where it was installed, beside the packages it needs.</summary>
-    private static string Script()
+    private static string Script(string name)
     {
         var root = AppContext.BaseDirectory[..AppContext.BaseDirectory.IndexOf("/artifacts/", StringComparison.Ordinal)];
-        return Path.Combine(root, "artifacts", "real-clients", "compare.mjs");
+        return Path.Combine(root, "artifacts", "real-clients", name);
     }
 }

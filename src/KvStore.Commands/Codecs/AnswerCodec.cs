@@ -14,7 +14,7 @@ namespace KvStore.Commands.Codecs;
 /// </summary>
 public static class AnswerCodec
 {
-    private const byte Status = 1, Error = 2, Integer = 3, Bytes = 4, Nothing = 5, List = 6, Map = 7;
+    private const byte Status = 1, Error = 2, Integer = 3, Bytes = 4, Nothing = 5, List = 6, Map = 7, Marked = 8;
 
     /// <summary>Writes an answer.</summary>
     public static void Write(IBufferWriter<byte> target, Answer answer)
@@ -56,6 +56,11 @@ public static class AnswerCodec
                     Write(target, value);
                 }
                 break;
+            case Answer.Marked marked:
+                Begin(target, Marked);
+                WriteNumber(target, (ulong)marked.Mark);
+                Write(target, marked.Plain);
+                break;
             default:
                 throw new UnreachableException();
         }
@@ -89,6 +94,8 @@ public static class AnswerCodec
             Nothing => Answer.None,
             List => ReadList(source, ref rest, depth - 1),
             Map => ReadMap(source, ref rest, depth - 1),
+            Marked when ClockCodec.TryReadVarint(ref rest, out var mark) && mark <= (ulong)AnswerMark.Members
+                && TryRead(source, ref rest, depth - 1, out var plain) => new Answer.Marked((AnswerMark)mark, plain),
             _ => null,
         };
         return answer is not null;

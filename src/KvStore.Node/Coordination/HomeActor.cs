@@ -97,7 +97,7 @@ public sealed class HomeActor : UntypedActor
         }
         else
         {
-            var call = new HomeCall(request, new CommandFunction(sent, Draw(request.Request), _context.MaxValueBytes), Now + request.Budget, Sender)
+            var call = new HomeCall(request, new CommandFunction(sent, Draw(request.Request), _context.MaxValueBytes, () => Now), Now + request.Budget, Sender)
             {
                 IsRepeat = request.IsRepeat,
                 Settled = request.Settled,

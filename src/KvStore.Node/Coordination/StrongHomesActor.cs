@@ -90,7 +90,7 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
         else if (sent.Keys.Length > 1) Refuse(run, "In a strong bucket a command has one key. Nothing was done.");
         else
         {
-            Add(run.Key, new RegisterRequest(run.Request, new RegisterFunction(sent, _context.MaxValueBytes), Now + run.Budget)
+            Add(run.Key, new RegisterRequest(run.Request, new RegisterFunction(sent, _context.MaxValueBytes, () => Now), Now + run.Budget)
             {
                 IsRepeat = run.IsRepeat,
                 Settled = run.Settled,

@@ -21,7 +21,7 @@ internal sealed class JointKeys(KeyValueGateway gateway, Func<Ring> ring)
     public static readonly Problem TooLong = Problem.Wrong(
         $"what runs at one moment has at most {CommandLimits.MaxTogether} bytes; nothing was done. Send less at a time.");
 
-    private static readonly Problem NotYet = Problem.Wrong("this works only after all nodes have been updated. Nothing was done. See kv status.");
+    public static readonly Problem NotYet = Problem.Wrong("this works only after all nodes have been updated. Nothing was done. See kv status.");
 
     /// <summary>A command without keys has no home, and runs here.</summary>
     public async Task<Outcome<Answer>> Run(BucketDefinition bucket, Command command, Invocation invocation, CancellationToken cancelled)

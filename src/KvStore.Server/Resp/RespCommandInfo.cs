@@ -19,6 +19,9 @@ public sealed record RespCommandInfo(
     /// <summary>What travels to the home of its keys when it is a part of a transaction; null for a command that can't run there.</summary>
     public Func<RespRequest, ValueTask<Outcome<Invocation>>>? Resolve { get; init; }
 
+    /// <summary>Whether with these arguments it needs what an earlier command of the connection may bring, whatever their keys.</summary>
+    public Func<IReadOnlyList<ReadOnlyMemory<byte>>, bool>? AwaitsEarlier { get; init; }
+
     /// <summary>Which of these arguments are keys.</summary>
     public KeyRange KeysAmong(IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
         Has(CommandFlags.CountsKeys) && Words.TryInteger(arguments[1], out var count) && count > 0 && count <= arguments.Count - 2

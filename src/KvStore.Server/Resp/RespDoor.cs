@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using KvStore.Server.Keys;
 using KvStore.Server.Resp.Commands;
+using KvStore.Server.Resp.Scripts;
 using KvStore.Server.Security;
 
 namespace KvStore.Server.Resp;
@@ -36,7 +37,7 @@ public sealed class RespDoor
         [
             .. ConnectionCommands.All(this), .. TopologyCommands.All(), .. ServerCommands.All(this), .. MonitoringCommands.All(this),
             .. KeyCommands.All(keys), .. ManyKeyCommands.All(keys), MemoryCommand.Of(keys), .. ListingCommands.All(spaces), .. VersionCommands.All(keys),
-            .. TransactionCommands.All(keys), .. RefusedCommands.All(),
+            .. TransactionCommands.All(keys), .. new ScriptingCommands(keys).All(), .. RefusedCommands.All(),
         ]);
     }
 

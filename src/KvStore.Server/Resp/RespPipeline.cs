@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Threading.Channels;
 using KvStore.Commands;
+using KvStore.Commands.Scripts;
 using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Server.Resp;
@@ -148,7 +149,9 @@ internal sealed class RespPipeline(
         var (range, arguments) = request.Transaction is { } ended ? (KeyRange.All, ended.Keys) : (info.KeysAmong(request.Arguments), request.Arguments);
         // One on more keys than there are lanes touches about all of them anyway.
         var keys = range.CountOf(arguments.Count);
-        if (info.Has(CommandFlags.TouchesAnyKey) || keys > Lanes || (request.Transaction?.Bytes ?? BytesOf(arguments)) > LargeBytes)
+        var awaitsEarlier = request.Transaction?.Commands.Any(queued => queued.Info.AwaitsEarlier?.Invoke(queued.Command.Arguments) == true)
+            ?? info.AwaitsEarlier?.Invoke(arguments) == true;
+        if (awaitsEarlier || info.Has(CommandFlags.TouchesAnyKey) || keys > Lanes || (request.Transaction?.Bytes ?? BytesOf(arguments)) > LargeBytes)
         {
             var alone = NewUnderWay(info.Name, After(Task.WhenAll(_lanes), info, request), bytes);
             Array.Fill(_lanes, alone.End);
@@ -233,6 +236,7 @@ internal sealed class RespPipeline(
     /// <summary>What a command may have to hold before it knows better: a value of each key that it reads.</summary>
     private long MostOfReply(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
         info.Has(CommandFlags.TouchesAnyKey) ? RespLimits.MaxReplyBytes
+        : info.Has(CommandFlags.CountsKeys) ? ScriptLimits.AnswerBytes
         : info.Keys == KeyRange.Pairs ? 0 // writes, and reads none
         : Math.Min((long)info.KeysAmong(arguments).CountOf(arguments.Count) * limits.MaxValueBytes, RespLimits.MaxReplyBytes);
 

@@ -1,3 +1,5 @@
+using KvStore.Commands;
+
 namespace KvStore.Server.Resp;
 
 /// <summary>
@@ -28,6 +30,7 @@ public abstract record RespReply
         Verbatim verbatim => verbatim.Text.Length,
         Array array => array.Items.Sum(item => item.Size),
         Map map => map.Entries.Sum(entry => entry.Key.Size + entry.Value.Size),
+        Marked marked => marked.Plain.Size,
         _ => 0,
     };
 
@@ -51,4 +54,7 @@ public abstract record RespReply
 
     /// <summary>Text for a person; RESP2 writes it as a bulk string.</summary>
     public sealed record Verbatim(string Text) : RespReply;
+
+    /// <summary>A script's answer in a type of RESP3; RESP2 writes <paramref name="Plain"/>.</summary>
+    public sealed record Marked(AnswerMark Mark, RespReply Plain) : RespReply;
 }

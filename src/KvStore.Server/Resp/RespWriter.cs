@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Diagnostics;
 using System.Text;
+using KvStore.Commands;
 
 namespace KvStore.Server.Resp;
 
@@ -21,7 +22,7 @@ public static class RespWriter
                 Line(output, (byte)'+', simple.Text);
                 break;
             case RespReply.Error error:
-                Line(output, (byte)'-', $"{error.Code} {error.Text}");
+                Line(output, (byte)'-', error.Text.Length == 0 ? error.Code : $"{error.Code} {error.Text}");
                 break;
             case RespReply.Integer integer:
                 Number(output, (byte)':', integer.Value);
@@ -45,6 +46,9 @@ public static class RespWriter
             case RespReply.Map map:
                 WriteMap(output, map, version);
                 break;
+            case RespReply.Marked marked:
+                if (version != RespVersion.Resp3 || !TryWriteMarked(output, marked)) Write(output, marked.Plain, version);
+                break;
             default:
                 throw new UnreachableException();
         }
@@ -61,6 +65,29 @@ public static class RespWriter
         {
             Write(output, name, version);
             Write(output, value, version);
+        }
+    }
+
+    private static bool TryWriteMarked(IBufferWriter<byte> output, RespReply.Marked marked)
+    {
+        switch (marked)
+        {
+            case (AnswerMark.Truth, RespReply.Integer truth):
+                output.Write(truth.Value == 0 ? "#f\r\n"u8 : "#t\r\n"u8);
+                return true;
+            case (AnswerMark.Fraction or AnswerMark.BigNumber, RespReply.Bulk digits):
+                Line(output, marked.Mark == AnswerMark.Fraction ? (byte)',' : (byte)'(', Encoding.UTF8.GetString(digits.Bytes.Span));
+                return true;
+            case (AnswerMark.Verbatim, RespReply.Bulk text):
+                Counted(output, (byte)'=', [.. "txt:"u8, .. text.Bytes.Span]);
+                return true;
+            case (AnswerMark.Pairs or AnswerMark.Members, RespReply.Array array):
+                if (marked.Mark == AnswerMark.Pairs) Number(output, (byte)'%', array.Items.Count / 2);
+                else Number(output, (byte)'~', array.Items.Count);
+                foreach (var item in array.Items) Write(output, item, RespVersion.Resp3);
+                return true;
+            default:
+                return false;
         }
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Homes;
@@ -12,6 +13,7 @@ using KvStore.Node.Settings;
 using KvStore.Server.Http;
 using KvStore.Server.Resp;
 using KvStore.Server.Resp.Commands;
+using KvStore.Server.Resp.Scripts;
 using KvStore.Server.Security;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
@@ -61,6 +63,16 @@ public sealed class LimitsDocumentSpec
         $"its commands together, and its answers together | {Bytes(CommandLimits.MaxTogether)} each |",
         $"the values that its keys hold | {Bytes(KeyTurn.MostRead)} |",
         $"the keys and values that it writes | {Bytes(KeyTurn.MostWritten)} |",
+        $"time of a script, or of all scripts of a transaction | {ScriptLimits.Steps / 1e6} million steps, about a quarter of a second. "
+            + $"{ScriptLimits.Milliseconds / 1e3} s by the clock |",
+        $"its memory, with what is not yet collected | {Bytes(ScriptLimits.MemoryBytes)} |",
+        $"its answer | {Bytes(ScriptLimits.AnswerBytes)}, where each item counts 32 bytes more. {ScriptLimits.Depth} tables deep |",
+        $"the text of a script or a library | {Bytes(ScriptLimits.SourceBytes)}, with {Number(ScriptLimits.Branches)} of ",
+        "an argument of `EVAL`, `EVALSHA` or `FCALL` | as a value |",
+        $"repetitions and brackets in a pattern | {ScriptLimits.PatternDepth} |",
+        $"scripts of one connection that run at a time | {(Resp.MaxBytesUnderWay - 1) / ScriptLimits.AnswerBytes} |",
+        $"scripts that a node knows | {Number(Private(typeof(ScriptCache), "MostScripts"))}, and {Bytes(Private(typeof(ScriptCache), "MostBytes"))} |",
+        "all libraries of functions together | as a value |",
         $"connections | {Number(Private(typeof(DoorListeners), "HttpConnections"))} with TLS",
         $"values of all clients together, on their way in or out | {Bytes(Private(typeof(ValueEndpoints), "MaxHeldBytes"))} |",
         $"parameters in a body | {Bytes(Private(typeof(BodyParameters), "MaxBytes"))} |",

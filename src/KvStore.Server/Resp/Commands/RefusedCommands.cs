@@ -8,7 +8,6 @@ internal static class RefusedCommands
 {
     private const string Types = "values are strings; there are no lists, sets, hashes, sorted sets or streams";
     private const string Messages = "this is a store and no message broker";
-    private const string Scripts = "there are no scripts; a strong bucket's KV.PUT ... VERSION is a compare-and-set";
     private const string OneByOne = "buckets are emptied one by one; KV.USE takes you to one, and FLUSHDB empties that";
 
     private static readonly (string Reason, string[] Names)[] Reasons =
@@ -16,7 +15,6 @@ internal static class RefusedCommands
         (Types, ["LPUSH", "RPUSH", "LPOP", "RPOP", "LRANGE", "SADD", "SREM", "SMEMBERS", "HSET", "HGET", "HGETALL", "HDEL",
             "ZADD", "ZRANGE", "XADD", "XREAD"]),
         (Messages, ["SUBSCRIBE", "PSUBSCRIBE", "PUBLISH"]),
-        (Scripts, ["EVAL", "EVALSHA", "FCALL", "SCRIPT"]),
         (OneByOne, ["FLUSHALL"]),
     ];
 
@@ -33,7 +31,6 @@ internal static class RefusedCommands
         (Types, "GEOADD GEODIST GEOHASH GEOPOS GEORADIUS GEORADIUS_RO GEORADIUSBYMEMBER GEORADIUSBYMEMBER_RO GEOSEARCH GEOSEARCHSTORE"),
         (Types, "PFADD PFCOUNT PFMERGE SORT SORT_RO"),
         (Messages, "PUBSUB PUNSUBSCRIBE SPUBLISH SSUBSCRIBE SUNSUBSCRIBE UNSUBSCRIBE"),
-        (Scripts, "EVAL_RO EVALSHA_RO FCALL_RO FUNCTION"),
     }.SelectMany(kind => kind.Names.Split(' '), (kind, name) => KeyValuePair.Create(name, kind.Reason)).ToFrozenDictionary();
 
     /// <summary>Why a command is not offered; null where nothing is known of it.</summary>

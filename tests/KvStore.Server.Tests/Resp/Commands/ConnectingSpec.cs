@@ -92,7 +92,6 @@ public sealed class ConnectingSpec : IDisposable
     [InlineData("hmset cache:1 data x", "values are strings; there are no lists, sets, hashes, sorted sets or streams")]
     [InlineData("BRPOPLPUSH from to 1", "values are strings; there are no lists, sets, hashes, sorted sets or streams")]
     [InlineData("UNSUBSCRIBE", "this is a store and no message broker")]
-    [InlineData("EVAL_RO return 0", "there are no scripts; a strong bucket's KV.PUT ... VERSION is a compare-and-set")]
     public void A_command_of_a_kind_that_there_is_not_is_refused_with_the_reason_whether_the_list_has_it_or_not(string command, string reason)
     {
         var words = command.Split(' ');

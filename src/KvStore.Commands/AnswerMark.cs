@@ -1,0 +1,23 @@
+namespace KvStore.Commands;
+
+/// <summary>What an <see cref="Answer.Marked"/> stands for. The numbers travel.</summary>
+public enum AnswerMark
+{
+    /// <summary>1 for true, 0 for false.</summary>
+    Truth = 0,
+
+    /// <summary>The digits of a floating-point number.</summary>
+    Fraction = 1,
+
+    /// <summary>The digits of a whole number of any size.</summary>
+    BigNumber = 2,
+
+    /// <summary>Text for a person.</summary>
+    Verbatim = 3,
+
+    /// <summary>A list of names and values in turn.</summary>
+    Pairs = 4,
+
+    /// <summary>A list that is a set.</summary>
+    Members = 5,
+}

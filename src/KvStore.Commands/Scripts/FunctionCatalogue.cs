@@ -1,0 +1,57 @@
+using System.Buffers;
+using KvStore.Commands.Codecs;
+
+namespace KvStore.Commands.Scripts;
+
+/// <summary>
+/// All libraries of functions. Its bytes are those of an answer: a list with a pair for each library, its source and what it registered. Immutable.
+/// <para>Invariant: no two libraries have one name, and no two functions, whose case does not count.</para>
+/// </summary>
+public sealed class FunctionCatalogue
+{
+    public static readonly FunctionCatalogue Empty = new();
+
+    private readonly SortedDictionary<string, FunctionLibrary> _libraries = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (FunctionLibrary, FunctionLibrary.Member)> _functions = new(StringComparer.OrdinalIgnoreCase);
+
+    private FunctionCatalogue()
+    {
+    }
+
+    /// <summary>By name.</summary>
+    public IReadOnlyCollection<FunctionLibrary> Libraries => _libraries.Values;
+
+    public (FunctionLibrary Library, FunctionLibrary.Member Function)? Find(string name) => _functions.TryGetValue(name, out var found) ? found : null;
+
+    /// <summary>Null, or which name is there twice.</summary>
+    public static Answer.Error? Make(IEnumerable<FunctionLibrary> libraries, out FunctionCatalogue made)
+    {
+        made = new FunctionCatalogue();
+        foreach (var library in libraries)
+        {
+            if (!made._libraries.TryAdd(library.Name, library)) return new Answer.Error("ERR", $"Library '{library.Name}' already exists");
+            foreach (var function in library.Functions)
+            {
+                if (!made._functions.TryAdd(function.Name, (library, function))) return new Answer.Error("ERR", $"Function {function.Name} already exists");
+            }
+        }
+        return null;
+    }
+
+    /// <summary>Null when the bytes are no catalogue.</summary>
+    public static FunctionCatalogue? Read(ReadOnlyMemory<byte> bytes)
+    {
+        if (!AnswerCodec.TryRead(bytes, out var answer) || answer is not Answer.List { Items: var items }) return null;
+        var libraries = items
+            .Select(item => item is Answer.List { Items: [Answer.Bytes source, var registered] } ? FunctionLibrary.Of(source.Value, registered) : null)
+            .OfType<FunctionLibrary>().ToList();
+        return libraries.Count == items.Count && Make(libraries, out var made) is null ? made : null;
+    }
+
+    public ReadOnlyMemory<byte> ToBytes()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        AnswerCodec.Write(bytes, new Answer.List([.. Libraries.Select(library => new Answer.List([new Answer.Bytes(library.Source), library.Registered()]))]));
+        return bytes.WrittenMemory;
+    }
+}

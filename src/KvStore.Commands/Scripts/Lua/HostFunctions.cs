@@ -1,0 +1,166 @@
+using System.Runtime.ExceptionServices;
+using System.Runtime.InteropServices;
+using System.Text;
+using static KvStore.Commands.Scripts.Lua.LuaApi;
+
+namespace KvStore.Commands.Scripts.Lua;
+
+/// <summary>What the libraries in Lua ask of .NET. No script can reach these. None raises a Lua error, and no exception passes into Lua's frames.</summary>
+internal static unsafe class HostFunctions
+{
+    /// <summary>lua_upvalueindex(1).</summary>
+    private const int FirstUpvalue = -1_001_001;
+
+    private static readonly (string Name, Func<nint, int> Run)[] All =
+        [("spend", Spend), ("command", Command), ("knows", Knows), ("search", Pattern.Search), ("sha1", Sha1), ("compile", Compile)];
+
+    [ThreadStatic]
+    private static ScriptCalls? _calls;
+
+    [ThreadStatic]
+    private static Exception? _thrown;
+
+    /// <summary>Pushes a table of them, by name.</summary>
+    public static void PushAll(nint lua)
+    {
+        PushTable(lua, 0, 0);
+        for (var i = 0; i < All.Length; i++)
+        {
+            Push(lua, Encoding.ASCII.GetBytes(All[i].Name));
+            PushNumber(lua, i);
+            PushFunction(lua, &Enter, 1);
+            Set(lua, -3);
+        }
+        Push(lua, "null"u8);
+        PushPointer(lua, 0);
+        Set(lua, -3);
+    }
+
+    /// <summary>Calls the function on the stack, whose commands go to <paramref name="calls"/>; false if it raised an error.</summary>
+    public static bool CallWith(ScriptCalls calls, nint lua, int arguments, int results)
+    {
+        var meter = Meter.Of(lua);
+        (_calls, _thrown) = (calls, null);
+        meter->IsInLua = true;
+        var status = Call(lua, arguments, results);
+        meter->IsInLua = false;
+        _calls = null;
+        if (Thrown is { } thrown) ExceptionDispatchInfo.Throw(thrown);
+        return status == 0;
+    }
+
+    private static Exception? Thrown => _thrown;
+
+    [UnmanagedCallersOnly]
+    private static int Enter(nint lua)
+    {
+        var meter = Meter.Of(lua);
+        meter->IsInLua = false;
+        try
+        {
+            return meter->Spend(8) ? All[(int)ToNumber(lua, FirstUpvalue)].Run(lua) : 0;
+        }
+        catch (Exception exception)
+        {
+            _thrown = exception;
+            meter->Stop(ScriptLimit.Time);
+            return 0;
+        }
+        finally
+        {
+            meter->IsInLua = true;
+        }
+    }
+
+    private static int Spend(nint lua)
+    {
+        PushBoolean(lua, Meter.Of(lua)->Spend((long)Math.Clamp(ToNumber(lua, 1), 0, int.MaxValue)) ? 1 : 0);
+        return 1;
+    }
+
+    private static int Command(nint lua)
+    {
+        var meter = Meter.Of(lua);
+        var words = new List<ReadOnlyMemory<byte>>();
+        for (; GetItem(lua, 1, words.Count + 1) != LuaType.Nil; Pop(lua))
+        {
+            // These bytes leave Lua's memory, and may be kept: their price bounds them.
+            var word = BytesAt(lua, -1);
+            if (!meter->Spend(30 + word.Length / 3)) return 0;
+            words.Add(word.ToArray());
+        }
+        var answer = _calls!.Run(words, out var written);
+        meter->Spend(50 + written / 16);
+        PushAnswer(lua, answer, isResp3: ToBoolean(lua, 2) != 0);
+        return 1;
+    }
+
+    private static void PushAnswer(nint lua, Answer answer, bool isResp3)
+    {
+        _ = Reserve(lua, 4);
+        switch (answer)
+        {
+            case Answer.Integer integer:
+                PushNumber(lua, integer.Value);
+                break;
+            case Answer.Bytes bytes:
+                Push(lua, bytes.Value.Span);
+                break;
+            case Answer.Status status:
+                PushField(lua, "ok"u8, status.Word);
+                break;
+            case Answer.Error error:
+                PushField(lua, "err"u8, $"{error.Code} {error.Text}");
+                break;
+            case Answer.List list:
+                PushTable(lua, list.Items.Count, 0);
+                for (var i = 0; i < list.Items.Count && Meter.Of(lua)->Spend(4); i++)
+                {
+                    PushAnswer(lua, list.Items[i], isResp3);
+                    SetItem(lua, -2, i + 1);
+                }
+                break;
+            case Answer.Nothing when isResp3:
+                PushNil(lua);
+                break;
+            case Answer.Nothing:
+                PushBoolean(lua, 0);
+                break;
+            default:
+                PushField(lua, "err"u8, "ERR the command was run, but a script can't read its kind of answer");
+                break;
+        }
+    }
+
+    private static void PushField(nint lua, ReadOnlySpan<byte> name, string text)
+    {
+        PushTable(lua, 0, 1);
+        Push(lua, name);
+        Push(lua, Encoding.UTF8.GetBytes(text));
+        Set(lua, -3);
+    }
+
+    private static int Knows(nint lua)
+    {
+        PushBoolean(lua, ScriptCalls.Knows(BytesAt(lua, 1)) ? 1 : 0);
+        return 1;
+    }
+
+    private static int Sha1(nint lua)
+    {
+        var bytes = BytesAt(lua, 1);
+        if (!Meter.Of(lua)->Spend(100 + bytes.Length / 4)) return 0;
+        Push(lua, Encoding.ASCII.GetBytes(ScriptSource.DigestOf(bytes)));
+        return 1;
+    }
+
+    private static int Compile(nint lua)
+    {
+        var source = BytesAt(lua, 1);
+        if (!Meter.Of(lua)->Spend(500 + 100L * source.Length)) return 0;
+        if (Dialect.Compile(lua, source, "=loadstring") is not { } wrong) return 1;
+        PushNil(lua);
+        Push(lua, Encoding.UTF8.GetBytes(wrong));
+        return 2;
+    }
+}

@@ -1,0 +1,62 @@
+using System.Collections.Frozen;
+using System.Text;
+using KvStore.Commands.Codecs;
+
+namespace KvStore.Commands.Scripts;
+
+/// <summary>What redis.call does: runs a command on the keys that the script has named. For one run of a script.</summary>
+internal sealed class ScriptCalls(HeldKeys keys, Circumstances at, bool onlyReads)
+{
+    private static readonly FrozenSet<string> Forbidden = FrozenSet.Create(
+        "EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "SCRIPT", "FCALL", "FCALL_RO", "FUNCTION", "MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH",
+        "AUTH", "HELLO", "QUIT", "RESET", "CLIENT", "CONFIG", "SUBSCRIBE", "PSUBSCRIBE", "MONITOR", "WAIT", "SHUTDOWN", "SELECT", "INFO",
+        "KEYS", "SCAN", "DBSIZE", "RANDOMKEY", "FLUSHDB", "FLUSHALL", "BLPOP", "BRPOP", "BLMOVE", "BLMPOP", "BRPOPLPUSH", "BZPOPMIN", "BZPOPMAX", "BZMPOP");
+
+    private static readonly Answer.Error WrongNumber = Wrong("Wrong number of args calling Redis command from script");
+
+    public static bool Knows(ReadOnlySpan<byte> word) =>
+        NameOf(word) is var name && (name is "TIME" or "PING" or "ECHO" || Forbidden.Contains(name) || CommandList.Find(name) is not null);
+
+    /// <param name="words">The command's name and its arguments.</param>
+    /// <param name="written">How many bytes the values have that it has made.</param>
+    public Answer Run(List<ReadOnlyMemory<byte>> words, out long written)
+    {
+        written = 0;
+        var invocation = new Invocation(NameOf(words[0].Span), words[1..]);
+        if (Forbidden.Contains(invocation.Name) || invocation.Name.StartsWith("KV.", StringComparison.Ordinal))
+            return Wrong("This Redis command is not allowed from script");
+        if (CommandList.Find(invocation.Name) is not { Arity: var arity }) return WithoutKeys(invocation);
+        if (arity < 0 ? words.Count < -arity : words.Count != arity) return WrongNumber;
+        if (!CommandList.TryParse(invocation, out var command, out var wrong)) return wrong;
+        if (onlyReads && !Reads(command)) return Wrong("Write commands are not allowed from read-only scripts.");
+        var before = new List<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)>();
+        foreach (var key in command.KeysIn(invocation))
+        {
+            if (!keys.Has(key))
+                return Wrong($"the key '{Encoding.UTF8.GetString(key.Span[..Math.Min(key.Length, 128)])}' is not in KEYS; this call did nothing, add it");
+            before.Add((key, keys.Find(key, at.Now).Bytes));
+        }
+        var answer = keys.Run(command, invocation, at);
+        foreach (var (key, value) in before) written += keys.Find(key, at.Now).Bytes is var after && after.Equals(value) ? 0 : after.Length;
+        return answer;
+    }
+
+    private Answer WithoutKeys(Invocation invocation) => invocation switch
+    {
+        ("TIME", []) => new Answer.List([new Answer.Bytes(Words.OfInteger(at.Now / 1000)), new Answer.Bytes(Words.OfInteger(at.Now % 1000 * 1000))]),
+        ("PING", []) => new Answer.Status("PONG"),
+        ("PING" or "ECHO", [var word]) => new Answer.Bytes(word),
+        ("TIME" or "PING" or "ECHO", _) => WrongNumber,
+        _ => Wrong("Unknown Redis command called from script"),
+    };
+
+    private static bool Reads(Command command) => command switch
+    {
+        SpreadCommand spread => CommandList.TryParse(spread.Parts.First(), out var part, out _) && Reads(part),
+        _ => command is KeyCommand { Access: Access.Reads } or JointCommand { Access: Access.Reads },
+    };
+
+    private static string NameOf(ReadOnlySpan<byte> word) => word.Length > CommandLimits.MaxName ? "" : Encoding.Latin1.GetString(word).ToUpperInvariant();
+
+    private static Answer.Error Wrong(string text) => new("ERR", text);
+}

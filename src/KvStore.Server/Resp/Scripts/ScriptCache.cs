@@ -1,0 +1,55 @@
+using KvStore.Commands;
+using KvStore.Commands.Scripts;
+
+namespace KvStore.Server.Resp.Scripts;
+
+/// <summary>The scripts that clients have sent to this node, by their SHA-1. When it is full, the one that was used longest ago goes. Any thread.</summary>
+internal sealed class ScriptCache
+{
+    private const int MostScripts = 10_000, MostBytes = 32 * 1024 * 1024;
+
+    private readonly Lock _lock = new();
+    private readonly LinkedList<(string Digest, byte[] Source)> _byUse = [];
+    private readonly Dictionary<string, LinkedListNode<(string Digest, byte[] Source)>> _byDigest = new(StringComparer.OrdinalIgnoreCase);
+    private long _bytes;
+
+    public byte[]? Find(string digest)
+    {
+        lock (_lock)
+        {
+            if (!_byDigest.TryGetValue(digest, out var script)) return null;
+            _byUse.Remove(script);
+            _byUse.AddLast(script);
+            return script.Value.Source;
+        }
+    }
+
+    /// <summary>Keeps a script, or says why it can't be compiled.</summary>
+    public Answer.Error? Add(ReadOnlyMemory<byte> source, out string digest)
+    {
+        digest = ScriptSource.DigestOf(source.Span);
+        if (Find(digest) is not null) return null;
+        if (ScriptSource.Check(source) is { } wrong) return wrong;
+        lock (_lock)
+        {
+            if (_byDigest.ContainsKey(digest)) return null;
+            _byDigest.Add(digest, _byUse.AddLast((digest, source.ToArray())));
+            for (_bytes += source.Length; _bytes > MostBytes || _byUse.Count > MostScripts; _byUse.RemoveFirst())
+            {
+                _bytes -= _byUse.First!.Value.Source.Length;
+                _byDigest.Remove(_byUse.First.Value.Digest);
+            }
+        }
+        return null;
+    }
+
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            _byUse.Clear();
+            _byDigest.Clear();
+            _bytes = 0;
+        }
+    }
+}

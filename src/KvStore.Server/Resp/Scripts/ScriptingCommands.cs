@@ -1,0 +1,79 @@
+using KvStore.Commands;
+using KvStore.Commands.Scripts;
+using KvStore.Server.Keys;
+using KvStore.Server.Resp.Commands;
+
+namespace KvStore.Server.Resp.Scripts;
+
+/// <summary>EVAL, FCALL and their kin. The port finds the source and sends it along, so that a home has to know no script. Any thread.</summary>
+internal sealed class ScriptingCommands(KeyAccess keys)
+{
+    private static readonly Problem NoScript = new("NOSCRIPT", "No matching script. Please use EVAL.");
+
+    private readonly ScriptCache _scripts = new();
+    private readonly StoredFunctions _functions = new(keys.Spaces);
+
+    public IEnumerable<RespCommandInfo> All() =>
+    [
+        Runs("EVAL", BySource, "Runs a Lua script on the keys that it names, at one moment."),
+        Runs("EVAL_RO", BySource, "As EVAL, for a script that only reads."),
+        Runs("EVALSHA", ByDigest, "As EVAL, for a script that this node knows by its SHA-1.") with { AwaitsEarlier = IsUnknown },
+        Runs("EVALSHA_RO", ByDigest, "As EVALSHA, for a script that only reads.") with { AwaitsEarlier = IsUnknown },
+        Runs("FCALL", ByName, "As EVAL, for a function of a library."),
+        Runs("FCALL_RO", ByName, "As FCALL, for a function with the flag no-writes."),
+        new("SCRIPT", -2, KeyRange.None, CommandFlags.TouchesAnyKey, Fidelity.Exact, Fidelity.Exact,
+            "LOAD, EXISTS and FLUSH, for the scripts that this node knows.", request => new(Script(request.Arguments))),
+        new("FUNCTION", -2, KeyRange.None, CommandFlags.TouchesAnyKey, Fidelity.Eventual, Fidelity.Eventual,
+            "LOAD, LIST, DELETE, FLUSH, DUMP, RESTORE and STATS, for the libraries of the cluster.", new FunctionCommand(_functions, keys.Spaces).Execute),
+    ];
+
+    private static bool OnlyReads(string name) => name.EndsWith("_RO", StringComparison.Ordinal);
+
+    private RespCommandInfo Runs(string name, Func<RespRequest, ValueTask<Outcome<Invocation>>> resolve, string summary) => new(
+        name, -3, KeyRange.None, CommandFlags.CountsKeys | (OnlyReads(name) ? CommandFlags.ReadOnly : CommandFlags.Write),
+        OnlyReads(name) ? Fidelity.Exact : Fidelity.Eventual, Fidelity.Exact, summary,
+        async request => (await resolve(request)).TryGet(out var sent, out var problem) ? await keys.Run(request, sent) : Arguments.Error(problem))
+    {
+        Resolve = resolve,
+    };
+
+    /// <summary>Clients send EVAL once and EVALSHA right behind it, for other keys too.</summary>
+    private bool IsUnknown(IReadOnlyList<ReadOnlyMemory<byte>> arguments) => Find(arguments[0]) is null;
+
+    private byte[]? Find(ReadOnlyMemory<byte> digest) => _scripts.Find(Arguments.Text(digest));
+
+    private ValueTask<Outcome<Invocation>> BySource(RespRequest request) =>
+        _scripts.Add(request.Arguments[0], out _) is { } wrong ? new(Problem.Wrong(wrong.Text)) : KeyAccess.AsSent(request);
+
+    private ValueTask<Outcome<Invocation>> ByDigest(RespRequest request) => Find(request.Arguments[0]) is { } source
+        ? new(new Invocation(OnlyReads(request.Name) ? "EVAL_RO" : "EVAL", [source, .. request.Arguments.Skip(1)]))
+        : new(NoScript);
+
+    private async ValueTask<Outcome<Invocation>> ByName(RespRequest request)
+    {
+        if (!(await _functions.Read(request.Cancelled)).TryGet(out var catalogue, out var problem)) return problem;
+        if (catalogue.Find(Arguments.Text(request.Arguments[0])) is not var (library, function)) return Problem.Wrong("Function not found");
+        if (OnlyReads(request.Name) && !function.NeverWrites) return Problem.Wrong(ScriptCommands.MayWrite.Text);
+        return new Invocation(function.NeverWrites ? "FCALL_RO" : "FCALL", [.. request.Arguments, library.Source]);
+    }
+
+    private RespReply Script(IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+    {
+        var word = Arguments.Word(arguments[0]);
+        switch ((word, arguments.Count))
+        {
+            case ("LOAD", 2):
+                return _scripts.Add(arguments[1], out var digest) is { } wrong ? Replies.Of(wrong) : RespReply.OfText(digest);
+            case ("EXISTS", > 1):
+                return new RespReply.Array([.. arguments.Skip(1).Select(name => Find(name) is null ? RespReply.Zero : RespReply.One)]);
+            case ("FLUSH", _):
+                if (!Subcommands.IsFlush(arguments)) return new RespReply.Error("ERR", "SCRIPT FLUSH only support SYNC|ASYNC option");
+                _scripts.Clear();
+                return RespReply.Ok;
+            case ("DEBUG", _):
+                return new RespReply.Error("ERR", "SCRIPT DEBUG is not offered. Nothing was done. Debug the script with redis-server.");
+            default:
+                return Subcommands.Other("SCRIPT", arguments, ["LOAD <script>", "EXISTS <sha1> [<sha1> ...]", "FLUSH [ASYNC|SYNC]"]);
+        }
+    }
+}
