@@ -28,6 +28,8 @@ public static class DataKeys
     private const byte StateArea = 0x10;
     private const byte RegisterArea = 0x11;
     private const byte FloorArea = 0x16;
+    private const byte StateCountsArea = 0x1C;
+    private const byte RegisterCountsArea = 0x1D;
     private const int PartitionHeader = 4;
     private const int HintHeader = 2 + NodeId.Size + sizeof(ushort);
 
@@ -119,6 +121,12 @@ public static class DataKeys
 
     /// <summary>A replica's hash tree; counts only under a clean-stop marker.</summary>
     public static byte[] Tree(PartitionId partition) => InPartition(partition, TreeArea);
+
+    /// <summary>The counts of a partition's states, by bucket, if none has changed since a stop in order.</summary>
+    public static byte[] StateCounts(PartitionId partition) => InPartition(partition, StateCountsArea);
+
+    /// <summary>The same of its registers.</summary>
+    public static byte[] RegisterCounts(PartitionId partition) => InPartition(partition, RegisterCountsArea);
 
     /// <summary>How far a stream that fills this partition has come.</summary>
     public static byte[] Handoff(HandoffId handoff)

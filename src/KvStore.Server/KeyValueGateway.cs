@@ -24,6 +24,8 @@ public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings
     private readonly CommandSender _commands = new(coordinator, settings.Timeouts.Request, Grace);
     private ulong _lastRequest;
 
+    internal IActorRef Coordinator => coordinator;
+
     public int MaxValueBytes => settings.Limits.ValueBytes;
 
     /// <summary>The budget of a request that names none, and the most that one may name.</summary>

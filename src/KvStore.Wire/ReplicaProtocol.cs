@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Counting;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -30,6 +31,16 @@ public static class ReplicaProtocol
 
     /// <summary>These.</summary>
     public sealed record ReplicaListed(NodeId Node, KeyPage Page) : IWireMessage;
+
+    /// <summary>
+    /// How many keys of the bucket are there? Answered by <see cref="ReplicaCounted"/> or <see cref="ReplicaRefused"/>. Asked from
+    /// <see cref="RingLevel.Commands"/> on.
+    /// </summary>
+    /// <param name="IsEstimate">Whether keys that have expired a short time ago may be among them.</param>
+    public sealed record CountReplica(RingEpoch Epoch, PartitionId Partition, BucketName Bucket, bool IsEstimate) : IReplicaRequest;
+
+    /// <summary>So many.</summary>
+    public sealed record ReplicaCounted(NodeId Node, KeyTally Tally) : IWireMessage;
 
     /// <summary>Merge this state into what you hold of the key. Answered by <see cref="ReplicaStored"/> or <see cref="ReplicaRefused"/>.</summary>
     /// <param name="StandsFor">The owner for which the receiver, a fallback, keeps its copy; null when it is an owner.</param>

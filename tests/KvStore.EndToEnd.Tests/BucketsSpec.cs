@@ -91,7 +91,7 @@ public sealed class BucketsSpec(BucketsSpec.Cluster cluster) : IClassFixture<Buc
 
     private async Task<IReadOnlyList<JsonElement>> List(int node)
     {
-        var all = await _http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{cluster.Value.HttpPort(node)}/v1/buckets"));
+        var all = await _http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{cluster.Value.HttpPort(node)}/v1/buckets?counts=false"));
         return [.. all.GetProperty("buckets").EnumerateArray()];
     }
 

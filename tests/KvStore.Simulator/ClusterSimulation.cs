@@ -55,6 +55,7 @@ public static class ClusterSimulation
             if (strong is not null) await strong.ReadEverything();
             if (commands is not null) violations.AddRange(CommandChecker.Check(commands.History, await commands.ReadEverything()));
             if (scenario.Heals) violations.AddRange(await Convergence.Check(world, cluster, clients.AllKeys));
+            violations.AddRange(await CountCheck.Check(world, cluster, [.. clients.AllKeys], scenario.Heals));
         }));
         violations.AddRange(HistoryChecker.Check(clients.History, scenario.IsSloppy ? healed : TimeSpan.Zero));
         violations.AddRange(RegisterChecker.Check(strong?.History ?? []));

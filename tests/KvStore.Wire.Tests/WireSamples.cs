@@ -3,6 +3,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Counting;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
@@ -100,6 +101,8 @@ internal static class WireSamples
         ("list", new ReplicaProtocol.ListReplica(Epoch, Partition, Key.Bucket, new ScanPosition(1UL << 51), 500, Budget)),
         ("listed", new ReplicaProtocol.ReplicaListed(A, new KeyPage([Key.Key, Core.Identity.Key.Of("b")], new ScanPosition(77)))),
         ("listed-last", new ReplicaProtocol.ReplicaListed(A, new KeyPage([], null))),
+        ("count", new ReplicaProtocol.CountReplica(Epoch, Partition, Key.Bucket, IsEstimate: true)),
+        ("counted", new ReplicaProtocol.ReplicaCounted(A, new KeyTally(300, 1L << 33, 7, ulong.MaxValue - 1))),
         ("commit-reap", new ReplicaProtocol.CommitReap(Epoch, Partition, [new KeyHash(Key, 1)])),
         ("ask-seen", new ReplicaProtocol.AskSeen(Epoch, Partition)),
         ("seen-is", new ReplicaProtocol.SeenIs(A, Partition, Incarnation.Of(A, 3, 4), VersionVector.Of(new Dot(Incarnation.Of(B, 1, 2), 300)))),

@@ -20,11 +20,12 @@ internal static class BucketCommands
 
     private static Task<int> List(Visit visit) => NodeVerb.Show(visit, "/v1/buckets", answer =>
     {
-        var table = new TextTable("bucket", "policy", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl s", "created", "placement");
+        var table = new TextTable("bucket", "policy", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl s", "created", "placement", "keys", "bytes");
         foreach (var bucket in answer.Items("buckets"))
             table.Add(
                 bucket.Text("name"), bucket.Text("policy"), bucket.Text("n"), bucket.Text("r"), bucket.Text("w"), bucket.Text("pr"),
-                bucket.Text("pw"), bucket.Text("dw"), bucket.Text("sloppy"), bucket.Text("ttl_seconds"), bucket.Text("created"), bucket.Text("placement"));
+                bucket.Text("pw"), bucket.Text("dw"), bucket.Text("sloppy"), bucket.Text("ttl_seconds"), bucket.Text("created"), bucket.Text("placement"),
+                bucket.Text("keys"), bucket.Text("bytes"));
         table.Write(Console.Out);
     });
 
@@ -57,7 +58,7 @@ internal static class BucketCommands
         var (door, _) = await visit.Cluster.AnyNode(visit.Cancelled);
         using (door)
         {
-            var buckets = await door.Get("/v1/buckets", visit.Cancelled);
+            var buckets = await door.Get("/v1/buckets?counts=false", visit.Cancelled);
             if (buckets.Items("buckets").Any(bucket => bucket.Text("name") == name) != mustExist)
                 throw new CliException(ExitCode.Failed, mustExist
                     ? $"there is no bucket '{name}'; nothing was changed. kv bucket list shows all buckets, kv bucket create makes a new one."

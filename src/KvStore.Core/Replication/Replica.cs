@@ -463,9 +463,9 @@ public sealed partial class Replica
     private ReplicaEffect.Store StoreOf(StoreTicket ticket, PendingKey pending, SiblingSet next, IReadOnlyList<NodeId> standsFor)
     {
         pending.Storing = next;
-        _damaged.Remove(pending.Key);
+        var before = _damaged.Remove(pending.Key) ? null : pending.Held;
         _tree.Update(pending.Key, pending.Held!.Hash, next.Hash);
-        return new ReplicaEffect.Store(ticket, pending.Key, next, standsFor);
+        return new ReplicaEffect.Store(ticket, pending.Key, next, standsFor) { Before = before };
     }
 
     private void AcknowledgeUnchanged(PendingKey pending, ReplicaTime time, List<ReplicaEffect> effects)

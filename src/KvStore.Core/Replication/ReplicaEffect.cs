@@ -29,6 +29,9 @@ public abstract record ReplicaEffect
     {
         /// <summary>Whether the next effect is a store with the same ticket: they go into one batch, which is answered once.</summary>
         public bool IsFollowed { get; init; }
+
+        /// <summary>The state whose place it takes; null where that could not be read.</summary>
+        public SiblingSet? Before { get; init; }
     }
 
     /// <summary>Write what the replica keeps beside the data, in order with the stores. Nobody waits for it.</summary>

@@ -5,6 +5,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Node.Counting;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -36,6 +37,7 @@ public sealed class CoordinatorActor : ReceiveActor
         Receive<ClientProtocol.DoRegister>(OnRegister);
         Receive<ClientProtocol.RunCommand>(OnCommand);
         Receive<ClientProtocol.ListKeys>(OnList);
+        Receive<QuorumCount.CountKeys>(OnCount);
         Receive<ClientProtocol.ChangeBucket>(OnChangeBucket);
         Receive<ClientProtocol.GetRing>(OnGetRing);
         Receive<RequestEnded>(_ => _places.Leave());
@@ -198,6 +200,14 @@ public sealed class CoordinatorActor : ReceiveActor
             var plan = ring.PreferenceList(ring.PartitionOf(request.From.First), bucket.Quorum.N);
             StartChild(QuorumList.Props(_context, plan, ring.PartitionCount, bucket, new QuorumList.Listing(request, Sender)), "list");
         }
+    }
+
+    private void OnCount(QuorumCount.CountKeys request)
+    {
+        var ring = _context.Ring;
+        if (_places.AreTaken || ring.Level < RingLevel.Commands || ring.Buckets.Find(request.Bucket) is not { } bucket)
+            Sender.Tell(QuorumCount.KeysCounted.Nothing(ring.PartitionCount));
+        else StartChild(QuorumCount.Props(_context, bucket, request, Sender), "list");
     }
 
     private void OnChangeBucket(ClientProtocol.ChangeBucket request)

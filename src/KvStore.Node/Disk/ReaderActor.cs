@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Data;
+using KvStore.Node.Counting;
 using KvStore.Storage;
 using KvStore.Wire;
 
@@ -13,11 +14,13 @@ public sealed class ReaderActor : ReceiveActor
 {
     private readonly NodeDisk _disk;
     private readonly Queue<ScanSnapshot> _scans = new();
+    private readonly Recounts _recounts;
     private PartitionScan? _running;
 
     public ReaderActor(NodeDisk disk)
     {
         _disk = disk;
+        _recounts = new Recounts(disk, Self);
         Receive<StorageProtocol.Load>(load =>
             load.ReplyTo.Tell(new StorageProtocol.Loaded(load.Life, load.Name, _disk.Load(load.Key))));
         Receive<StorageProtocol.ReadRecord>(OnReadRecord);
@@ -30,6 +33,8 @@ public sealed class ReaderActor : ReceiveActor
             if (_running is null) Begin();
         });
         Receive<GoOn>(_ => OnGoOn());
+        Receive<Recounts.AtSnapshot>(_recounts.Add);
+        Receive<Recounts.NextPiece>(_ => _recounts.GoOn());
     }
 
     public static Props Props(NodeDisk disk) => LocalProps.Of(() => new ReaderActor(disk));
@@ -37,6 +42,7 @@ public sealed class ReaderActor : ReceiveActor
     protected override void PostStop()
     {
         _running?.End();
+        _recounts.EndAll();
         foreach (var scan in _scans) scan.Snapshot.Dispose();
     }
 
@@ -51,7 +57,9 @@ public sealed class ReaderActor : ReceiveActor
         var request = open.Request;
         var bytes = Read(DataKeys.Meta(request.Partition));
         var meta = bytes is not null && ReplicaMetaCodec.TryRead(bytes, out var read) ? read : null;
-        request.ReplyTo.Tell(new StorageProtocol.ReplicaOpened(request.Life, open.Generation, meta, Read(DataKeys.Tree(request.Partition)))
+        byte[]? counts = null;
+        if (request.Counts is { } key && _disk.TryReadRecord(key, mayWait: true, out counts) != RecordLookup.Done) counts = [];
+        request.ReplyTo.Tell(new StorageProtocol.ReplicaOpened(request.Life, open.Generation, meta, Read(DataKeys.Tree(request.Partition)), counts)
         {
             Floor = RegisterRecords.FloorOf(_disk, request.Partition),
         });

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Data;
+using KvStore.Node.Counting;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Wire;
@@ -54,6 +55,8 @@ public sealed class StorageActor : ReceiveActor, IWithTimers
             ReaderOf(open.Partition.Value).Tell(new ReaderActor.Open(open, _generation))));
         Receive<StorageProtocol.Scan>(scan => WhenSettled(scan.ReplyTo, () =>
             ReaderOf(scan.Partition.Value).Tell(new ReaderActor.ScanSnapshot(scan, _disk.Store.Snapshot()))));
+        Receive<Recounts.Wanted>(wanted => WhenSettled(wanted.ReplyTo, () =>
+            ReaderOf(wanted.Partition.Value).Tell(new Recounts.AtSnapshot(wanted, _disk.Store.Snapshot()))));
         Receive<StorageProtocol.Settle>(settle => WhenSettled(settle.ReplyTo, () =>
             settle.ReplyTo.Tell(new StorageProtocol.Settled(settle.Life, _generation))));
         Receive<StorageProtocol.CloseDisk>(_ => OnClose(Sender));

@@ -55,11 +55,13 @@ public static class StorageProtocol
     /// A replica begins: wait until nothing of an earlier life of it is under way, then read its meta and its tree. Answered by
     /// <see cref="ReplicaOpened"/>.
     /// </summary>
-    public sealed record OpenReplica(IActorRef ReplyTo, long Life, PartitionId Partition) : ILocalMessage;
+    /// <param name="Counts">The key of the counts that it goes on with; null for none.</param>
+    public sealed record OpenReplica(IActorRef ReplyTo, long Life, PartitionId Partition, byte[]? Counts = null) : ILocalMessage;
 
     /// <param name="Meta">Null when there is none, or none that can be read.</param>
     /// <param name="Tree">The bytes of the tree of the last clean stop; null when there are none.</param>
-    public sealed record ReplicaOpened(long Life, long Generation, ReplicaMeta? Meta, byte[]? Tree) : ILocalMessage
+    /// <param name="Counts">Null when there are none; no bytes when they cannot be read.</param>
+    public sealed record ReplicaOpened(long Life, long Generation, ReplicaMeta? Meta, byte[]? Tree, byte[]? Counts = null) : ILocalMessage
     {
         /// <summary>Of the partition's strong keys; null when it cannot be read.</summary>
         public RegisterFloor? Floor { get; init; } = RegisterFloor.None;

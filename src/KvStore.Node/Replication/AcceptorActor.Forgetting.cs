@@ -48,6 +48,7 @@ public sealed partial class AcceptorActor
         else
         {
             _registers.OnFence(ring.Epoch);
+            _counts.Forget();
             var (begin, end) = DataKeys.RegistersOf(_partition);
             BeginChore([new StorageProtocol.DataWrite(begin, Value: null, end)], ring.Epoch);
         }

@@ -6,6 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Data;
+using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Wire;
 
@@ -37,6 +38,7 @@ public sealed partial class AcceptorActor : ReceiveActor
     private readonly ReplicaContext _context;
     private readonly PartitionId _partition;
     private readonly IActorRef _replica;
+    private readonly PartitionCounts _counts;
     private readonly Dictionary<BucketKey, Queue<Question>> _underWay = [];
     private readonly Dictionary<long, (BucketKey Key, IWireMessage Answer, long SweepAt)> _storing = [];
     private readonly List<(ReplicaProtocol.FenceReplica Fence, IActorRef Asker)> _fences = [];
@@ -50,6 +52,8 @@ public sealed partial class AcceptorActor : ReceiveActor
     public AcceptorActor(ReplicaContext context, PartitionId partition, IActorRef replica)
     {
         (_context, _partition, _replica, _servedAt) = (context, partition, replica, context.Ring.Epoch);
+        _counts = new PartitionCounts(context, partition, Self, Context.System.Scheduler, DataKeys.RegisterCounts(partition), record =>
+            context.Storage.Tell(new StorageProtocol.Commit(new StorageProtocol.Claim(Self, _life, _generation, 0), [record], Synced: false)));
         Receive<ReplicaProtocol.PrepareRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.AcceptRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.ReadRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
@@ -63,6 +67,7 @@ public sealed partial class AcceptorActor : ReceiveActor
         Receive<StorageProtocol.StorageRestarted>(_ => Open());
         Receive<ReplicaActor.FollowRing>(_ => DeleteGone());
         Receive<ReplicaActor.CloseReplica>(_ => OnClose());
+        Receive<CountMessage>(_counts.Handle);
     }
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
@@ -81,12 +86,14 @@ public sealed partial class AcceptorActor : ReceiveActor
         _questions = 0;
         _storing.Clear();
         _chore = null;
-        _context.Storage.Tell(new StorageProtocol.OpenReplica(Self, _life, _partition));
+        _counts.OnOpening();
+        _context.Storage.Tell(new StorageProtocol.OpenReplica(Self, _life, _partition, DataKeys.RegisterCounts(_partition)));
     }
 
     private void OnOpened(StorageProtocol.ReplicaOpened opened)
     {
         _generation = opened.Generation;
+        _counts.OnOpened(opened.Counts);
         // A fence that was acknowledged before this was here is on the disk or follows from the ring that it came with.
         var (stored, inForce) = (opened.Meta?.Fence ?? RingEpoch.None, _context.Ring.Epoch);
         _registers = new RegisterReplica(stored > inForce ? stored : inForce, opened.Floor ?? RegisterFloor.None);
@@ -151,6 +158,7 @@ public sealed partial class AcceptorActor : ReceiveActor
         if (!isReadable || RegisterRecords.StateOf(bytes) is not { } stored || NeedsLostFloor(stored))
         {
             _log.Error("The strong key {Key} in {Partition} cannot be read. This node does not vote on it", _partition, key);
+            _counts.Forget();
             Refuse(question, Refusal.Unreadable);
             Next(key);
             return;
@@ -170,6 +178,7 @@ public sealed partial class AcceptorActor : ReceiveActor
             Next(key);
             return;
         }
+        _counts.OnChange(key, stored.Value, next.Value);
         var isForgotten = next.Promised.IsNone;
         _storing.Add(++_lastTag, (key, answer, isForgotten ? RegisterSweep.Never : RegisterSweep.DueAt(next.Value)));
         StorageProtocol.DataWrite[] write = isForgotten ? Forgetting(key) : [new(DataKeys.Register(_partition, key), WireCodec.EncodeRegister(next))];
@@ -226,9 +235,10 @@ public sealed partial class AcceptorActor : ReceiveActor
         _fences.RemoveAll(waiting => _registers.IsDrainedBelow(waiting.Fence.Epoch));
     }
 
-    /// <summary>Nothing is kept that is not on disk already.</summary>
+    /// <summary>Nothing but the counts is kept that is not on disk already.</summary>
     private void OnClose()
     {
+        _counts.Save();
         Context.Parent.Tell(new ReplicaActor.ReplicaClosed(_partition));
         Context.Stop(Self);
     }
@@ -242,6 +252,7 @@ public sealed partial class AcceptorActor : ReceiveActor
         var ring = _context.Ring;
         var gone = ring.Buckets.GoneSince(_servedAt);
         _servedAt = ring.Epoch;
+        if (gone is not null) _counts.Forget(gone);
         if (_registers is null || gone is null || gone.AllButThese) return;
         foreach (var bucket in gone.Names.Where(name => ring.Buckets.Find(name) is null && _underWay.Keys.All(key => key.Bucket != name)))
         {

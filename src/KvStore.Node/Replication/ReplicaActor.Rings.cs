@@ -3,6 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
+using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Wire;
 
@@ -47,6 +48,7 @@ public sealed partial class ReplicaActor
     {
         if (_deletion is not { IsSent: false } deletion || _isOpening || _replica!.PendingCalls > 0) return;
         deletion.IsSent = true;
+        _counts.Forget(deletion.Gone);
         _disk.DeleteBuckets(deletion.Gone);
     }
 
@@ -78,6 +80,15 @@ public sealed partial class ReplicaActor
             var max = (int)Math.Clamp(_replica.Tree.Keys / PagesOfLarge, m.Max, WireLimits.MaxPage);
             _context.Storage.Tell(new StorageProtocol.ListNames(Sender, _context.Self, m, bucket, max, Now.WallMilliseconds));
         }
+    }
+
+    /// <summary>Likewise how many there are. Strong keys are counted by their acceptors, which the parent knows.</summary>
+    private void OnCount(ReplicaProtocol.CountReplica m)
+    {
+        if (!Admits(m, isWrite: false)) return;
+        if (_replica!.RefusesListing(m.Epoch) is var refusal and not Refusal.None) Refuse(refusal);
+        else if (_context.Ring.Buckets.Find(m.Bucket) is { IsStrong: true }) Context.Parent.Tell(new CountMessage.Asked(m, Sender));
+        else _counts.Handle(new CountMessage.Asked(m, Sender));
     }
 
     /// <summary>The ring in force has lost buckets, and their keys are to go without waiting for a request.</summary>

@@ -11,6 +11,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.AntiEntropy;
+using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Wire;
 
@@ -41,6 +42,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     private readonly List<ReplicaEffect> _effects = [];
     private readonly List<(IActorRef Sender, object Request)> _waiting = [];
     private readonly ReplicaDisk _disk;
+    private readonly PartitionCounts _counts;
     private Replica? _replica;
     private Incarnation? _lastTenure;
     private long _recoveryScan;
@@ -53,6 +55,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     {
         (_context, _partition) = (context, partition);
         _disk = new ReplicaDisk(context, partition, Self);
+        _counts = new PartitionCounts(context, partition, Self, Context.System.Scheduler, DataKeys.StateCounts(partition), _disk.Write);
         _exchanges = new ReplicaExchanges(new Host(this), context.Settings.AntiEntropy);
         _reaping = new ReplicaReaping(new Host(this), context.Settings.AntiEntropy);
         _retirement = new ReplicaRetirement(new Host(this), context.Settings.AntiEntropy);
@@ -69,6 +72,8 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         Receive<StorageProtocol.StorageRestarted>(_ => Open());
         Receive<CloseReplica>(_ => OnClose());
         Receive<FollowRing>(_ => WhenOpen(Follow));
+        Receive<ReplicaProtocol.CountReplica>(OnCount);
+        Receive<CountMessage>(_counts.Handle);
         TakePartInMoves();
         ReceiveHealing();
     }
@@ -94,6 +99,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         _whenStored.Clear();
         _listings.Clear();
         _reaping.OnStorageLost();
+        _counts.OnOpening();
         _disk.Open();
     }
 
@@ -102,6 +108,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         _isOpening = false;
         var meta = opened.Meta ?? Absent();
         _disk.Generation = opened.Generation;
+        _counts.OnOpened(opened.Counts);
         if (_replica is null) Begin(meta, opened);
         else
         {
@@ -285,7 +292,9 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
 
     private void CloseWhenIdle()
     {
-        if (_isClosing && _deletion is null && _disk.ClosingTag == 0 && _replica!.PendingCalls == 0) _disk.Close(_replica);
+        if (!_isClosing || _deletion is not null || _disk.ClosingTag != 0 || _replica!.PendingCalls > 0) return;
+        _counts.Save();
+        _disk.Close(_replica);
     }
 
     /// <summary>Carries effects out, and what those bring about, until there is nothing left to do.</summary>
@@ -315,6 +324,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
                 if (_disk.TryLoad(load.Key, out var held)) _replica!.OnLoaded(load.Key, held, Now, _effects);
                 break;
             case ReplicaEffect.Store store:
+                _counts.OnChange(store.Key, store.Before, store.Set);
                 _disk.Store(store, _replica!.AwaitsLogged(store.Ticket), Now.WallMilliseconds);
                 _reaping.OnStored(store.Key, store.Set);
                 break;
@@ -345,6 +355,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
                 Answer(refused.Call, new ReplicaProtocol.ReplicaRefused(_context.Self, refused.Refusal, refused.Fence));
                 break;
             case ReplicaEffect.Damaged damaged:
+                _counts.Forget();
                 StorageMetrics.CountDamage();
                 _log.Error("The key {Key} in {Partition} cannot be read. The copies on other nodes replace it", _partition, damaged.Key);
                 break;

@@ -60,7 +60,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     {
         Life = context.Disk.NextLife();
         _scans.Clear();
-        context.Storage.Tell(new StorageProtocol.OpenReplica(self, Life, partition));
+        context.Storage.Tell(new StorageProtocol.OpenReplica(self, Life, partition, DataKeys.StateCounts(partition)));
     }
 
     /// <summary>What is held, if it can be read and takes no waiting. Where not, <see cref="TryLoad"/> comes next, and does not look again.</summary>
@@ -101,6 +101,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     /// <summary>In order with the stores; nobody waits for it.</summary>
     public void SaveMeta(ReplicaMeta meta) => Send(LastMeta = --_lastTag, [MetaRecord(meta)], synced: false);
+
+    /// <summary>The same for any other record.</summary>
+    public void Write(StorageProtocol.DataWrite record) => Send(--_lastTag, [record], synced: false);
 
     /// <summary>The tag of the last <see cref="SaveMeta"/>.</summary>
     public long LastMeta { get; private set; }

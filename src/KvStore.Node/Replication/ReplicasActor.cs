@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.AntiEntropy;
+using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
 using KvStore.Wire;
@@ -64,6 +65,7 @@ public sealed class ReplicasActor : ReceiveActor, IWithTimers
         {
             foreach (var replica in Context.GetChildren()) replica.Tell(request);
         });
+        Receive<CountMessage.Asked>(OnCountOfStrong);
         Receive<ReplicaActor.ReplicaReady>(OnReady);
         Receive<GetReady>(_ =>
         {
@@ -147,6 +149,7 @@ public sealed class ReplicasActor : ReceiveActor, IWithTimers
         ReplicaProtocol.StoreReplica store => store.Epoch,
         ReplicaProtocol.ReadReplica read => read.Epoch,
         ReplicaProtocol.ListReplica list => list.Epoch,
+        ReplicaProtocol.CountReplica count => count.Epoch,
         ReplicaProtocol.PrepareRegister prepare => prepare.Epoch,
         ReplicaProtocol.AcceptRegister accept => accept.Epoch,
         ReplicaProtocol.ReadRegister read => read.Epoch,
@@ -170,6 +173,12 @@ public sealed class ReplicasActor : ReceiveActor, IWithTimers
         _acceptors[partition.Value] ??= Context.ActorOf(AcceptorActor.Props(_context, partition, ReplicaOf(partition)), $"a-{partition.Value}");
 
     private bool IsOfRing(ReplicaProtocol.IReplicaRequest request) => request.Partition.Value < _replicas.Length;
+
+    /// <summary>An acceptor that began while the others close would never be told to.</summary>
+    private void OnCountOfStrong(CountMessage.Asked asked)
+    {
+        if (_waitsForClosed is null) AcceptorOf(asked.Question.Partition).Tell(asked);
+    }
 
     private void OnReady(ReplicaActor.ReplicaReady ready)
     {

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using KvStore.Core.Buckets;
+using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
@@ -16,16 +18,33 @@ namespace KvStore.Server.Http;
 /// </summary>
 internal static class BucketEndpoints
 {
+    /// <summary>For the counts of all buckets together: the list is wanted most when nodes are away.</summary>
+    private static readonly TimeSpan CountPatience = TimeSpan.FromSeconds(2);
+
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
-        routes.MapRead("/v1/buckets", () => List(node.Ring));
+        var counting = new Lazy<KeyCounting>(() => new KeyCounting(node.Coordinator, () => node.Ring));
+        routes.MapRead("/v1/buckets", async (string? counts) => counts switch
+        {
+            null or "true" => await List(node.Ring, counting.Value),
+            "false" => List(node.Ring),
+            _ => RingEndpoints.Malformed("counts is true or false. Nothing was changed."),
+        });
         routes.MapPut("/v1/buckets/{name}", (string name, HttpRequest request) => Change(node, request, BucketRequest.Put(name, QueryOf(request), node.Ring)));
         routes.MapPost("/v1/buckets/{name}/empty", (string name, HttpRequest request) => Change(node, request, BucketRequest.Empty(name, QueryOf(request))));
         routes.MapDelete("/v1/buckets/{name}", (string name, HttpRequest request) =>
             Change(node, request, BucketRequest.Of(name, bucket => new BucketChange.Drop(bucket))));
     }
 
-    internal static IResult List(Ring ring) => Results.Json(new
+    internal static async Task<IResult> List(Ring ring, KeyCounting counting)
+    {
+        var (began, counts) = (Stopwatch.GetTimestamp(), new Dictionary<BucketName, KeyTally?>());
+        foreach (var bucket in ring.Buckets.Definitions)
+            counts[bucket.Name] = await counting.Estimate(bucket.Name, CountPatience - Stopwatch.GetElapsedTime(began));
+        return List(ring, counts);
+    }
+
+    private static IResult List(Ring ring, Dictionary<BucketName, KeyTally?>? counts = null) => Results.Json(new
     {
         schema = 1,
         epoch = ring.Epoch.ToString(),
@@ -43,6 +62,8 @@ internal static class BucketEndpoints
             dw = bucket.Quorum.DW,
             sloppy = bucket.Quorum.Sloppy,
             ttl_seconds = bucket.DefaultTtl?.TotalSeconds,
+            keys = counts?[bucket.Name]?.Keys,
+            bytes = counts?[bucket.Name]?.Bytes,
         }),
         dropped = ring.Buckets.Dropped.Select(bucket => new
         {

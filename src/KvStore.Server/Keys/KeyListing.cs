@@ -13,7 +13,7 @@ public sealed class KeyListing(KeySpaces spaces)
 {
     private const int MaxTries = 3;
 
-    /// <summary>How many partitions are walked side by side by <see cref="Each"/>.</summary>
+    /// <summary>How many partitions are walked side by side by <see cref="Walk"/>.</summary>
     private const int SideBySide = 8;
 
     /// <summary>Keys of one page, of which a walk through everything asks one after the other.</summary>
@@ -42,19 +42,34 @@ public sealed class KeyListing(KeySpaces spaces)
     /// <param name="bucket">The bucket.</param>
     /// <param name="show">Takes a page, one at a time; false stops the walk.</param>
     /// <param name="cancelled">The client has gone.</param>
-    public async Task<Problem?> Each(BucketName bucket, Func<IReadOnlyList<Key>, bool> show, CancellationToken cancelled)
+    public Task<Problem?> Each(BucketName bucket, Func<IReadOnlyList<Key>, bool> show, CancellationToken cancelled) =>
+        Walk(bucket, Enumerable.Range(0, spaces.Ring.PartitionCount).Select(partition => new PartitionId(partition)), show, cancelled);
+
+    /// <summary>How many keys <see cref="Each"/> would show. Only those partitions are walked on whose count the owners do not agree.</summary>
+    public async Task<Outcome<long>> Count(BucketName bucket, CancellationToken cancelled)
+    {
+        var agreed = await spaces.Counting.Agreed(bucket, cancelled);
+        var count = agreed.Sum.Keys;
+        var problem = await Walk(bucket, agreed.Open, keys =>
+        {
+            count += keys.Count;
+            return true;
+        }, cancelled);
+        return problem is null ? count : problem;
+    }
+
+    private async Task<Problem?> Walk(BucketName bucket, IEnumerable<PartitionId> partitions, Func<IReadOnlyList<Key>, bool> show, CancellationToken cancelled)
     {
         var count = spaces.Ring.PartitionCount;
-        for (var first = 0; first < count; first += SideBySide)
+        foreach (var some in partitions.Chunk(SideBySide))
         {
-            var walks = await Task.WhenAll(Enumerable.Range(first, Math.Min(SideBySide, count - first))
-                .Select(partition => Page(bucket, ScanPosition.Of(new PartitionId(partition), count), PageKeys, cancelled)));
+            var walks = await Task.WhenAll(some.Select(partition => Page(bucket, ScanPosition.Of(partition, count), PageKeys, cancelled)));
             for (var i = 0; i < walks.Length; i++)
             {
                 if (!walks[i].TryGet(out var page, out var problem)) return problem;
                 if (!show(page.Keys)) return null;
                 // The rest of a large partition, up to where the next one begins.
-                while (page.Next is { } next && spaces.Ring.PartitionOf(next.First).Value == first + i)
+                while (page.Next is { } next && spaces.Ring.PartitionOf(next.First) == some[i])
                 {
                     if (!(await Page(bucket, next, PageKeys, cancelled)).TryGet(out page, out problem)) return problem;
                     if (!show(page.Keys)) return null;

@@ -22,6 +22,8 @@ public sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, Fu
 
     internal KeyUpdates Updates { get; } = new(gateway, ring);
 
+    internal KeyCounting Counting { get; } = new(gateway.Coordinator, ring);
+
     public BucketChanges Changes => changes;
 
     public Ring Ring => ring();

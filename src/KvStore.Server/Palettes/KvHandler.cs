@@ -5,6 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.Membership;
 using KvStore.Server.Http;
+using KvStore.Server.Keys;
 using Microsoft.AspNetCore.Http;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
@@ -36,7 +37,7 @@ internal sealed class KvHandler : CommandHandlerActor
         Process(KvCommands.AntiEntropy.Name, _ => Show(() => HealingEndpoints.AntiEntropy(node)));
         Process(KvCommands.Repair.Name, _ => Change(() => HealingEndpoints.Repair(node), "started: 'kv anti-entropy' shows the progress"));
         Process(KvCommands.Links.Name, _ => Show(() => Task.FromResult(HealingEndpoints.Links(node))));
-        Process(KvCommands.Buckets.Name, _ => Show(() => Task.FromResult(BucketEndpoints.List(node.Ring))));
+        Process(KvCommands.Buckets.Name, _ => Show(() => BucketEndpoints.List(node.Ring, new KeyCounting(node.Coordinator, () => node.Ring))));
         Process(KvCommands.Leave.Name, (_, given) => Stage(given.ArgumentValues("node").Last(), leaver => new RingChange.Leave(leaver)));
         Process(KvCommands.Remove.Name, (_, given) => Stage(given.ArgumentValues("node").Last(), lost => new RingChange.Remove(lost)));
         Process(KvCommands.Replace.Name, (_, given) => Change(

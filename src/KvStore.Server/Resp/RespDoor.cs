@@ -64,13 +64,13 @@ public sealed class RespDoor
         KeyValuePair.Create(RespReply.OfText("modules"), RespReply.Empty),
     ]);
 
-    /// <summary>The answer to INFO: all sections, or those named.</summary>
-    public RespReply Info(IEnumerable<string> sections)
+    /// <summary>The answer to INFO: all sections, or those named. The section Keyspace is there only if its lines are given.</summary>
+    public RespReply Info(IEnumerable<string> sections, IReadOnlyList<(string Name, string Value)>? keyspace = null)
     {
         var wanted = sections.ToHashSet();
-        var everything = wanted.Count == 0 || wanted.Overlaps(["ALL", "DEFAULT", "EVERYTHING"]);
+        var everything = IsEverything(wanted);
         var text = new StringBuilder();
-        foreach (var (name, lines) in Sections())
+        foreach (var (name, lines) in keyspace is null ? Sections() : Sections().Append(("Keyspace", keyspace)))
         {
             if (!everything && !wanted.Contains(name.ToUpperInvariant())) continue;
             if (text.Length > 0) text.Append("\r\n");
@@ -79,6 +79,8 @@ public sealed class RespDoor
         }
         return new RespReply.Verbatim(text.ToString());
     }
+
+    internal static bool IsEverything(HashSet<string> sections) => sections.Count == 0 || sections.Overlaps(["ALL", "DEFAULT", "EVERYTHING"]);
 
     private IEnumerable<(string Name, IEnumerable<(string Name, string Value)> Lines)> Sections()
     {

@@ -18,7 +18,7 @@ public sealed class LinkRoutesSpec(ITestOutputHelper output) : TestKit(TestNodes
         typeof(ClientProtocol.GetDone), typeof(ClientProtocol.PutDone), typeof(ClientProtocol.Busy),
         typeof(ClientProtocol.BadRequest), typeof(ClientProtocol.RegisterDone), typeof(ClientProtocol.KeysListed),
         typeof(ClientProtocol.ChangeBucket), typeof(ClientProtocol.BucketChanged), typeof(ClientProtocol.GetRing),
-        typeof(ClientProtocol.Addressed), typeof(ClientProtocol.OtherCluster),
+        typeof(ClientProtocol.Addressed), typeof(ClientProtocol.OtherCluster), typeof(ReplicaProtocol.ReplicaCounted),
         typeof(ClientProtocol.RingIs), typeof(NodeProtocol.Hello), typeof(NodeProtocol.Welcome), typeof(NodeProtocol.Unwelcome),
         typeof(NodeProtocol.WhoAreYou), typeof(NodeProtocol.NotUnderstood), typeof(NodeProtocol.Batch), typeof(NodeProtocol.StageChange),
         typeof(NodeProtocol.ChangeAnswered), typeof(NodeProtocol.EpochReached), typeof(NodeProtocol.HintRoom),
@@ -26,7 +26,7 @@ public sealed class LinkRoutesSpec(ITestOutputHelper output) : TestKit(TestNodes
         typeof(ReplicaProtocol.ReplicaStored), typeof(ReplicaProtocol.ReplicaRead), typeof(ReplicaProtocol.ReplicaRefused),
         typeof(ReplicaProtocol.ReplicaFenced), typeof(ReplicaProtocol.SeenIs), typeof(ReplicaProtocol.OriginsAdopted),
         typeof(ReplicaProtocol.RegisterAnswered), typeof(ReplicaProtocol.ReapAgreed), typeof(ReplicaProtocol.HomeYielded),
-        typeof(ClientProtocol.CommandDone),
+        typeof(ClientProtocol.CommandDone), typeof(ReplicaProtocol.AcceptorsDone),
     ];
 
     [Fact]

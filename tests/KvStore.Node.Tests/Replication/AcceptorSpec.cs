@@ -6,6 +6,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
 using KvStore.Node.Replication;
@@ -42,6 +43,7 @@ public sealed class AcceptorSpec : TestKit
         _current.Publish(_ring = StaticRing.Of(settings));
         var context = new ReplicaContext(settings, _current, new NodeStart(1), _disk, TestActor) { Peers = new Peers("kv", settings.Id) };
         _asker = CreateTestProbe();
+        IgnoreMessages(message => message is Recounts.Wanted);
         _acceptor = Sys.ActorOf(AcceptorActor.Props(context, Partition, TestActor));
         _life = ExpectMsg<StorageProtocol.OpenReplica>().Life;
         _acceptor.Tell(new StorageProtocol.ReplicaOpened(_life, Generation: 1, Meta: null, Tree: null));

@@ -33,7 +33,7 @@ internal static class ListingCommands
             Listing("KEYS", 2, $"The keys that match, in no order; at most {MaxKeys}, beyond it an error. Reads through the whole bucket.",
                 request => Keys(listing, request)),
             Listing("SCAN", -2, "Some keys, and a cursor for the next. [MATCH pattern] [COUNT n] [TYPE t]", request => Scan(listing, request)),
-            Listing("DBSIZE", 1, "How many keys the bucket has. Reads through the whole bucket.", request => Count(listing, request)),
+            Listing("DBSIZE", 1, "How many keys the bucket has.", request => Count(listing, request)),
             new("FLUSHDB", -1, KeyRange.None, CommandFlags.Write | CommandFlags.TouchesAnyKey, Fidelity.Exact, Fidelity.Exact,
                 "Empties the connection's bucket, at one epoch of the ring. Refused while partitions move.", request => Flush(spaces, request)),
         ];
@@ -59,16 +59,8 @@ internal static class ListingCommands
         return problem is not null ? Arguments.Error(problem) : IsTooMuch() ? TooMany : new RespReply.Array(found);
     }
 
-    private static async ValueTask<RespAnswer> Count(KeyListing listing, RespRequest request)
-    {
-        long count = 0;
-        var problem = await listing.Each(request.Bucket, keys =>
-        {
-            count += keys.Count;
-            return true;
-        }, request.Cancelled);
-        return problem is null ? Arguments.Integer(count) : Arguments.Error(problem);
-    }
+    private static async ValueTask<RespAnswer> Count(KeyListing listing, RespRequest request) =>
+        (await listing.Count(request.Bucket, request.Cancelled)).TryGet(out var count, out var problem) ? Arguments.Integer(count) : Arguments.Error(problem);
 
     private static async ValueTask<RespAnswer> Scan(KeyListing listing, RespRequest request)
     {

@@ -9,7 +9,7 @@ internal static class ServerCommands
     public static IEnumerable<RespCommandInfo> All(RespDoor door) =>
     [
         Plain("TIME", 1, "Seconds and microseconds since 1970.", CommandFlags.Fast, _ => Time()),
-        Plain("INFO", -1, "What the node says of itself.", CommandFlags.None, request => door.Info(request.Arguments.Select(Arguments.Word))),
+        InfoCommand.Of(door),
         Plain("COMMAND", -1, "The commands: COUNT, LIST, INFO, DOCS, GETKEYS.", CommandFlags.None, request => CommandCommand.Execute(door, request)),
         Plain("CONFIG", -2, "GET answers what clients ask for: databases, maxclients, timeout and the like. Settings are the node's (hocon/reference.conf).",
             CommandFlags.None, request => ConfigCommand.Execute(door, request)),

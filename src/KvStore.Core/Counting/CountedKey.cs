@@ -1,0 +1,39 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Registers;
+
+namespace KvStore.Core.Counting;
+
+/// <summary>
+/// What one stored key adds to its bucket's count; the default for a key that is not there. It depends on what is stored and not on the time, so that
+/// a change takes away exactly what the one before has added.
+/// </summary>
+/// <param name="Bytes">Of its name and values.</param>
+/// <param name="ExpiresAt">When no reader is shown it any more, in milliseconds since 1970 (UTC); 0 for never.</param>
+public readonly record struct CountedKey(long Bytes, long ExpiresAt)
+{
+    /// <summary>A key is there as long as <see cref="SiblingView.Shown"/> shows one of its versions.</summary>
+    public static CountedKey Of(Key key, SiblingSet set, ConflictPolicy policy)
+    {
+        var only = policy == ConflictPolicy.LastWriterWins ? SiblingView.Latest(set) : null;
+        CountedKey counted = default;
+        foreach (var sibling in set.Siblings)
+        {
+            if (sibling.IsTombstone || (only is not null && sibling != only))
+                continue;
+            counted = counted == default
+                ? new CountedKey(key.Length + sibling.Value.Length, sibling.ExpiresAt)
+                : new CountedKey(counted.Bytes + sibling.Value.Length, Later(counted.ExpiresAt, sibling.ExpiresAt));
+        }
+
+        return counted;
+    }
+
+    public static CountedKey Of(Key key, RegisterValue? value) =>
+        value is { Data: { } data } ? new CountedKey(key.Length + data.Length, value.ExpiresAt) : default;
+
+    internal KeyTally TallyOf(Key key) => new(1, Bytes, ExpiresAt == 0 ? 0 : 1, StableHash.Of(key.Span));
+
+    private static long Later(long a, long b) => a == 0 || b == 0 ? 0 : Math.Max(a, b);
+}

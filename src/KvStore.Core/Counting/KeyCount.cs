@@ -1,0 +1,99 @@
+using System.Runtime.InteropServices;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Counting;
+
+/// <summary>
+/// The count of one bucket's keys in one partition, or of the changes to them since some moment. Keys expire without a write, so it also knows what
+/// goes at each of the next moments of expiry. Times are milliseconds since 1970 (UTC). One owner; not thread-safe.
+/// <para>Invariants: (1) the total is that of the keys that have not expired at <see cref="AsOf"/>; (2) every one of them that expires before the horizon
+/// is in the tally of its moment; (3) <see cref="AsOf"/> is before the horizon; (4) there are at most <c>maxMoments</c> moments.</para>
+/// </summary>
+public sealed class KeyCount(long asOf, int maxMoments = KeyCount.MaxMoments)
+{
+    public const int MaxMoments = 512;
+
+    public KeyTally Total { get; internal set; }
+
+    public long AsOf { get; private set; } = asOf;
+
+    /// <summary>From this moment on it is not known what expires when.</summary>
+    internal long Horizon { get; set; } = long.MaxValue;
+
+    internal Dictionary<long, KeyTally> Moments { get; } = [];
+
+    public void Change(Key key, CountedKey before, CountedKey after, long now)
+    {
+        if (before == after)
+            return;
+        if (before != default)
+            Add(before.TallyOf(key).Negated(), before.ExpiresAt);
+        if (after != default)
+            Add(after.TallyOf(key), after.ExpiresAt);
+        MakeRoom(now);
+    }
+
+    /// <summary>Takes away what has expired, as far as that is known: the total is exact if <see cref="AsOf"/> is <paramref name="now"/> afterwards.</summary>
+    public void Advance(long now)
+    {
+        AsOf = Math.Max(AsOf, Math.Min(now, Horizon - 1));
+        foreach (var (moment, tally) in Moments)
+        {
+            if (moment > AsOf)
+                continue;
+            Total = Total.Plus(tally.Negated());
+            Moments.Remove(moment);
+        }
+    }
+
+    /// <summary>Adds another count of the same moment.</summary>
+    public void Join(KeyCount other)
+    {
+        Invariant.Check(other.AsOf == AsOf);
+        Total = Total.Plus(other.Total);
+        ForgetFrom(Math.Min(Horizon, other.Horizon));
+        foreach (var (moment, tally) in other.Moments)
+            AddToMoment(tally, moment);
+        MakeRoom(AsOf);
+    }
+
+    private void Add(KeyTally tally, long expiresAt)
+    {
+        if (expiresAt != 0 && expiresAt <= AsOf)
+            return;
+        Total = Total.Plus(tally);
+        if (expiresAt != 0)
+            AddToMoment(tally, expiresAt);
+    }
+
+    private void AddToMoment(KeyTally tally, long moment)
+    {
+        if (moment >= Horizon)
+            return;
+        ref var due = ref CollectionsMarshal.GetValueRefOrAddDefault(Moments, moment, out _);
+        due = due.Plus(tally);
+        if (due == default)
+            Moments.Remove(moment);
+    }
+
+    /// <summary>A quarter of the room is made at once, so that few changes pay for it.</summary>
+    private void MakeRoom(long now)
+    {
+        if (Moments.Count <= maxMoments)
+            return;
+        Advance(now);
+        var kept = maxMoments * 3 / 4;
+        if (Moments.Count > kept)
+            ForgetFrom(Moments.Keys.Order().ElementAt(kept));
+    }
+
+    private void ForgetFrom(long horizon)
+    {
+        Horizon = horizon;
+        foreach (var moment in Moments.Keys)
+        {
+            if (moment >= horizon)
+                Moments.Remove(moment);
+        }
+    }
+}

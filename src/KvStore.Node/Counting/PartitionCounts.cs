@@ -1,0 +1,179 @@
+using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Counting;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Registers;
+using KvStore.Node.Disk;
+using KvStore.Node.Replication;
+using KvStore.Wire;
+
+namespace KvStore.Node.Counting;
+
+/// <summary>
+/// The counts of the keys that one actor writes: a partition's states, or its registers. A bucket is counted from its first change or question on.
+/// Owner: that actor, which tells of every change before it sends it to storage, and hands over every <see cref="CountMessage"/>.
+/// <para>Invariants: (1) a count is that of what is stored or being stored; (2) a recount begins in a message of its own, so never between a change and its
+/// write; (3) the record of a stop is deleted before the first change after it is written, so it is true whenever it is there; (4) nothing is counted
+/// below <see cref="RingLevel.Commands"/>.</para>
+/// </summary>
+/// <param name="context">The node's.</param>
+/// <param name="partition">Whose keys.</param>
+/// <param name="self">The owner.</param>
+/// <param name="clock">Says when it is.</param>
+/// <param name="record">The key under which a stop leaves the counts.</param>
+/// <param name="write">Writes a record, in order with the owner's other writes.</param>
+internal sealed class PartitionCounts(
+    ReplicaContext context, PartitionId partition, IActorRef self, ITimeProvider clock, byte[] record, Action<StorageProtocol.DataWrite> write)
+{
+    /// <summary>Questions that wait for a recount; for one more the oldest is refused.</summary>
+    private const int MaxWaiting = 256;
+
+    /// <summary>Null where a recount is about to begin, or has failed: further changes do not ask for one.</summary>
+    private readonly Dictionary<BucketName, KeptCount?> _counts = [];
+    private readonly List<CountMessage.Asked> _waiting = [];
+    private bool _isOpen;
+    private bool _isSaved;
+
+    private long Now => clock.Now.ToUnixTimeMilliseconds();
+
+    /// <summary>The owner begins a life: what became of its last writes is unknown.</summary>
+    public void OnOpening()
+    {
+        _isOpen = _isSaved = false;
+        _counts.Clear();
+    }
+
+    public void OnOpened(byte[]? saved)
+    {
+        (_isOpen, _isSaved) = (true, saved is not null);
+        foreach (var kept in KeptCountsCodec.Read(saved, context.Ring.Buckets)) _counts[kept.Bucket.Name] = kept;
+        AskAgain();
+    }
+
+    /// <summary>A state takes the place of another; of one that could not be read, if <paramref name="before"/> is null.</summary>
+    public void OnChange(BucketKey name, SiblingSet? before, SiblingSet after)
+    {
+        if (before is null) Forget();
+        else if (Changing(name.Bucket) is { Bucket.Conflicts: var policy } kept)
+            kept.Change(name.Key, CountedKey.Of(name.Key, before, policy), CountedKey.Of(name.Key, after, policy), Now);
+    }
+
+    public void OnChange(BucketKey name, RegisterValue? before, RegisterValue? after) =>
+        Changing(name.Bucket)?.Change(name.Key, CountedKey.Of(name.Key, before), CountedKey.Of(name.Key, after), Now);
+
+    /// <summary>Keys are damaged or go all at once, and nobody knows what they added. The next question has the rest recounted.</summary>
+    public void Forget()
+    {
+        DeleteSaved();
+        foreach (var bucket in _counts.Keys.ToList()) _counts[bucket] = null;
+        foreach (var asked in _waiting) Refuse(asked, Refusal.Unreadable);
+        _waiting.Clear();
+    }
+
+    /// <summary>Lets go of the counts of buckets that were dropped or emptied, before their keys are deleted.</summary>
+    public void Forget(GoneBuckets gone)
+    {
+        DeleteSaved();
+        foreach (var bucket in _counts.Keys)
+        {
+            if (gone.Names.Contains(bucket) != gone.AllButThese) _counts.Remove(bucket);
+        }
+        AskAgain();
+    }
+
+    /// <summary>Writes down what the next start goes on with.</summary>
+    public void Save()
+    {
+        var complete = _counts.Values.OfType<KeptCount>().Where(kept => kept.IsComplete).ToList();
+        if (complete.Count == 0) return;
+        write(new StorageProtocol.DataWrite(record, KeptCountsCodec.Write(complete)));
+        _isSaved = true;
+    }
+
+    public void Handle(CountMessage message)
+    {
+        switch (message)
+        {
+            case CountMessage.Asked asked:
+                OnAsked(asked);
+                break;
+            case CountMessage.Changed changed when _isOpen && _counts.GetValueOrDefault(changed.Bucket) is null:
+                if (context.Ring.Buckets.Find(changed.Bucket) is { } bucket) Recount(bucket);
+                break;
+            case CountMessage.Recounted done when _counts.GetValueOrDefault(done.For.Bucket.Name) == done.For:
+                OnRecounted(done.For, done.Count);
+                break;
+        }
+    }
+
+    private KeptCount? Changing(BucketName bucket)
+    {
+        DeleteSaved();
+        if (_counts.TryGetValue(bucket, out var kept) || context.Ring.Level < RingLevel.Commands) return kept;
+        _counts.Add(bucket, null);
+        self.Tell(new CountMessage.Changed(bucket));
+        return null;
+    }
+
+    private void DeleteSaved()
+    {
+        if (_isSaved) write(new StorageProtocol.DataWrite(record, Value: null));
+        _isSaved = false;
+    }
+
+    private void OnAsked(CountMessage.Asked asked)
+    {
+        var (question, buckets) = (asked.Question, context.Ring.Buckets);
+        var kept = _counts.GetValueOrDefault(question.Bucket) is { } found && found.IsOf(buckets) ? found : null;
+        if (!buckets.Admits(question.Bucket, question.Epoch)) Refuse(asked, Refusal.StaleEpoch);
+        else if (kept is { IsComplete: true } && kept.At(Now, question.IsEstimate) is { } tally) Answer(asked, tally);
+        else
+        {
+            if (_isOpen && kept is not { IsComplete: false }) Recount(buckets.Find(question.Bucket)!);
+            Wait(asked);
+        }
+    }
+
+    private void Recount(BucketDefinition bucket)
+    {
+        var now = Now;
+        var kept = _counts[bucket.Name] = new KeptCount(bucket, new KeyCount(now), isComplete: false);
+        context.Storage.Tell(new Recounts.Wanted(self, partition, kept, now));
+    }
+
+    /// <summary>Whoever has waited is answered one way or the other: where keys expire faster than they are read, no further recount would do better.</summary>
+    private void OnRecounted(KeptCount kept, KeyCount? count)
+    {
+        var bucket = kept.Bucket.Name;
+        if (count is null) _counts[bucket] = null;
+        else kept.Complete(count);
+        foreach (var asked in _waiting.Where(asked => asked.Question.Bucket == bucket))
+        {
+            if (count is not null && kept.At(Now, asked.Question.IsEstimate) is { } tally) Answer(asked, tally);
+            else Refuse(asked, count is null ? Refusal.Unreadable : Refusal.Busy);
+        }
+        _waiting.RemoveAll(asked => asked.Question.Bucket == bucket);
+    }
+
+    private void Wait(CountMessage.Asked asked)
+    {
+        _waiting.Add(asked);
+        if (_waiting.Count <= MaxWaiting) return;
+        Refuse(_waiting[0], Refusal.Busy);
+        _waiting.RemoveAt(0);
+    }
+
+    private void AskAgain()
+    {
+        foreach (var asked in _waiting) self.Tell(asked);
+        _waiting.Clear();
+    }
+
+    private void Answer(CountMessage.Asked asked, KeyTally tally) => asked.Asker.Tell(new ReplicaProtocol.ReplicaCounted(context.Self, tally));
+
+    private void Refuse(CountMessage.Asked asked, Refusal refusal) =>
+        asked.Asker.Tell(new ReplicaProtocol.ReplicaRefused(context.Self, refusal, context.Ring.Epoch));
+}

@@ -1,0 +1,94 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Counting;
+using KvStore.Core.Identity;
+using KvStore.Node.Coordination;
+using KvStore.Wire;
+
+namespace KvStore.Node.Counting;
+
+/// <summary>
+/// How many keys a bucket has: carries out what its <see cref="CountOperation"/> asks for. Parent: the coordinator; lives for one request, and answers
+/// as it stops, for whatever reason.
+/// </summary>
+public sealed class QuorumCount : ReceiveActor, IWithTimers
+{
+    private readonly RequestContext _context;
+    private readonly CountKeys _request;
+    private readonly IActorRef _client;
+    private readonly CountOperation _operation;
+    private readonly List<CountEffect> _effects = [];
+    private KeysCounted? _answer;
+
+    public QuorumCount(RequestContext context, BucketDefinition bucket, CountKeys request, IActorRef client)
+    {
+        (_context, _request, _client) = (context, request, client);
+        _operation = new CountOperation(() => context.Ring, bucket.Quorum, request.IsEstimate, context.IsReachable);
+        Receive<Tagged>(m => Do(() => OnAnswer(m.Tag, m.Answer)));
+        Receive<Slow>(_ => Do(() => _operation.OnSlow(_effects)));
+        Receive<Deadline>(_ => Do(() => _operation.OnTimeout(_effects)));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(RequestContext context, BucketDefinition bucket, CountKeys request, IActorRef client) =>
+        LocalProps.Of(() => new QuorumCount(context, bucket, request, client));
+
+    protected override void PreStart()
+    {
+        Timers.StartSingleTimer(nameof(Slow), new Slow(), _context.Timeouts.Replica);
+        Timers.StartPeriodicTimer(nameof(Deadline), new Deadline(), _context.Timeouts.Request);
+        Do(() => _operation.Start(_effects));
+    }
+
+    protected override void PostStop()
+    {
+        Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
+        _client.Tell(_answer ?? KeysCounted.Nothing(_context.Ring.PartitionCount));
+    }
+
+    private void OnAnswer(long poll, object answer)
+    {
+        if (answer is ReplicaProtocol.ReplicaCounted counted) _operation.OnAnswer(poll, counted.Node, counted.Tally, _effects);
+        else if (answer is ReplicaProtocol.ReplicaRefused refused) _operation.OnAnswer(poll, refused.Node, tally: null, _effects);
+    }
+
+    private void Do(Action step)
+    {
+        step();
+        foreach (var effect in _effects) Perform(effect);
+        _effects.Clear();
+    }
+
+    private void Perform(CountEffect effect)
+    {
+        switch (effect)
+        {
+            case CountEffect.Ask ask:
+                var question = new ReplicaProtocol.CountReplica(ask.Epoch, ask.Partition, _request.Bucket, _request.IsEstimate);
+                _context.ReplicasOf(ask.Node).Tell(question, new TaggedRef(Self, ask.Poll));
+                break;
+            case CountEffect.Reply reply:
+                _answer = new KeysCounted(reply.Sum, reply.Open);
+                Context.Stop(Self);
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    /// <summary>To the coordinator. Answered by <see cref="KeysCounted"/>.</summary>
+    public sealed record CountKeys(BucketName Bucket, bool IsEstimate) : ILocalMessage;
+
+    /// <summary>The sum of all partitions but the open ones, whose keys only a listing can count.</summary>
+    public sealed record KeysCounted(KeyTally Sum, ImmutableArray<PartitionId> Open) : ILocalMessage
+    {
+        public static KeysCounted Nothing(int partitionCount) => new(default, [.. Enumerable.Range(0, partitionCount).Select(p => new PartitionId(p))]);
+    }
+
+    private sealed class Slow : ILocalMessage;
+
+    private sealed class Deadline : ILocalMessage;
+}

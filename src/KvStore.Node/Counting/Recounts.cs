@@ -1,0 +1,98 @@
+using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Counting;
+using KvStore.Core.Identity;
+using KvStore.Data;
+using KvStore.Node.Disk;
+using KvStore.Storage;
+using KvStore.Storage.Iterators;
+using KvStore.Wire;
+
+namespace KvStore.Node.Counting;
+
+/// <summary>
+/// Counts the keys of buckets in partitions from the disk: one after the other and piece by piece, so that single reads go in between. Owner: a reader.
+/// </summary>
+internal sealed class Recounts(NodeDisk disk, IActorRef reader)
+{
+    private const int PieceKeys = 2048, PieceBytes = 1 << 20;
+
+    private readonly Queue<(AtSnapshot Job, KeyCount Count)> _jobs = new();
+    private StoreIterator? _iterator;
+
+    public void Add(AtSnapshot job)
+    {
+        _jobs.Enqueue((job, new KeyCount(job.Wanted.AsOf)));
+        if (_jobs.Count == 1) reader.Tell(NextPiece.Instance);
+    }
+
+    public void GoOn()
+    {
+        if (!_jobs.TryPeek(out var first)) return;
+        try
+        {
+            if (!TryReadPiece(first.Job, first.Count)) End(count: null);
+            else if (!_iterator!.Valid) End(first.Count);
+        }
+        catch (Exception e) when (e is StorageException or WireFormatException)
+        {
+            // Damaged, or the disk refuses: this owner does not say how many keys there are.
+            End(count: null);
+        }
+        if (_jobs.Count > 0) reader.Tell(NextPiece.Instance);
+    }
+
+    /// <summary>The reader stops: nobody is left waiting.</summary>
+    public void EndAll()
+    {
+        while (_jobs.Count > 0) End(count: null);
+    }
+
+    private bool TryReadPiece(AtSnapshot job, KeyCount count)
+    {
+        var (partition, bucket) = (job.Wanted.Partition, job.Wanted.For.Bucket);
+        if (_iterator is null)
+        {
+            var prefix = bucket.IsStrong ? DataKeys.Registers(partition, bucket.Name) : DataKeys.States(partition, bucket.Name);
+            _iterator = disk.Store.NewIterator(new IterateOptions { Prefix = prefix, Snapshot = job.Snapshot, FillCache = false });
+            _iterator.SeekToFirst();
+        }
+        for (var (keys, bytes) = (0, 0); _iterator.Valid && keys < PieceKeys && bytes < PieceBytes; keys++, _iterator.Next())
+        {
+            if (Read(_iterator, bucket, out var name) is not { } counted) return false;
+            count.Change(name.Key, before: default, counted, count.AsOf);
+            bytes += _iterator.Value.Length;
+        }
+        return true;
+    }
+
+    private static CountedKey? Read(StoreIterator at, BucketDefinition bucket, out BucketKey name)
+    {
+        if (!(bucket.IsStrong ? DataKeys.TryReadRegister(at.Key, out _, out name) : DataKeys.TryReadState(at.Key, out _, out name))) return null;
+        if (bucket.IsStrong) return CountedKey.Of(name.Key, WireCodec.DecodeRegister(at.Value.ToArray()).Since(bucket.CreatedAt).Value);
+        return SiblingSetCodec.TryRead(at.Value.ToArray(), out var set) ? CountedKey.Of(name.Key, set, bucket.Conflicts) : null;
+    }
+
+    private void End(KeyCount? count)
+    {
+        var (job, _) = _jobs.Dequeue();
+        _iterator?.Dispose();
+        _iterator = null;
+        job.Snapshot.Dispose();
+        job.Wanted.ReplyTo.Tell(new CountMessage.Recounted(job.Wanted.For, count));
+    }
+
+    /// <summary>
+    /// To the storage actor: count what is stored after everything sent before. Answered by <see cref="CountMessage.Recounted"/>. Of
+    /// <paramref name="For"/> only the bucket is looked at: the rest is its owner's.
+    /// </summary>
+    public sealed record Wanted(IActorRef ReplyTo, PartitionId Partition, KeptCount For, long AsOf) : ILocalMessage;
+
+    public sealed record AtSnapshot(Wanted Wanted, StoreSnapshot Snapshot) : ILocalMessage;
+
+    public sealed class NextPiece : ILocalMessage
+    {
+        public static readonly NextPiece Instance = new();
+    }
+}

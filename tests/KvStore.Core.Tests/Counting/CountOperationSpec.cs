@@ -1,0 +1,89 @@
+using KvStore.Core.Coordination;
+using KvStore.Core.Counting;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using static KvStore.Core.Tests.Nodes;
+
+namespace KvStore.Core.Tests.Counting;
+
+/// <summary>
+/// Three owners say the same in every partition, a letter each: a digit is so many keys, x is one key of another name, ! refuses, - is out of reach, and
+/// ? is silent.
+/// </summary>
+public sealed class CountOperationSpec
+{
+    private const int Partitions = 128;
+    private static readonly NodeId[] Owners = [A, B, C];
+    private static readonly Ring Ring =
+        RingPlanner.Create(new ClusterId(1, 1), [.. Owners.Select((node, i) => RingMember.Of(node, $"10.0.0.{i + 1}:4053"))], Partitions, 3);
+
+    private readonly List<CountEffect> _effects = [];
+    private int _done;
+
+    [Theory]
+    [InlineData("222", 2, 2, 2)]
+    [InlineData("322", 2, 2, 2)]
+    [InlineData("?22", 2, 2, 2)]
+    [InlineData("2-2", 2, 2, 2)]
+    [InlineData("123", 2, null, 3)]
+    [InlineData("1x-", 2, null, 1)]
+    [InlineData("2!-", 2, null, 2)]
+    [InlineData("---", 2, null, null)]
+    [InlineData("322", 1, null, 2)]
+    [InlineData("22!", 1, 2, 2)]
+    public void A_count_needs_owners_that_agree_and_have_seen_every_write_and_an_estimate_takes_what_there_is(string says, int w, int? exact, int? estimate)
+    {
+        Started(says, w, isEstimate: false);
+        Replied(exact);
+        Started(says, w, isEstimate: true);
+        Replied(estimate);
+    }
+
+    [Fact]
+    public void Owners_that_differ_by_a_write_on_its_way_are_asked_again()
+    {
+        var count = Started("12?", w: 2);
+        count.OnSlow(_effects);
+        Answer(count, "22?");
+        Replied(2);
+    }
+
+    [Fact]
+    public void It_waits_for_few_partitions_at_a_time_and_ends_once_no_count_comes_any_more()
+    {
+        var count = Started("2??", w: 2);
+        count.OnTimeout(_effects);
+        Assert.Equal(3 * CountOperation.SideBySide, _effects.Count);
+        count.OnTimeout(_effects);
+        count.OnTimeout(_effects);
+        Replied(null);
+    }
+
+    private CountOperation Started(string says, int w, bool isEstimate = false)
+    {
+        _effects.Clear();
+        _done = 0;
+        var count = new CountOperation(() => Ring, Quorum.Create(3, 2, w), isEstimate, node => says[Array.IndexOf(Owners, node)] != '-');
+        count.Start(_effects);
+        Answer(count, says);
+        return count;
+    }
+
+    private void Answer(CountOperation count, string says)
+    {
+        while (_done < _effects.Count)
+        {
+            if (_effects[_done++] is not CountEffect.Ask ask) continue;
+            var said = says[Array.IndexOf(Owners, ask.Node)];
+            Assert.NotEqual('-', said);
+            if (said != '?') count.OnAnswer(ask.Poll, ask.Node, said == '!' ? null : new KeyTally(said == 'x' ? 1 : said - '0', 0, 0, said), _effects);
+        }
+    }
+
+    private void Replied(int? keysOfEach)
+    {
+        var reply = Assert.Single(_effects.OfType<CountEffect.Reply>());
+        Assert.Equal(Partitions * (keysOfEach ?? 0), reply.Sum.Keys);
+        Assert.Equal(Enumerable.Range(0, keysOfEach is null ? Partitions : 0), reply.Open.Select(partition => partition.Value).Order());
+    }
+}

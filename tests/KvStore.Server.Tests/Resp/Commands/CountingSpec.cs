@@ -1,0 +1,110 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using Akka.Actor;
+using Akka.TestKit.Xunit2;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Counting;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node;
+using KvStore.Node.Tests;
+using KvStore.Server.Http;
+using KvStore.Server.Keys;
+using KvStore.Server.Resp;
+using KvStore.Wire;
+using Microsoft.AspNetCore.Http;
+using static KvStore.Node.Counting.QuorumCount;
+
+namespace KvStore.Server.Tests.Resp.Commands;
+
+/// <summary>DBSIZE, INFO and the list of buckets: of a real node, and of a coordinator that the test plays.</summary>
+public sealed class CountingSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)), IAsyncLifetime
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly DoorMetrics _metrics = new();
+    private BucketName _bucket = BucketName.Default;
+    private KvNode _node = null!;
+    private RespDoor _door = null!;
+
+    [Theory]
+    [InlineData(BucketPolicy.Siblings)]
+    [InlineData(BucketPolicy.Strong)]
+    public async Task All_three_show_what_was_acknowledged(BucketPolicy policy)
+    {
+        Open(_node.Coordinator);
+        _bucket = BucketName.Create("counted");
+        Assert.Null(await _door.Spaces.Changes.Make(new BucketChange.Create(_bucket, policy, Quorum.OfMajorities(1, sloppy: false)), default));
+        foreach (var (command, keys) in new[] { ("MSET a 1 b 2 c 3", 3), ("SET a 100", 3), ("DEL b", 2), ("SET d 4 EX 9000", 3), ("SET c 3 PXAT 5", 2) })
+        {
+            await Ask(command);
+            Assert.Equal($":{keys}", await Ask("DBSIZE"));
+        }
+        Assert.EndsWith("# Keyspace\r\ndb0:keys=2,expires=1,avg_ttl=0", await Ask("INFO keyspace"), StringComparison.Ordinal);
+        Assert.Contains("\"keys\":2,\"bytes\":6}", await Buckets(), StringComparison.Ordinal);
+        await Ask("FLUSHDB");
+        Assert.Equal(":0", await Ask("DBSIZE"));
+        Assert.EndsWith("# Keyspace", await Ask("INFO keyspace"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task INFO_and_the_list_of_buckets_answer_without_counts_where_none_come()
+    {
+        Open(TestActor);
+        var info = await Ask("INFO");
+        Assert.Contains("redis_version", info, StringComparison.Ordinal);
+        Assert.DoesNotContain("Keyspace", info, StringComparison.Ordinal);
+        Assert.Contains("\"keys\":null,\"bytes\":null}", await Buckets(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Only_open_partitions_are_listed_and_all_who_ask_during_a_round_share_the_next()
+    {
+        Open(TestActor);
+        Task<string>[] asked = [Ask("DBSIZE"), Ask("DBSIZE"), Ask("DBSIZE")];
+        foreach (var keys in (int[])[1, 2])
+        {
+            await ExpectMsgAsync<CountKeys>(Patience);
+            LastSender.Tell(new KeysCounted(new KeyTally(keys, 0, 0, 0), []));
+        }
+        Assert.Equal([":1", ":2", ":2"], await Task.WhenAll(asked));
+
+        var (last, open) = (Ask("DBSIZE"), new PartitionId(5));
+        await ExpectMsgAsync<CountKeys>(Patience);
+        LastSender.Tell(new KeysCounted(new KeyTally(40, 0, 0, 0), [open]));
+        var list = await ExpectMsgAsync<ClientProtocol.ListKeys>(Patience);
+        Assert.Equal(ScanPosition.Of(open, _node.Ring.PartitionCount), list.From);
+        var next = ScanPosition.Of(new PartitionId(6), _node.Ring.PartitionCount);
+        LastSender.Tell(new ClientProtocol.KeysListed(list.Request, new ListOutcome(GetResult.Done, [new ListedKey(Key.Of("k"), IsAgreed: true)], next)));
+        Assert.Equal(":41", await last);
+    }
+
+    public async Task InitializeAsync() => await RisenLevel.Reached(Sys, _node = await TestNodes.Start(Sys));
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    protected override void Dispose(bool disposing)
+    {
+        base.Dispose(disposing);
+        _metrics.Dispose();
+    }
+
+    private void Open(IActorRef coordinator)
+    {
+        var spaces = new KeySpaces(new KeyValueGateway(coordinator, _node.Settings), new BucketChanges(_node.RingOwner), () => _node.Ring, _metrics);
+        _door = new RespDoor(spaces, new RespConnections(max: 1, needsPassword: false), password: "", () => []);
+    }
+
+    private async Task<string> Buckets() => JsonSerializer.Serialize(((IValueHttpResult)await BucketEndpoints.List(_node.Ring, _door.Spaces.Counting)).Value);
+
+    private async Task<string> Ask(string command)
+    {
+        var words = command.Split(' ').Select(word => (ReadOnlyMemory<byte>)Encoding.ASCII.GetBytes(word)).ToList();
+        var request = new RespRequest(new RespSession(1, "test", needsPassword: false), _bucket, command.Split(' ')[0], words[1..], default);
+        var output = new ArrayBufferWriter<byte>();
+        RespWriter.Write(output, (await _door.Commands.Find(request.Name)!.Execute(request)).Reply, RespVersion.Resp2);
+        return Encoding.ASCII.GetString(output.WrittenSpan).TrimEnd();
+    }
+}

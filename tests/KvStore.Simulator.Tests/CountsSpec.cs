@@ -1,0 +1,150 @@
+using Akka.Actor;
+using KvStore.Core;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Registers;
+using KvStore.Data;
+using KvStore.Node.Counting;
+using KvStore.Node.Membership;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Scenarios;
+using KvStore.Simulator.Worlds;
+using KvStore.Wire;
+
+namespace KvStore.Simulator.Tests;
+
+/// <summary>Three nodes count the keys of a default and of a strong bucket, and leave no partition to be listed.</summary>
+public sealed class CountsSpec : IDisposable
+{
+    private static readonly BucketName[] Buckets = [BucketName.Default, RegisterClients.Bucket];
+    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
+
+    private readonly World _world = new(SimulationOptions.Draw(1, "counts"));
+    private SimulatedCluster _cluster = null!;
+    private ulong _requests;
+
+    [Fact]
+    public void Counts_follow_writes_deletes_expiry_and_emptying_also_while_a_node_is_away() => Run(async () =>
+    {
+        // This starts all acceptors. One that is just starting misses a write, and its partition would be listed once another is away.
+        await Counted(0);
+        await Write(0, 20);
+        await Counted(20);
+        await Write(15, 25, expiresAt: (World.Epoch + _world.Now).AddMinutes(1).ToUnixTimeMilliseconds());
+        await Counted(25);
+        _cluster.Crash(2, CrashKind.Silent);
+        await _world.Delay(TimeSpan.FromMinutes(2));
+        await Counted(15);
+        await Write(0, 5, deletes: true);
+        await Counted(10);
+        foreach (var bucket in Buckets)
+            await _cluster.Node(0)!.RingOwner.Ask(new RingCommands.ChangeBucket(new BucketChange.Empty(bucket)), Timeout.InfiniteTimeSpan);
+        await Counted(0);
+        await Write(5, 8);
+        await Counted(3);
+    });
+
+    [Fact]
+    public void What_a_stop_leaves_is_gone_with_the_first_change_and_a_crash_after_that_counts_anew() => Run(async () =>
+    {
+        await Write(0, 20);
+        await Restart();
+        Assert.Equal(2, SavedRecords());
+        await Counted(20);
+        await Write(0, 5, deletes: true);
+        await Counted(15);
+        Assert.Equal(0, SavedRecords());
+        for (var node = 0; node < 3; node++) _cluster.Crash(node, CrashKind.Reset);
+        await Restart();
+        await Counted(15);
+    });
+
+    [Fact]
+    public void The_first_level_leaves_no_counts_and_its_keys_are_counted_once_the_level_has_risen() => Run(async () =>
+    {
+        await Write(0, 20);
+        Assert.Equal(_cluster.Ring(0)!.PartitionCount, (await Count(BucketName.Default)).Open.Length);
+        for (var node = 0; node < 3; node++) _cluster.Install(node, RingLevel.Commands);
+        await Restart();
+        Assert.Equal(0, SavedRecords());
+        await Counted(20);
+    }, RingLevel.First);
+
+    [Fact]
+    public void A_damaged_key_counts_once_when_the_others_have_brought_it_back() => Run(async () =>
+    {
+        await Write(0, 5);
+        await Counted(5);
+        var key = KeyOf(BucketName.Default, 0);
+        _cluster.Node(0)!.Disk.Store.Put(DataKeys.State(PartitionOf(key.Bucket), key), [0xFF]).ThrowIfRefused();
+        await _cluster.Replicas(0).Ask<IWireMessage>(
+            new ReplicaProtocol.ReadReplica(_cluster.Ring(0)!.Epoch, PartitionOf(key.Bucket), key, Budget), Timeout.InfiniteTimeSpan);
+        await Counted(5);
+        Assert.Empty(await Convergence.Check(_world, _cluster, [key]));
+        Assert.Empty(await CountCheck.Check(_world, _cluster, [key], allAreWhole: true));
+    });
+
+    public void Dispose() => _world.Dispose();
+
+    private static BucketKey KeyOf(BucketName bucket, int number) => new(bucket, Key.Of($"k{number:00}"));
+
+    /// <summary>That of the bucket's first key.</summary>
+    private PartitionId PartitionOf(BucketName bucket) => _cluster.Ring(0)!.PreferenceList(KeyOf(bucket, 0), 1).Partition;
+
+    private int SavedRecords() => new[] { DataKeys.StateCounts(PartitionOf(Buckets[0])), DataKeys.RegisterCounts(PartitionOf(Buckets[1])) }
+        .Count(record => Enumerable.Range(0, 3).Any(node => _cluster.Node(node)!.Disk.Store.Get(record) is not null));
+
+    private void Run(Func<Task> test, int level = RingLevel.Commands)
+    {
+        _cluster = new SimulatedCluster(_world, nodes: 3, PlantedBugs.None, "", Scenario.Named("strong")!.Buckets);
+        _world.Run(async () =>
+        {
+            for (var node = 0; node < 3; node++) _cluster.Install(node, level);
+            await _cluster.StartAll();
+            await Ready(level);
+            await test();
+        });
+    }
+
+    private async Task Restart()
+    {
+        for (var node = 0; node < 3; node++)
+            if (_cluster.Machine(node).IsUp) await _cluster.Stop(node);
+        for (var node = 0; node < 3; node++) await _cluster.Start(node);
+        await Ready(RingLevel.Commands);
+    }
+
+    private async Task Ready(int level)
+    {
+        await _cluster.Connected();
+        while (Enumerable.Range(0, 3).Any(node => _cluster.Ring(node)!.Level < level)) await _world.Delay(TimeSpan.FromSeconds(1));
+    }
+
+    private async Task Write(int from, int to, bool deletes = false, long expiresAt = 0)
+    {
+        ReadOnlyMemory<byte>? value = null;
+        if (!deletes) value = new byte[7];
+        RegisterCommand command = value is { } data ? new RegisterCommand.Put(data) { ExpiresAt = expiresAt } : new RegisterCommand.Delete();
+        for (var i = from; i < to; i++)
+        {
+            var put = new ClientProtocol.Put(new RequestId(9, ++_requests), KeyOf(Buckets[0], i), value, Budget) { ExpiresAt = expiresAt };
+            Assert.Equal(PutResult.Done, (await Ask<ClientProtocol.PutDone>(put)).Result);
+            await Ask<ClientProtocol.RegisterDone>(new ClientProtocol.DoRegister(new RequestId(9, ++_requests), KeyOf(Buckets[1], i), command, Budget));
+        }
+    }
+
+    private async Task Counted(long keys)
+    {
+        foreach (var bucket in Buckets)
+        {
+            var counted = await Count(bucket);
+            Assert.Equal((bucket, 0, keys, 10 * keys), (bucket, counted.Open.Length, counted.Sum.Keys, counted.Sum.Bytes));
+        }
+    }
+
+    private Task<QuorumCount.KeysCounted> Count(BucketName bucket) => Ask<QuorumCount.KeysCounted>(new QuorumCount.CountKeys(bucket, IsEstimate: false));
+
+    private Task<T> Ask<T>(object request) => _cluster.Coordinator(0)!.Ask<T>(request, Timeout.InfiniteTimeSpan);
+}

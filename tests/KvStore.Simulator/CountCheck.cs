@@ -1,0 +1,68 @@
+using Akka.Actor;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Data;
+using KvStore.Node;
+using KvStore.Simulator.Worlds;
+using KvStore.Storage;
+using KvStore.Wire;
+
+namespace KvStore.Simulator;
+
+/// <summary>What must hold at the end of a run: the counts that an owner has kept are those of what its disk holds.</summary>
+public static class CountCheck
+{
+    /// <summary>A repair may be on its way to the disk for a moment. A count that is wrong stays wrong.</summary>
+    private const int Looks = 3;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    /// <param name="world">The run.</param>
+    /// <param name="cluster">Its nodes.</param>
+    /// <param name="keys">Their partitions are looked at even if nothing is left there.</param>
+    /// <param name="allAreWhole">Whether every owner has to answer.</param>
+    public static async Task<IReadOnlyList<string>> Check(World world, SimulatedCluster cluster, IReadOnlyList<BucketKey> keys, bool allAreWhole)
+    {
+        var violations = new List<string>();
+        for (var look = 1; ; look++)
+        {
+            for (var node = 0; node < cluster.Count; node++)
+            {
+                if (cluster.Ring(node) is not { Level: >= RingLevel.Commands } ring) continue;
+                foreach (var ((partition, bucket), held) in Recount(cluster.Node(node)!, keys))
+                {
+                    if (!ring.PreferenceList(partition, ring.Replicas).IsPrimary(cluster.Node(node)!.Settings.Id)) continue;
+                    var asked = cluster.Replicas(node).Ask<IWireMessage>(
+                        new ReplicaProtocol.CountReplica(ring.Epoch, partition, bucket, IsEstimate: false), Timeout.InfiniteTimeSpan);
+                    var answer = await Task.WhenAny(asked, world.Delay(Patience)) == asked ? await asked : null;
+                    if (answer is ReplicaProtocol.ReplicaCounted { Tally: var kept } ? (kept.Keys, kept.Bytes) != held : allAreWhole)
+                        violations.Add($"miscounted: node {node} holds {held} keys and bytes of {bucket} in {partition}, and says {answer}");
+                }
+            }
+            if (violations.Count == 0 || look == Looks) return violations;
+            violations.Clear();
+            await world.Delay(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    /// <summary>For runs in which nothing expires, and all siblings are shown.</summary>
+    private static Dictionary<(PartitionId, BucketName), (long Keys, long Bytes)> Recount(KvNode node, IReadOnlyList<BucketKey> keys)
+    {
+        var counts = new Dictionary<(PartitionId, BucketName), (long Keys, long Bytes)>();
+        foreach (var key in keys) counts[(node.Ring.PreferenceList(key, 1).Partition, key.Bucket)] = default;
+        using var at = node.Disk.Store.NewIterator(new IterateOptions { FillCache = false });
+        for (at.SeekToFirst(); at.Valid; at.Next())
+        {
+            int[] values;
+            if (DataKeys.TryReadState(at.Key, out var partition, out var name) && SiblingSetCodec.TryRead(at.Value.ToArray(), out var set))
+                values = [.. set.Siblings.ToArray().Where(sibling => !sibling.IsTombstone).Select(sibling => sibling.Value.Length)];
+            else if (DataKeys.TryReadRegister(at.Key, out partition, out name))
+                values = WireCodec.DecodeRegister(at.Value.ToArray()).Value?.Data is { } data ? [data.Length] : [];
+            else continue;
+            var sum = counts.GetValueOrDefault((partition, name.Bucket));
+            counts[(partition, name.Bucket)] = values.Length == 0 ? sum : (sum.Keys + 1, sum.Bytes + name.Key.Length + values.Sum());
+        }
+        return counts;
+    }
+}
