@@ -82,7 +82,7 @@ internal sealed class NodeGroup : IAsyncDisposable
     }
 
     /// <summary>Until the nodes that run reach each other, which they do a moment after they answer.</summary>
-    private Task UntilAcquainted() => Waiting.Until(
+    public Task UntilAcquainted() => Waiting.Until(
         async () =>
         {
             var running = _nodes.Where(node => node.IsRunning).ToList();

@@ -14,6 +14,9 @@ internal static class Programs
     /// <summary>The node's executable, from the same build.</summary>
     public static string Server { get; } = Beside("KvStore.Server");
 
+    /// <summary>The program that wants locks, from the same build.</summary>
+    public static string LockContender { get; } = Beside("KvStore.LockContender");
+
     /// <summary>The release that this is, as Directory.Build.props says it.</summary>
     public static string Version { get; } = typeof(Programs).Assembly.GetName().Version!.ToString(3);
 

@@ -1,0 +1,84 @@
+using System.Collections.Concurrent;
+using StackExchange.Redis;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>
+/// StackExchange.Redis connections that all count the same keys of one bucket, and what they were told. There are enough keys for every node to be the home of
+/// some. Owner: one test.
+/// </summary>
+internal sealed class CountingClients
+{
+    private const int Keys = 16;
+
+    private readonly (string Key, ConcurrentBag<long> Told, ConcurrentBag<string> Errors)[] _counters;
+    private readonly Task[] _clients;
+    private readonly string _bucket;
+    private readonly int _port;
+    private volatile bool _isStopped;
+
+    /// <summary>Starts one for each port. The nodes of these stay up.</summary>
+    public CountingClients(int[] ports, string bucket, string prefix)
+    {
+        (_bucket, _port) = (bucket, ports[0]);
+        _counters = [.. Enumerable.Range(0, Keys).Select(key => ($"{prefix}-{key}", new ConcurrentBag<long>(), new ConcurrentBag<string>()))];
+        _clients = [.. ports.Select(port => Task.Run(() => Count(port)))];
+    }
+
+    /// <summary>Those that they were told so far.</summary>
+    public List<string> Errors => [.. _counters.SelectMany(counter => counter.Errors)];
+
+    /// <summary>Until every key was counted so many times more.</summary>
+    public Task Go(int steps)
+    {
+        var before = _counters.Select(counter => counter.Told.Count).ToList();
+        return Waiting.Until(
+            async () =>
+            {
+                await Task.WhenAll(_clients.Where(client => client.IsCompleted));
+                return _counters.Zip(before).All(pair => pair.First.Told.Count >= pair.Second + steps);
+            },
+            $"every key of {_bucket} is counted {steps} times more");
+    }
+
+    /// <summary>Stops them. No number was told twice, and each key holds its acknowledged steps, and at most the unknown ones besides.</summary>
+    public async Task<(int Steps, List<string> Errors)> StopAndCheck()
+    {
+        _isStopped = true;
+        await Task.WhenAll(_clients);
+        await using var redis = await Connect(_port);
+        foreach (var (key, told, errors) in _counters)
+        {
+            Assert.Distinct(told);
+            var unknown = errors.Count(error => error.StartsWith("UNKNOWN", StringComparison.Ordinal));
+            Assert.InRange((long)await redis.GetDatabase().StringGetAsync(key), told.Max(), told.Count + unknown);
+        }
+        return (_counters.Sum(counter => counter.Told.Count), Errors);
+    }
+
+    private async Task Count(int port)
+    {
+        await using var redis = await Connect(port);
+        while (!_isStopped)
+        {
+            await Task.WhenAll(_counters.Select(async counter =>
+            {
+                try
+                {
+                    counter.Told.Add(await redis.GetDatabase().StringIncrementAsync(counter.Key));
+                }
+                catch (RedisServerException e)
+                {
+                    counter.Errors.Add(e.Message);
+                }
+            }));
+        }
+    }
+
+    private async Task<ConnectionMultiplexer> Connect(int port)
+    {
+        var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},connectTimeout=60000,asyncTimeout=60000");
+        await redis.GetDatabase().ExecuteAsync("KV.USE", _bucket);
+        return redis;
+    }
+}

@@ -1,0 +1,61 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>Processes that want the same locks, and what they have said. Owner: one test.</summary>
+internal sealed class LockContenders : IAsyncDisposable
+{
+    private readonly List<Process> _processes = [];
+    private readonly ConcurrentQueue<string[]> _said = new();
+    private readonly ConcurrentQueue<string> _errors = new();
+
+    /// <summary>Starts one for each port.</summary>
+    public LockContenders(IEnumerable<int> ports, string[] modes)
+    {
+        foreach (var port in ports)
+        {
+            var process = Process.Start(new ProcessStartInfo("dotnet", [Programs.LockContender, $"{port}", .. modes])
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            })!;
+            _processes.Add(process);
+            process.OutputDataReceived += (_, line) => _said.Enqueue(line.Data?.Split(' ') ?? []);
+            process.ErrorDataReceived += (_, line) => _errors.Enqueue(line.Data ?? "");
+            process.BeginOutputReadLine();
+            process.BeginErrorReadLine();
+        }
+    }
+
+    /// <summary>The latest errors that they met.</summary>
+    public string Errors => string.Join('\n', _errors.Distinct().TakeLast(20));
+
+    public int Count(string mode, string word) => Lines(mode, word).Count();
+
+    /// <summary>When somebody was entitled to the lock, in the order of the beginnings.</summary>
+    public List<(TimeSpan From, TimeSpan Until)> Holds(string mode) =>
+        [.. Lines(mode, "held").Select(line => (new TimeSpan(long.Parse(line[2])), new TimeSpan(long.Parse(line[3])))).Order()];
+
+    public Task UntilSaid(string mode, string word, int times = 1) => Waiting.Until(
+        () =>
+        {
+            if (_processes.Exists(process => process.HasExited)) Assert.Fail($"a contender has ended:\n{Errors}");
+            return Task.FromResult(Count(mode, word) >= times);
+        },
+        $"'{mode} {word}' is said {times} times");
+
+    /// <summary>Ends them; what they have said stays.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var process in _processes)
+        {
+            process.Kill();
+            await process.WaitForExitAsync();
+            process.Dispose();
+        }
+    }
+
+    private IEnumerable<string[]> Lines(string mode, string word) => _said.Where(line => line.Length > 1 && line[0] == mode && line[1] == word);
+}

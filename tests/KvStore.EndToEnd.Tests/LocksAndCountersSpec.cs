@@ -1,0 +1,97 @@
+using Xunit.Abstractions;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>Locks and counters of real clients in three node processes, which are restarted and killed.</summary>
+public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, ITestOutputHelper output) : IClassFixture<LocksAndCountersSpec.Cluster>
+{
+    private const string Strong = "strong";
+    private const int Clients = 8;
+    private static readonly string[] Modes = ["version", "lock-take", "redlock"];
+    private static readonly string[] Buckets = ["default", Strong];
+    private static readonly TimeSpan Wanted = TimeSpan.FromSeconds(TestLength.Of(0, 60));
+    private static readonly int Kills = TestLength.Of(1, 3);
+    private static readonly int Steps = TestLength.Of(40, 1_000);
+
+    private NodeGroup Group => cluster.Group;
+
+    [Fact]
+    public async Task A_lock_that_eight_processes_want_while_nodes_are_killed_never_has_two_holders()
+    {
+        await using var contenders = new LockContenders(Enumerable.Range(0, Clients).Select(client => Group[client % 3 + 1].Ports.Resp), Modes);
+        try
+        {
+            await contenders.UntilSaid("version", "began", Clients);
+            await Go();
+            // At full length each node has its turn, so each lock loses its home.
+            for (var kills = 0; kills < Kills || contenders.Holds("version") is var holds && holds[^1].From - holds[0].From < Wanted; kills++)
+            {
+                await Group[kills % 3 + 1].Kill();
+                await Task.WhenAll(Go(), Group.Restart(kills % 3 + 1));
+            }
+            await contenders.UntilSaid("version", "kept");
+            foreach (var mode in Modes[1..]) await contenders.UntilSaid(mode, "extended");
+            await Go();
+        }
+        finally
+        {
+            output.WriteLine(contenders.Errors);
+        }
+
+        foreach (var mode in Modes)
+        {
+            var holds = contenders.Holds(mode);
+            output.WriteLine($"{mode}: held {holds.Count} times in {(holds[^1].From - holds[0].From).TotalSeconds:F0} s");
+            Assert.All(holds.Zip(holds.Skip(1)), pair => Assert.True(pair.First.Until <= pair.Second.From, $"{mode} had two holders"));
+        }
+
+        Task Go() => Task.WhenAll(Modes.Select(mode => contenders.UntilSaid(mode, "released", contenders.Count(mode, "released") + 1)));
+    }
+
+    [Fact]
+    public async Task No_client_sees_an_error_while_a_node_stops_in_order_and_no_step_is_lost_or_doubled_when_it_is_back() =>
+        Assert.Empty(await CountThrough("restart", async node => Assert.Equal(0, await node.Stop())));
+
+    [Fact]
+    public Task No_acknowledged_step_is_lost_or_counted_twice_while_a_node_is_killed() => CountThrough("kill", node => node.Kill());
+
+    /// <returns>The errors that clients were told until the node was started again.</returns>
+    private async Task<List<string>> CountThrough(string name, Func<RealNode, Task> end)
+    {
+        await Group.UntilAcquainted();
+        int[] ports = [.. Enumerable.Range(0, Clients).Select(client => Group[client % 2 + 1].Ports.Resp)];
+        var counting = Buckets.Select(bucket => new CountingClients(ports, bucket, name)).ToList();
+        await Go();
+        await end(Group[3]);
+        await Go();
+        var untilStart = counting.SelectMany(clients => clients.Errors).ToList();
+        await Group.Restart(3);
+        await Group.UntilAcquainted();
+        await Go();
+        var counted = await Task.WhenAll(counting.Select(clients => clients.StopAndCheck()));
+        foreach (var (bucket, (steps, errors)) in Buckets.Zip(counted))
+            output.WriteLine($"{bucket}: {steps} steps, {errors.Count} errors {string.Join(" | ", errors.Distinct())}");
+        return untilStart;
+
+        Task Go() => Task.WhenAll(counting.Select(clients => clients.Go(Steps)));
+    }
+
+    /// <summary>Its connections begin in a strong bucket, as lock libraries need it.</summary>
+    public sealed class Cluster : IAsyncLifetime
+    {
+        internal NodeGroup Group { get; private set; } = null!;
+
+        public async Task InitializeAsync()
+        {
+            Group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(LocksAndCountersSpec)), $"kv-store.doors.resp.bucket = {Strong}");
+            await Group[1].Door.Put($"buckets/{Strong}?policy=strong");
+            foreach (var node in Group.Nodes)
+            {
+                using var connection = await RespClient.Connect(node.Ports.Resp);
+                await Waiting.Until(async () => (await connection.Ask("SET", "ready", "yes", "PX", "1")).Error is null, "strong keys can expire at every node");
+            }
+        }
+
+        public async Task DisposeAsync() => await Group.DisposeAsync();
+    }
+}
