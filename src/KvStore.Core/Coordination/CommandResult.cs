@@ -39,4 +39,7 @@ public enum CommandFailure : byte
 
     /// <summary>The values of its keys together are more than one turn reads or writes.</summary>
     TooMuch = 7,
+
+    /// <summary>The node stops in order: send it no further command. Said to a link only, which passes it on as <see cref="Unreachable"/>.</summary>
+    Stopping = 8,
 }

@@ -119,7 +119,7 @@ public sealed class CoordinatorActor : ReceiveActor
         var home = isStrong ? CoordinatorOf(plan, request.PassedOn) : HomeOf(plan, request.PassedOn);
         if (home is not { } node) Sender.Tell(NotRun(request, CommandFailure.TooFewOwners));
         else if (node != _context.Self) _context.Peers.Link(node).Forward(request with { PassedOn = plan.Epoch });
-        else if (_closer is not null) Sender.Tell(NotRun(request, CommandFailure.Unreachable));
+        else if (_closer is not null) Sender.Tell(NotRun(request, Sender is Links.AnswerRef ? CommandFailure.Stopping : CommandFailure.Unreachable));
         else if (isStrong) AtStrongHome(request);
         else if (!_context.HomePlaces.TryTake()) RefuseAsBusy(request);
         else Home(plan.Partition).Forward(new HomeActor.Run(request, bucket));

@@ -43,6 +43,9 @@ internal sealed class LinkedNode : IAsyncDisposable
 
     public Address Address => ((ExtendedActorSystem)System).Provider.DefaultAddress;
 
+    /// <summary>Takes clients' requests, in links that begin from now on.</summary>
+    public IActorRef? Coordinator { get; set; }
+
     public PeerAddress Seen { get; private set; } = null!;
 
     private PeerIdentity Identity => new(
@@ -57,6 +60,7 @@ internal sealed class LinkedNode : IAsyncDisposable
         var routes = new LinkRoutes
         {
             Replicas = System.ActorOf(Props.Create(() => new Answering(_id))),
+            Coordinator = Coordinator,
             Gossip = System.ActorOf(Props.Create(() => new Listening(_toGossip.Writer))),
         };
         var props = PeerLinkActor.Props(Identity, Seen, Options, routes, new LinkCounters(), new RemotingNetwork(System), new CurrentRing());

@@ -1,0 +1,50 @@
+using Akka.Actor;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Wire;
+
+namespace KvStore.Node.Tests.Links;
+
+/// <summary>A node whose link is open, and whose coordinator has not started yet, or stops.</summary>
+public sealed class PeerOutOfServiceSpec
+{
+    [Fact]
+    public async Task A_command_for_a_node_that_starts_is_answered_as_not_done_so_that_its_port_sends_it_again()
+    {
+        await using var asking = new LinkedNode(1);
+        await using var starting = new LinkedNode(2);
+        asking.LinkTo(starting);
+        starting.LinkTo(asking);
+        await asking.Reaches(starting);
+        await AssertNotDone(asking);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_said_that_it_stops_is_sent_no_further_command()
+    {
+        await using var asking = new LinkedNode(1);
+        await using var stopping = new LinkedNode(2);
+        stopping.Coordinator = stopping.System.ActorOf(Props.Create(() => new AnsweringOnce()));
+        asking.LinkTo(stopping);
+        stopping.LinkTo(asking);
+        await asking.Reaches(stopping);
+        await AssertNotDone(asking);
+        await AssertNotDone(asking);
+    }
+
+    private static async Task AssertNotDone(LinkedNode asking)
+    {
+        var command = new ClientProtocol.RunCommand(new RequestId(1, 1), new BucketKey(BucketName.Default, Key.Of("k")), new byte[1], LinkedNode.Patience);
+        var done = Assert.IsType<ClientProtocol.CommandDone>(await asking.Asks(command));
+        Assert.Equal((CommandResult.NotDone, CommandFailure.Unreachable), (done.Result, done.Failure));
+    }
+
+    private sealed class AnsweringOnce : ReceiveActor
+    {
+        public AnsweringOnce() => Receive<ClientProtocol.RunCommand>(command =>
+        {
+            Sender.Tell(new ClientProtocol.CommandDone(command.Request, CommandResult.NotDone, CommandFailure.Stopping, default));
+            Context.Stop(Self);
+        });
+    }
+}
