@@ -7,7 +7,7 @@ namespace KvStore.Core.Tests.Registers;
 /// <summary>A key that is written, deleted and forgotten over and over, while messages are lost, doubled and very late, and an acceptor is replaced.</summary>
 public sealed class ForgettingHistorySpec
 {
-    private const int Seeds = 300;
+    private const int Seeds = 500;
 
     [Fact]
     public void Every_history_is_linearizable_and_no_version_comes_twice()
@@ -27,11 +27,11 @@ public sealed class ForgettingHistorySpec
     [InlineData(nameof(PlantedRingBugs.ForgottenAtMajority))]
     [InlineData(nameof(PlantedRingBugs.NoBallotFloor))]
     public void A_planted_bug_breaks_linearizability(string bug) => Assert.Contains(
-        Enumerable.Range(0, Seeds), seed => Run(seed, Enum.Parse<PlantedRingBugs>(bug)).Verdict == LinearizabilityVerdict.Violation);
+        Enumerable.Range(0, 20 * Seeds), seed => Run(seed, Enum.Parse<PlantedRingBugs>(bug)).Verdict == LinearizabilityVerdict.Violation);
 
     [Fact]
     public void Without_a_floor_of_versions_one_comes_twice() =>
-        Assert.Contains(Enumerable.Range(0, Seeds), seed => Run(seed, PlantedRingBugs.NoVersionFloor).RepeatsVersion);
+        Assert.Contains(Enumerable.Range(0, 20 * Seeds), seed => Run(seed, PlantedRingBugs.NoVersionFloor).RepeatsVersion);
 
     private static (LinearizabilityVerdict Verdict, bool RepeatsVersion, int BegunAnew) Run(int seed, PlantedRingBugs bugs)
     {
