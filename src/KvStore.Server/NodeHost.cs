@@ -10,6 +10,7 @@ using KvStore.Server.Http;
 using KvStore.Server.Keys;
 using KvStore.Server.Palettes;
 using KvStore.Server.Resp;
+using KvStore.Server.Resp.Slots;
 using KvStore.Server.Security;
 using KvStore.Server.Settings;
 using KvStore.Transport;
@@ -134,6 +135,9 @@ internal static class NodeHost
             services.GetRequiredService<DoorMetrics>()));
         builder.Services.AddSingleton(services => new RespDoor(
             services.GetRequiredService<KeySpaces>(), services.GetRequiredService<RespConnections>(), doors.Resp.Password, () => Facts(node)));
+        builder.Services.AddSingleton(new SlotDirectory(
+            node.Settings.Id, doors.Resp.Bucket, () => node.Ring, other => node.IsReachable(other) ? node.DescriptionOf(other)?.RedisCluster : null,
+            TimeProvider.System));
         builder.WebHost.UseKestrelCore();
         // No door's code waits for anything but the store's answer, so that it may run where the socket's events are taken.
         // A connection keeps its buffer of 4 KiB while it waits, and so needs one call of the system less for each request.
@@ -161,7 +165,9 @@ internal static class NodeHost
     /// <param name="bound">Where they listen, in the order in which they were opened.</param>
     private static void Announce(KvNode node, Address address, DoorSettings doors, IEnumerable<string> bound)
     {
-        node.Announce(At(doors.Resp.Public, doors.Resp.Endpoint, 0), At(doors.Http.Public, doors.Http.Endpoint, 1));
+        node.Announce(
+            At(doors.Resp.Public, doors.Resp.Endpoint, 0), At(doors.Http.Public, doors.Http.Endpoint, 1),
+            doors.Resp.Cluster is { } cluster ? At(doors.Resp.ClusterPublic, cluster, 2) : "");
 
         string At(PublicAddress outside, IPEndPoint door, int place) =>
             outside.Of(door.Port != 0 ? door : new IPEndPoint(door.Address, BindingAddress.Parse(bound.ElementAt(place)).Port), address.Host);

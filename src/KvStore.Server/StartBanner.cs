@@ -20,7 +20,7 @@ internal static class StartBanner
               node      {node.Settings.Id}, start {data.StartNumber} {How(data.IsUnbroken, data.StartNumber)}
               ring      {ring.Epoch} of cluster {ring.Cluster}: {Members(ring)}, {ring.PartitionCount} partitions, {Numbers(ring)}
               data      {DataAt(node.Settings.Storage)}
-              ports     remoting {address.Host}:{address.Port}, redis {doors.Resp.Endpoint}, http {doors.Http.Endpoint}{ConsoleAt(doors)}
+              ports     remoting {address.Host}:{address.Port}, redis {doors.Resp.Endpoint}, http {doors.Http.Endpoint}{ConsoleAt(doors)}{ClusterAt(doors)}
               tls       {Tls(tls)}
               settings  {sources}
             """);
@@ -31,6 +31,8 @@ internal static class StartBanner
         : $"{storage.Directory}, sync = {storage.Sync.ToString().ToLowerInvariant()}";
 
     private static string ConsoleAt(DoorSettings doors) => doors.Console is { } console ? $", console {console}" : "";
+
+    private static string ClusterAt(DoorSettings doors) => doors.Resp.Cluster is { } cluster ? $", redis cluster {cluster}" : "";
 
     private static string Members(Ring ring) => ring.Members.Length == 1 ? "1 member" : $"{ring.Members.Length} members";
 

@@ -63,7 +63,8 @@ public sealed class CommandsSpec(CommandsSpec.ThreeNodes nodes) : IClassFixture<
     [Fact]
     public async Task A_bucket_is_created_used_changed_and_dropped()
     {
-        await Done("bucket", "create", "sessions", "--n", "2", "--r", "1", "--w", "2", "--ttl", "3600", "--policy", "lww");
+        await Done("bucket", "create", "sessions", "--n", "2", "--r", "1", "--w", "2", "--ttl", "3600", "--policy", "lww", "--placement", "together");
+        Assert.Contains("together", Lines(await Done("bucket", "list")).Single(line => line[0] == "sessions"));
         Assert.Equal(["sessions", "lww", "2", "1", "2"], Lines(await Done("bucket", "list")).Single(line => line[0] == "sessions")[..5]);
         await Done("put", "k", "v", "--bucket", "sessions");
         Assert.Equal("v", (await Done("get", "k", "--bucket", "sessions")).Output);
@@ -73,6 +74,10 @@ public sealed class CommandsSpec(CommandsSpec.ThreeNodes nodes) : IClassFixture<
         Assert.Equal(1, (await _cluster.Kv("bucket", "create", "sessions")).ExitCode);
         Assert.StartsWith("changed: bucket sessions", (await Done("bucket", "change", "sessions", "--w", "1")).Output, StringComparison.Ordinal);
         Assert.Equal("1", Lines(await Done("bucket", "list")).Single(line => line[0] == "sessions")[4]);
+        Assert.Contains("not a placement", (await _cluster.Kv("bucket", "empty", "sessions", "--placement", "near")).Errors, StringComparison.Ordinal);
+        await Done("bucket", "empty", "sessions", "--placement", "key");
+        Assert.Contains("key", Lines(await Done("bucket", "list")).Single(line => line[0] == "sessions"));
+        Assert.Equal(5, (await _cluster.Kv("get", "k", "--bucket", "sessions")).ExitCode);
         await Done("bucket", "drop", "sessions");
         Assert.Contains("no bucket 'sessions'", (await _cluster.Kv("bucket", "change", "sessions", "--w", "2")).Errors, StringComparison.Ordinal);
     }

@@ -22,6 +22,9 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
 
     public NodePorts Ports => ports;
 
+    /// <summary>For clients of Redis Cluster, where that is switched on; in the upper half of the block.</summary>
+    public int ClusterPort => ports.Resp + 10;
+
     public HttpDoor Door { get; } = new(ports.Http);
 
     public string Data => Path.Combine(folder, "data");
@@ -45,7 +48,7 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
         var file = Path.Combine(folder, "node.conf");
         File.WriteAllText(file, $$"""
             {{configuration}}
-            kv-store.doors { resp.port = {{ports.Resp}}, http.port = {{ports.Http}} }
+            kv-store.doors { resp.port = {{ports.Resp}}, resp.cluster.port = {{ClusterPort}}, http.port = {{ports.Http}} }
             petabridge.cmd.port = {{ports.Console}}
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{ports.Remoting}} }
             """);

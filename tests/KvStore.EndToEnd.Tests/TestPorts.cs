@@ -15,7 +15,7 @@ internal static class TestPorts
 
     private static readonly string[] Owners =
     [
-        nameof(ThinWholeSpec), nameof(AsRedisDoesSpec), nameof(DotnetClientSpec), nameof(DurabilitySpec), nameof(ChangeOfRingSpec),
+        nameof(ThinWholeSpec), nameof(AsRedisDoesSpec), nameof(DotnetClientSpec), nameof(DurabilitySpec), nameof(ChangeOfRingSpec), nameof(ClusterClientsSpec),
         nameof(RealDataSpec), nameof(ChangeUnderLoadSpec), nameof(KilledUnderLoadSpec), nameof(SplitSpec), nameof(RefusedStartSpec), nameof(OneNode),
         nameof(CommandsSpec), nameof(BucketsSpec), nameof(RecoverSpec), nameof(RealClientsSpec), nameof(HostileClientsSpec), nameof(SiblingsSpec),
         nameof(HealingSpec), nameof(OldestNodeSpec), nameof(StrongBucketSpec), nameof(TravellingSpec), nameof(StoppedNodeSpec),

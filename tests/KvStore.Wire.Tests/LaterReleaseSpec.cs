@@ -125,6 +125,7 @@ public sealed class LaterReleaseSpec
         writer.Count(2);
         writer.Text("redis:1");
         writer.Text("http:1");
+        writer.Text("redis:2");
         writer.Text("dynamo:1");
     }
 

@@ -224,7 +224,7 @@ internal static class WireSamples
     {
         var beat = new Heartbeat(A, 3, 1_000, "a:4053", Epoch, 128, [B])
         {
-            Description = new NodeDescription { Level = 3, Redis = "a.example:6380", Http = "a.example:8080" },
+            Description = new NodeDescription { Level = 3, Redis = "a.example:6380", Http = "a.example:8080", RedisCluster = "a.example:5380" },
         };
         return
         [

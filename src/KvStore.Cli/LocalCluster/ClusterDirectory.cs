@@ -127,6 +127,7 @@ public sealed class ClusterDirectory
         }
         else text.AppendLine($"  cluster.seeds = [\"{node.Seed}\"]");
         text.AppendLine($"  doors.resp.port = {node.RespPort}");
+        text.AppendLine($"  doors.resp.cluster.port = {node.RespPort - 1000}");
         text.AppendLine($"  doors.http.port = {node.HttpPort}");
         if (cluster.HasTls)
         {

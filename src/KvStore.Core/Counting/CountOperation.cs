@@ -13,14 +13,15 @@ namespace KvStore.Core.Counting;
 /// <param name="quorum">The bucket's.</param>
 /// <param name="isEstimate">Whether one owner's word will do where there is no better.</param>
 /// <param name="isReachable">This node's opinion of who can be reached now.</param>
-public sealed class CountOperation(Func<Ring> ring, Quorum quorum, bool isEstimate, Func<NodeId, bool> isReachable)
+/// <param name="among">The partitions to count; null for all.</param>
+public sealed class CountOperation(Func<Ring> ring, Quorum quorum, bool isEstimate, Func<NodeId, bool> isReachable, IReadOnlySet<PartitionId>? among = null)
 {
     public const int SideBySide = 64;
 
     /// <summary>Owners mostly differ by a write that is on its way, and asking again costs far less than a listing.</summary>
     private const int MaxAttempts = 4;
 
-    private readonly Queue<(PartitionId Partition, int Attempt)> _toAsk = new(Enumerable.Range(0, ring().PartitionCount).Select(p => (new PartitionId(p), 1)));
+    private readonly Queue<(PartitionId Partition, int Attempt)> _toAsk = new((among ?? ring().Partitions).Select(partition => (partition, 1)));
     private readonly Dictionary<long, CountPoll> _polls = [];
     private readonly List<PartitionId> _open = [];
     private KeyTally _sum;

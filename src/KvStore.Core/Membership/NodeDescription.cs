@@ -19,4 +19,7 @@ public sealed record NodeDescription
 
     /// <summary>The same of its HTTP port.</summary>
     public string Http { get; init; } = "";
+
+    /// <summary>The same of its port for clients of Redis Cluster.</summary>
+    public string RedisCluster { get; init; } = "";
 }

@@ -25,7 +25,7 @@ public sealed class QuorumCount : ReceiveActor, IWithTimers
     public QuorumCount(RequestContext context, BucketDefinition bucket, CountKeys request, IActorRef client)
     {
         (_context, _request, _client) = (context, request, client);
-        _operation = new CountOperation(() => context.Ring, bucket.Quorum, request.IsEstimate, context.IsReachable);
+        _operation = new CountOperation(() => context.Ring, bucket.Quorum, request.IsEstimate, context.IsReachable, request.Among);
         Receive<Tagged>(m => Do(() => OnAnswer(m.Tag, m.Answer)));
         Receive<Slow>(_ => Do(() => _operation.OnSlow(_effects)));
         Receive<Deadline>(_ => Do(() => _operation.OnTimeout(_effects)));
@@ -80,7 +80,7 @@ public sealed class QuorumCount : ReceiveActor, IWithTimers
     }
 
     /// <summary>To the coordinator. Answered by <see cref="KeysCounted"/>.</summary>
-    public sealed record CountKeys(BucketName Bucket, bool IsEstimate) : ILocalMessage;
+    public sealed record CountKeys(BucketName Bucket, bool IsEstimate, IReadOnlySet<PartitionId>? Among = null) : ILocalMessage;
 
     /// <summary>The sum of all partitions but the open ones, whose keys only a listing can count.</summary>
     public sealed record KeysCounted(KeyTally Sum, ImmutableArray<PartitionId> Open) : ILocalMessage

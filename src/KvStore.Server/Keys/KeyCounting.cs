@@ -24,15 +24,16 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring)
     public bool IsOffered => ring().Level >= RingLevel.Commands;
 
     /// <summary>What owners agree on, and the partitions that are left to be listed.</summary>
-    public Task<KeysCounted> Agreed(BucketName bucket, CancellationToken cancelled) => Join(new CountKeys(bucket, IsEstimate: false)).WaitAsync(cancelled);
+    public Task<KeysCounted> Agreed(BucketName bucket, CancellationToken cancelled, IReadOnlySet<PartitionId>? among = null) =>
+        Join(new CountKeys(bucket, IsEstimate: false, among)).WaitAsync(cancelled);
 
     /// <summary>What the owners say that can be reached; null where no owner of some partition has answered in time.</summary>
-    public async Task<KeyTally?> Estimate(BucketName bucket, TimeSpan patience)
+    public async Task<KeyTally?> Estimate(BucketName bucket, TimeSpan patience, IReadOnlySet<PartitionId>? among = null)
     {
         if (patience <= TimeSpan.Zero) return null;
         try
         {
-            return await Join(new CountKeys(bucket, IsEstimate: true)).WaitAsync(patience) is { Open.IsEmpty: true } counted ? counted.Sum : null;
+            return await Join(new CountKeys(bucket, IsEstimate: true, among)).WaitAsync(patience) is { Open.IsEmpty: true } counted ? counted.Sum : null;
         }
         catch (TimeoutException)
         {

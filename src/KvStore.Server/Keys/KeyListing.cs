@@ -38,19 +38,30 @@ public sealed class KeyListing(KeySpaces spaces)
         return (keys, listed.Next);
     }
 
+    /// <summary>Where a walk goes on that keeps to some partitions (null: to all); null at its end.</summary>
+    public ScanPosition? Within(IReadOnlySet<PartitionId>? among, ScanPosition? next)
+    {
+        if (among is null || next is not { } from) return next;
+        var ring = spaces.Ring;
+        return among.Contains(ring.PartitionOf(from.First))
+            ? from
+            : among.Select(partition => (ScanPosition?)ScanPosition.Of(partition, ring.PartitionCount)).Where(start => start > from).Min();
+    }
+
     /// <summary>Shows every page of the bucket, in no order. The problem that ended the walk, or null: also when it was told to stop.</summary>
     /// <param name="bucket">The bucket.</param>
     /// <param name="show">Takes a page, one at a time; false stops the walk.</param>
     /// <param name="cancelled">The client has gone.</param>
-    public Task<Problem?> Each(BucketName bucket, Func<IReadOnlyList<Key>, bool> show, CancellationToken cancelled) =>
-        Walk(bucket, Enumerable.Range(0, spaces.Ring.PartitionCount).Select(partition => new PartitionId(partition)), show, cancelled);
+    /// <param name="among">The partitions to walk; null for all.</param>
+    public Task<Problem?> Each(BucketName bucket, Func<IReadOnlyList<Key>, bool> show, CancellationToken cancelled, IReadOnlySet<PartitionId>? among = null) =>
+        Walk(bucket, among ?? spaces.Ring.Partitions, show, cancelled);
 
     /// <summary>How many keys <see cref="Each"/> would show. Only those partitions are walked on whose count the owners do not agree.</summary>
-    public async Task<Outcome<long>> Count(BucketName bucket, CancellationToken cancelled)
+    public async Task<Outcome<long>> Count(BucketName bucket, CancellationToken cancelled, IReadOnlySet<PartitionId>? among = null)
     {
-        var agreed = await spaces.Counting.Agreed(bucket, cancelled);
+        var agreed = await spaces.Counting.Agreed(bucket, cancelled, among);
         var count = agreed.Sum.Keys;
-        var problem = await Walk(bucket, agreed.Open, keys =>
+        var problem = await Walk(bucket, agreed.Open.Where(partition => among?.Contains(partition) != false), keys =>
         {
             count += keys.Count;
             return true;

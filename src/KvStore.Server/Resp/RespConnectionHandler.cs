@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using KvStore.Server.Resp.Slots;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -29,6 +30,7 @@ public sealed class RespConnectionHandler(RespDoor door, RespLimits limits, Door
             await output.FlushAsync();
             return;
         }
+        if (connection.Features.Get<SlotDirectory>() is { } slots) session.Slots = new SlotClient(slots);
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
         var input = connection.Transport.Input;
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;

@@ -59,18 +59,18 @@ public sealed class RespDoor
         Entry("version", RedisVersion),
         KeyValuePair.Create(RespReply.OfText("proto"), Arguments.Integer((int)session.Version)),
         KeyValuePair.Create(RespReply.OfText("id"), Arguments.Integer(session.Id)),
-        Entry("mode", "standalone"),
+        Entry("mode", ModeOf(session)),
         Entry("role", "master"),
         KeyValuePair.Create(RespReply.OfText("modules"), RespReply.Empty),
     ]);
 
     /// <summary>The answer to INFO: all sections, or those named. The section Keyspace is there only if its lines are given.</summary>
-    public RespReply Info(IEnumerable<string> sections, IReadOnlyList<(string Name, string Value)>? keyspace = null)
+    public RespReply Info(RespSession session, IEnumerable<string> sections, IReadOnlyList<(string Name, string Value)>? keyspace = null)
     {
         var wanted = sections.ToHashSet();
         var everything = IsEverything(wanted);
         var text = new StringBuilder();
-        foreach (var (name, lines) in keyspace is null ? Sections() : Sections().Append(("Keyspace", keyspace)))
+        foreach (var (name, lines) in keyspace is null ? Sections(session) : Sections(session).Append(("Keyspace", keyspace)))
         {
             if (!everything && !wanted.Contains(name.ToUpperInvariant())) continue;
             if (text.Length > 0) text.Append("\r\n");
@@ -82,10 +82,10 @@ public sealed class RespDoor
 
     internal static bool IsEverything(HashSet<string> sections) => sections.Count == 0 || sections.Overlaps(["ALL", "DEFAULT", "EVERYTHING"]);
 
-    private IEnumerable<(string Name, IEnumerable<(string Name, string Value)> Lines)> Sections()
+    private IEnumerable<(string Name, IEnumerable<(string Name, string Value)> Lines)> Sections(RespSession session)
     {
         var (uptime, cpu) = (Stopwatch.GetElapsedTime(_began), Environment.CpuUsage);
-        yield return ("Server", [("redis_version", RedisVersion), ("redis_mode", "standalone"),
+        yield return ("Server", [("redis_version", RedisVersion), ("redis_mode", ModeOf(session)),
             ("process_id", Environment.ProcessId.ToString(CultureInfo.InvariantCulture)),
             ("uptime_in_seconds", ((long)uptime.TotalSeconds).ToString(CultureInfo.InvariantCulture)),
             ("uptime_in_days", uptime.Days.ToString(CultureInfo.InvariantCulture)), ("kvstore_version", NodeHost.Version)]);
@@ -99,9 +99,11 @@ public sealed class RespDoor
         yield return ("Replication", [("role", "master"), ("connected_slaves", "0")]);
         yield return ("CPU", [("used_cpu_sys", cpu.PrivilegedTime.TotalSeconds.ToString("F6", CultureInfo.InvariantCulture)),
             ("used_cpu_user", cpu.UserTime.TotalSeconds.ToString("F6", CultureInfo.InvariantCulture))]);
-        yield return ("Cluster", [("cluster_enabled", "0")]);
+        yield return ("Cluster", [("cluster_enabled", session.Slots is null ? "0" : "1")]);
         yield return ("KvStore", _facts());
     }
+
+    private static string ModeOf(RespSession session) => session.Slots is null ? "standalone" : "cluster";
 
     private static KeyValuePair<RespReply, RespReply> Entry(string name, string value) =>
         KeyValuePair.Create(RespReply.OfText(name), RespReply.OfText(value));

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Server.Resp.Slots;
 
 namespace KvStore.Server.Resp;
 
@@ -13,6 +14,9 @@ public sealed class RespSession(long id, string peer, bool needsPassword, Bucket
 
     /// <summary>Where it comes from.</summary>
     public string Peer { get; } = peer;
+
+    /// <summary>Null unless it has come to the cluster port.</summary>
+    internal SlotClient? Slots { get; set; }
 
     public RespVersion Version { get; set; } = RespVersion.Resp2;
 
@@ -42,12 +46,16 @@ public sealed class RespSession(long id, string peer, bool needsPassword, Bucket
     /// <summary>What it has gathered for its next EXEC; null for nothing. Only for the connection's reader.</summary>
     internal RespTransaction? Transaction { get; set; }
 
+    /// <summary>The partitions whose keys are listed and counted for it; null for all.</summary>
+    internal IReadOnlySet<PartitionId>? Share() => Slots?.Directory.View()?.Share;
+
     /// <summary>RESET: as if it had just connected.</summary>
     public void Reset()
     {
         Version = RespVersion.Resp2;
         Transaction = null;
         Name = "";
+        if (Slots is not null) Slots = new SlotClient(Slots.Directory);
         Bucket = firstBucket ?? BucketName.Default;
         HasSelected = null;
         IsAuthenticated = !needsPassword;

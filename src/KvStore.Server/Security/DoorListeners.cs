@@ -1,5 +1,6 @@
 using System.Security.Authentication;
 using KvStore.Server.Resp;
+using KvStore.Server.Resp.Slots;
 using KvStore.Server.Settings;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -12,7 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace KvStore.Server.Security;
 
 /// <summary>
-/// Where the doors listen: both with TLS where there is a certificate, 1.2 or 1.3, else both without.
+/// Where the doors listen: all with TLS where there is a certificate, 1.2 or 1.3, else all without.
 /// <para>Invariants: no byte of a client reaches a door before its handshake is done; a handshake has ten seconds, and so many connections are open
 /// at most.</para>
 /// </summary>
@@ -31,24 +32,38 @@ internal static class DoorListeners
 
     public static void Open(KestrelServerOptions kestrel, DoorSettings doors, TlsSettings? tls)
     {
-        kestrel.Listen(doors.Resp.Endpoint, listen =>
-        {
-            listen.Protocols = HttpProtocols.None;
-            if (tls is not null) Secure(listen, tls, doors.Resp.MaxConnections + Margin);
-            listen.UseConnectionHandler<RespConnectionHandler>();
-        });
+        kestrel.Listen(doors.Resp.Endpoint, Redis);
         kestrel.Listen(doors.Http.Endpoint, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
             if (tls is not null) Secure(listen, tls, HttpConnections);
         });
+        if (doors.Resp.Cluster is not { } cluster) return;
+        var slots = kestrel.ApplicationServices.GetRequiredService<SlotDirectory>();
+        kestrel.Listen(cluster, listen =>
+        {
+            listen.Use(next => connection =>
+            {
+                connection.Features.Set(slots);
+                return next(connection);
+            });
+            Redis(listen);
+        });
+
+        void Redis(ListenOptions listen)
+        {
+            listen.Protocols = HttpProtocols.None;
+            if (tls is not null) Secure(listen, tls, doors.Resp.MaxConnections + Margin);
+            listen.UseConnectionHandler<RespConnectionHandler>();
+        }
     }
 
     /// <summary>Of the factories that there are Kestrel takes the last.</summary>
     public static void SpareDescriptors(IServiceCollection services, DoorSettings doors, TlsSettings? tls) =>
         services.AddSingleton<IConnectionListenerFactory>(provider => new SparingListeners(
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider), Descriptors.OfThisProcess(),
-            endpoint => tls is not null ? default(ReadOnlyMemory<byte>) : endpoint.Equals(doors.Resp.Endpoint) ? TooManyForRedis : TooManyForHttp,
+            endpoint => tls is not null ? default(ReadOnlyMemory<byte>)
+                : endpoint.Equals(doors.Resp.Endpoint) || endpoint.Equals(doors.Resp.Cluster) ? TooManyForRedis : TooManyForHttp,
             provider.GetRequiredService<ILogger<SparingListeners>>()));
 
     private static void Secure(ListenOptions listen, TlsSettings tls, int most)

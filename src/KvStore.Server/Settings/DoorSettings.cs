@@ -39,6 +39,7 @@ public sealed record DoorSettings(RespDoorSettings Resp, HttpDoorSettings Http, 
             Public = Public(reader, respDoor),
             Bucket = Bucket(reader, $"{respDoor}.bucket"),
         };
+        resp = WithClusterPort(reader, resp);
         var http = new HttpDoorSettings(Endpoint(reader, httpDoor), reader.Text($"{httpDoor}.password")) { Public = Public(reader, httpDoor) };
         var isInsecure = reader.Flag(Escape);
         var exposed = new List<string>();
@@ -58,21 +59,37 @@ public sealed record DoorSettings(RespDoorSettings Resp, HttpDoorSettings Http, 
             else reader.Mistake($"{ConsoleHost}.host", $"{console.Address} is not loopback, and the console has no TLS. Use 127.0.0.1 or ::1, and connect with "
                 + $"ssh or from inside the container. If a firewall or a private network keeps others out, you can set {Escape} = on");
         }
-        CheckPorts(reader, resp.Endpoint, http.Endpoint);
+        List<(string, IPEndPoint)> ports = [($"{respDoor}.port", resp.Endpoint), ($"{httpDoor}.port", http.Endpoint)];
+        if (resp.Cluster is { } cluster) ports.Add(($"{respDoor}.cluster.port", cluster));
+        CheckPorts(reader, ports);
         return new DoorSettings(resp, http, console) { Exposed = exposed };
     }
 
-    /// <summary>No two may listen at one place. The console may want another's: it does without then.</summary>
-    private static void CheckPorts(SettingsReader reader, IPEndPoint resp, IPEndPoint http)
+    /// <summary>It has the host, the password and the TLS of the Redis port, and so is as safe.</summary>
+    private static RespDoorSettings WithClusterPort(SettingsReader reader, RespDoorSettings resp)
     {
-        const string respPort = $"{Section}.resp.port", httpPort = $"{Section}.http.port", remoting = "akka.remote.dot-netty.tcp";
-        if (reader.AreGood(respPort, httpPort) && Meet(resp, http)) reader.Mistake(httpPort, $"{http.Port} is also {respPort}. Give each its own port");
+        const string section = $"{Section}.resp.cluster";
+        var (port, outside) = (reader.Int($"{section}.port", 0, IPEndPoint.MaxPort), Public(reader, section));
+        return reader.Flag($"{section}.enabled")
+            ? resp with { Cluster = new IPEndPoint(resp.Endpoint.Address, port), ClusterPublic = outside with { Host = outside.Host ?? resp.Public.Host } }
+            : resp;
+    }
+
+    /// <summary>No two may listen at one place. The console may want another's: it does without then.</summary>
+    private static void CheckPorts(SettingsReader reader, List<(string Path, IPEndPoint At)> doors)
+    {
+        const string remoting = "akka.remote.dot-netty.tcp";
+        foreach (var (place, (path, door)) in doors.Index())
+        {
+            foreach (var other in doors.Take(place).Where(other => reader.AreGood(other.Path, path) && Meet(other.At, door)))
+                reader.Mistake(path, $"{door.Port} is also {other.Path}. Give each its own port");
+        }
         if (!ushort.TryParse(reader.OfTheRuntime($"{remoting}.port"), NumberStyles.None, CultureInfo.InvariantCulture, out var port)) return;
         // What another name stands for is found out when remoting starts.
         var host = reader.OfTheRuntime($"{remoting}.hostname") is { Length: > 0 } given ? given : "0.0.0.0";
         if (!IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address)) return;
         var nodes = new IPEndPoint(address, port);
-        foreach (var (path, door) in ((string, IPEndPoint)[])[(respPort, resp), (httpPort, http)])
+        foreach (var (path, door) in doors)
             if (reader.AreGood(path) && Meet(door, nodes)) reader.Mistake(path, $"{port} is also {remoting}.port. Give each its own port");
     }
 
@@ -118,6 +135,12 @@ public sealed record DoorSettings(RespDoorSettings Resp, HttpDoorSettings Http, 
 /// <summary>Section <c>kv-store.doors.resp</c>.</summary>
 public sealed record RespDoorSettings(IPEndPoint Endpoint, int MaxConnections, string Password)
 {
+    /// <summary>Where clients of Redis Cluster come in; null when they don't.</summary>
+    public IPEndPoint? Cluster { get; init; }
+
+    /// <summary>Where that is reached from outside.</summary>
+    public PublicAddress ClusterPublic { get; init; } = PublicAddress.None;
+
     /// <summary>The bucket in which connections begin.</summary>
     public BucketName Bucket { get; init; } = BucketName.Default;
 

@@ -110,12 +110,16 @@ internal static class GossipFields
         writer.Count(beat.Description.Level);
         writer.Text(beat.Description.Redis);
         writer.Text(beat.Description.Http);
+        writer.Text(beat.Description.RedisCluster);
     }
 
     private static Heartbeat Heartbeat(this ref WireReader reader) => new(
         reader.Node(), (uint)reader.Number(uint.MaxValue), reader.Number(), reader.Text(), reader.Epoch(), reader.Byte(),
         reader.List(Core.Membership.Heartbeat.MaxSuspects, NodeId.Size, static (ref WireReader source) => source.Node()))
     {
-        Description = new NodeDescription { Level = reader.Count(RingLevel.Most), Redis = reader.Text(), Http = reader.Text() },
+        Description = new NodeDescription
+        {
+            Level = reader.Count(RingLevel.Most), Redis = reader.Text(), Http = reader.Text(), RedisCluster = reader.HasMore ? reader.Text() : "",
+        },
     };
 }

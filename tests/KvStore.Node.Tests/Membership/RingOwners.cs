@@ -119,6 +119,8 @@ internal sealed class RingOwners : IDisposable
             Ref = _system.ActorOf(RingOwnerActor.Props(new RingOwnerContext(self, 1, this, Ring, new CurrentReachability())
             {
                 First = first,
+                // Or a lone owner would raise the level at a moment of its own, between the epochs that a test counts.
+                Highest = RingLevel.First,
                 Founds = !all._lost.Contains(self.Id),
                 Seeds = first is null ? [PlaceOf(Id(1))] : [],
                 TickInterval = TimeSpan.FromMilliseconds(30),

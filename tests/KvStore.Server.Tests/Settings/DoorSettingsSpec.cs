@@ -41,6 +41,7 @@ public sealed class DoorSettingsSpec
     [Theory]
     [InlineData("kv-store.doors { resp.port = 7000, http.port = 7000 }", "kv-store.doors.http.port: 7000 is also kv-store.doors.resp.port")]
     [InlineData("kv-store.doors.resp.port = 4053", "kv-store.doors.resp.port: 4053 is also akka.remote.dot-netty.tcp.port")]
+    [InlineData("kv-store.doors.resp.cluster { enabled = on, port = 6380 }", "kv-store.doors.resp.cluster.port: 6380 is also kv-store.doors.resp.port")]
     [InlineData("akka.remote.dot-netty.tcp { hostname = \"\", port = 8080 }", "kv-store.doors.http.port: 8080 is also akka.remote.dot-netty.tcp.port")]
     public void One_port_is_not_given_to_two(string settings, string mistake) =>
         Assert.StartsWith(mistake, Assert.Single(Assert.Throws<SettingsException>(() => Read(settings)).Mistakes), StringComparison.Ordinal);

@@ -17,12 +17,12 @@ internal static class ConfigCommand
         if (arguments.Count == 1) return Arguments.WrongNumber("CONFIG|GET");
         var patterns = arguments.Skip(1).Select(pattern => Encoding.Latin1.GetBytes(Arguments.Word(pattern).ToLowerInvariant())).ToList();
         if (patterns.Exists(pattern => pattern.Length > GlobPattern.MaxBytes)) return Arguments.PatternTooLong;
-        return new RespReply.Map([.. Parameters(door)
+        return new RespReply.Map([.. Parameters(door, request.Session)
             .Where(parameter => patterns.Exists(pattern => GlobPattern.Matches(pattern, Encoding.ASCII.GetBytes(parameter.Name))))
             .Select(parameter => KeyValuePair.Create(RespReply.OfText(parameter.Name), RespReply.OfText(parameter.Value)))]);
     }
 
-    private static IEnumerable<(string Name, string Value)> Parameters(RespDoor door) =>
+    private static IEnumerable<(string Name, string Value)> Parameters(RespDoor door, RespSession session) =>
     [
         ("databases", "1"),
         ("maxclients", door.Connections.Max.ToString(CultureInfo.InvariantCulture)),
@@ -30,7 +30,7 @@ internal static class ConfigCommand
         ("maxmemory", "0"), ("maxmemory-policy", "noeviction"), ("timeout", "0"),
         // Every node takes writes, and each is in the log before it is answered; there are no snapshots and no messages about keys.
         ("replica-read-only", "no"), ("slave-read-only", "no"), ("appendonly", "yes"), ("save", ""), ("notify-keyspace-events", ""),
-        ("cluster-enabled", "no"),
+        ("cluster-enabled", session.Slots is null ? "no" : "yes"),
         // Off, both: SLOWLOG and LATENCY are always empty.
         ("slowlog-log-slower-than", "-1"), ("latency-monitor-threshold", "0"),
     ];

@@ -104,6 +104,9 @@ internal static class ConnectionCommands
     {
         if (!Core.Identity.BucketName.TryCreate(Arguments.Text(request.Arguments[0]), out var name, out var wrong))
             return new RespReply.Error("ERR", $"{wrong} Nothing was changed.");
+        // Its client opens further connections by itself, and those would be in another bucket than this one.
+        if (request.Session.Slots is not null && name != request.Bucket)
+            return new RespReply.Error("ERR", $"the cluster port has one bucket, '{request.Bucket}'; nothing was changed. Use the Redis port for others.");
         if (!door.Spaces.Bucket(name).TryGet(out _, out var problem)) return Arguments.Error(problem);
         (request.Session.Bucket, request.Session.HasSelected) = (name, true);
         return RespReply.Ok;

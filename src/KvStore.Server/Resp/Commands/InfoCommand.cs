@@ -19,8 +19,8 @@ internal static class InfoCommand
     {
         var wanted = request.Arguments.Select(Arguments.Word).ToHashSet();
         var (counting, isNamed) = (door.Spaces.Counting, wanted.Contains("KEYSPACE"));
-        if (!(isNamed || RespDoor.IsEverything(wanted)) || !counting.IsOffered) return door.Info(wanted);
-        return door.Info(wanted, await counting.Estimate(request.Bucket, isNamed ? AskedByName : InPassing) switch
+        if (!(isNamed || RespDoor.IsEverything(wanted)) || !counting.IsOffered) return door.Info(request.Session, wanted);
+        return door.Info(request.Session, wanted, await counting.Estimate(request.Bucket, isNamed ? AskedByName : InPassing, request.Session.Share()) switch
         {
             null => null,
             { Keys: 0 } => [],

@@ -55,24 +55,27 @@ internal static class ListingCommands
             Add(found, keys, pattern);
             for (var i = before; i < found.Count; i++) bytes += found[i].Size;
             return !IsTooMuch();
-        }, request.Cancelled);
+        }, request.Cancelled, request.Session.Share());
         return problem is not null ? Arguments.Error(problem) : IsTooMuch() ? TooMany : new RespReply.Array(found);
     }
 
     private static async ValueTask<RespAnswer> Count(KeyListing listing, RespRequest request) =>
-        (await listing.Count(request.Bucket, request.Cancelled)).TryGet(out var count, out var problem) ? Arguments.Integer(count) : Arguments.Error(problem);
+        (await listing.Count(request.Bucket, request.Cancelled, request.Session.Share())).TryGet(out var count, out var problem)
+            ? Arguments.Integer(count)
+            : Arguments.Error(problem);
 
     private static async ValueTask<RespAnswer> Scan(KeyListing listing, RespRequest request)
     {
         if (!ScanOptions.Parse(request.Arguments).TryGet(out var options, out var problem)) return Arguments.Error(problem);
         var found = new List<RespReply>();
-        ScanPosition? next = options.From;
+        var share = request.Session.Share();
+        var next = listing.Within(share, options.From);
         for (var pages = 0; next is { } from && found.Count < options.Count && pages < PagesOfScan; pages++)
         {
             if (!(await listing.Page(request.Bucket, from, options.Count, request.Cancelled)).TryGet(out var page, out problem))
                 return Arguments.Error(problem);
             if (options.IsOfStrings) Add(found, page.Keys, options.Pattern);
-            next = page.Next;
+            next = listing.Within(share, page.Next);
         }
         return new RespReply.Array([RespReply.OfText((next ?? ScanPosition.Start).ToString()), new RespReply.Array(found)]);
     }

@@ -1,10 +1,11 @@
 using KvStore.Commands;
+using KvStore.Server.Resp.Slots;
 
 namespace KvStore.Server.Resp.Commands;
 
 /// <summary>
-/// What clients ask to find out whether there are other servers to talk to. To them each node is a redis-server by itself that takes reads and writes: where
-/// a key lives is the node's affair.
+/// What clients ask to find out whether there are other servers to talk to. At the Redis port each node is a redis-server by itself, at the cluster port a
+/// master of a Redis Cluster. It takes two ports: StackExchange.Redis asks CLUSTER NODES unbidden, and after an answer refuses MGET across slots.
 /// </summary>
 internal static class TopologyCommands
 {
@@ -15,12 +16,22 @@ internal static class TopologyCommands
 
     public static IEnumerable<RespCommandInfo> All() =>
     [
-        Plain("CLUSTER", -2, "There are no hash slots: answered as by a redis-server outside of a Redis Cluster.", NoCluster),
-        Plain("READONLY", 1, "As CLUSTER.", NoCluster),
-        Plain("READWRITE", 1, "As CLUSTER.", NoCluster),
-        Plain("ROLE", 1, "master, without replicas: every node takes reads and writes.", Role),
+        Plain("CLUSTER", -2, ClusterCommand.Summary, CommandFlags.Fast,
+            request => request.Session.Slots is { } client ? ClusterCommand.Execute(client.Directory, request.Arguments) : NoCluster),
+        Switch("READONLY", "At the cluster port: this connection's reads are never answered with MOVED.", client => client.ReadsHere = true),
+        Switch("READWRITE", "At the cluster port: ends READONLY.", client => client.ReadsHere = false),
+        Switch("ASKING", "At the cluster port: the next command is not answered with MOVED.", client => client.IsAsking = true),
+        Plain("ROLE", 1, "master, without replicas: every node takes reads and writes.", CommandFlags.Fast, _ => Role),
     ];
 
-    private static RespCommandInfo Plain(string name, int arity, string summary, RespReply answer) =>
-        new(name, arity, KeyRange.None, CommandFlags.Fast, Fidelity.Exact, Fidelity.Exact, summary, _ => ValueTask.FromResult<RespAnswer>(answer));
+    private static RespCommandInfo Switch(string name, string summary, Action<SlotClient> change) =>
+        Plain(name, 1, summary, CommandFlags.Fast | CommandFlags.ChangesSession, request =>
+        {
+            if (request.Session.Slots is not { } client) return NoCluster;
+            change(client);
+            return RespReply.Ok;
+        });
+
+    private static RespCommandInfo Plain(string name, int arity, string summary, CommandFlags flags, Func<RespRequest, RespReply> execute) =>
+        new(name, arity, KeyRange.None, flags, Fidelity.Exact, Fidelity.Exact, summary, request => ValueTask.FromResult<RespAnswer>(execute(request)));
 }

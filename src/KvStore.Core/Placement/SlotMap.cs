@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Placement;
+
+/// <summary>
+/// Which node clients of Redis Cluster are to ask for each slot of one bucket: the first of its partition's preference list that takes such clients.
+/// <para>Immutable; any thread.</para>
+/// Invariants: (1) every slot has a node; (2) nodes that agree on the ring and on who is there have the same map.
+/// </summary>
+public sealed class SlotMap
+{
+    private readonly ImmutableArray<NodeId> _homes;
+
+    /// <param name="ring">The ring in force.</param>
+    /// <param name="bucket">Whose keys. Where it is placed by key, slots only spread the clients.</param>
+    /// <param name="serving">The nodes that can be reached and take such clients; one at least.</param>
+    public SlotMap(Ring ring, BucketName bucket, IReadOnlySet<NodeId> serving)
+    {
+        PartitionId? only = ring.Buckets.Find(bucket)?.Placement == KeyPlacement.Together ? ring.PartitionOf(HashSlot.StartOf(HashSlot.Of(bucket))) : null;
+        var lastResort = serving.Min();
+        _homes =
+        [
+            .. ring.Partitions.Select(partition => ring.PreferenceList(only ?? partition, ring.Replicas))
+                .Select(list => list.WriteTargets.Concat(list.Fallbacks).FirstOrDefault(serving.Contains, lastResort)),
+        ];
+    }
+
+    private int SlotsOfPartition => HashSlot.Count / _homes.Length;
+
+    public NodeId HomeOf(int slot) => _homes[slot / SlotsOfPartition];
+
+    /// <summary>The partitions whose keys a node lists. Clients ask every node, and must get each key once.</summary>
+    public IReadOnlySet<PartitionId> ShareOf(NodeId node) =>
+        Enumerable.Range(0, _homes.Length).Where(index => _homes[index] == node).Select(index => new PartitionId(index)).ToHashSet();
+
+    /// <summary>All slots in order, neighbours with one home joined.</summary>
+    public IEnumerable<(int First, int Last, NodeId Home)> Ranges()
+    {
+        for (int first = 0, next = 1; next <= _homes.Length; next++)
+        {
+            if (next < _homes.Length && _homes[next] == _homes[first])
+                continue;
+            yield return (first * SlotsOfPartition, next * SlotsOfPartition - 1, _homes[first]);
+            first = next;
+        }
+    }
+}

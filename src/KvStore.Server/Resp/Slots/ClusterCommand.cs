@@ -1,0 +1,86 @@
+using System.Globalization;
+using System.Text;
+using KvStore.Core.Placement;
+
+namespace KvStore.Server.Resp.Slots;
+
+/// <summary>
+/// CLUSTER at the cluster port, in the forms of Redis 7. Each node is a master without replicas. One that is out of reach is left out: its slots are
+/// another's already, and clients would wait for it when they connect.
+/// </summary>
+internal static class ClusterCommand
+{
+    public const string Summary = "At the cluster port: SLOTS, SHARDS, NODES, MYID, KEYSLOT, INFO. Elsewhere as by a redis-server outside of a Redis Cluster.";
+
+    private static readonly RespReply.Error NoAddress = new("CLUSTERDOWN",
+        "this node has no address to tell clients; nothing was done. If that lasts, set kv-store.doors.resp.cluster.public-address");
+
+    public static RespReply Execute(SlotDirectory directory, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+    {
+        var word = Arguments.Word(arguments[0]);
+        Func<SlotView, RespReply>? answer = word switch
+        {
+            "SLOTS" => Slots,
+            "SHARDS" => Shards,
+            "NODES" => Nodes,
+            "INFO" => Info,
+            "MYID" => view => RespReply.OfText(view.Self.Name),
+            "KEYSLOT" => _ => Arguments.Integer(HashSlot.Of(arguments[1].Span)),
+            "HELP" => _ => List(new RespReply.Simple($"CLUSTER: {Summary}")),
+            _ => null,
+        };
+        if (answer is null)
+            return new RespReply.Error("ERR", "unknown subcommand; nothing was done. Try CLUSTER HELP. Nodes are added and removed with kv.");
+        if (arguments.Count != (word == "KEYSLOT" ? 2 : 1)) return Arguments.WrongNumber($"CLUSTER|{word}");
+        return directory.View() is { } current ? answer(current) : NoAddress;
+    }
+
+    private static RespReply.Array Slots(SlotView view) => List(
+        from range in view.Map.Ranges()
+        let home = view.HomeOf(range.First)
+        select List(
+            Arguments.Integer(range.First), Arguments.Integer(range.Last),
+            List(RespReply.OfText(home.Host), Arguments.Integer(home.Port), RespReply.OfText(home.Name), Map())));
+
+    private static RespReply.Array Shards(SlotView view)
+    {
+        var ranges = view.Map.Ranges().ToLookup(range => range.Home);
+        return List(view.Nodes.Select(node => Map(
+            ("slots", List(ranges[node.Id].SelectMany(range => new[] { Arguments.Integer(range.First), Arguments.Integer(range.Last) }))),
+            ("nodes", List(Map(
+                ("id", RespReply.OfText(node.Name)), ("port", Arguments.Integer(node.Port)), ("ip", RespReply.OfText(node.Host)),
+                ("endpoint", RespReply.OfText(node.Host)), ("role", RespReply.OfText("master")), ("replication-offset", RespReply.Zero),
+                ("health", RespReply.OfText("online"))))))));
+    }
+
+    private static RespReply.Verbatim Nodes(SlotView view)
+    {
+        var (ranges, text) = (view.Map.Ranges().ToLookup(range => range.Home), new StringBuilder());
+        foreach (var node in view.Nodes)
+        {
+            var flags = node == view.Self ? "myself,master" : "master";
+            text.Append(CultureInfo.InvariantCulture, $"{node.Name} {node.Address}@0 {flags} - 0 0 {view.Epoch.Number} connected");
+            foreach (var range in ranges[node.Id]) text.Append(CultureInfo.InvariantCulture, $" {range.First}-{range.Last}");
+            text.Append('\n');
+        }
+        return new RespReply.Verbatim(text.ToString());
+    }
+
+    private static RespReply.Verbatim Info(SlotView view) => new(string.Create(CultureInfo.InvariantCulture, $"""
+        cluster_state:ok
+        cluster_slots_assigned:{HashSlot.Count}
+        cluster_slots_ok:{HashSlot.Count}
+        cluster_slots_pfail:0
+        cluster_slots_fail:0
+        cluster_known_nodes:{view.Nodes.Count}
+        cluster_size:{view.Map.Ranges().DistinctBy(range => range.Home).Count()}
+        cluster_current_epoch:{view.Epoch.Number}
+        cluster_my_epoch:{view.Epoch.Number}
+
+        """).ReplaceLineEndings("\r\n"));
+
+    private static RespReply.Array List(params IEnumerable<RespReply> items) => new([.. items]);
+
+    private static RespReply.Map Map(params (string Name, RespReply Value)[] entries) =>
+        new([.. entries.Select(entry => KeyValuePair.Create(RespReply.OfText(entry.Name), entry.Value))]);
+}

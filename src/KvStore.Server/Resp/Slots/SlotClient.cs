@@ -1,0 +1,23 @@
+namespace KvStore.Server.Resp.Slots;
+
+/// <summary>What a connection to the cluster port has beyond others. Owner: that connection's reader.</summary>
+internal sealed class SlotClient(SlotDirectory directory)
+{
+    public SlotDirectory Directory => directory;
+
+    /// <summary>READONLY: its reads are carried out here, wherever their keys are at home.</summary>
+    public bool ReadsHere { get; set; }
+
+    /// <summary>ASKING: so is its next command.</summary>
+    public bool IsAsking { get; set; }
+
+    /// <summary>What to answer in place of its next command; null to carry that out here. The first key decides.</summary>
+    public RespReply.Error? Redirect(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments, bool isInTransaction)
+    {
+        // A transaction stays whole: were its WATCH alone sent on, what is on its way behind that would run unguarded.
+        var stays = isInTransaction || info.Name == "WATCH" || IsAsking || (ReadsHere && info.Has(CommandFlags.ReadOnly));
+        IsAsking = false;
+        var first = info.KeysAmong(arguments).First;
+        return stays || first == 0 || first > arguments.Count ? null : directory.Redirect(arguments[first - 1].Span);
+    }
+}

@@ -1,0 +1,19 @@
+using System.Globalization;
+using KvStore.Core.Identity;
+
+namespace KvStore.Server.Resp.Slots;
+
+/// <summary>A node as clients of Redis Cluster are told of it. They get an IPv6 address without brackets, as from Redis.</summary>
+internal sealed record SlotNode(NodeId Id, string Host, int Port)
+{
+    /// <summary>Redis's ids have 40 digits.</summary>
+    public string Name => $"{Id}00000000";
+
+    public string Address => string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
+
+    /// <summary>Null for a node that has announced no HOST:PORT.</summary>
+    public static SlotNode? Of(NodeId id, string? announced) =>
+        announced?.LastIndexOf(':') is > 0 and var colon && ushort.TryParse(announced.AsSpan(colon + 1), CultureInfo.InvariantCulture, out var port)
+            ? new SlotNode(id, announced[..colon].Trim('[', ']'), port)
+            : null;
+}

@@ -1,0 +1,35 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Server.Resp.Slots;
+
+/// <summary>The cluster as this node shows it to clients of Redis Cluster, for as long as neither the ring nor who is there changes. Immutable.</summary>
+internal sealed class SlotView
+{
+    private readonly Dictionary<NodeId, SlotNode> _byId;
+
+    /// <param name="ring">The ring in force.</param>
+    /// <param name="bucket">The port's.</param>
+    /// <param name="nodes">Those that take such clients now.</param>
+    /// <param name="self">This one, which is among them.</param>
+    public SlotView(Ring ring, BucketName bucket, IReadOnlyList<SlotNode> nodes, NodeId self)
+    {
+        _byId = nodes.ToDictionary(node => node.Id);
+        (Epoch, Nodes, Self) = (ring.Epoch, nodes, _byId[self]);
+        Map = new SlotMap(ring, bucket, _byId.Keys.ToHashSet());
+        Share = Map.ShareOf(self);
+    }
+
+    public RingEpoch Epoch { get; }
+
+    public IReadOnlyList<SlotNode> Nodes { get; }
+
+    public SlotNode Self { get; }
+
+    public SlotMap Map { get; }
+
+    /// <summary>The partitions whose keys this node lists and counts.</summary>
+    public IReadOnlySet<PartitionId> Share { get; }
+
+    public SlotNode HomeOf(int slot) => _byId[Map.HomeOf(slot)];
+}

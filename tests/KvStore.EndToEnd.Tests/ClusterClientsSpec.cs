@@ -1,0 +1,98 @@
+using System.Diagnostics;
+using System.Net;
+using StackExchange.Redis;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>StackExchange.Redis, ioredis and redis-py in cluster mode. Each is told of one node, connects once, and counts its keys up in rounds.</summary>
+public sealed class ClusterClientsSpec
+{
+    private const string Settings = "kv-store { doors.resp.cluster.enabled = on, cluster.partitions = 64 }";
+    private const int KeysOfEach = 32;
+    private static readonly RedisKey[] Keys = [.. Enumerable.Range(0, KeysOfEach).Select(i => (RedisKey)$"dotnet:{i}")];
+
+    [Fact]
+    public async Task They_follow_a_node_that_joins_and_one_that_is_killed_while_the_Redis_port_stays_as_it_was()
+    {
+        await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(ClusterClientsSpec)), Settings);
+        await UntilAllKnow(group);
+        using var ioredis = new Script("node", "artifacts/real-clients/cluster.mjs", group[1].ClusterPort);
+        using var python = new Script("/usr/bin/python3", "tests/KvStore.EndToEnd.Tests/RealClients/cluster.py", group[1].ClusterPort);
+        await using var dotnet = await Connect(group[1].ClusterPort);
+        var rounds = 0;
+        Assert.True(await RoundFindsAll());
+
+        var fourth = group.Join(Settings);
+        await RingChanges.UntilStaged(group[1].Door);
+        await RingChanges.Commit(group[1].Door);
+        await fourth.UntilReady();
+        await UntilAllKnow(group);
+        await Waiting.Until(RoundFindsAll, "all clients have found the new node");
+        await RingChanges.UntilSettled(group[1].Door);
+
+        await group[2].Kill();
+        await UntilAllKnow(group);
+        await Waiting.Until(RoundFindsAll, "all clients do without the dead node");
+
+        var servers = Ports(group).Select(port => dotnet.GetServer(IPAddress.Loopback, port)).ToList();
+        var listed = await servers.ToAsyncEnumerable().SelectMany(server => server.KeysAsync(pattern: "dotnet:*")).Select(key => $"{key}").ToListAsync();
+        Assert.Equal(Keys.Select(key => $"{key}").Order(), listed.Order());
+        Assert.Equal(3 * KeysOfEach, (await Task.WhenAll(servers.Select(server => server.ExecuteAsync("KEYS", "*")))).Sum(keys => keys.Length));
+        Assert.Equal(3 * KeysOfEach, (await Task.WhenAll(servers.Select(server => server.DatabaseSizeAsync()))).Sum());
+
+        await using var plain = await Connect(group[3].Ports.Resp);
+        Assert.All(await plain.GetDatabase().StringGetAsync(Keys), count => Assert.Equal(rounds, (int)count));
+
+        async Task<bool> RoundFindsAll()
+        {
+            rounds++;
+            var said = await Task.WhenAll(Round(dotnet.GetDatabase()), ioredis.Round(), python.Round());
+            Assert.All(said, line => Assert.True(line.StartsWith($"{rounds} at ", StringComparison.Ordinal), $"round {rounds}: {line}"));
+            return said.All(line => line == $"{rounds} at {string.Join(',', Ports(group))}");
+        }
+    }
+
+    private static List<int> Ports(NodeGroup group) => [.. group.Nodes.Where(node => node.IsRunning).Select(node => node.ClusterPort)];
+
+    private static async Task UntilAllKnow(NodeGroup group)
+    {
+        var running = group.Nodes.Where(node => node.IsRunning).ToList();
+        foreach (var node in running)
+        {
+            await Waiting.Until(
+                async () => (await Programs.RedisCli(node.ClusterPort, "CLUSTER", "NODES")).Output.Count('@') == running.Count, "a node knows who is there");
+        }
+    }
+
+    private static Task<ConnectionMultiplexer> Connect(int port) =>
+        ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},allowAdmin=true,defaultDatabase=0,connectTimeout=60000,syncTimeout=60000");
+
+    private static async Task<string> Round(IDatabase database)
+    {
+        var counts = await Task.WhenAll(Keys.Select(key => database.StringIncrementAsync(key)));
+        var homes = await Task.WhenAll(Keys.Select(key => database.IdentifyEndpointAsync(key)));
+        return $"{string.Join(',', counts.Distinct())} at {string.Join(',', homes.Select(home => ((IPEndPoint)home!).Port).Distinct().Order())}";
+    }
+
+    /// <summary>A client in another language, which makes a round for each line that it is sent.</summary>
+    private sealed class Script(string program, string file, int port) : IDisposable
+    {
+        private readonly Process _process = Process.Start(new ProcessStartInfo(program, [Path.Combine(Programs.Root, file), $"{port}", $"{KeysOfEach}"])
+        {
+            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+        })!;
+
+        /// <summary>What it prints, or why it has ended.</summary>
+        public async Task<string> Round()
+        {
+            await _process.StandardInput.WriteLineAsync();
+            return await _process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(2)) ?? await _process.StandardError.ReadToEndAsync();
+        }
+
+        public void Dispose()
+        {
+            _process.Kill();
+            _process.Dispose();
+        }
+    }
+}

@@ -1,0 +1,135 @@
+using System.Text;
+using KvStore.Commands;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Server.Resp;
+using KvStore.Server.Resp.Commands;
+using KvStore.Server.Resp.Slots;
+
+namespace KvStore.Server.Tests.Resp.Slots;
+
+/// <summary>A connection to the cluster port of node A. The ring, who is there and the time are the test's.</summary>
+public sealed class ClusterPortSpec
+{
+    private static readonly NodeId A = new(1, 1), B = new(2, 2), C = new(3, 3);
+    private static readonly string[] Keys = [.. Enumerable.Range(0, 500).Select(i => $"k{i}")];
+    private static readonly RespCommandTable Table = new(
+        [.. TopologyCommands.All(), OfKey("WATCH", CommandFlags.Fast), OfKey("GET", CommandFlags.ReadOnly), OfKey("DEL", CommandFlags.Write)]);
+
+    private readonly Dictionary<NodeId, string> _there = new() { [A] = "a:1", [B] = "[::1]:2", [C] = "c:3" };
+    private readonly Clock _clock = new();
+    private readonly RespSession _session = new(1, "test", needsPassword: false);
+    private readonly SlotDirectory _directory;
+    private Ring _ring = Placed(KeyPlacement.Tag);
+
+    public ClusterPortSpec()
+    {
+        _directory = new SlotDirectory(A, BucketName.Default, () => _ring, _there.GetValueOrDefault, _clock);
+        _session.Slots = new SlotClient(_directory);
+    }
+
+    private string KeyOfB => Keys.First(key => Owners(key).Take(2).SequenceEqual([B, C]));
+
+    [Theory]
+    [InlineData(KeyPlacement.Tag)]
+    [InlineData(KeyPlacement.Together)]
+    public void Each_slot_is_once_with_the_first_owner_of_its_keys_that_is_there(KeyPlacement placement)
+    {
+        _ring = Placed(placement);
+        foreach (var away in new[] { NodeId.None, B, C })
+        {
+            _there.Remove(away);
+            var map = _directory.View()!.Map;
+            Assert.Equal(Enumerable.Range(0, HashSlot.Count), map.Ranges().SelectMany(range => Enumerable.Range(range.First, range.Last - range.First + 1)));
+            Assert.All(Keys, key => Assert.Equal(Owners(key).First(_there.ContainsKey), map.Ranges().First(range => range.Last >= SlotOf(key)).Home));
+            Assert.Equal(_ring.Partitions, _there.Keys.SelectMany(map.ShareOf).OrderBy(partition => partition.Value));
+        }
+    }
+
+    [Fact]
+    public async Task A_client_is_sent_on_once_things_have_settled_and_never_to_a_node_that_is_away()
+    {
+        Assert.Equal("OK", await Ask($"GET {KeyOfB}"));
+        _clock.Now += SlotDirectory.Settles;
+        Assert.Equal($"MOVED {SlotOf(KeyOfB)} ::1:2", await Ask($"GET {KeyOfB}"));
+        Assert.Equal("OK", await Ask($"GET {Keys.First(key => Owners(key).First() == A)}"));
+        _there.Remove(B);
+        Assert.Equal("OK", await Ask($"GET {KeyOfB}"));
+        _clock.Now += SlotDirectory.Settles;
+        Assert.Equal($"MOVED {SlotOf(KeyOfB)} c:3", await Ask($"GET {KeyOfB}"));
+    }
+
+    [Theory]
+    [InlineData("DEL k,WATCH k", "MOVED OK")]
+    [InlineData("ASKING,DEL k,DEL k", "OK OK MOVED")]
+    [InlineData("READONLY,GET k,DEL k,GET k,READWRITE,GET k", "OK OK MOVED OK OK MOVED")]
+    public async Task A_client_can_ask_to_stay(string commands, string answers)
+    {
+        _directory.View();
+        _clock.Now += SlotDirectory.Settles;
+        foreach (var (command, answer) in commands.Replace("k", KeyOfB, StringComparison.Ordinal).Split(',').Zip(answers.Split(' ')))
+            Assert.Equal(answer, (await Ask(command)).Split(' ')[0]);
+    }
+
+    [Theory]
+    [InlineData("SLOTS", "[[0 16383 [a 1 ID {}]]]")]
+    [InlineData("SHARDS", "[{slots [0 16383] nodes [{id ID port 1 ip a endpoint a role master replication-offset 0 health online}]}]")]
+    [InlineData("NODES", "ID a:1@0 myself,master - 0 0 1 connected 0-16383\n")]
+    [InlineData("myid", "ID")]
+    [InlineData("INFO", "cluster_state:ok\r\ncluster_slots_assigned:16384\r\n")]
+    [InlineData("KEYSLOT a{foo}", "12182")]
+    [InlineData("KEYSLOT", "ERR wrong number of arguments for 'cluster|keyslot' command")]
+    [InlineData("FAILOVER", "ERR unknown subcommand")]
+    public async Task CLUSTER_answers_in_the_forms_of_Redis_and_leaves_out_nodes_without_the_port(string words, string expected)
+    {
+        _there[B] = _there[C] = "";
+        Assert.StartsWith(expected.Replace("ID", $"{A}".PadRight(40, '0'), StringComparison.Ordinal), await Ask($"CLUSTER {words}"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_without_an_address_says_what_to_set()
+    {
+        _there[A] = "";
+        Assert.EndsWith("set kv-store.doors.resp.cluster.public-address", await Ask("CLUSTER SLOTS"), StringComparison.Ordinal);
+    }
+
+    private static Ring Placed(KeyPlacement placement) => RingPlanner.Create(
+        new ClusterId(1, 1), new[] { A, B, C }.Select(node => RingMember.Of(node, $"{node}:1")), 64,
+        buckets: new BucketCatalogue([BucketDefinition.Default(3) with { Placement = placement }], []));
+
+    private static RespCommandInfo OfKey(string name, CommandFlags flags) =>
+        new(name, 2, new KeyRange(1, 1, 1), flags, Fidelity.Exact, Fidelity.Exact, "", _ => ValueTask.FromResult<RespAnswer>(RespReply.Ok));
+
+    private static int SlotOf(string key) => HashSlot.Of(Key.Of(key).Span);
+
+    private static string Text(RespReply reply) => reply switch
+    {
+        RespReply.Array list => $"[{string.Join(' ', list.Items.Select(Text))}]",
+        RespReply.Map map => $"{{{string.Join(' ', map.Entries.Select(entry => $"{Text(entry.Key)} {Text(entry.Value)}"))}}}",
+        RespReply.Bulk bulk => Arguments.Text(bulk.Bytes),
+        RespReply.Integer number => $"{number.Value}",
+        RespReply.Error error => $"{error.Code} {error.Text}",
+        RespReply.Verbatim text => text.Text,
+        _ => Assert.IsType<RespReply.Simple>(reply).Text,
+    };
+
+    private IEnumerable<NodeId> Owners(string key) => _ring.PreferenceList(new BucketKey(BucketName.Default, Key.Of(key)), 3).WriteTargets;
+
+    private async Task<string> Ask(string line)
+    {
+        var words = line.Split(' ');
+        var command = new RespCommand(words[0], [.. words[1..].Select(word => (ReadOnlyMemory<byte>)Encoding.ASCII.GetBytes(word))]);
+        if (Table.Admit(command, _session, out var refused) is not { } info) return Text(refused!);
+        return Text((await info.Execute(new RespRequest(_session, BucketName.Default, command.Name, command.Arguments, default))).Reply);
+    }
+
+    private sealed class Clock : TimeProvider
+    {
+        public TimeSpan Now { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Now.Ticks;
+    }
+}
