@@ -40,12 +40,11 @@ public sealed partial class LayeringSpec
             "A new project needs a row in LayeringSpec and in ARCHITECTURE.md:");
 
     [Fact]
-    public void Storage_Core_and_Commands_stand_on_the_BCL_alone_but_for_Lua() =>
+    public void Storage_Core_and_Commands_stand_on_the_BCL_alone() =>
         Repository.AssertNone(
             from project in (string[])["KvStore.Storage", "KvStore.Core", "KvStore.Commands"]
             let text = Repository.Text($"src/{project}/{project}.csproj")
-            let others = project == "KvStore.Commands" ? text.Replace("<PackageReference Include=\"KeraLua\" />", "", StringComparison.Ordinal) : text
-            where others.Contains("PackageReference", StringComparison.Ordinal)
+            where text.Contains("PackageReference", StringComparison.Ordinal)
                 || text.Contains("FrameworkReference", StringComparison.Ordinal)
             select project,
             "These use no packages:");
