@@ -14,6 +14,9 @@ public sealed class HeldKeys
     /// <summary>Shared with all drafts.</summary>
     internal ScriptEffort Effort { get => field ??= new ScriptEffort(); private init; }
 
+    /// <summary>Bytes of all values that were put here, also of those that others have replaced since.</summary>
+    internal long BytesPut { get; private set; }
+
     /// <summary>Brings a key in, as it is before the command.</summary>
     public void Add(ReadOnlyMemory<byte> key, Held held) => _keys[key] = (held, false);
 
@@ -38,6 +41,7 @@ public sealed class HeldKeys
     internal void Apply(ReadOnlyMemory<byte> key, Change change)
     {
         var (held, isChanged) = _keys[key];
+        if (change is Change.Put put) BytesPut += put.Value.Length;
         _keys[key] = (change.After(held) with { Version = isChanged ? held.Version : held.NextVersion }, true);
     }
 

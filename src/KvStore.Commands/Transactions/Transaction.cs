@@ -8,9 +8,15 @@ namespace KvStore.Commands.Transactions;
 /// </summary>
 public sealed record Transaction : JointCommand
 {
+    /// <summary>Bytes of the values that its commands make on the way: each APPEND copies its whole value, while the partition waits.</summary>
+    public const int MostPut = 256 * 1024 * 1024;
+
     private const string Name = "KV.EXEC";
 
     internal static readonly CommandDefinition[] All = [new(Name, -2, KeyRange.None, Parse)];
+
+    private static readonly Answer.Error TooMuchWork = new(
+        "ERR", $"the commands together make values of more than {MostPut} bytes; nothing was changed. Send fewer at a time.");
 
     private readonly List<WatchedKey> _watched = [];
     private readonly List<(Invocation Invocation, Parsed Parsed)> _steps = [];
@@ -41,6 +47,7 @@ public sealed record Transaction : JointCommand
         {
             at = at with { Random = at.Random + 1 };
             if (!answers.TryAdd(command is null ? wrong! : draft.Run(command, invocation, at))) return GatheredAnswers.TooLarge;
+            if (draft.BytesPut > MostPut) return TooMuchWork;
         }
         keys.Keep(draft);
         return new Answer.List(answers.All);

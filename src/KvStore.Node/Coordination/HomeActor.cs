@@ -87,7 +87,7 @@ public sealed class HomeActor : UntypedActor
     {
         _taken++;
         var request = run.Request;
-        if (!SentCommand.TryRead(request, out var sent, out var why))
+        if (!SentCommand.TryRead(request, Now, out var sent, out var why))
         {
             Refuse(request, why);
         }

@@ -9,20 +9,23 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>A command that has come to its home, understood. Immutable.</summary>
-internal sealed class SentCommand(Command command, Invocation invocation, BucketKey[] keys)
+internal sealed class SentCommand(Command command, Invocation invocation, BucketKey[] keys, TimeSpan deadline)
 {
+    private static readonly Answer.Error TooLate = new("TRYAGAIN", "the commands before this one took all its time; nothing was changed, try again");
+
     public Command Command => command;
 
     /// <summary>Each once. The first is the one that it was sent to.</summary>
     public BucketKey[] Keys => keys;
 
     /// <summary>Understands it, or says why nothing is done.</summary>
-    public static bool TryRead(ClientProtocol.RunCommand request, [NotNullWhen(true)] out SentCommand? sent, [NotNullWhen(false)] out string? why)
+    public static bool TryRead(
+        ClientProtocol.RunCommand request, TimeSpan now, [NotNullWhen(true)] out SentCommand? sent, [NotNullWhen(false)] out string? why)
     {
         (sent, why) = (null, null);
         if (!InvocationCodec.TryRead(request.Invocation, out var invocation)) why = "The command is damaged. Nothing was done.";
         else if (!CommandList.TryParse(invocation, out var command, out var wrong)) why = wrong.Text;
-        else if (KeysOf(command, invocation, request.Key) is { } keys) sent = new SentCommand(command, invocation, keys);
+        else if (KeysOf(command, invocation, request.Key) is { } keys) sent = new SentCommand(command, invocation, keys, now + request.Budget);
         else why = $"The keys of {invocation.Name} are too many, or one is empty or too long. Nothing was done.";
         return sent is not null;
     }
@@ -46,9 +49,11 @@ internal sealed class SentCommand(Command command, Invocation invocation, Bucket
 
     private Answer RunTogether(Span<Held?> held, Circumstances at)
     {
+        // Each script has its limit, but a turn may have thousands of them.
+        var isLate = at.Clock?.Invoke() >= deadline;
         var all = new HeldKeys();
         for (var i = 0; i < keys.Length; i++) all.Add(keys[i].Key.Memory, held[i]!.Value);
-        var answer = all.Run(command, invocation, at);
+        var answer = isLate ? TooLate : all.Run(command, invocation, at);
         for (var i = 0; i < keys.Length; i++) held[i] = all.ChangeOf(keys[i].Key.Memory);
         return answer;
     }

@@ -86,7 +86,7 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
 
     private void OnRun(ClientProtocol.RunCommand run)
     {
-        if (!SentCommand.TryRead(run, out var sent, out var why)) Refuse(run, why);
+        if (!SentCommand.TryRead(run, Now, out var sent, out var why)) Refuse(run, why);
         else if (sent.Keys.Length > 1) Refuse(run, "In a strong bucket a command has one key. Nothing was done.");
         else
         {

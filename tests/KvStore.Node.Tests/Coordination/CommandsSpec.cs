@@ -5,6 +5,7 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Node.Coordination;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Coordination;
@@ -60,6 +61,17 @@ public sealed class CommandsSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
         var request = RequestOf(new RequestId(1, 1), settled: 0, "DANCE", "hits");
         var refused = Assert.IsType<ClientProtocol.BadRequest>(await _node.Coordinator.Ask<IWireMessage>(request, Budget));
         Assert.Contains("no command DANCE; nothing was done", refused.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(29, true)]
+    [InlineData(30, false)]
+    public void What_runs_at_one_moment_is_not_begun_when_those_before_it_in_its_turn_have_taken_its_time(int seconds, bool runs)
+    {
+        Assert.True(SentCommand.TryRead(RequestOf(new RequestId(1, 1), settled: 0, "MSETNX", "late", "1"), TimeSpan.Zero, out var sent, out _));
+        Held?[] key = [Held.Nothing];
+        Assert.True(AnswerCodec.TryRead(sent.Run(key, new Circumstances(1, 0, 100, () => TimeSpan.FromSeconds(seconds))), out var answer));
+        Assert.Equal((runs, runs), (key[0] is not null, answer is not Answer.Error { Code: "TRYAGAIN" }));
     }
 
     private static Answer AnswerOf(ClientProtocol.CommandDone done)

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Scripts;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Homes;
@@ -63,6 +64,7 @@ public sealed class LimitsDocumentSpec
         $"its commands together, and its answers together | {Bytes(CommandLimits.MaxTogether)} each |",
         $"the values that its keys hold | {Bytes(KeyTurn.MostRead)} |",
         $"the keys and values that it writes | {Bytes(KeyTurn.MostWritten)} |",
+        $"all values that its commands make on the way, as by `APPEND` | {Bytes(Transaction.MostPut)} |",
         $"time of a script, or of all scripts of a transaction | {ScriptLimits.Steps / 1e6} million steps, about a quarter of a second. "
             + $"{ScriptLimits.Milliseconds / 1e3} s by the clock |",
         $"its memory, with what is not yet collected | {Bytes(ScriptLimits.MemoryBytes)} |",

@@ -55,7 +55,7 @@ internal static class ManyKeyCommands
     /// <summary>What came of it at one moment; null where the keys are apart, too many or too large for that, and nothing was done.</summary>
     private static RespReply? Final(Outcome<Answer> together, CommandFlags flags)
     {
-        if (together.TryGet(out var answer, out var problem)) return answer is Answer.Error ? null : Replies.Of(answer);
+        if (together.TryGet(out var answer, out var problem)) return answer is Answer.Error { Code: "ERR" } ? null : Replies.Of(answer);
         // A read whose home was lost can be answered by the other owners.
         return problem.Code is "ERR" or "CROSSSLOT" || flags.HasFlag(CommandFlags.ReadOnly) ? null : Arguments.Error(problem);
     }

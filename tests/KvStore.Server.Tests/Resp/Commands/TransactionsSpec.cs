@@ -67,12 +67,13 @@ public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, I
     }
 
     [Theory]
-    [InlineData("COPY {big} {big}#", "-ERR at one moment at most")]
-    [InlineData("GET {big}", "-ERR the answers together have more than")]
-    public void A_transaction_that_writes_or_answers_too_much_changes_nothing(string command, string error)
+    [InlineData("COPY {big} {big}#", 17, "-ERR at one moment at most")]
+    [InlineData("COPY {big} {big}0 REPLACE", 257, "-ERR the commands together make values")]
+    [InlineData("GET {big}", 17, "-ERR the answers together have more than")]
+    public void A_transaction_that_writes_or_answers_too_much_changes_nothing(string command, int times, string error)
     {
         Assert.Equal("+OK", Last($"SET {{big}} {new string('v', 1 << 20)}"));
-        var many = string.Join("; ", Enumerable.Range(0, 17).Select(i => command.Replace("#", $"{i}", StringComparison.Ordinal)));
+        var many = string.Join("; ", Enumerable.Range(0, times).Select(i => command.Replace("#", $"{i}", StringComparison.Ordinal)));
         Assert.StartsWith(error, Last($"MULTI; INCR {{big}}count; {many}; EXEC"), StringComparison.Ordinal);
         Assert.Equal(":0", Last("EXISTS {big}count {big}0"));
     }
