@@ -1,8 +1,11 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
+using Akka.Actor.Dsl;
 using Akka.Cluster;
 using Akka.Configuration;
+using Akka.Event;
 using KvStore.Core.Identity;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
@@ -23,6 +26,7 @@ internal sealed class TwoClusters : IAsyncDisposable
     private readonly Dictionary<string, int> _firstPorts = Nodes.Zip(FreePorts(Nodes.Length)).ToDictionary();
     private readonly Dictionary<string, MemoryFileSystem> _files = Nodes.ToDictionary(node => node, _ => new MemoryFileSystem());
     private readonly Dictionary<string, (ActorSystem System, KvNode Node)> _running = [];
+    private readonly ConcurrentQueue<string> _log = new();
 
     /// <summary>The node that is on Akka.NET's own transport, as inside somebody's program; the others are on ours.</summary>
     public string? OnDotNetty { get; init; }
@@ -65,12 +69,13 @@ internal sealed class TwoClusters : IAsyncDisposable
               timeouts.gossip-interval = 200ms
             }
             akka {
-              loglevel = OFF, stdout-loglevel = OFF
+              loggers = [], stdout-loglevel = OFF
               remote.dot-netty.tcp { port = {{port}}, transport-class = "{{transport}}" }
               coordinated-shutdown.run-by-actor-system-terminate = off
             }
             """).WithFallback(ConfigurationFiles.Reference);
         var system = ActorSystem.Create("kv", config);
+        system.EventStream.Subscribe(system.ActorOf(actor => actor.ReceiveAny((entry, _) => _log.Enqueue($"{node} {entry}"))), typeof(LogEvent));
         var started = KvNode.Start(system, NodeSettings.Read(config), new NodeStartup(NodeId.None) { Init = init, FileSystem = _files[node] });
         lock (_running) _running[node] = (system, null!);
         var kv = await started.WaitAsync(Patience);
@@ -88,7 +93,7 @@ internal sealed class TwoClusters : IAsyncDisposable
         while (!nodes.All(node => MembersSeenBy(node).SequenceEqual(OwnOf(node))))
             if (patience.IsCancellationRequested || !await pace.WaitForNextTickAsync(CancellationToken.None))
                 Assert.Fail(string.Join('\n', nodes.Select(node =>
-                    $"{node} sees {string.Join(", ", MembersSeenBy(node))}, not {string.Join(", ", OwnOf(node))}")));
+                    $"{node} sees {string.Join(", ", MembersSeenBy(node))}, not {string.Join(", ", OwnOf(node))}").Concat(_log)));
     }
 
     private IEnumerable<string> MembersSeenBy(string node) => Cluster.Get(System(node)).State.Members
