@@ -49,13 +49,13 @@ public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, I
     }
 
     [Fact]
-    public async Task No_client_sees_an_error_while_a_node_stops_in_order_and_no_step_is_lost_or_doubled_when_it_is_back() =>
+    public async Task No_client_sees_an_error_while_a_node_restarts_in_order_and_the_counts_are_exact() =>
         Assert.Empty(await CountThrough("restart", async node => Assert.Equal(0, await node.Stop())));
 
     [Fact]
     public Task No_acknowledged_step_is_lost_or_counted_twice_while_a_node_is_killed() => CountThrough("kill", node => node.Kill());
 
-    /// <returns>The errors that clients were told until the node was started again.</returns>
+    /// <returns>The errors that clients were told.</returns>
     private async Task<List<string>> CountThrough(string name, Func<RealNode, Task> end)
     {
         await Group.UntilAcquainted();
@@ -64,14 +64,13 @@ public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, I
         await Go();
         await end(Group[3]);
         await Go();
-        var untilStart = counting.SelectMany(clients => clients.Errors).ToList();
         await Group.Restart(3);
         await Group.UntilAcquainted();
         await Go();
         var counted = await Task.WhenAll(counting.Select(clients => clients.StopAndCheck()));
         foreach (var (bucket, (steps, errors)) in Buckets.Zip(counted))
             output.WriteLine($"{bucket}: {steps} steps, {errors.Count} errors {string.Join(" | ", errors.Distinct())}");
-        return untilStart;
+        return [.. counting.SelectMany(clients => clients.Errors)];
 
         Task Go() => Task.WhenAll(counting.Select(clients => clients.Go(Steps)));
     }
