@@ -8,7 +8,7 @@ public sealed class SuggestionsSpec
 {
     [Theory]
     [InlineData("kv sta", "stats status")]
-    [InlineData("./kv bucket ", "change create drop list")]
+    [InlineData("./kv bucket ", "change create drop empty list")]
     [InlineData("/usr/local/bin/kv completion ", "bash zsh")]
     [InlineData("kv bucket create sessions --policy l", "lww")]
     [InlineData("kv up --no", "--nodes")]

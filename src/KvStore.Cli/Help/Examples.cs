@@ -32,6 +32,7 @@ internal static class Examples
         ["bucket list"] = ["bucket list"],
         ["bucket create"] = ["bucket create sessions --policy lww --ttl 3600", "bucket create locks --policy strong"],
         ["bucket change"] = ["bucket change sessions --ttl 600"],
+        ["bucket empty"] = ["bucket empty sessions", "bucket empty default --placement tag"],
         ["bucket drop"] = ["bucket drop sessions"],
         ["hints"] = ["hints"],
         ["anti-entropy"] = ["anti-entropy"],
