@@ -50,10 +50,10 @@ public sealed class StackExchangeRedisSpec(RespNode node) : IClassFixture<RespNo
         foreach (var call in (Func<Task>[])
                  [
                      () => keys.HashGetAsync("cache", ["absexp", "sldexp", "data"]), () => keys.SortedSetScoreAsync("scores", "one"),
-                     () => keys.ScriptEvaluateAsync("return 1"), () => keys.PublishAsync(RedisChannel.Literal("news"), "none"),
+                     () => keys.PublishAsync(RedisChannel.Literal("news"), "none"),
                  ])
             Assert.Matches("is not offered: .* Nothing was done.", (await Assert.ThrowsAsync<RedisServerException>(call)).Message);
-        Assert.False(await keys.KeyExistsAsync("cache"));
+        Assert.Equal(0, (int)await keys.ScriptEvaluateAsync("return redis.call('exists', KEYS[1])", ["cache"]));
     }
 
     [Fact]
