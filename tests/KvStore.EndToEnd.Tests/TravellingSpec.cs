@@ -68,7 +68,7 @@ public sealed class TravellingSpec
             foreach (var node in group.Nodes)
             {
                 using var connection = await RespClient.Connect(node.Ports.Resp);
-                var info = (await connection.Ask("INFO")).Text!;
+                var info = (await connection.Ask("INFO", "kvstore")).Text!;
                 all = new Figures(all.Children + Figure(info, "requests_started"), all.Messages + Figure(info, "remote_messages"),
                     all.Items + Figure(info, "remote_items"));
             }

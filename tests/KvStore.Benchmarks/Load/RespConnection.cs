@@ -86,11 +86,13 @@ internal sealed class RespConnection : ILoadDoor
         return Exchange();
     }
 
-    /// <summary>The INFO text.</summary>
+    /// <summary>The sections of INFO that have figures. Counting keys for the others would add to them.</summary>
     public string Info()
     {
-        Begin(1);
+        Begin(3);
         Argument("INFO"u8);
+        Argument("cpu"u8);
+        Argument("kvstore"u8);
         var answer = Exchange();
         return Encoding.UTF8.GetString(answer.Value.Span);
     }
