@@ -120,6 +120,8 @@ public sealed class CoordinatorActor : ReceiveActor
         if (home is not { } node) Sender.Tell(NotRun(request, CommandFailure.TooFewOwners));
         else if (node != _context.Self) _context.Peers.Link(node).Forward(request with { PassedOn = plan.Epoch });
         else if (_closer is not null) Sender.Tell(NotRun(request, Sender is Links.AnswerRef ? CommandFailure.Stopping : CommandFailure.Unreachable));
+        // Others reach a node that is back a moment before it reaches them. It would find too few owners, and the sender can wait.
+        else if (Sender is Links.AnswerRef asker && !_context.IsReachable(asker.Node)) Sender.Tell(NotRun(request, CommandFailure.Unreachable));
         else if (isStrong) AtStrongHome(request);
         else if (!_context.HomePlaces.TryTake()) RefuseAsBusy(request);
         else Home(plan.Partition).Forward(new HomeActor.Run(request, bucket));

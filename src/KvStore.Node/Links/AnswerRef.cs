@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Wire;
 
@@ -10,6 +11,9 @@ namespace KvStore.Node.Links;
 /// </summary>
 internal sealed class AnswerRef(IActorRef link, LinkQuestion question) : MinimalActorRef
 {
+    /// <summary>Where it is.</summary>
+    public NodeId Node { get; init; }
+
     public override ActorPath Path => link.Path / $"{question.Correlation}";
 
     public override IActorRefProvider Provider => ((IInternalActorRef)link).Provider;

@@ -6,6 +6,7 @@ using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Node.Coordination;
+using KvStore.Node.Links;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Coordination;
@@ -61,6 +62,14 @@ public sealed class CommandsSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
         var request = RequestOf(new RequestId(1, 1), settled: 0, "DANCE", "hits");
         var refused = Assert.IsType<ClientProtocol.BadRequest>(await _node.Coordinator.Ask<IWireMessage>(request, Budget));
         Assert.Contains("no command DANCE; nothing was done", refused.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_command_from_a_node_that_this_one_does_not_reach_yet_is_to_be_sent_again()
+    {
+        _node.Coordinator.Tell(RequestOf(new RequestId(1, 1), settled: 0, "INCR", "hits"), new AnswerRef(TestActor, default) { Node = NodeId.None });
+        var done = Assert.IsType<ClientProtocol.CommandDone>(ExpectMsg<PeerLinkActor.Answer>(Budget).Message);
+        Assert.Equal((CommandResult.NotDone, CommandFailure.Unreachable), (done.Result, done.Failure));
     }
 
     [Theory]
