@@ -40,6 +40,7 @@ public sealed class GetOperation
     private PreferenceList _plan;
     private Quorum _needed;
     private SiblingSet _merged = SiblingSet.Empty;
+    private int _mostOwners;
     private bool _asksAll;
     private bool _hedged;
     private bool _confirming;
@@ -115,7 +116,12 @@ public sealed class GetOperation
     {
         if (_finished || plan.Epoch <= _plan.Epoch)
             return;
-        (_plan, _needed) = (plan, _quorum.Among(plan.Primaries.Length));
+        _mostOwners = Math.Max(_mostOwners, _plan.Primaries.Length);
+        var needed = _quorum.Among(plan.Primaries.Length);
+        // An answer may be older than what its owner was handed by one that has left. Fewer answers will do only if they meet every write of the ring before.
+        if (needed.R >= _needed.R || needed.R + _quorum.W > _mostOwners)
+            _needed = needed;
+        _plan = plan;
         _states.RemoveAll(known => known.State == State.Asked || !plan.Primaries.Contains(known.Node));
         _answers.RemoveAll(known => !plan.Primaries.Contains(known.Node));
         _repairing.Clear();

@@ -24,7 +24,13 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     [InlineData(3, 1)]
     [InlineData(2, 3)]
     public void All_numbers_that_overlap_do_so_in_every_epoch(int r, int w) =>
-        FindNothing(seed => Growing(seed) with { Numbers = (r, w), Crashes = false, Wipes = false, Damage = false });
+        FindNothing(seed => WithNumbers(seed, r, w));
+
+    [Theory]
+    [InlineData(4326)]
+    [InlineData(9270)]
+    public void A_read_that_began_before_an_owner_left_misses_no_write_that_only_that_one_had(int seed) =>
+        Assert.Empty(SimulationSpec.Run(WithNumbers(seed, r: 3, w: 1)));
 
     [Fact]
     public void A_strong_key_stays_linearizable_while_one_owner_becomes_two_and_three() => FindNothing(GrowingStrong);
@@ -43,6 +49,8 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
 
     private static SimOptions Growing(int seed) =>
         SimOptions.Draw(seed) with { Grows = true, Moves = true, Strict = true, Nodes = 5, OperationsPerClient = 40, Monotonic = true };
+
+    private static SimOptions WithNumbers(int seed, int r, int w) => Growing(seed) with { Numbers = (r, w), Crashes = false, Wipes = false, Damage = false };
 
     private static SimOptions GrowingStrong(int seed) => Growing(seed) with { Strong = true, Clients = 1, OperationsPerClient = 1 };
 
