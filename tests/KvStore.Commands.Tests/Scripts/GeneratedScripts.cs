@@ -54,7 +54,8 @@ internal sealed class GeneratedScripts(Random random)
     private string Number(int depth) => random.Next(depth == 0 ? 2 : 9) switch
     {
         0 => Literal(),
-        1 => Pick("n", "#s", "tonumber(ARGV[1])", "(ARGV[1] + 1)", Small()),
+        // No constant 0: Lua 5.1 keeps one constant for it and for a -0 that it has worked out, and then writes "-0" for both.
+        1 => Pick("n", "#s", "tonumber(ARGV[1])", "(ARGV[1] + 1)", $"tonumber('{Small()}')"),
         2 or 3 => $"{Number(depth - 1)} {Pick("+", "-", "*")} {Number(depth - 1)}",
         4 => $"{Number(depth - 1)} {Pick("/", "%")} {Pick("2", "7", "-3", "10^3")}",
         5 => $"math.{Pick("floor", "ceil", "abs")}({Number(depth - 1)})",
