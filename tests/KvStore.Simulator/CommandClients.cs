@@ -65,6 +65,8 @@ public sealed class CommandClients(World world, SimulatedCluster cluster, int cl
             if (done?.Result == CommandResult.Done)
             {
                 var values = !AnswerCodec.TryRead(done.Answer, out var said) ? null : said is Answer.List list ? list.Items : [said];
+                if (said is Answer.Error { Code: "TRYAGAIN" })
+                    return [.. counters.Select(key => new CommandCall(key, sent, world.Now, CommandResult.NotDone, null))];
                 return [.. counters.Select((key, i) => new CommandCall(key, sent, world.Now, CommandResult.Done, ((Answer.Integer?)values?[i])?.Value))];
             }
             mayHaveRun |= answer is null || done?.Result == CommandResult.Unknown;
