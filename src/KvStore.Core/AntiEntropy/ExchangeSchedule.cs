@@ -5,8 +5,8 @@ namespace KvStore.Core.AntiEntropy;
 /// <summary>
 /// When this node exchanges which partition with whom. Every replica starts its own exchanges; ranges marked dirty come first.
 /// Owned by one driver; not thread-safe.
-/// <para>Invariants: (1) never more than the limit under way; (2) a pair is under way at most once; (3) a pair that fails is
-/// tried again soon, and later and later while it goes on failing; (4) a mark stays until an exchange that began after it is complete; (5) who
+/// <para>Invariants: (1) never more than the limit under way; (2) a pair is under way at most once; (3) a pair that fails or differs is
+/// tried again soon, and later and later while it goes on so; (4) a mark stays until an exchange that began after it is complete; (5) who
 /// cannot be reached is not tried, and is due the moment that it can be; (6) what has not ended when the patience is over has failed: whoever
 /// ran it may have forgotten it.</para>
 /// </summary>
@@ -82,15 +82,16 @@ public sealed class ExchangeSchedule
     }
 
     /// <summary>An exchange has ended; <paramref name="random"/> (0 to 1) spreads the next.</summary>
-    public void OnEnded(ExchangePair pair, bool complete, TimeSpan now, double random)
+    /// <remarks>One that <paramref name="differed"/> has mended what it found. Only the next one shows that the two are equal.</remarks>
+    public void OnEnded(ExchangePair pair, bool complete, TimeSpan now, double random, bool differed = false)
     {
         if (!_entries.TryGetValue(pair, out var entry) || !entry.IsUnderWay)
             return;
         _underWay--;
         entry.IsUnderWay = false;
         entry.IsDirty &= !complete || entry.IsMarkedAgain;
-        entry.Failures = complete ? 0 : Math.Min(entry.Failures + 1, 16);
-        var wait = complete ? _interval : _retryAfter * (1 << entry.Failures) / 2;
+        entry.Repeats = complete && !differed ? 0 : Math.Min(entry.Repeats + 1, 16);
+        var wait = entry.Repeats == 0 ? _interval : _retryAfter * (1 << entry.Repeats) / 2;
         if (wait > _interval)
             wait = _interval;
         entry.Due = entry.IsMarkedAgain ? now : now + wait * (0.75 + random / 2);
@@ -120,6 +121,6 @@ public sealed class ExchangeSchedule
         /// <summary>Marked while an exchange was under way, which may not have seen why.</summary>
         public bool IsMarkedAgain { get; set; }
 
-        public int Failures { get; set; }
+        public int Repeats { get; set; }
     }
 }

@@ -109,8 +109,9 @@ public sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         _journal.OnEnded(ended);
         HealingCounters.OnExchange(ended.Outcome, ended.Sent, ended.Received);
         if (!ended.WasOurs) return;
-        _schedule.OnEnded(ended.Pair, ended.Outcome == ExchangeEnd.Complete, Now, Draw());
-        if (ended.Sent + ended.Received > 0)
+        var differed = ended.Sent + ended.Received > 0;
+        _schedule.OnEnded(ended.Pair, ended.Outcome == ExchangeEnd.Complete, Now, Draw(), differed);
+        if (differed)
             _log.Info("Exchange of {Pair}: {Outcome}, {Sent} keys sent, {Received} received", ended.Pair, ended.Outcome, ended.Sent, ended.Received);
         Begin();
     }

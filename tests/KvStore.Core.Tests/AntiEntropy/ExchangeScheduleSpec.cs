@@ -37,6 +37,18 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
+    public void A_pair_that_differed_is_compared_again_soon_until_it_is_equal()
+    {
+        var schedule = Started(limit: 1);
+        var now = Interval;
+        schedule.TakeDue(now, Without(C));
+        schedule.OnEnded(WithB, complete: true, now, 0.5, differed: true);
+        Assert.Equal(WithB, schedule.TakeDue(now += TimeSpan.FromSeconds(5), Without(C)));
+        schedule.OnEnded(WithB, complete: true, now, 0.5);
+        Assert.Null(schedule.TakeDue(now + Interval / 2, Without(C)));
+    }
+
+    [Fact]
     public void Who_was_away_is_due_the_moment_that_it_can_be_reached()
     {
         var schedule = Started(limit: 2);
