@@ -19,19 +19,20 @@ namespace KvStore.Core.Coordination;
 public sealed class ListOperation(
     PreferenceList plan, BucketDefinition bucket, int partitionCount, Quorum quorum, Func<NodeId, bool> isReachable)
 {
-    private readonly int _needed = quorum.Among(plan.Primaries.Length).R;
     private readonly HashSet<NodeId> _asked = [];
     private readonly Dictionary<NodeId, KeyPage> _pages = [];
+    private PreferenceList _plan = plan;
+    private RingEpoch _awaitedRing;
     private bool _isSlow;
     private bool _replied;
 
     /// <summary>Begins: asks the owners, or answers at once when too few can be reached.</summary>
     public void Start(List<ListEffect> effects)
     {
-        foreach (var node in plan.Primaries.Where(isReachable))
+        foreach (var node in _plan.Primaries.Where(isReachable))
         {
             _asked.Add(node);
-            effects.Add(new ListEffect.Ask(node));
+            effects.Add(new ListEffect.Ask(node, _plan.Epoch));
         }
 
         Decide(effects);
@@ -53,6 +54,24 @@ public sealed class ListOperation(
         Decide(effects);
     }
 
+    /// <summary>An owner has called the epoch stale, and named its own. It is still waited for: it is asked again by the newer ring.</summary>
+    public void OnStale(NodeId from, RingEpoch epoch, List<ListEffect> effects)
+    {
+        if (!_replied && epoch > _plan.Epoch && epoch > _awaitedRing)
+            effects.Add(new ListEffect.RefreshRing(from, _awaitedRing = epoch));
+    }
+
+    /// <summary>The ring has moved on: begins anew with those who own the partition now.</summary>
+    public void OnPlan(PreferenceList newer, List<ListEffect> effects)
+    {
+        if (_replied || newer.Epoch <= _plan.Epoch)
+            return;
+        _plan = newer;
+        _asked.Clear();
+        _pages.Clear();
+        Start(effects);
+    }
+
     /// <summary>Some are slow: enough of the others will do.</summary>
     public void OnSlow(List<ListEffect> effects)
     {
@@ -65,9 +84,10 @@ public sealed class ListOperation(
 
     private void Decide(List<ListEffect> effects)
     {
-        if (_pages.Count >= _needed && (_isSlow || _asked.Count == 0))
+        var needed = quorum.Among(_plan.Primaries.Length).R;
+        if (_pages.Count >= needed && (_isSlow || _asked.Count == 0))
             Reply(Merged(), effects);
-        else if (_pages.Count + _asked.Count < _needed)
+        else if (_pages.Count + _asked.Count < needed)
             Reply(new ListOutcome(GetResult.QuorumImpossible, [], null), effects);
     }
 
@@ -93,9 +113,9 @@ public sealed class ListOperation(
         return new ListOutcome(GetResult.Done, keys, next ?? NextPartition());
     }
 
-    private ScanPosition? NextPartition() => plan.Partition.Value + 1 == partitionCount
+    private ScanPosition? NextPartition() => _plan.Partition.Value + 1 == partitionCount
         ? null
-        : ScanPosition.Of(new PartitionId(plan.Partition.Value + 1), partitionCount);
+        : ScanPosition.Of(new PartitionId(_plan.Partition.Value + 1), partitionCount);
 
     private void Reply(ListOutcome outcome, List<ListEffect> effects)
     {

@@ -3,6 +3,7 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Placement;
+using KvStore.Node.Membership;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
@@ -25,7 +26,8 @@ public sealed class QuorumList : ReceiveActor, IWithTimers
         (_context, _plan, _request, _client) = (context, plan, listing.Request, listing.Client);
         _operation = new ListOperation(plan, bucket, partitionCount, bucket.Quorum, context.IsReachable);
         Receive<ReplicaProtocol.ReplicaListed>(m => Do(() => _operation.OnPage(m.Node, m.Page, _effects)));
-        Receive<ReplicaProtocol.ReplicaRefused>(m => Do(() => _operation.OnRefused(m.Node, _effects)));
+        Receive<ReplicaProtocol.ReplicaRefused>(m => Do(() => OnRefused(m)));
+        Receive<CurrentRing.RingChanged>(m => Do(() => OnRing(m.Ring)));
         Receive<Slow>(_ => Do(() => _operation.OnSlow(_effects)));
         Receive<Deadline>(_ => Do(() => _operation.OnTimeout(_effects)));
     }
@@ -44,6 +46,19 @@ public sealed class QuorumList : ReceiveActor, IWithTimers
 
     protected override void PostStop() => Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
 
+    private void OnRefused(ReplicaProtocol.ReplicaRefused refused)
+    {
+        if (refused.Refusal == Refusal.StaleEpoch) _operation.OnStale(refused.Node, refused.Epoch, _effects);
+        else _operation.OnRefused(refused.Node, _effects);
+    }
+
+    /// <summary>Goes on under the newer ring, unless the bucket was dropped or emptied meanwhile: its keys may be placed in another way now.</summary>
+    private void OnRing(Ring ring)
+    {
+        if (ring.Buckets.Admits(_request.Bucket, _plan.Epoch)) _operation.OnPlan(ring.PreferenceList(_plan.Partition, _plan.N), _effects);
+        else _operation.OnTimeout(_effects);
+    }
+
     private void Do(Action step)
     {
         step();
@@ -57,7 +72,10 @@ public sealed class QuorumList : ReceiveActor, IWithTimers
         {
             case ListEffect.Ask ask:
                 _context.ReplicasOf(ask.Node).Tell(new ReplicaProtocol.ListReplica(
-                    _plan.Epoch, _plan.Partition, _request.Bucket, _request.From, _request.Max, _request.Budget));
+                    ask.Epoch, _plan.Partition, _request.Bucket, _request.From, _request.Max, _request.Budget));
+                break;
+            case ListEffect.RefreshRing refresh:
+                _context.RingOwner.Tell(new RingCommands.AwaitEpoch(refresh.From, refresh.AtLeast));
                 break;
             case ListEffect.Reply reply:
                 _client.Tell(new ClientProtocol.KeysListed(_request.Request, reply.Outcome));

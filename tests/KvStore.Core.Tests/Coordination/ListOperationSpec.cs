@@ -70,6 +70,23 @@ public sealed class ListOperationSpec
     }
 
     [Fact]
+    public void Owners_with_a_newer_ring_are_asked_again_by_that_ring()
+    {
+        var newer = new PreferenceList(new RingEpoch(1, 99), Partition, 3, MovePhase.None, [B, C, D], [B, C, D]);
+        var list = Started();
+        _effects.Clear();
+        list.OnPage(A, Page(Keys[0]), _effects);
+        list.OnStale(B, newer.Epoch, _effects);
+        list.OnStale(C, newer.Epoch, _effects);
+        Assert.Equal(new ListEffect.RefreshRing(B, newer.Epoch), Assert.Single(_effects));
+
+        list.OnPlan(newer, _effects);
+        Assert.Equal(newer.Primaries.Select(owner => new ListEffect.Ask(owner, newer.Epoch)), _effects.OfType<ListEffect.Ask>());
+        foreach (var owner in newer.Primaries) list.OnPage(owner, Page(Keys[1]), _effects);
+        Assert.Equal(new ListedKey(Keys[1], true), Assert.Single(Assert.Single(Replies()).Keys));
+    }
+
+    [Fact]
     public void The_one_owner_there_is_lists_its_keys_alone()
     {
         var list = new ListOperation(Few(1, MovePhase.None, [A], [A]), Bucket, Partitions, Quorum.Default, AllReachable);
