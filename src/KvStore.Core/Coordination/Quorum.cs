@@ -47,6 +47,9 @@ public sealed record Quorum
     /// <summary>Whether every strict read meets every strict write in some replica.</summary>
     public bool Overlaps => R + W > N;
 
+    /// <summary>The same numbers, of primaries alone.</summary>
+    internal Quorum Strict => Sloppy ? this with { Sloppy = false } : this;
+
     /// <summary>
     /// These numbers among so many owners: none asks for more of them than there are. Where the ring has fewer members than N, a key has so few
     /// owners, and copies that there cannot be are not waited for. An owner that is dead or out of reach is one all the same.

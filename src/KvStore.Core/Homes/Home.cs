@@ -24,6 +24,9 @@ public sealed class Home(NodeId self)
     /// <summary>Commands in one turn.</summary>
     public const int MostInTurn = 4096;
 
+    /// <summary>How long after its start a node may still be opening its links.</summary>
+    private static readonly TimeSpan Connecting = TimeSpan.FromSeconds(5);
+
     private readonly HomeQueues _queues = new();
     private readonly HashSet<NodeId> _yielded = [];
     private readonly Dictionary<(NodeId Node, NodeId For), (ulong Number, TimeSpan At)> _asked = [];
@@ -53,6 +56,12 @@ public sealed class Home(NodeId self)
     }
 
     private TimeSpan Patience => (Bugs & PlantedHomeBugs.WordNeverOld) == 0 ? Freshness : TimeSpan.FromDays(1);
+
+    /// <summary>
+    /// The numbers of a turn. A node that has just started counts no stand-ins: the owners that it has not reached yet are likely to be there, and one of them
+    /// is the home.
+    /// </summary>
+    public static Quorum QuorumOf(BucketDefinition bucket, TimeSpan sinceStart) => sinceStart < Connecting ? bucket.Quorum.Strict : bucket.Quorum;
 
     /// <summary>A command came for keys of this partition, each named once.</summary>
     public void OnCall(ReadOnlySpan<BucketKey> keys, BucketDefinition bucket, TurnCall call, in HomeView view, List<HomeEffect> effects)

@@ -12,7 +12,7 @@ namespace KvStore.Node.Coordination;
 /// One key before a turn: the merged state of R whole owners, or, where so many can't be reached, what the bucket's numbers admit. Owned by a
 /// <see cref="TurnReading"/>. It repairs nothing: the turn's change goes to every owner.
 /// </summary>
-internal sealed class KeyReading(RequestContext context, PreferenceList plan, KeyTurn turn, TurnKey key, IActorRef self, TimeSpan patience)
+internal sealed class KeyReading(RequestContext context, PreferenceList plan, Quorum quorum, KeyTurn turn, TurnKey key, IActorRef self, TimeSpan patience)
 {
     private readonly List<GetEffect> _effects = [];
     private GetOperation _get = null!;
@@ -29,8 +29,6 @@ internal sealed class KeyReading(RequestContext context, PreferenceList plan, Ke
 
     public void Start()
     {
-        var quorum = turn.Bucket.Quorum;
-        var strict = Quorum.Create(quorum.N, quorum.R, quorum.W, quorum.PR, quorum.PW, quorum.DW, sloppy: false);
         var options = new ReadOptions
         {
             Deadline = patience,
@@ -39,7 +37,7 @@ internal sealed class KeyReading(RequestContext context, PreferenceList plan, Ke
             AskFirst = turn.Repeats.IsEmpty ? quorum.R : int.MaxValue,
             Nearest = context.Self,
         };
-        _get = new GetOperation(Plan, _isSloppy ? quorum : strict, context.IsReachable, options);
+        _get = new GetOperation(Plan, _isSloppy ? quorum : quorum.Strict, context.IsReachable, options);
         _get.Start(_effects);
         Perform();
     }
@@ -108,7 +106,7 @@ internal sealed class KeyReading(RequestContext context, PreferenceList plan, Ke
 
     private void OnReply(GetOutcome outcome)
     {
-        if (outcome.Result == GetResult.QuorumImpossible && !_isSloppy && turn.Bucket.Quorum.Sloppy)
+        if (outcome.Result == GetResult.QuorumImpossible && !_isSloppy && quorum.Sloppy)
         {
             _isSloppy = true;
             _effects.Clear();

@@ -39,7 +39,7 @@ public sealed class QuorumTurn : UntypedActor
 
     public QuorumTurn(RequestContext context, PreferenceList plan, KeyTurn turn, bool reads)
     {
-        (_context, _plan, _turn, _reads, _quorum) = (context, plan, turn, reads, turn.Bucket.Quorum);
+        (_context, _plan, _turn, _reads, _quorum) = (context, plan, turn, reads, Home.QuorumOf(turn.Bucket, _began - context.StartedAt));
         foreach (var call in turn.Calls) _deadline = call.Deadline > _deadline ? call.Deadline : _deadline;
     }
 
@@ -55,7 +55,7 @@ public sealed class QuorumTurn : UntypedActor
         if (_reads)
         {
             _readAt = Now;
-            _reading = new TurnReading(_context, _plan, _turn, Self);
+            _reading = new TurnReading(_context, _plan, _quorum, _turn, Self);
             OnReading();
         }
         else

@@ -29,6 +29,9 @@ public sealed record RequestContext(
 
     public NodeId Self => Peers.Self;
 
+    /// <summary>When this node began to take requests, by the scheduler's monotonic clock.</summary>
+    public TimeSpan StartedAt { get; init; }
+
     /// <summary>Counts the children.</summary>
     public required RequestCounters Requests { get; init; }
 

@@ -9,7 +9,7 @@ namespace KvStore.Node.Coordination;
 /// What a turn begins with: a <see cref="KeyReading"/> for each of its keys that needs one, some at a time. Owned by the turn's actor, which hands it what
 /// comes <see cref="Tagged"/> until there is an outcome.
 /// </summary>
-internal sealed class TurnReading(RequestContext context, PreferenceList plan, KeyTurn turn, IActorRef self)
+internal sealed class TurnReading(RequestContext context, PreferenceList plan, Quorum quorum, KeyTurn turn, IActorRef self)
 {
     /// <summary>So many values of the usual largest size have room on a link.</summary>
     private const int AtOnce = 16;
@@ -29,7 +29,7 @@ internal sealed class TurnReading(RequestContext context, PreferenceList plan, K
         for (; Outcome is null && _open.Count < AtOnce && _next < turn.Keys.Length; _next++)
         {
             if (!turn.Keys[_next].NeedsReading) continue;
-            var reading = new KeyReading(context, Plan, turn, turn.Keys[_next], new TaggedRef(self, _next), patience);
+            var reading = new KeyReading(context, Plan, quorum, turn, turn.Keys[_next], new TaggedRef(self, _next), patience);
             _open.Add(_next, reading);
             reading.Start();
             Look(_next, reading);

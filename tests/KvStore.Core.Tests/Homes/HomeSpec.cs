@@ -25,6 +25,13 @@ public sealed class HomeSpec
     }
 
     [Fact]
+    public void A_node_that_has_just_started_counts_no_stand_ins()
+    {
+        Assert.Equal(Quorum.Create(3, 2, 2, sloppy: false), Home.QuorumOf(Bucket, TimeSpan.FromSeconds(3)));
+        Assert.Equal(Bucket.Quorum, Home.QuorumOf(Bucket, TimeSpan.FromSeconds(5)));
+    }
+
+    [Fact]
     public void Lines_that_break_and_are_made_again_let_no_two_run_turns_at_once()
     {
         for (var seed = 1; seed <= 1000; seed++)
