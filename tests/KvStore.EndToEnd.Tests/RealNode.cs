@@ -42,7 +42,8 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
         new(folder, ports, $"{settings}\nkv-store.cluster.seeds = [\"127.0.0.1:{seed}\"]");
 
     /// <param name="init">The first start of a new cluster's node.</param>
-    public void Start(bool init = false)
+    /// <param name="settings">Of this start alone; they count before all others.</param>
+    public void Start(bool init = false, string settings = "")
     {
         Directory.CreateDirectory(folder);
         var file = Path.Combine(folder, "node.conf");
@@ -51,6 +52,7 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
             kv-store.doors { resp.port = {{ports.Resp}}, resp.cluster.port = {{ClusterPort}}, http.port = {{ports.Http}} }
             petabridge.cmd.port = {{ports.Console}}
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{ports.Remoting}} }
+            {{settings}}
             """);
         _process?.Dispose();
         // The shell execs: the process is the node's own.
@@ -59,13 +61,16 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
     }
 
     /// <summary>Until it serves; fails when it ends before.</summary>
-    public Task UntilReady() => Waiting.Until(
+    public Task UntilReady() => UntilHealth("ready");
+
+    /// <summary>Until that check of its health says yes.</summary>
+    public Task UntilHealth(string check) => Waiting.Until(
         async () =>
         {
             if (!IsRunning) Assert.Fail($"the node has ended:\n{Log}");
             try
             {
-                using var answer = await Http.GetAsync(new Uri($"http://127.0.0.1:{ports.Http}/health/ready"));
+                using var answer = await Http.GetAsync(new Uri($"http://127.0.0.1:{ports.Http}/health/{check}"));
                 return answer.IsSuccessStatusCode;
             }
             catch (Exception notYet) when (notYet is HttpRequestException or TaskCanceledException)
@@ -73,7 +78,7 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
                 return false;
             }
         },
-        "the node is ready");
+        $"the node is {check}");
 
     /// <summary>kill -9.</summary>
     public Task Kill() => End(SigKill);
