@@ -1,0 +1,78 @@
+using KvStore.Storage;
+using KvStore.Storage.Scheduling;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Data.Backups;
+
+/// <summary>Reads a folder of backups (docs/formats/backup.md). It changes nothing, so the folder may be read-only. Any thread.</summary>
+public sealed class BackupFolder
+{
+    internal const string Marker = "KV-BACKUPS";
+    private const string ManifestEnding = ".json";
+
+    internal BackupFolder(string path, IFileSystem files) => (Path, FileSystem) = (System.IO.Path.GetFullPath(path).TrimEnd('/'), files);
+
+    public string Path { get; }
+
+    internal IFileSystem FileSystem { get; }
+
+    internal string ManifestsPath => $"{Path}/backups";
+
+    internal string FilesPath => $"{Path}/files";
+
+    /// <summary>Whether <c>kv backup</c> has made this folder. It may have no finished backup yet.</summary>
+    public static bool IsAt(string path, IFileSystem? files = null) =>
+        path.Length > 0 && (files ?? RealFileSystem.Instance).Exists($"{path.TrimEnd('/')}/{Marker}");
+
+    /// <exception cref="BackupException">It is no folder of backups.</exception>
+    public static BackupFolder Open(string path, IFileSystem? files = null) => IsAt(path, files)
+        ? new BackupFolder(path, files ?? RealFileSystem.Instance)
+        : throw new BackupException($"{path} is not a folder of backups: it has no file {Marker}. Nothing was changed. Give the folder that kv backup wrote.");
+
+    /// <summary>The finished backups, the oldest first.</summary>
+    public IReadOnlyList<string> Names() => FileSystem.DirectoryExists(ManifestsPath)
+        ? [.. FileSystem.List(ManifestsPath).Where(file => file.EndsWith(ManifestEnding, StringComparison.Ordinal))
+            .Select(file => file[..^ManifestEnding.Length]).Where(BackupName.IsValid).Order(StringComparer.Ordinal)]
+        : [];
+
+    /// <summary>The name of a backup that is here.</summary>
+    /// <param name="name">Null for the newest.</param>
+    /// <exception cref="BackupException">There is no such backup.</exception>
+    public string Find(string? name)
+    {
+        var names = Names();
+        if (names.Count == 0)
+            throw new BackupException($"{Path} has no finished backup. Nothing was changed. Make one: kv backup {Path}");
+        if (name is not null && !names.Contains(name))
+            throw new BackupException($"{Path} has no backup {name}. Nothing was changed. See which it has: kv backup {Path} --list");
+        return name ?? names[^1];
+    }
+
+    /// <param name="name">Null for the newest.</param>
+    /// <exception cref="BackupException">There is no such backup, its manifest is damaged, or a newer release wrote it.</exception>
+    public BackupManifest Read(string? name = null)
+    {
+        using var file = FileSystem.OpenRead(ManifestPath(Find(name)));
+        return ManifestFile.Read(file);
+    }
+
+    /// <summary>
+    /// Opens a copy where it lies, for one thread. Dispose it. Every block is checked when it is read: damage is a <see cref="CorruptionException"/> then.
+    /// </summary>
+    /// <exception cref="StorageException">A file is missing or damaged.</exception>
+    public LsmStore OpenCopy(NodeCopy copy) => LsmStore.Open($"{Path}/node-{copy.Node.Short()}", new EngineOptions
+    {
+        CreateIfMissing = false,
+        FileSystem = new UntouchedFileSystem(new CopyFileSystem(this, copy)),
+        Scheduler = () => new ManualScheduler(),
+        ReserveBytes = 0,
+        MemtableBytes = 64 << 10,
+        BlockCacheBytes = 8 << 20,
+        MaxOpenTables = 64,
+    });
+
+    /// <summary>Where a file's bytes lie.</summary>
+    public string PathOf(BackupFile file) => $"{FilesPath}/{file.Sha256}";
+
+    internal string ManifestPath(string name) => $"{ManifestsPath}/{name}{ManifestEnding}";
+}

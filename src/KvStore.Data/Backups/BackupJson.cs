@@ -1,0 +1,50 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Data.Backups;
+
+/// <summary>How manifests, and what nodes say of their checkpoints, are written as JSON. What cannot be read is a <see cref="JsonException"/>.</summary>
+public static class BackupJson
+{
+    public static JsonSerializerOptions Options { get; } = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+        Converters =
+        {
+            new JsonStringEnumConverter(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false),
+            new WrittenAs<NodeId, string>(id => id.ToString(), NodeOf),
+            new WrittenAs<ClusterId, string>(id => id.ToString(), text => new ClusterId(NodeOf(text).High, NodeOf(text).Low)),
+            new WrittenAs<BucketName, string>(name => name.Value, BucketName.Create),
+            new WrittenAs<RingEpoch, string>(epoch => epoch.ToString(), EpochOf),
+            new WrittenAs<Ring, RingDocument>(RingDocument.Of, document => document.ToRing()),
+        },
+    };
+
+    private static NodeId NodeOf(string text) => NodeId.TryParse(text, out var id) ? id : throw new FormatException("An id has 32 hexadecimal digits.");
+
+    private static RingEpoch EpochOf(string text) => text.Split('.') is [var generation, var number]
+        ? new RingEpoch(uint.Parse(generation, CultureInfo.InvariantCulture), ulong.Parse(number, CultureInfo.InvariantCulture))
+        : throw new FormatException("An epoch is two numbers with a dot between them.");
+
+    private sealed class WrittenAs<T, TWritten>(Func<T, TWritten> write, Func<TWritten, T> read) : JsonConverter<T>
+    {
+        public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            try
+            {
+                return read(JsonSerializer.Deserialize<TWritten>(ref reader, options) ?? throw new JsonException());
+            }
+            catch (Exception e) when (e is ArgumentException or FormatException or OverflowException)
+            {
+                throw new JsonException(e.Message, e);
+            }
+        }
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => JsonSerializer.Serialize(writer, write(value), options);
+    }
+}

@@ -1,0 +1,37 @@
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Data.Backups;
+
+/// <summary>Shows the files of a copy as one directory, under the engine's names for them. For reading only.</summary>
+internal sealed class CopyFileSystem(BackupFolder folder, NodeCopy copy) : IFileSystem
+{
+    private readonly Dictionary<string, string> _paths = copy.Files.ToDictionary(file => file.Name, folder.PathOf);
+
+    public IRandomAccessFile OpenRead(string path) => folder.FileSystem.OpenRead(_paths[Path.GetFileName(path)]);
+
+    public bool Exists(string path) => _paths.TryGetValue(Path.GetFileName(path), out var stored) && folder.FileSystem.Exists(stored);
+
+    public bool DirectoryExists(string path) => true;
+
+    public IReadOnlyList<string> List(string directory) => [.. _paths.Keys];
+
+    public long FreeBytes(string directory) => 0;
+
+    public IWritableFile Create(string path) => throw ReadOnly();
+
+    public IWritableFile OpenWrite(string path) => throw ReadOnly();
+
+    public void CreateDirectory(string path) => throw ReadOnly();
+
+    public void Delete(string path) => throw ReadOnly();
+
+    public void Rename(string from, string to) => throw ReadOnly();
+
+    public void Link(string existing, string to) => throw ReadOnly();
+
+    public void SyncDirectory(string directory) => throw ReadOnly();
+
+    public IDisposable Lock(string path) => throw ReadOnly();
+
+    private static NotSupportedException ReadOnly() => new("A copy in a backup is never changed.");
+}

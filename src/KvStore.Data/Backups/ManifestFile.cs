@@ -1,0 +1,61 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using KvStore.Core.Placement;
+using KvStore.Storage.Format;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Data.Backups;
+
+/// <summary>The bytes of a manifest: JSON, with the format's number and a checksum around it.</summary>
+internal static class ManifestFile
+{
+    private const int MaxBytes = 1 << 30;
+
+    public static byte[] Write(BackupManifest manifest)
+    {
+        var body = JsonSerializer.SerializeToUtf8Bytes(manifest, BackupJson.Options);
+        var head = $"{{\"format\":{BackupManifest.Format},\"sha256\":\"{Checksum.Of(body)}\",\"backup\":";
+        return [.. Encoding.ASCII.GetBytes(head), .. body, .. "}\n"u8];
+    }
+
+    /// <exception cref="BackupException">It is damaged, or of a newer release.</exception>
+    public static BackupManifest Read(IRandomAccessFile file)
+    {
+        if (file.Length > MaxBytes)
+            throw Damaged(file, "it is too large for a manifest");
+        var bytes = new byte[file.Length];
+        try
+        {
+            using var document = JsonDocument.Parse(bytes.AsMemory(0, file.Read(0, bytes)));
+            var format = document.RootElement.GetProperty("format").GetInt32();
+            if (format != BackupManifest.Format)
+                throw TooNew(file, $"format {format}");
+            var body = document.RootElement.GetProperty("backup");
+            if (Checksum.Of(JsonMarshal.GetRawUtf8Value(body)) != document.RootElement.GetProperty("sha256").GetString())
+                throw Damaged(file, "its checksum is wrong");
+            var level = body.GetProperty("ring").GetProperty("level").GetInt32();
+            if (level > RingLevel.Highest)
+                throw TooNew(file, $"data of level {level}");
+            var manifest = body.Deserialize<BackupManifest>(BackupJson.Options)!;
+            return manifest.Copies.All(IsSound) ? manifest : throw Damaged(file, "it names files that no checkpoint has");
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
+        {
+            throw Damaged(file, "it is not a manifest");
+        }
+    }
+
+    private static bool IsSound(NodeCopy? copy) =>
+        copy is not null && copy.Files.All(IsSound) && copy.Files.DistinctBy(file => file.Name).Count() == copy.Files.Count;
+
+    private static bool IsSound(BackupFile? file) =>
+        file is { Bytes: >= 0 } && Checksum.IsValid(file.Sha256) && FileNames.TryParse(file.Name, out var kind, out _)
+        && kind is StoreFileKind.Table or StoreFileKind.Manifest or StoreFileKind.Current;
+
+    private static BackupException Damaged(IRandomAccessFile file, string why) =>
+        new($"{file.Path} is damaged: {why}. Nothing was changed. Use another backup.");
+
+    private static BackupException TooNew(IRandomAccessFile file, string what) =>
+        new($"{file.Path} has {what}, which this release cannot read. Nothing was changed. Use the release that wrote it.");
+}
