@@ -4,6 +4,7 @@ using System.Reflection;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Remote;
+using KvStore.Data.Backups;
 using KvStore.Node;
 using KvStore.Node.Settings;
 using KvStore.Server.Http;
@@ -138,6 +139,8 @@ internal static class NodeHost
         builder.Services.AddSingleton(new SlotDirectory(
             node.Settings.Id, doors.Resp.Bucket, () => node.Ring, other => node.IsReachable(other) ? node.DescriptionOf(other)?.RedisCluster : null,
             TimeProvider.System));
+        if (!node.Settings.Storage.InMemory)
+            builder.Services.AddSingleton(_ => new NodeCheckpoints(node.Disk.Data, node.Settings.Storage.Directory, () => node.Ring, TimeProvider.System));
         builder.WebHost.UseKestrelCore();
         // No door's code waits for anything but the store's answer, so that it may run where the socket's events are taken.
         // A connection keeps its buffer of 4 KiB while it waits, and so needs one call of the system less for each request.
@@ -153,6 +156,7 @@ internal static class NodeHost
         app.MapPrometheusScrapingEndpoint("/metrics");
         RingEndpoints.Map(app, node);
         BucketEndpoints.Map(app, node);
+        CheckpointEndpoints.Map(app, app.Services.GetService<NodeCheckpoints>());
         StatusEndpoints.Map(app, node, address);
         ValueEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         return app;

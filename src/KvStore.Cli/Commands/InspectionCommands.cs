@@ -1,6 +1,8 @@
 using System.CommandLine;
+using KvStore.Cli.Backups;
 using KvStore.Cli.Output;
 using KvStore.Data;
+using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Inspection;
 
@@ -50,14 +52,16 @@ internal static class InspectionCommands
 
     private static Command Verify()
     {
-        var directory = FileArgument("the data directory of a stopped node");
+        var directory = FileArgument("the data directory of a stopped node, or a folder of backups");
+        var backup = new Option<string?>("--backup") { Description = "only the backup of this name (default: all in the folder)" };
         var json = JsonOption();
-        var command = new Command("verify", "Read every byte of a stopped node's data. Report damage with file and offset.")
+        var command = new Command("verify", "Read every byte of a stopped node's data, or of backups. Report what is damaged.")
         {
-            directory, json,
+            directory, backup, json,
         };
-        command.SetAction(parsed => StoreVerification.Run(
-            parsed.GetValue(directory)!, new LongOutput(Console.Out, parsed.GetValue(json), endsWithReader: false)));
+        command.SetAction(parsed => BackupFolder.IsAt(parsed.GetValue(directory)!) || parsed.GetValue(backup) is not null
+            ? VerificationReport.Run(parsed.GetValue(directory)!, parsed.GetValue(backup), parsed.GetValue(json))
+            : StoreVerification.Run(parsed.GetValue(directory)!, new LongOutput(Console.Out, parsed.GetValue(json), endsWithReader: false)));
         return command;
     }
 

@@ -28,6 +28,8 @@ internal sealed class ClusterOptions
         command.Add(_json);
     }
 
+    public bool WantsJson(ParseResult parsed) => parsed.GetValue(_json);
+
     public Visit Open(ParseResult parsed, CancellationToken cancelled)
     {
         var named = parsed.GetValue(_node);

@@ -1,5 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using KvStore.Storage;
-using KvStore.Storage.Scheduling;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Data.Backups;
@@ -10,7 +11,8 @@ public sealed class BackupFolder
     internal const string Marker = "KV-BACKUPS";
     private const string ManifestEnding = ".json";
 
-    internal BackupFolder(string path, IFileSystem files) => (Path, FileSystem) = (System.IO.Path.GetFullPath(path).TrimEnd('/'), files);
+    internal BackupFolder(string path, IFileSystem files) =>
+        (Path, FileSystem) = (System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path)), files);
 
     public string Path { get; }
 
@@ -20,14 +22,19 @@ public sealed class BackupFolder
 
     internal string FilesPath => $"{Path}/files";
 
-    /// <summary>Whether <c>kv backup</c> has made this folder. It may have no finished backup yet.</summary>
-    public static bool IsAt(string path, IFileSystem? files = null) =>
-        path.Length > 0 && (files ?? RealFileSystem.Instance).Exists($"{path.TrimEnd('/')}/{Marker}");
+    /// <summary>Whether <c>kv backup</c> has made this folder. It may have no finished backup yet, or have lost its marker, which is an empty file.</summary>
+    public static bool IsAt(string path, IFileSystem? files = null)
+    {
+        if (path.Length == 0) return false;
+        var folder = new BackupFolder(path, files ?? RealFileSystem.Instance);
+        return folder.FileSystem.Exists($"{folder.Path}/{Marker}")
+            || (folder.FileSystem.DirectoryExists(folder.FilesPath) && folder.FileSystem.DirectoryExists(folder.ManifestsPath));
+    }
 
     /// <exception cref="BackupException">It is no folder of backups.</exception>
     public static BackupFolder Open(string path, IFileSystem? files = null) => IsAt(path, files)
         ? new BackupFolder(path, files ?? RealFileSystem.Instance)
-        : throw new BackupException($"{path} is not a folder of backups: it has no file {Marker}. Nothing was changed. Give the folder that kv backup wrote.");
+        : throw new BackupException($"{path} is not a folder of backups, or cannot be read. Nothing was changed. Give the folder that kv backup wrote.");
 
     /// <summary>The finished backups, the oldest first.</summary>
     public IReadOnlyList<string> Names() => FileSystem.DirectoryExists(ManifestsPath)
@@ -56,23 +63,37 @@ public sealed class BackupFolder
         return ManifestFile.Read(file);
     }
 
+    /// <summary>Reads one of <see cref="Names"/>, or says in words without a full stop what is wrong with its manifest.</summary>
+    public bool TryRead(string name, [NotNullWhen(true)] out BackupManifest? manifest, [NotNullWhen(false)] out string? problem)
+    {
+        try
+        {
+            using var file = FileSystem.OpenRead(ManifestPath(name));
+            (manifest, problem) = (ManifestFile.Read(file), null);
+            return true;
+        }
+        catch (BackupException refused)
+        {
+            (manifest, problem) = (null, refused.Detail ?? refused.Message);
+        }
+        catch (StorageIOException refused)
+        {
+            (manifest, problem) = (null, Unreadable(refused));
+        }
+        return false;
+    }
+
     /// <summary>
     /// Opens a copy where it lies, for one thread. Dispose it. Every block is checked when it is read: damage is a <see cref="CorruptionException"/> then.
     /// </summary>
     /// <exception cref="StorageException">A file is missing or damaged.</exception>
-    public LsmStore OpenCopy(NodeCopy copy) => LsmStore.Open($"{Path}/node-{copy.Node.Short()}", new EngineOptions
-    {
-        CreateIfMissing = false,
-        FileSystem = new UntouchedFileSystem(new CopyFileSystem(this, copy)),
-        Scheduler = () => new ManualScheduler(),
-        ReserveBytes = 0,
-        MemtableBytes = 64 << 10,
-        BlockCacheBytes = 8 << 20,
-        MaxOpenTables = 64,
-    });
+    public LsmStore OpenCopy(NodeCopy copy) =>
+        CheckpointStore.Open($"{Path}/node-{copy.Node.Short()}", new CopyFileSystem(FileSystem, copy.Files.ToDictionary(file => file.Name, PathOf)));
 
     /// <summary>Where a file's bytes lie.</summary>
-    public string PathOf(BackupFile file) => $"{FilesPath}/{file.Sha256}";
+    public string PathOf(BackupFile file) => $"{FilesPath}/{file.StoredAs}";
 
-    internal string ManifestPath(string name) => $"{ManifestsPath}/{name}{ManifestEnding}";
+    public string ManifestPath(string name) => $"{ManifestsPath}/{name}{ManifestEnding}";
+
+    internal static string Unreadable(StorageIOException problem) => $"it cannot be read ({Marshal.GetPInvokeErrorMessage(problem.Errno)})";
 }

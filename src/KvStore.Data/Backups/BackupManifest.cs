@@ -19,7 +19,7 @@ public sealed record BackupManifest(
 
     /// <summary>The files that it needs, each once.</summary>
     [JsonIgnore]
-    public IEnumerable<BackupFile> Files => Copies.SelectMany(copy => copy.Files).DistinctBy(file => file.Sha256);
+    public IEnumerable<BackupFile> Files => Copies.SelectMany(copy => copy.Files).DistinctBy(file => file.StoredAs);
 
     /// <summary>The members of which it has no copy.</summary>
     [JsonIgnore]
@@ -42,8 +42,19 @@ public sealed record NodeCopy(NodeId Node, bool IsForHints, IReadOnlyList<int> W
 /// <param name="Name">As the engine calls it.</param>
 /// <param name="Bytes">Its length.</param>
 /// <param name="WrittenAt">By the node's file system. A table is never changed, so name, length and this time tell it from all others of its node.</param>
-/// <param name="Sha256">Of its bytes, in lower-case hexadecimal digits. The folder keeps it under this name.</param>
-public sealed record BackupFile(string Name, long Bytes, DateTimeOffset WrittenAt, string Sha256);
+/// <param name="Sha256">Of its bytes, in lower-case hexadecimal digits.</param>
+public sealed record BackupFile(string Name, long Bytes, DateTimeOffset WrittenAt, string Sha256)
+{
+    /// <summary>Whose it is.</summary>
+    [JsonRequired]
+    public NodeId Node { get; init; }
+
+    /// <summary>Its name in the folder. Nodes share no file, not even equal ones: damage to it would hit all their copies.</summary>
+    [JsonIgnore]
+    public string StoredAs => $"{Node}-{Sha256}";
+
+    internal static bool IsStoredName(string name) => name.Split('-') is [var node, var sha256] && NodeId.TryParse(node, out _) && Checksum.IsValid(sha256);
+}
 
 /// <summary>How many keys a bucket had, as the cluster counted them right after the checkpoints.</summary>
 public sealed record BucketCount(BucketName Bucket, long Keys, long Bytes);

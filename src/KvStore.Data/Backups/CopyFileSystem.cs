@@ -3,17 +3,15 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Data.Backups;
 
 /// <summary>Shows the files of a copy as one directory, under the engine's names for them. For reading only.</summary>
-internal sealed class CopyFileSystem(BackupFolder folder, NodeCopy copy) : IFileSystem
+internal sealed class CopyFileSystem(IFileSystem below, IReadOnlyDictionary<string, string> pathsByName) : IFileSystem
 {
-    private readonly Dictionary<string, string> _paths = copy.Files.ToDictionary(file => file.Name, folder.PathOf);
+    public IRandomAccessFile OpenRead(string path) => below.OpenRead(pathsByName[Path.GetFileName(path)]);
 
-    public IRandomAccessFile OpenRead(string path) => folder.FileSystem.OpenRead(_paths[Path.GetFileName(path)]);
-
-    public bool Exists(string path) => _paths.TryGetValue(Path.GetFileName(path), out var stored) && folder.FileSystem.Exists(stored);
+    public bool Exists(string path) => pathsByName.TryGetValue(Path.GetFileName(path), out var stored) && below.Exists(stored);
 
     public bool DirectoryExists(string path) => true;
 
-    public IReadOnlyList<string> List(string directory) => [.. _paths.Keys];
+    public IReadOnlyList<string> List(string directory) => [.. pathsByName.Keys];
 
     public long FreeBytes(string directory) => 0;
 

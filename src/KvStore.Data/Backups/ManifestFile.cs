@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using KvStore.Core.Placement;
-using KvStore.Storage.Format;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Data.Backups;
@@ -50,12 +49,14 @@ internal static class ManifestFile
         copy is not null && copy.Files.All(IsSound) && copy.Files.DistinctBy(file => file.Name).Count() == copy.Files.Count;
 
     private static bool IsSound(BackupFile? file) =>
-        file is { Bytes: >= 0 } && Checksum.IsValid(file.Sha256) && FileNames.TryParse(file.Name, out var kind, out _)
-        && kind is StoreFileKind.Table or StoreFileKind.Manifest or StoreFileKind.Current;
+        file is { Bytes: >= 0 } && Checksum.IsValid(file.Sha256) && CheckpointStore.IsFileName(file.Name);
 
     private static BackupException Damaged(IRandomAccessFile file, string why) =>
-        new($"{file.Path} is damaged: {why}. Nothing was changed. Use another backup.");
+        new($"{file.Path} is damaged: {why}. Nothing was changed. Use another backup.") { Detail = why };
 
     private static BackupException TooNew(IRandomAccessFile file, string what) =>
-        new($"{file.Path} has {what}, which this release cannot read. Nothing was changed. Use the release that wrote it.");
+        new($"{file.Path} has {what}, which this release cannot read. Nothing was changed. Use the release that wrote it.")
+        {
+            Detail = $"it has {what}, which this release cannot read",
+        };
 }

@@ -1,0 +1,74 @@
+using System.Collections.Concurrent;
+using KvStore.Core.Identity;
+using KvStore.Data.Backups;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>One backup: checkpoints, their files, the manifest. A node that fails on the way is left out, if the others are enough.</summary>
+internal sealed class BackupRun(IBackupSource source, BackupWriter writer, BackupOptions options)
+{
+    private const int NodesAtOnce = 4;
+
+    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<NodeId, string> _away = [];
+    private bool _hasWaited;
+
+    public async Task<BackupResult> Run(CancellationToken cancelled)
+    {
+        var (begunAt, begun) = (options.Time.GetUtcNow(), options.Time.GetTimestamp());
+        var taken = await ClusterCheckpoints.Take(source, _away, () => Pause(cancelled), cancelled) ?? throw TooFew(["No node took a checkpoint."]);
+        RequireEnough(taken);
+        var counts = await source.Counts(taken.Parts[0].Node, cancelled);
+        var copier = new FileCopier(source, writer, options, taken.Parts.Sum(part => part.Checkpoint.Files.Sum(file => file.Bytes)));
+        var copies = new ConcurrentBag<NodeCopy>();
+        var together = new ParallelOptions { MaxDegreeOfParallelism = NodesAtOnce, CancellationToken = cancelled };
+        await Parallel.ForEachAsync(taken.Parts.GroupBy(part => part.Node), together, async (node, stopped) =>
+        {
+            try
+            {
+                foreach (var part in node)
+                    copies.Add(new NodeCopy(node.Key, part.IsForHints, part.WholePartitions, await copier.Copy(part.Checkpoint, stopped)));
+            }
+            catch (NodeAwayException problem)
+            {
+                _away[node.Key] = problem.Message;
+                RequireEnough(taken);
+            }
+        });
+        var manifest = new BackupManifest(
+            writer.NextName(begunAt), begunAt, taken.Ring,
+            [.. copies.Where(copy => !_away.ContainsKey(copy.Node)).OrderBy(copy => copy.Node).ThenBy(copy => copy.IsForHints)],
+            [.. counts.Where(count => taken.Ring.Buckets.Find(count.Bucket) is not null)], RequireEnough(taken).Doubts);
+        writer.Commit(manifest);
+        return new BackupResult(manifest, _away, copier.CopiedBytes, options.Time.GetElapsedTime(begun));
+    }
+
+    private Task Pause(CancellationToken cancelled)
+    {
+        if (!_hasWaited) options.Remark?.Invoke("the ring is changing: waiting until all nodes have the same one");
+        _hasWaited = true;
+        return Task.Delay(BetweenAttempts, options.Time, cancelled);
+    }
+
+    private BackupCoverage RequireEnough(ClusterCheckpoints taken)
+    {
+        var coverage = BackupCoverage.Of(taken.Ring, taken.Parts.Where(part => !_away.ContainsKey(part.Node)).Select(part => (part.Node, part.WholePartitions)));
+        if (coverage.Gaps.Count > 0) throw TooFew(coverage.Gaps);
+        return options.IsStrict && coverage.Doubts.Count > 0 ? throw TooFew(coverage.Doubts) : coverage;
+    }
+
+    private CliException TooFew(IEnumerable<string> findings) => new(ExitCode.Failed, string.Join('\n', (string[])
+    [
+        $"no backup was made. {string.Join(' ', findings)}",
+        .. _away.OrderBy(node => node.Key).Select(node => $"  node {node.Key.Short()}: {node.Value}"),
+        $"Earlier backups are unchanged. {(_away.IsEmpty ? $"Let {Installation.Kv} repair make the owners whole" : "See to these nodes")}, "
+            + "then run the command again. It goes on with what was copied.",
+    ]));
+}
+
+/// <param name="Manifest">As it was written.</param>
+/// <param name="Away">Why nodes were left out.</param>
+/// <param name="CopiedBytes">What came from the nodes in this run.</param>
+/// <param name="Took">From before the first checkpoint until the manifest was durable.</param>
+internal sealed record BackupResult(BackupManifest Manifest, IReadOnlyDictionary<NodeId, string> Away, long CopiedBytes, TimeSpan Took);

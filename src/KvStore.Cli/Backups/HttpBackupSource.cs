@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.Json;
+using KvStore.Core.Identity;
+using KvStore.Data.Backups;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>A cluster at its HTTP ports. It renews the leases of its checkpoints until it is disposed, and then drops them.</summary>
+internal sealed class HttpBackupSource : IBackupSource, IAsyncDisposable
+{
+    /// <summary>A node answers without a count that takes long, and goes on counting.</summary>
+    private const int QuestionsForCounts = 3;
+
+    private readonly MemberDoors _doors;
+    private readonly string _holder;
+    private readonly ConcurrentDictionary<(NodeId Node, bool ForHints), Checkpoint> _held = [];
+    private readonly PeriodicTimer _renewals = new(NodeCheckpoints.Lease / 10);
+    private readonly Task _renewing;
+
+    /// <param name="doors">The cluster's.</param>
+    /// <param name="folder">Its lock is held: checkpoints that nodes still keep for it are those of a run that was killed.</param>
+    public HttpBackupSource(MemberDoors doors, BackupFolder folder)
+    {
+        (_doors, _holder) = (doors, Checksum.Of(Encoding.UTF8.GetBytes($"{Environment.MachineName}:{folder.Path}"))[..16]);
+        _renewing = Renew();
+    }
+
+    public Task<IReadOnlyList<NodeId>> Members(CancellationToken cancelled) => _doors.Find(cancelled);
+
+    public async Task<IReadOnlyList<BucketCount>> Counts(NodeId asked, CancellationToken cancelled)
+    {
+        var counts = new Dictionary<BucketName, BucketCount>();
+        try
+        {
+            for (var question = 0; question < QuestionsForCounts; question++)
+            {
+                var buckets = (await _doors[asked].AskOnce<BucketList>(HttpMethod.Get, "/v1/buckets", cancelled)).Buckets;
+                foreach (var bucket in buckets)
+                    if (bucket is { Keys: { } keys, Bytes: { } bytes }) counts.TryAdd(bucket.Name, new BucketCount(bucket.Name, keys, bytes));
+                if (counts.Count >= buckets.Length) break;
+            }
+        }
+        catch (NodeAwayException)
+        {
+            // A backup is as good without counts; its report says that there are none.
+        }
+        return [.. counts.Values];
+    }
+
+    public async Task<Checkpoint?> Take(NodeId node, bool forHints, CancellationToken cancelled)
+    {
+        var path = $"/v1/checkpoints?holder={_holder}{(forHints ? "-hints&onlyForHints=true" : "")}";
+        if ((await _doors[node].Ask<Taken>(HttpMethod.Post, path, cancelled)).Checkpoint is not { } checkpoint) return null;
+        return checkpoint.Node == node
+            ? _held[(node, forHints)] = checkpoint
+            : throw new NodeAwayException("Several nodes answer at its HTTP address. Name a node itself, not a load balancer.");
+    }
+
+    public async Task<string> ChecksumOf(Checkpoint checkpoint, string file, CancellationToken cancelled) =>
+        (await _doors[checkpoint.Node].Ask<Summed>(HttpMethod.Get, $"{PathOf(checkpoint)}/checksums/{Uri.EscapeDataString(file)}", cancelled)).Sha256;
+
+    public Task Read(Checkpoint checkpoint, string file, long offset, Memory<byte> piece, CancellationToken cancelled) =>
+        _doors[checkpoint.Node].Read($"{PathOf(checkpoint)}/files/{Uri.EscapeDataString(file)}", offset, piece, cancelled);
+
+    public async ValueTask DisposeAsync()
+    {
+        _renewals.Dispose();
+        await TellAll(HttpMethod.Delete, "");
+        await _renewing;
+    }
+
+    private static string PathOf(Checkpoint checkpoint) => $"/v1/checkpoints/{Uri.EscapeDataString(checkpoint.Id)}";
+
+    private async Task Renew()
+    {
+        while (await _renewals.WaitForNextTickAsync()) await TellAll(HttpMethod.Post, "/renew");
+    }
+
+    private Task TellAll(HttpMethod method, string what) => Task.WhenAll(_held.Values.Select(async checkpoint =>
+    {
+        try
+        {
+            await _doors[checkpoint.Node].AskOnce<JsonElement>(method, PathOf(checkpoint) + what, CancellationToken.None);
+        }
+        catch (NodeAwayException)
+        {
+            // The node drops it when the lease ends. Whoever still reads it finds that out.
+        }
+    }));
+
+    private sealed record Taken(Checkpoint? Checkpoint);
+
+    private sealed record Summed(string Sha256);
+
+    private sealed record BucketList(Bucket[] Buckets);
+
+    private sealed record Bucket(BucketName Name, long? Keys = null, long? Bytes = null);
+}

@@ -1,0 +1,73 @@
+using KvStore.Cli.Output;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>kv verify of a folder of backups.</summary>
+internal static class VerificationReport
+{
+    /// <param name="path">The folder.</param>
+    /// <param name="only">One backup's name; null for all.</param>
+    /// <param name="asJson">One object instead of lines.</param>
+    /// <returns>The exit code.</returns>
+    public static int Run(string path, string? only, bool asJson)
+    {
+        var found = Verify(path, only);
+        if (asJson) Json.Write(JsonOf(found));
+        else Write(found, path);
+        return found.Damaged.Count == 0 ? ExitCode.Done : ExitCode.Failed;
+    }
+
+    private static BackupVerification Verify(string path, string? only)
+    {
+        try
+        {
+            var folder = BackupFolder.Open(path);
+            // Also for all: a folder without a backup must not be called sound.
+            var named = folder.Find(only);
+            using var progress = new ByteProgress("reading");
+            return BackupVerification.Run(folder, only is null ? folder.Names() : [named], progress.Show);
+        }
+        catch (Exception problem) when (problem is BackupException or StorageException)
+        {
+            throw new CliException(ExitCode.Failed, problem.Message);
+        }
+    }
+
+    private static void Write(BackupVerification found, string path)
+    {
+        foreach (var file in found.Damaged)
+        {
+            var what = file.Node is { } node ? $"a file of node {node.Short()} in" : "the manifest of";
+            Console.WriteLine($"DAMAGED: {file.Path}: {file.Problem}. It is {what} {string.Join(", ", file.Backups)}.");
+        }
+        foreach (var backup in found.Backups)
+        {
+            var state = backup.IsSound ? "sound."
+                : backup.IsRestorable ? "damaged. It can be restored from the other nodes' copies."
+                : "damaged. Too little of it is sound for a whole restore.";
+            Console.WriteLine(string.Join(' ', backup.Coverage.Gaps.Concat(backup.Coverage.Doubts).Prepend($"{backup.Name}: {state}")));
+        }
+        Console.WriteLine(found.Damaged.Count == 0
+            ? $"sound: {found.Files} files, {ByteSize.Text(found.Bytes)}"
+            : $"damaged: see above. Nothing was changed. Make a new backup, which also mends the files that the nodes still have: {Installation.Kv} backup {path}");
+    }
+
+    private static object JsonOf(BackupVerification found) => new
+    {
+        schema = 1,
+        sound = found.Damaged.Count == 0,
+        files = found.Files,
+        bytes = found.Bytes,
+        damaged = found.Damaged.Select(file => new { path = file.Path, problem = file.Problem, node_id = file.Node?.ToString(), backups = file.Backups }),
+        backups = found.Backups.Select(backup => new
+        {
+            name = backup.Name,
+            sound = backup.IsSound,
+            restorable = backup.IsRestorable,
+            gaps = backup.Coverage.Gaps,
+            doubts = backup.Coverage.Doubts,
+        }),
+    };
+}

@@ -1,0 +1,101 @@
+using System.CommandLine;
+using KvStore.Cli.Backups;
+using KvStore.Cli.Nodes;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>kv backup: copies a running cluster into a folder, or lists the backups there.</summary>
+internal sealed class BackupCommand
+{
+    private const long LowestRate = 1024;
+
+    private readonly Argument<string> _folder = new("folder") { Description = "where the backups of this cluster are kept" };
+    private readonly Option<string?> _rate = new("--rate") { Description = "bytes a second from all nodes together, such as 50M (default: no limit)" };
+    private readonly Option<int?> _keep = new("--keep") { Description = "afterwards remove all but the newest so many backups (default: keep all)" };
+    private readonly Option<bool> _strict = new("--strict") { Description = "fail if too few nodes answer to be sure of every confirmed write" };
+    private readonly Option<bool> _quick = new("--quick") { Description = "trust the files that the folder has already, without reading them" };
+    private readonly Option<bool> _list = new("--list") { Description = "make no backup: list those in the folder" };
+    private readonly ClusterOptions _cluster = new();
+
+    public static Command Create()
+    {
+        var verb = new BackupCommand();
+        var command = new Command("backup", "Copy the running cluster into a folder. Later backups copy only what is new.")
+        {
+            verb._folder, verb._rate, verb._keep, verb._strict, verb._quick, verb._list,
+        };
+        verb._cluster.AddTo(command);
+        command.SetAction(verb.Run);
+        return command;
+    }
+
+    private async Task<int> Run(ParseResult parsed, CancellationToken cancelled)
+    {
+        const string again = "Earlier backups are unchanged. The same command goes on with what was copied.";
+        var (path, options) = (parsed.GetValue(_folder)!, OptionsOf(parsed));
+        try
+        {
+            return parsed.GetValue(_list)
+                ? BackupReport.List(BackupFolder.Open(path), _cluster.WantsJson(parsed))
+                : await Make(_cluster.Open(parsed, cancelled), path, options);
+        }
+        catch (BackupException refused)
+        {
+            throw new CliException(ExitCode.Failed, refused.Message);
+        }
+        catch (StorageException problem)
+        {
+            throw new CliException(
+                ExitCode.Failed, $"{problem.Message.TrimEnd('.')}. No backup was made. Check that {path} has room, and that this user may use it. {again}");
+        }
+        catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
+        {
+            throw new CliException(ExitCode.Failed, $"stopped; no backup was made. {again}");
+        }
+    }
+
+    private BackupOptions OptionsOf(ParseResult parsed)
+    {
+        var (rate, keep) = (parsed.GetValue(_rate), parsed.GetValue(_keep));
+        var options = new BackupOptions { BytesPerSecond = ByteSize.Parse(rate ?? ""), IsStrict = parsed.GetValue(_strict), IsQuick = parsed.GetValue(_quick) };
+        var wrong = string.IsNullOrWhiteSpace(parsed.GetValue(_folder)) ? "the folder needs a name"
+            : rate is not null && options.BytesPerSecond is not >= LowestRate ? $"--rate is bytes a second, 1K or more, such as 500K or 50M, not '{rate}'"
+            : keep < 1 ? "--keep must be 1 or more"
+            : parsed.GetValue(_list) && (keep is not null || options != new BackupOptions()) ? "--list cannot be used with --keep, --rate, --strict or --quick"
+            : null;
+        return wrong is null ? options : throw new CliException(ExitCode.Usage, $"{wrong}; nothing was done.");
+    }
+
+    private async Task<int> Make(Visit visit, string path, BackupOptions options)
+    {
+        using var doors = await MemberDoors.Open(visit.Cluster, visit.Cancelled);
+        using var writer = BackupWriter.Open(path, doors.Cluster);
+        BackupResult result;
+        await using (var source = new HttpBackupSource(doors, writer.Folder))
+        {
+            using var progress = new ByteProgress("copying");
+            result = await new BackupRun(source, writer, options with { Progress = progress.Show, Remark = NodeVerb.Remark }).Run(visit.Cancelled);
+        }
+        BackupReport.Write(writer.Folder, result, Prune(writer, visit.Parsed.GetValue(_keep) ?? int.MaxValue), visit.WantsJson);
+        return ExitCode.Done;
+    }
+
+    /// <summary>The backup is made: what goes wrong here does not fail it.</summary>
+    private static IReadOnlyList<string> Prune(BackupWriter writer, int keep)
+    {
+        try
+        {
+            var (removed, unreadable) = writer.Prune(keep);
+            foreach (var name in unreadable)
+                NodeVerb.Remark($"warning: {writer.Folder.ManifestPath(name)} cannot be read, so no space was freed. Delete it to give that backup up.");
+            return removed;
+        }
+        catch (StorageException problem)
+        {
+            NodeVerb.Remark($"warning: not all old files were removed. {problem.Message.TrimEnd('.')}. The next backup tries again.");
+            return [];
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using KvStore.Core.Identity;
+using KvStore.Storage;
+
+namespace KvStore.Data.Backups;
+
+/// <summary>
+/// What reading every byte of some backups has found. A file that several share is read once. A table's blocks were checked when it arrived, so its
+/// checksum says all.
+/// </summary>
+/// <param name="Files">How many were read.</param>
+/// <param name="Bytes">Their lengths together.</param>
+/// <param name="Damaged">Empty: all is sound.</param>
+/// <param name="Backups">The oldest first.</param>
+public sealed record BackupVerification(int Files, long Bytes, IReadOnlyList<DamagedFile> Damaged, IReadOnlyList<VerifiedBackup> Backups)
+{
+    /// <param name="folder">It is not changed.</param>
+    /// <param name="names">Of the backups.</param>
+    /// <param name="progress">Is told after each file how many bytes are read, and of how many.</param>
+    public static BackupVerification Run(BackupFolder folder, IReadOnlyList<string> names, Action<long, long>? progress = null)
+    {
+        var files = names.SelectMany(name => folder.TryRead(name, out var manifest, out _) ? manifest.Files : []).DistinctBy(file => file.StoredAs).ToList();
+        var (done, all, problems) = (0L, files.Sum(file => file.Bytes), new Dictionary<string, string>());
+        foreach (var file in files)
+        {
+            if (ProblemOf(folder, file) is { } problem) problems[file.StoredAs] = problem;
+            progress?.Invoke(done += file.Bytes, all);
+        }
+        // A backup that was removed meanwhile has not lost its files by damage.
+        List<Hit> hits = [];
+        var backups = names.Intersect(folder.Names()).Select(name => Judge(folder, name, problems, hits)).ToList();
+        var damaged = hits.GroupBy(hit => (hit.Path, hit.Problem, hit.Node))
+            .Select(file => new DamagedFile(file.Key.Path, file.Key.Problem, file.Key.Node, [.. file.Select(hit => hit.Backup).Distinct()]));
+        return new BackupVerification(files.Count, all, [.. damaged], backups);
+    }
+
+    /// <summary>Null when the file is as it was written.</summary>
+    internal static string? ProblemOf(BackupFolder folder, BackupFile file, bool byLengthAlone = false)
+    {
+        var path = folder.PathOf(file);
+        if (!folder.FileSystem.Exists(path)) return "it is missing";
+        try
+        {
+            using var stored = folder.FileSystem.OpenRead(path);
+            if (stored.Length != file.Bytes) return $"it has {stored.Length} bytes instead of {file.Bytes}";
+            return byLengthAlone || Checksum.Of(folder.FileSystem, path) == file.Sha256 ? null : "its checksum is wrong";
+        }
+        catch (StorageIOException problem)
+        {
+            return BackupFolder.Unreadable(problem);
+        }
+    }
+
+    private static VerifiedBackup Judge(BackupFolder folder, string name, Dictionary<string, string> problems, List<Hit> hits)
+    {
+        if (!folder.TryRead(name, out var manifest, out var why))
+        {
+            hits.Add(new Hit(folder.ManifestPath(name), why, null, name));
+            return new VerifiedBackup(name, IsSound: false, new BackupCoverage(["Its manifest cannot be read."], []));
+        }
+        List<Hit> found =
+        [
+            .. from copy in manifest.Copies
+               from file in copy.Files
+               where problems.ContainsKey(file.StoredAs)
+               select new Hit(folder.PathOf(file), problems[file.StoredAs], copy.Node, name),
+        ];
+        hits.AddRange(found);
+        var sound = manifest.Copies.Where(copy => found.All(hit => hit.Node != copy.Node));
+        return new VerifiedBackup(name, found.Count == 0, BackupCoverage.Of(manifest.Ring, sound.Select(copy => (copy.Node, copy.WholePartitions))));
+    }
+
+    private sealed record Hit(string Path, string Problem, NodeId? Node, string Backup);
+}
+
+/// <param name="Path">Where it is, or should be.</param>
+/// <param name="Problem">Words without a full stop.</param>
+/// <param name="Node">Whose copy needs it; null for a manifest.</param>
+/// <param name="Backups">Which backups need it.</param>
+public sealed record DamagedFile(string Path, string Problem, NodeId? Node, IReadOnlyList<string> Backups);
+
+/// <param name="Name">Which.</param>
+/// <param name="IsSound">Whether none of its files is damaged.</param>
+/// <param name="Coverage">Of the nodes without a damaged file.</param>
+public sealed record VerifiedBackup(string Name, bool IsSound, BackupCoverage Coverage)
+{
+    public bool IsRestorable => Coverage.Gaps.Count == 0;
+}

@@ -1,0 +1,144 @@
+using KvStore.Core.Identity;
+using KvStore.Storage;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Data.Backups;
+
+/// <summary>
+/// Adds a backup to a folder, and removes old ones. It has the folder's lock until it is disposed. Files of different nodes may arrive on different threads.
+/// <para>Invariants, after any crash: (1) a file has its name only when all its bytes are durable; (2) a manifest is there only when all its files are;
+/// (3) a file is deleted only when no manifest names it, or might.</para>
+/// </summary>
+public sealed class BackupWriter : IDisposable
+{
+    private readonly IDisposable _lock;
+    private readonly IFileSystem _files;
+    private readonly Dictionary<(NodeId, CheckpointFile), string> _checksums = [];
+
+    private BackupWriter(BackupFolder folder, IDisposable held) => (Folder, _files, _lock) = (folder, folder.FileSystem, held);
+
+    public BackupFolder Folder { get; }
+
+    private string PartialPath => $"{Folder.Path}/partial";
+
+    /// <summary>Makes the folder where there is none.</summary>
+    /// <exception cref="BackupException">It holds other things, or another cluster's backups, or is being written.</exception>
+    public static BackupWriter Open(string path, ClusterId cluster, IFileSystem? files = null)
+    {
+        var folder = new BackupFolder(path, files ?? RealFileSystem.Instance);
+        var writer = new BackupWriter(folder, Lock(folder.Path, folder.FileSystem));
+        try
+        {
+            writer.Prepare(cluster);
+            return writer;
+        }
+        catch
+        {
+            writer.Dispose();
+            throw;
+        }
+    }
+
+    public string NextName(DateTimeOffset now) => BackupName.After(Folder.Names() is [.., var newest] ? newest : null, now);
+
+    /// <summary>The checksum that an earlier backup has of a node's table; null when the node must be asked.</summary>
+    public string? KnownChecksum(NodeId node, CheckpointFile file) => _checksums.GetValueOrDefault((node, file));
+
+    /// <param name="file">Which.</param>
+    /// <param name="byLengthAlone">Whether to trust a file of the right length without reading it.</param>
+    public bool Has(BackupFile file, bool byLengthAlone) => BackupVerification.ProblemOf(Folder, file, byLengthAlone) is null;
+
+    /// <summary>Goes on where an earlier run has stopped.</summary>
+    /// <exception cref="BackupException">No checkpoint has such a file.</exception>
+    public ArrivingFile Receive(BackupFile file) => Checksum.IsValid(file.Sha256) && CheckpointStore.IsFileName(file.Name)
+        ? new ArrivingFile(Folder, file, $"{PartialPath}/{file.StoredAs}")
+        : throw new BackupException("A node has named a file that this release does not know. No backup was made. Use the nodes' release.");
+
+    /// <summary>The backup counts when this returns.</summary>
+    public void Commit(BackupManifest manifest)
+    {
+        _files.SyncDirectory(Folder.FilesPath);
+        var draft = $"{Folder.ManifestsPath}/next.tmp";
+        if (_files.Exists(draft)) _files.Delete(draft);
+        using (var file = _files.Create(draft))
+        {
+            file.Append(ManifestFile.Write(manifest));
+            file.Sync();
+        }
+        _files.Rename(draft, Folder.ManifestPath(manifest.Name));
+        _files.SyncDirectory(Folder.ManifestsPath);
+    }
+
+    /// <summary>Removes all backups but the newest ones, and the files that no backup needs. The newest backup without doubts always stays.</summary>
+    /// <returns>The backups that are gone; and those that cannot be read, which stay, and for whose sake all files do.</returns>
+    public (IReadOnlyList<string> Removed, IReadOnlyList<string> Unreadable) Prune(int keep)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
+        List<string> removed = [], unreadable = [];
+        var (needed, hasSure) = (new HashSet<string>(), false);
+        foreach (var name in Folder.Names().Reverse())
+        {
+            if (!Folder.TryRead(name, out var manifest, out _)) unreadable.Add(name);
+            else if (keep-- > 0 || (!hasSure && manifest.Doubts.Count == 0))
+            {
+                hasSure |= manifest.Doubts.Count == 0;
+                needed.UnionWith(manifest.Files.Select(file => file.StoredAs));
+            }
+            else removed.Insert(0, name);
+        }
+        foreach (var name in removed) _files.Delete(Folder.ManifestPath(name));
+        _files.SyncDirectory(Folder.ManifestsPath);
+        foreach (var name in _files.List(PartialPath).Where(BackupFile.IsStoredName)) _files.Delete($"{PartialPath}/{name}");
+        if (unreadable.Count > 0) return (removed, unreadable);
+        foreach (var name in _files.List(Folder.FilesPath).Where(BackupFile.IsStoredName).Except(needed)) _files.Delete($"{Folder.FilesPath}/{name}");
+        return (removed, unreadable);
+    }
+
+    public void Dispose() => _lock.Dispose();
+
+    private static IDisposable Lock(string path, IFileSystem files)
+    {
+        if (files.Exists(path))
+            throw new BackupException($"{path} is a file. Nothing was changed. Give a new or an empty folder.");
+        if (files.DirectoryExists(path) && files.List(path).Any(name => name != "lost+found") && !BackupFolder.IsAt(path, files))
+            throw new BackupException($"{path} holds other things than backups. Nothing was changed. Give a new or an empty folder.");
+        CreateDurably(path, files);
+        try
+        {
+            return files.Lock($"{path}/{BackupFolder.Marker}");
+        }
+        catch (StoreLockedException)
+        {
+            throw new BackupException($"Another kv backup is writing to {path}. Nothing was changed. Wait until it has ended.");
+        }
+    }
+
+    private static void CreateDurably(string path, IFileSystem files)
+    {
+        if (files.DirectoryExists(path) || Path.GetDirectoryName(path) is not { } parent) return;
+        CreateDurably(parent, files);
+        files.CreateDirectory(path);
+        files.SyncDirectory(parent);
+    }
+
+    private void Prepare(ClusterId cluster)
+    {
+        foreach (var name in Folder.Names())
+        {
+            if (!Folder.TryRead(name, out var manifest, out _)) continue;
+            // Else the backups of a new, empty cluster would push out those of the one that was lost.
+            if (manifest.Ring.Cluster != cluster)
+                throw new BackupException(
+                    $"{Folder.Path} holds backups of cluster {manifest.Ring.Cluster}, and this is cluster {cluster}. Nothing was changed. "
+                    + "Give each cluster its own folder.");
+            foreach (var copy in manifest.Copies)
+            {
+                foreach (var file in copy.Files.Where(file => CheckpointStore.IsTable(file.Name)))
+                    _checksums[(copy.Node, new CheckpointFile(file.Name, file.Bytes, file.WrittenAt))] = file.Sha256;
+            }
+        }
+        // The marker first: a folder without it that holds anything is refused.
+        _files.SyncDirectory(Folder.Path);
+        foreach (var path in new[] { Folder.ManifestsPath, Folder.FilesPath, PartialPath }) CreateDurably(path, _files);
+    }
+}

@@ -1,0 +1,27 @@
+using KvStore.Storage;
+using KvStore.Storage.Format;
+using KvStore.Storage.Scheduling;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Data.Backups;
+
+/// <summary>An engine's checkpoint, as a store that is only read.</summary>
+internal static class CheckpointStore
+{
+    public static bool IsFileName(string name) =>
+        FileNames.TryParse(name, out var kind, out _) && kind is StoreFileKind.Table or StoreFileKind.Manifest or StoreFileKind.Current;
+
+    public static bool IsTable(string name) => FileNames.TryParse(name, out var kind, out _) && kind == StoreFileKind.Table;
+
+    /// <summary>For one thread. It takes little memory and few descriptors: those of all nodes may be open at once.</summary>
+    public static LsmStore Open(string directory, IFileSystem files) => LsmStore.Open(directory, new EngineOptions
+    {
+        CreateIfMissing = false,
+        FileSystem = new UntouchedFileSystem(files),
+        Scheduler = () => new ManualScheduler(),
+        ReserveBytes = 0,
+        MemtableBytes = 64 << 10,
+        BlockCacheBytes = 8 << 20,
+        MaxOpenTables = 64,
+    });
+}

@@ -1,0 +1,83 @@
+using KvStore.Data.Backups;
+using KvStore.Storage;
+using KvStore.Storage.Vfs;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace KvStore.Server.Http;
+
+/// <summary>What <c>kv backup</c> asks of a node: to take a checkpoint, to give its files, and to drop it.</summary>
+internal sealed class CheckpointEndpoints
+{
+    public const int MaxHolderLength = 64;
+
+    /// <summary>Requests that wait for the disk at one time; each has a thread.</summary>
+    public const int MaxAtWork = 16;
+
+    private readonly NodeCheckpoints? _checkpoints;
+    private int _atWork;
+
+    private CheckpointEndpoints(NodeCheckpoints? checkpoints) => _checkpoints = checkpoints;
+
+    /// <param name="routes">The door's.</param>
+    /// <param name="checkpoints">Null for a node without a disk.</param>
+    public static void Map(IEndpointRouteBuilder routes, NodeCheckpoints? checkpoints)
+    {
+        var door = new CheckpointEndpoints(checkpoints);
+        routes.MapRead("/v1/checkpoints", () => Results.Json(new
+        {
+            schema = 1,
+            checkpoints = (checkpoints?.All ?? []).Select(held =>
+                new { id = held.Checkpoint.Id, holder = held.Holder, bytes = held.Checkpoint.Files.Sum(file => file.Bytes) }),
+        }));
+        routes.MapPost("/v1/checkpoints", (string holder, bool? onlyForHints) => door.AtDisk(all => Take(all, holder, onlyForHints ?? false)));
+        routes.MapPost("/v1/checkpoints/{id}/renew", (string id) => checkpoints?.Renew(id) is null ? Gone() : Done());
+        routes.MapRead("/v1/checkpoints/{id}/files/{name}", (string id, string name) => door.AtDisk(all =>
+            all.PathOf(id, name) is { } path ? Results.File(File.OpenRead(path), enableRangeProcessing: true) : Gone()));
+        routes.MapRead("/v1/checkpoints/{id}/checksums/{name}", (string id, string name) => door.AtDisk(all =>
+            all.PathOf(id, name) is { } path ? Results.Json(new { schema = 1, sha256 = Checksum.Of(RealFileSystem.Instance, path) }) : Gone()));
+        routes.MapDelete("/v1/checkpoints/{id}", (string id) => door.AtDisk(all =>
+        {
+            all.Drop(id);
+            return Done();
+        }));
+    }
+
+    private static IResult Take(NodeCheckpoints all, string holder, bool onlyForHints) =>
+        holder.Length is > 0 and <= MaxHolderLength && holder.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '-')
+            ? Results.Json(new { schema = 1, checkpoint = all.Take(holder, onlyForHints) }, BackupJson.Options)
+            : RingEndpoints.Malformed($"holder has 1 to {MaxHolderLength} letters, digits and dashes. Nothing was changed.");
+
+    /// <summary>On a thread of its own: those of the sockets and of the actors must not wait for a disk.</summary>
+    private async Task<IResult> AtDisk(Func<NodeCheckpoints, IResult> work)
+    {
+        if (_checkpoints is null)
+            return Refused(StatusCodes.Status409Conflict, "This node keeps its data in memory, and has no files to copy. Nothing was changed. Use kv export.");
+        try
+        {
+            return Interlocked.Increment(ref _atWork) > MaxAtWork
+                ? Refused(StatusCodes.Status503ServiceUnavailable, "Too many requests for checkpoints are under way. Nothing was changed. Try again.")
+                : await Task.Factory.StartNew(() => work(_checkpoints), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        catch (BackupException refused)
+        {
+            return Refused(StatusCodes.Status409Conflict, refused.Message);
+        }
+        catch (Exception problem) when (problem is StorageException or IOException or UnauthorizedAccessException)
+        {
+            return Refused(StatusCodes.Status500InternalServerError, $"{problem.Message.TrimEnd('.')}. No data was changed. Check this node's disk.");
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _atWork);
+        }
+    }
+
+    private static IResult Done() => Results.Json(new { schema = 1, outcome = "done" });
+
+    private static IResult Gone() => Refused(
+        StatusCodes.Status404NotFound, "There is no such checkpoint or file: the node may have restarted. Nothing was changed. Begin the backup again.");
+
+    private static IResult Refused(int status, string why) => Results.Json(new { schema = 1, outcome = "refused", message = why }, statusCode: status);
+}
