@@ -19,7 +19,8 @@ internal static class BackupReport
         if (asJson)
         {
             var seconds = Math.Round(result.Took.TotalSeconds, 3);
-            Json.Write(new { schema = 1, outcome = "done", folder = folder.Path, backup = JsonOf(backup), copied_bytes = result.CopiedBytes, seconds, removed });
+            Json.Write(
+                new { schema = 1, outcome = "done", folder = folder.Path, backup = JsonOf(backup), copied_bytes = result.CopiedBytes, seconds, removed });
             return;
         }
         var nodes = new TextTable("node", "address", "copied", "whole partitions", "size");

@@ -53,7 +53,8 @@ internal sealed class BackupRun(IBackupSource source, BackupWriter writer, Backu
 
     private BackupCoverage RequireEnough(ClusterCheckpoints taken)
     {
-        var coverage = BackupCoverage.Of(taken.Ring, taken.Parts.Where(part => !_away.ContainsKey(part.Node)).Select(part => (part.Node, part.WholePartitions)));
+        var reached = taken.Parts.Where(part => !_away.ContainsKey(part.Node));
+        var coverage = BackupCoverage.Of(taken.Ring, reached.Select(part => (part.Node, part.WholePartitions)));
         if (coverage.Gaps.Count > 0) throw TooFew(coverage.Gaps);
         return options.IsStrict && coverage.Doubts.Count > 0 ? throw TooFew(coverage.Doubts) : coverage;
     }

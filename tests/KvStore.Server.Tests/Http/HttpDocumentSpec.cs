@@ -27,6 +27,7 @@ public sealed partial class HttpDocumentSpec
         // Nothing is asked: there is no node behind the routes.
         RingEndpoints.Map(app, null!);
         BucketEndpoints.Map(app, null!);
+        CheckpointEndpoints.Map(app, null);
         StatusEndpoints.Map(app, null!, Address.Parse("akka.tcp://kv@127.0.0.1:4053"));
         ValueEndpoints.Map(app, null!);
         var routes =

@@ -10,6 +10,7 @@ using KvStore.Core.Homes;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
+using KvStore.Data.Backups;
 using KvStore.Node.Settings;
 using KvStore.Server.Http;
 using KvStore.Server.Resp;
@@ -77,6 +78,9 @@ public sealed class LimitsDocumentSpec
         "all libraries of functions together | as a value |",
         $"connections | {Number(Private(typeof(DoorListeners), "HttpConnections"))} with TLS",
         $"values of all clients together, on their way in or out | {Bytes(Private(typeof(ValueEndpoints), "MaxHeldBytes"))} |",
+        $"checkpoints of a node; a backup needs one or two | {NodeCheckpoints.Most} |",
+        $"time that a checkpoint is not asked for | {NodeCheckpoints.Lease.TotalMinutes} minutes |",
+        $"requests for checkpoints that wait for the disk | {CheckpointEndpoints.MaxAtWork} |",
         $"parameters in a body | {Bytes(Private(typeof(BodyParameters), "MaxBytes"))} |",
         "JSON in such a body | one level |",
         $"method and URL together | {Bytes(Http.MaxRequestLineSize)} |",

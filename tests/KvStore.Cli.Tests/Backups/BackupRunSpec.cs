@@ -1,0 +1,128 @@
+using KvStore.Core.Replication;
+using KvStore.Data;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>A backup holds what was acknowledged before it, whatever the cluster does meanwhile, or says that it may not.</summary>
+public sealed class BackupRunSpec
+{
+    private static readonly string Large = new('x', 20_000);
+
+    [Fact]
+    public async Task A_second_backup_has_the_nodes_read_only_what_is_new_and_each_backup_keeps_its_moment()
+    {
+        using var cluster = new DiskCluster(3);
+        cluster.Put("k", Large);
+        var first = await cluster.Backup();
+        cluster.Put("k", "new");
+        cluster.Summed.Clear();
+        var second = await cluster.Backup();
+        Assert.InRange(second.CopiedBytes, 1, first.CopiedBytes / 10);
+        Assert.Equal(3, cluster.Summed.Count(file => file.EndsWith(".sst", StringComparison.Ordinal)));
+        Assert.Equal([Large, Large, Large], cluster.Values("k", first.Manifest.Name));
+        Assert.Equal(["new", "new", "new"], cluster.Values("k"));
+    }
+
+    [Fact]
+    public async Task A_hint_is_in_it_between_whichever_checkpoints_it_is_handed_over()
+    {
+        using var cluster = new DiskCluster(4);
+        var (owner, standIn) = (cluster.Nodes[0], cluster.Nodes[3]);
+        for (var moment = 0; moment < 2 * cluster.Nodes.Length; moment++)
+        {
+            var (key, until) = ($"k{moment}", moment);
+            standIn.KeepFor(owner, key, "kept");
+            cluster.BeforeTake = (_, _) =>
+            {
+                if (until-- == 0) standIn.HandOver(owner, key);
+            };
+            await cluster.Backup();
+            Assert.Contains("kept", cluster.Values(key));
+        }
+    }
+
+    [Fact]
+    public async Task Data_that_moves_to_a_node_after_its_checkpoint_is_in_it()
+    {
+        using var cluster = new DiskCluster(2);
+        cluster.Nodes[1].Put("k", "moved");
+        cluster.BeforeTake = (node, forHints) =>
+        {
+            if (forHints || node != cluster.Nodes[1]) return;
+            cluster.BeforeTake = null;
+            node.HandOver(cluster.Nodes[0], "k");
+            cluster.NextEpoch();
+        };
+        var backup = (await cluster.Backup()).Manifest;
+        Assert.Equal(["moved"], cluster.Values("k"));
+        Assert.Equal(cluster.Ring.Epoch, backup.Ring.Epoch);
+        Assert.Empty(backup.Away);
+    }
+
+    [Fact]
+    public async Task A_node_that_stays_with_an_old_ring_is_left_out()
+    {
+        using var cluster = new DiskCluster(2);
+        cluster.Nodes[1].StaleRing = cluster.Ring;
+        cluster.NextEpoch();
+        Assert.Equal("It does not have ring 1.2.", (await cluster.Backup()).Away[cluster.Nodes[1].Id]);
+        Assert.Single(cluster.Folder.Read().Copies);
+    }
+
+    [Fact]
+    public async Task One_copy_of_three_is_a_backup_with_doubts_and_none_for_who_is_strict()
+    {
+        using var cluster = new DiskCluster(3);
+        var strict = new BackupOptions { IsStrict = true };
+        cluster.Nodes[0].IsAway = true;
+        Assert.Empty((await cluster.Backup(strict)).Manifest.Doubts);
+        cluster.BeforeRead = (node, _) => node.IsAway = node == cluster.Nodes[1];
+        cluster.Put("k", "v");
+        Assert.Contains("It is switched off.", (await Assert.ThrowsAsync<CliException>(() => cluster.Backup(strict))).Message, StringComparison.Ordinal);
+        Assert.Single(cluster.Folder.Names());
+        await cluster.Backup();
+        Assert.Equal(["There are too few copies of 64 partitions of bucket default: confirmed writes may be missing."], cluster.Folder.Read().Doubts);
+    }
+
+    [Fact]
+    public async Task Without_a_whole_owner_of_a_partition_nothing_is_copied()
+    {
+        using var cluster = new DiskCluster(1);
+        cluster.Nodes[0].Data.Store.Put(DataKeys.Meta(DiskCluster.Partition), ReplicaMetaCodec.Write(ReplicaMeta.ToBeFilled));
+        var refused = await Assert.ThrowsAsync<CliException>(() => cluster.Backup());
+        Assert.StartsWith("no backup was made. There is no whole copy of 1 partition of bucket default.", refused.Message, StringComparison.Ordinal);
+        Assert.Empty(cluster.Summed);
+    }
+
+    [Fact]
+    public async Task A_table_that_is_damaged_at_its_node_does_not_get_into_a_backup()
+    {
+        using var cluster = new DiskCluster(3);
+        var node = cluster.Nodes[0];
+        node.Data.Store.Flush();
+        cluster.Put("k", Large);
+        node.Data.Store.Flush();
+        var table = Directory.GetFiles(node.Path, "*.sst").Max()!;
+        var bytes = await File.ReadAllBytesAsync(table);
+        bytes[Large.Length / 2] ^= 1;
+        await File.WriteAllBytesAsync(table, bytes);
+        Assert.StartsWith($"Its file {Path.GetFileName(table)} is damaged.", (await cluster.Backup()).Away[node.Id], StringComparison.Ordinal);
+        Assert.Equal([Large, Large], cluster.Values("k"));
+    }
+
+    [Fact]
+    public async Task A_backup_goes_on_in_the_middle_of_a_file_and_keeps_its_rate()
+    {
+        using var cluster = new DiskCluster(1);
+        var slow = new BackupOptions { BytesPerSecond = 10_000 };
+        cluster.Put("k", Large);
+        cluster.BeforeRead = (node, offset) => node.IsAway = offset == 8_000;
+        await Assert.ThrowsAsync<CliException>(() => cluster.Backup(slow));
+        (cluster.BeforeRead, cluster.Nodes[0].IsAway) = (null, false);
+        var progress = (Done: 0L, All: 0L);
+        var result = await cluster.Backup(slow with { Progress = (done, all) => progress = (done, all) });
+        Assert.Equal((result.CopiedBytes + 8_000, result.CopiedBytes + 8_000), progress);
+        Assert.Equal(result.CopiedBytes / 10_000.0, result.Took.TotalSeconds, tolerance: 0.1);
+        Assert.Equal([Large], cluster.Values("k"));
+    }
+}

@@ -1,0 +1,174 @@
+using System.Collections.Concurrent;
+using System.Text;
+using KvStore.Core.Hints;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Data;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+using KvStore.Storage.Vfs;
+using Microsoft.Extensions.Time.Testing;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>Nodes that are only their disks and checkpoints. A test moves the data itself, at the moment it chooses. The backups are in memory.</summary>
+internal sealed class DiskCluster : IBackupSource, IDisposable
+{
+    public const string FolderPath = "/safe/backups";
+
+    public static readonly PartitionId Partition = new(0);
+
+    private readonly string _directory = Directory.CreateTempSubdirectory("kv-test-").FullName;
+
+    public DiskCluster(int nodes)
+    {
+        var members = Enumerable.Range(1, nodes).Select(number => RingMember.Of(new NodeId((ulong)number << 32, 1), $"node{number}:4053"));
+        Ring = RingPlanner.Create(new ClusterId(1, 2), members, Ring.MinPartitions);
+        var list = Ring.PreferenceList(Partition, 3);
+        Nodes = [.. list.Primaries.Concat(list.Fallbacks).Select(id => new Node(this, id, $"{_directory}/{id}"))];
+        Disk.CreateDirectory("/safe");
+    }
+
+    public Ring Ring { get; set; }
+
+    /// <summary>The owners of <see cref="Partition"/> first. They take their checkpoints in this order.</summary>
+    public Node[] Nodes { get; }
+
+    public MemoryFileSystem Disk { get; set; } = new();
+
+    public BackupFolder Folder => BackupFolder.Open(FolderPath, Disk);
+
+    /// <summary>The nodes'.</summary>
+    public FakeTimeProvider Time { get; } = new();
+
+    public Action<Node, bool>? BeforeTake { get; set; }
+
+    public Action<Node, long>? BeforeRead { get; set; }
+
+    public ConcurrentBag<string> Summed { get; } = [];
+
+    public async Task<BackupResult> Backup(BackupOptions? options = null, int keep = int.MaxValue, IFileSystem? disk = null)
+    {
+        using var writer = BackupWriter.Open(FolderPath, Ring.Cluster, disk ?? Disk);
+        var result = await new BackupRun(this, writer, (options ?? new BackupOptions()) with { Time = new NoWaiting() }).Run(CancellationToken.None);
+        writer.Prune(keep);
+        return result;
+    }
+
+    public BackupVerification Verify() => BackupVerification.Run(Folder, Folder.Names());
+
+    /// <summary>What the copies of a backup hold of a key.</summary>
+    public string[] Values(string key, string? backup = null) =>
+    [
+        .. Folder.Read(backup).Copies.Select(copy =>
+        {
+            using var store = Folder.OpenCopy(copy);
+            return store.Get(DataKeys.State(Partition, NameOf(key)));
+        }).OfType<byte[]>().Select(bytes => Encoding.UTF8.GetString(bytes)),
+    ];
+
+    public void Put(string key, string value)
+    {
+        foreach (var node in Nodes.Take(3)) node.Put(key, value);
+    }
+
+    public void NextEpoch() => Ring = RingSteps.Relocate(Ring, Nodes[0].Id, "elsewhere:4053");
+
+    public Task<IReadOnlyList<NodeId>> Members(CancellationToken cancelled) => Task.FromResult<IReadOnlyList<NodeId>>([.. Nodes.Select(node => node.Id)]);
+
+    public Task<IReadOnlyList<BucketCount>> Counts(NodeId asked, CancellationToken cancelled) => Task.FromResult<IReadOnlyList<BucketCount>>([]);
+
+    public Task<Checkpoint?> Take(NodeId node, bool forHints, CancellationToken cancelled)
+    {
+        BeforeTake?.Invoke(Reach(node), forHints);
+        return Task.FromResult(Reach(node).Checkpoints.Take($"{forHints}", forHints));
+    }
+
+    public Task<string> ChecksumOf(Checkpoint checkpoint, string file, CancellationToken cancelled)
+    {
+        Summed.Add(file);
+        return Task.FromResult(Checksum.Of(RealFileSystem.Instance, PathOf(checkpoint, file)));
+    }
+
+    public Task Read(Checkpoint checkpoint, string file, long offset, Memory<byte> piece, CancellationToken cancelled)
+    {
+        BeforeRead?.Invoke(Reach(checkpoint.Node), offset);
+        using var opened = RealFileSystem.Instance.OpenRead(PathOf(checkpoint, file));
+        Assert.Equal(piece.Length, opened.Read(offset, piece.Span));
+        return Task.CompletedTask;
+    }
+
+    public void Dispose()
+    {
+        foreach (var node in Nodes) node.Dispose();
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    private static BucketKey NameOf(string key) => new(BucketName.Default, Key.Of(key));
+
+    private string PathOf(Checkpoint checkpoint, string file) => Reach(checkpoint.Node).Checkpoints.PathOf(checkpoint.Id, file)!;
+
+    private Node Reach(NodeId id) => Array.Find(Nodes, node => node.Id == id && !node.IsAway) ?? throw new NodeAwayException("It is switched off.");
+
+    internal sealed class Node : IDisposable
+    {
+        /// <summary>Tables are merged only when a test says so.</summary>
+        private static readonly EngineOptions Small = new()
+        {
+            MemtableBytes = 256 << 10, BlockCacheBytes = 0, ReserveBytes = 0, Durability = Durability.None, Level0CompactionTrigger = 12,
+        };
+
+        public Node(DiskCluster cluster, NodeId id, string path)
+        {
+            (Id, Path, Data) = (id, path, DataSet.Open(path, Small, id, id, 1));
+            Data.Join(cluster.Ring.Cluster, cluster.Ring.PartitionsOf(id, 3).Select(partition => (partition, ReplicaMeta.New)));
+            Checkpoints = new NodeCheckpoints(Data, path, () => StaleRing ?? cluster.Ring, cluster.Time);
+        }
+
+        public NodeId Id { get; }
+
+        public string Path { get; }
+
+        public DataSet Data { get; }
+
+        public NodeCheckpoints Checkpoints { get; }
+
+        public bool IsAway { get; set; }
+
+        public Ring? StaleRing { get; set; }
+
+        public void Put(string key, string value) => Data.Store.Put(DataKeys.State(Partition, NameOf(key)), Encoding.UTF8.GetBytes(value));
+
+        public void KeepFor(Node owner, string key, string value, bool counts = true)
+        {
+            Put(key, value);
+            Data.Store.Put(HintFor(owner, key), new HintRecord(1, value.Length, counts).ToBytes());
+        }
+
+        public void HandOver(Node owner, string key)
+        {
+            var state = DataKeys.State(Partition, NameOf(key));
+            owner.Data.Store.Put(state, Data.Store.Get(state));
+            Data.Store.Write(new WriteBatch().Delete(state).Delete(HintFor(owner, key)));
+        }
+
+        public void Dispose()
+        {
+            Checkpoints.Dispose();
+            Data.Dispose();
+        }
+
+        private static byte[] HintFor(Node owner, string key) => DataKeys.Hint(new HintId(owner.Id, Partition, NameOf(key)));
+    }
+
+    /// <summary>A wait is over at once, and the clock shows that it took its time.</summary>
+    private sealed class NoWaiting : FakeTimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Advance(dueTime);
+            return System.CreateTimer(callback, state, TimeSpan.Zero, period);
+        }
+    }
+}
