@@ -23,12 +23,16 @@ internal sealed class CommandSender(IActorRef coordinator, TimeSpan budget, Time
     public Task<IWireMessage?> Send(BucketKey key, Invocation invocation, CancellationToken cancelled) => Send(key, invocation, budget, cancelled);
 
     /// <summary>The same, for a client who says how long it may take.</summary>
-    public async Task<IWireMessage?> Send(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled)
+    public Task<IWireMessage?> Send(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled) =>
+        Send(key, InvocationCodec.Encode(invocation), within, cancelled);
+
+    /// <summary>The same, of bytes that a home understands.</summary>
+    public async Task<IWireMessage?> Send(BucketKey key, ReadOnlyMemory<byte> command, TimeSpan within, CancellationToken cancelled)
     {
         var number = _numbers.Begin();
         try
         {
-            return await Send(new ClientProtocol.RunCommand(new RequestId(_session, number), key, InvocationCodec.Encode(invocation), within), cancelled);
+            return await Send(new ClientProtocol.RunCommand(new RequestId(_session, number), key, command, within), cancelled);
         }
         catch (TimeoutException)
         {

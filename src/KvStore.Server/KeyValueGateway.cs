@@ -4,6 +4,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Core.Restoring;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -55,6 +56,10 @@ public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings
     /// <summary>The same, for a client who says how long it may take.</summary>
     public Task<IWireMessage?> Run(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled) =>
         _commands.Send(key, invocation, within, cancelled);
+
+    /// <summary>Has keys of a backup written at their common home. Answered as a command is.</summary>
+    internal Task<IWireMessage?> Restore(BucketName bucket, RestoreBatch batch, CancellationToken cancelled) =>
+        _commands.Send(new BucketKey(bucket, batch.Keys[0].Key), RestoreCodec.Encode(batch), Longest, cancelled);
 
     /// <summary>
     /// The coordinator's answer; null when none came in time. A write that was passed on to a node which has just died, or which has just lost

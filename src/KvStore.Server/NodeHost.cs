@@ -151,6 +151,7 @@ internal static class NodeHost
         var app = builder.Build();
         HttpGuards.Use(app, doors.Http);
         app.MapPrometheusScrapingEndpoint("/metrics");
+        RestoreEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         RingEndpoints.Map(app, node);
         BucketEndpoints.Map(app, node);
         StatusEndpoints.Map(app, node, address);

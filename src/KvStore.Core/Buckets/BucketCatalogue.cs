@@ -112,7 +112,7 @@ public sealed class BucketCatalogue
     {
         var name = change.Name;
         var known = Find(name);
-        if (name.IsReserved && change != FunctionBucket.CreationIn(this))
+        if (name.IsReserved && change != FunctionBucket.CreationIn(this) && change != RestoreBucket.CreationIn(this))
             return Refusal(BucketProblem.Reserved, $"'{name}' begins with 'kv.'. Such names are reserved.", "Choose another name.");
         if (change is BucketChange.Create && known is not null)
             return Refusal(BucketProblem.Exists, $"Bucket '{name}' exists already.", "Change it, or use another name.");

@@ -1,4 +1,5 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Restoring;
 
 namespace KvStore.Core.Homes;
 
@@ -11,9 +12,15 @@ public readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes
     /// <summary>Is another after each change: the hash of the stored state, until a command of the turn has changed the key.</summary>
     public ulong Stamp { get; init; }
 
+    /// <summary>The state that a value was found in, until a command of the turn has changed the key.</summary>
+    internal SiblingSet? Stored { get; init; }
+
+    /// <summary>Where a restore has made it: all siblings that are to be written, each with its own expiry.</summary>
+    internal RestoredKey? Restored { get; init; }
+
     public static KeyContent Of(SiblingSet state, ConflictPolicy policy, long wallMilliseconds) =>
         SiblingView.LatestShown(state, policy, wallMilliseconds, out _) is { } shown
-            ? new KeyContent(true, shown.Value, shown.ExpiresAt) { Stamp = state.Hash }
+            ? new KeyContent(true, shown.Value, shown.ExpiresAt) { Stamp = state.Hash, Stored = state }
             : new KeyContent { Stamp = state.Hash };
 }
 

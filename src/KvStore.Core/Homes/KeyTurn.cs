@@ -96,7 +96,8 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
         {
             if (_made[i] is not { } made) continue;
             var key = Keys[places[i]];
-            key.Content = made with { ExpiresAt = made.Exists ? Bucket.ExpiryOf(made.ExpiresAt, wall) : 0, Stamp = key.Content.Stamp + 1 };
+            var expiresAt = !made.Exists ? 0 : made.Restored is null ? Bucket.ExpiryOf(made.ExpiresAt, wall) : made.ExpiresAt;
+            key.Content = made with { ExpiresAt = expiresAt, Stamp = key.Content.Stamp + 1 };
             key.IsChanged = true;
         }
         (call.Result, call.Answer) = (CommandResult.Done, answer);

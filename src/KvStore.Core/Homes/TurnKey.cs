@@ -30,5 +30,6 @@ public sealed class TurnKey(BucketKey name)
         Mode = WriteMode.Overwrite,
         Policy = policy,
         ExpiresAt = Content.ExpiresAt,
+        Restored = Content.Restored,
     };
 }

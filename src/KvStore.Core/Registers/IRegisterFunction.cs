@@ -42,6 +42,9 @@ public readonly record struct RegisterMoment(long Wall, ulong Random);
 /// <param name="Kept">The answer in bytes, for who asks again.</param>
 public readonly record struct RegisterDecision(bool Changes, ReadOnlyMemory<byte>? Data, long ExpiresAt, object Answer, ReadOnlyMemory<byte> Kept = default)
 {
+    /// <summary>The change makes this version, if it is above the next one.</summary>
+    public ulong LeastVersion { get; init; }
+
     /// <summary>Nothing changes.</summary>
     public static RegisterDecision Only(object answer, ReadOnlyMemory<byte> kept = default) => new(false, null, 0, answer, kept);
 }

@@ -66,7 +66,7 @@ internal sealed class RegisterTurn
             return 0;
         }
 
-        _content = new RegisterContent(decision.Data, decision.Data is null ? 0 : decision.ExpiresAt, _content.NextVersion);
+        _content = new RegisterContent(decision.Data, decision.Data is null ? 0 : decision.ExpiresAt, Math.Max(_content.NextVersion, decision.LeastVersion));
         Note(request, decision);
         return _content.Version;
     }

@@ -1,6 +1,7 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Restoring;
 
 namespace KvStore.Core.Replication;
 
@@ -30,6 +31,8 @@ internal sealed class ClientWrites(ReplicaOptions options)
         WriteRequest write, SiblingSet held, ReplicaTenure tenure, SeenEvents seen, ReplicaTime time, PlantedBugs bugs,
         out Dot dot, out SiblingSet after)
     {
+        if (write.Restored is { } restored)
+            return Restore(restored, held, tenure, time, out dot, out after);
         after = held;
         if (IsRepeated(write.Request, held, out dot) && (bugs & PlantedBugs.RetryMintsAgain) == 0)
             return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOn;
@@ -42,6 +45,23 @@ internal sealed class ClientWrites(ReplicaOptions options)
             return refusal;
         _recent.Remember(held, time.Now);
         _recent.Remember(after, time.Now);
+        return Refusal.None;
+    }
+
+    /// <summary>As in healing, no limit on siblings applies. Nor is it taken for a repetition: a key may be restored, deleted and restored again.</summary>
+    private Refusal Restore(RestoredKey key, SiblingSet held, ReplicaTenure tenure, ReplicaTime time, out Dot dot, out SiblingSet after)
+    {
+        (dot, after) = (default, held);
+        _recent.Remember(held, time.Now);
+        _clock.Observe(CausalContext.Of(held).Latest, time.WallMilliseconds);
+        for (var i = 0; i < key.Values.Length; i++)
+        {
+            if (!tenure.TryMint(out dot))
+                return Refusal.NotReady;
+            var (bytes, expiresAt) = key.Values[i];
+            after = after.Update(held.Context, Sibling.OfValue(dot, bytes).With(key.RequestOf(i), _clock.Next(time.WallMilliseconds), expiresAt));
+        }
+
         return Refusal.None;
     }
 

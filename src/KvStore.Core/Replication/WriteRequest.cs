@@ -1,5 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Restoring;
 
 namespace KvStore.Core.Replication;
 
@@ -44,4 +45,7 @@ public sealed record WriteRequest
     /// finds in its queue after a long pause would take its place.
     /// </summary>
     public TimeSpan Until { get; init; } = TimeSpan.MaxValue;
+
+    /// <summary>Siblings from a backup, which are written instead of <see cref="Value"/> and supersede all that is held.</summary>
+    internal RestoredKey? Restored { get; init; }
 }

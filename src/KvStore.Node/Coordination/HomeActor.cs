@@ -87,7 +87,12 @@ public sealed class HomeActor : UntypedActor
     {
         _taken++;
         var request = run.Request;
-        if (!SentCommand.TryRead(request, Now, out var sent, out var why))
+        if (RestoreCodec.TryRead(request.Invocation, out var batch))
+        {
+            if (SentBatch.Refusal(batch, request, _context) is { } refusal) Refuse(request, refusal);
+            else Call(run, [.. batch.Keys.Select(key => request.Key with { Key = key.Key })], batch);
+        }
+        else if (!SentCommand.TryRead(request, Now, out var sent, out var why))
         {
             Refuse(request, why);
         }
@@ -97,13 +102,15 @@ public sealed class HomeActor : UntypedActor
         }
         else
         {
-            var call = new HomeCall(request, new CommandFunction(sent, Draw(request.Request), _context.MaxValueBytes, () => Now), Now + request.Budget, Sender)
-            {
-                IsRepeat = request.IsRepeat,
-                Settled = request.Settled,
-            };
-            _home.OnCall(sent.Keys, run.Bucket, call, View(), _effects);
+            Call(run, sent.Keys, new CommandFunction(sent, Draw(request.Request), _context.MaxValueBytes, () => Now));
         }
+    }
+
+    private void Call(Run run, BucketKey[] keys, IKeyFunction function)
+    {
+        var request = run.Request;
+        var call = new HomeCall(request, function, Now + request.Budget, Sender) { IsRepeat = request.IsRepeat, Settled = request.Settled };
+        _home.OnCall(keys, run.Bucket, call, View(), _effects);
     }
 
     private void Refuse(ClientProtocol.RunCommand request, string why)

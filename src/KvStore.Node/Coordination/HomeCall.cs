@@ -6,7 +6,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>A command that waits at its home, and who waits for its answer.</summary>
-internal sealed class HomeCall(ClientProtocol.RunCommand request, CommandFunction function, TimeSpan deadline, IActorRef client)
+internal sealed class HomeCall(ClientProtocol.RunCommand request, IKeyFunction function, TimeSpan deadline, IActorRef client)
     : TurnCall(request.Request, function, deadline)
 {
     public void Tell() => client.Tell(new ClientProtocol.CommandDone(Request, Result, Failure, Answer));

@@ -86,18 +86,22 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
 
     private void OnRun(ClientProtocol.RunCommand run)
     {
-        if (!SentCommand.TryRead(run, Now, out var sent, out var why)) Refuse(run, why);
-        else if (sent.Keys.Length > 1) Refuse(run, "In a strong bucket a command has one key. Nothing was done.");
-        else
+        if (RestoreCodec.TryRead(run.Invocation, out var batch))
         {
-            Add(run.Key, new RegisterRequest(run.Request, new RegisterFunction(sent, _context.MaxValueBytes, () => Now), Now + run.Budget)
-            {
-                IsRepeat = run.IsRepeat,
-                Settled = run.Settled,
-                Tag = new Asker(Sender, IsCommand: true, Now),
-            });
+            if (SentBatch.Refusal(batch, run, _context) is { } refusal) Refuse(run, refusal);
+            else Add(run, batch);
         }
+        else if (!SentCommand.TryRead(run, Now, out var sent, out var why)) Refuse(run, why);
+        else if (sent.Keys.Length > 1) Refuse(run, "In a strong bucket a command has one key. Nothing was done.");
+        else Add(run, new RegisterFunction(sent, _context.MaxValueBytes, () => Now));
     }
+
+    private void Add(ClientProtocol.RunCommand run, IRegisterFunction function) => Add(run.Key, new RegisterRequest(run.Request, function, Now + run.Budget)
+    {
+        IsRepeat = run.IsRepeat,
+        Settled = run.Settled,
+        Tag = new Asker(Sender, IsCommand: true, Now),
+    });
 
     private void Refuse(ClientProtocol.RunCommand run, string why)
     {

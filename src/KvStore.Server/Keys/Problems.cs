@@ -108,7 +108,7 @@ internal static class Problems
         _ => throw new UnreachableException(),
     };
 
-    private static string Why(CommandFailure reason) => reason switch
+    public static string Why(CommandFailure reason) => reason switch
     {
         CommandFailure.TooFewOwners => "too few of the key's owners can be reached, or answered in time",
         CommandFailure.Contention => "other clients were faster until the deadline",

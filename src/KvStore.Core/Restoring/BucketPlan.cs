@@ -1,0 +1,34 @@
+using System.Collections.Immutable;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Restoring;
+
+/// <summary>What has to happen in a cluster before it can take the keys of one bucket of a backup.</summary>
+/// <param name="Changes">In this order.</param>
+/// <param name="Warning">What will not be as it was.</param>
+/// <param name="Refusal">Why it can't take them.</param>
+public sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? Warning = null, string? Refusal = null)
+{
+    /// <param name="saved">The bucket in the backup.</param>
+    /// <param name="ring">The cluster's.</param>
+    /// <param name="isEmpty">Whether the cluster has no keys and takes the whole backup. Only then a bucket that exists gets the backup's settings.</param>
+    public static BucketPlan Of(BucketDefinition saved, Ring ring, bool isEmpty)
+    {
+        var (name, found) = (saved.Name, ring.Buckets.Find(saved.Name));
+        if (name == FunctionBucket.Name) return new BucketPlan(found is null ? [FunctionBucket.CreationIn(ring.Buckets)] : []);
+        if (found is not null && found.Policy != saved.Policy)
+            return new BucketPlan([], Refusal: $"bucket '{name}' has another policy in the cluster than in the backup");
+        if (found is not null && !isEmpty) return new BucketPlan([]);
+
+        var copies = found?.Quorum.N ?? Math.Min(saved.Quorum.N, ring.Replicas);
+        var quorum = copies == saved.Quorum.N ? saved.Quorum : Quorum.OfMajorities(copies, saved.Quorum.Sloppy);
+        var warning = copies == saved.Quorum.N ? null : $"bucket '{name}' had N={saved.Quorum.N}. Here it gets N={copies}, R={quorum.R}, W={quorum.W}.";
+        if (found is null)
+            return new BucketPlan([new BucketChange.Create(name, saved.Policy, quorum, saved.DefaultTtl) { Placement = saved.Placement }], warning);
+        ImmutableArray<BucketChange> changes = found.Placement == saved.Placement ? [] : [new BucketChange.Empty(name) { Placement = saved.Placement }];
+        if (found.Quorum != quorum || found.DefaultTtl != saved.DefaultTtl) changes = changes.Add(new BucketChange.Alter(name, quorum, saved.DefaultTtl));
+        return new BucketPlan(changes, warning);
+    }
+}

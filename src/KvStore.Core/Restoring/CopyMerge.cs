@@ -1,0 +1,88 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Registers;
+using KvStore.Core.Replication;
+
+namespace KvStore.Core.Restoring;
+
+/// <summary>
+/// Makes of the nodes' copies of one bucket in one partition what the cluster would have come to, had it healed. Copies are of different moments, and some
+/// may be missing. Stand-ins and former owners add what they hold; only an owner's copy can say that something is gone without a tombstone.
+/// </summary>
+public sealed class CopyMerge(BucketDefinition bucket, PreferenceList plan, IReadOnlyList<PartitionCopy> copies, long wallMilliseconds)
+{
+    /// <summary>How many of the copies are those of whole owners. With none, nobody knows which keys there were.</summary>
+    public int WholeOwners => copies.Count(IsWholeOwner);
+
+    /// <summary>Whether each write that W owners have acknowledged is in one of the copies.</summary>
+    public bool MeetsEveryWrite => WholeOwners + bucket.Quorum.Among(plan.Primaries.Length).W > plan.Primaries.Length;
+
+    /// <summary>What readers would be shown of a key; null for nothing.</summary>
+    /// <param name="key">Which.</param>
+    /// <param name="held">What each copy has of it, or null.</param>
+    public RestoredKey? Merge(Key key, ReadOnlySpan<SiblingSet?> held)
+    {
+        var all = SiblingSet.Empty;
+        for (var i = 0; i < held.Length; i++)
+        {
+            if (held[i] is { } state && IsOfBucket(copies[i])) all = SiblingSet.Sync(all, state);
+        }
+        for (var i = 0; i < held.Length; i++)
+        {
+            var state = held[i] ?? SiblingSet.Empty;
+            if (!all.StateEquals(state) && IsOfBucket(copies[i]) && IsWholeOwner(copies[i])) all = WithoutForgotten(all, state, copies[i]);
+        }
+        return SiblingView.Shown(all, bucket.Conflicts, wallMilliseconds) switch
+        {
+            [] => null,
+            [var only] => new RestoredKey(key, [ValueOf(only)]),
+            var several => new RestoredKey(key, [.. several.OrderBy(sibling => (sibling.Timestamp, sibling.Dot)).Select(ValueOf)]),
+        };
+    }
+
+    /// <summary>What the next round would find of a strong key; null where not even a version is left.</summary>
+    /// <param name="key">Which.</param>
+    /// <param name="held">What each copy has of it, or null.</param>
+    public RestoredKey? Merge(Key key, ReadOnlySpan<AcceptorState<RegisterValue>?> held)
+    {
+        var highest = AcceptorState<RegisterValue>.Empty;
+        foreach (var state in held)
+        {
+            if (state?.Since(bucket.CreatedAt) is { } own && own.Accepted > highest.Accepted) highest = own;
+        }
+        if (highest.Value is not { Version: > 0 } value || IsForgotten(highest.Accepted, held)) return null;
+        if (value.Data is not { } data) return new RestoredKey(key, [], value.Version);
+        var shown = new RestoredValue(data, value.ExpiresAt);
+        return shown.IsPast(wallMilliseconds) ? new RestoredKey(key, [], value.Version + 1) : new RestoredKey(key, [shown], value.Version);
+    }
+
+    /// <summary>One floor proves nothing: its acceptor may have missed this key, and forgotten others.</summary>
+    private bool IsForgotten(Ballot accepted, ReadOnlySpan<AcceptorState<RegisterValue>?> held)
+    {
+        var without = 0;
+        for (var i = 0; i < held.Length; i++)
+        {
+            if (held[i]?.Value is null && copies[i].Floor.Ballot >= accepted && IsWholeOwner(copies[i])) without++;
+        }
+        return without > plan.Primaries.Length / 2;
+    }
+
+    /// <summary>What an owner has seen and does not hold was superseded, or deleted and reaped.</summary>
+    private static SiblingSet WithoutForgotten(SiblingSet all, SiblingSet held, PartitionCopy owner)
+    {
+        var kept = Array.FindAll(all.Siblings.ToArray(), sibling => held.Contains(sibling.Dot) || !HasSeen(owner, sibling.Dot));
+        return kept.Length == 0 ? SiblingSet.Empty : SiblingSet.Of(all.Context, kept);
+    }
+
+    private static bool HasSeen(PartitionCopy owner, Dot dot) =>
+        owner.Meta.Watermarks.Covers(dot) || (dot.Incarnation == owner.Meta.Tenure && dot.Counter <= owner.LastMinted.Value);
+
+    private static RestoredValue ValueOf(Sibling sibling) => new(sibling.Value, sibling.ExpiresAt);
+
+    /// <summary>A replica deletes the keys of an emptied or dropped bucket before it raises its fence.</summary>
+    private bool IsOfBucket(PartitionCopy copy) => copy.Meta.Fence >= bucket.CreatedAt;
+
+    private bool IsWholeOwner(PartitionCopy copy) => copy.Meta is { Role: ReplicaRole.Primary, IsWhole: true } && plan.Primaries.Contains(copy.Node);
+}

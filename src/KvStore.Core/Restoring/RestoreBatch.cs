@@ -1,0 +1,87 @@
+using System.Collections.Immutable;
+using KvStore.Core.Buckets;
+using KvStore.Core.Homes;
+using KvStore.Core.Registers;
+
+namespace KvStore.Core.Restoring;
+
+/// <summary>
+/// Keys of one bucket on their way back from a backup, and what their home makes of them: in one turn, or for a strong key in one round.
+/// <para>Invariants: (1) run twice, it leaves what it left the first time; (2) it deletes nothing; (3) no version goes down.</para>
+/// </summary>
+/// <param name="Keys">Each once.</param>
+/// <param name="Replaces">Whether a key that has a value gets the backup's.</param>
+public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replaces) : IKeyFunction, IRegisterFunction
+{
+    /// <summary>Values of all its keys together. As many keys have an answer that homes still remember.</summary>
+    public const int MostValues = 1024;
+
+    /// <summary>Its bytes: room for the largest state that can travel.</summary>
+    public const int MostBytes = (24 * 1024 + 512) * 1024;
+
+    bool IRegisterFunction.IsRead => false;
+
+    ulong IRegisterFunction.EarliestVersion => 1;
+
+    /// <summary>Null, or in a sentence why the bucket can't take it.</summary>
+    public string? ProblemIn(BucketDefinition bucket, int maxValueBytes)
+    {
+        foreach (var key in Keys)
+        {
+            if ((key.Version > 0) != bucket.IsStrong || (key.Values.Length > 1 && bucket.Policy != BucketPolicy.Siblings))
+                return $"The keys are from a bucket with another policy than '{bucket.Name}' has.";
+            if (key.Values.Any(value => value.Bytes.Length > maxValueBytes))
+                return $"A value has more than {maxValueBytes} bytes (kv-store.limits.value-bytes).";
+        }
+        return null;
+    }
+
+    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds)
+    {
+        var fates = new byte[Keys.Length];
+        for (var i = 0; i < Keys.Length; i++)
+        {
+            var key = Keys[i];
+            if (Latest(key, wallMilliseconds) is not { } latest) continue;
+            // What an earlier attempt left is written again: it may have reached fewer than W owners.
+            var fate = FateOf(hasOwn: found[i].Exists && !(found[i].Stored is { } stored && key.IsAllOf(stored)));
+            if (fate != RestoreFate.Kept) made[i] = new KeyContent(true, latest.Bytes, latest.ExpiresAt) { Restored = key };
+            fates[i] = (byte)fate;
+        }
+        return fates;
+    }
+
+    public RegisterDecision Decide(in RegisterContent content, RegisterMoment at)
+    {
+        var key = Keys[0];
+        if (Latest(key, at.Wall) is not { } value)
+        {
+            // An expiry is a change, and has a version of its own.
+            var last = key.Version + (ulong)key.Values.Length;
+            return Only(RestoreFate.Gone) with { Changes = content.Data is null && last >= content.NextVersion, LeastVersion = last };
+        }
+        if (content.Data is { } data && content.Version >= key.Version && content.ExpiresAt == value.ExpiresAt && data.Span.SequenceEqual(value.Bytes.Span))
+            return Only(RestoreFate.Restored);
+        var fate = FateOf(hasOwn: content.Data is not null);
+        return Only(fate) with { Changes = fate != RestoreFate.Kept, Data = value.Bytes, ExpiresAt = value.ExpiresAt, LeastVersion = key.Version };
+    }
+
+    object IRegisterFunction.Recall(RecentRequest made) => made.Answer.ToArray();
+
+    private RestoreFate FateOf(bool hasOwn) => !hasOwn ? RestoreFate.Restored : Replaces ? RestoreFate.Replaced : RestoreFate.Kept;
+
+    private static RestoredValue? Latest(RestoredKey key, long wall)
+    {
+        for (var i = key.Values.Length - 1; i >= 0; i--)
+        {
+            if (!key.Values[i].IsPast(wall)) return key.Values[i];
+        }
+        return null;
+    }
+
+    private static RegisterDecision Only(RestoreFate fate)
+    {
+        byte[] answer = [(byte)fate];
+        return RegisterDecision.Only(answer, answer);
+    }
+}

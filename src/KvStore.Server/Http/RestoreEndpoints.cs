@@ -1,0 +1,81 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Restoring;
+using KvStore.Server.Keys;
+using KvStore.Wire;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace KvStore.Server.Http;
+
+/// <summary>What kv restore asks of a cluster. Bodies are bytes of the wire. 503 says that the same request may be sent again.</summary>
+internal sealed class RestoreEndpoints(KeySpaces spaces)
+{
+    private const int MaxChangeBytes = 1024;
+
+    private static readonly Problem Unreadable =
+        Problem.Wrong("the body is not what kv restore of this release sends. Nothing was changed. Use the kv of the node's release.");
+
+    private readonly HeldBytes _held = new(4L * RestoreBatch.MostBytes);
+    private readonly RestoredKeys _keys = new(spaces);
+
+    public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces)
+    {
+        var restore = new RestoreEndpoints(spaces);
+        routes.MapRead("/v1/restore", (bool? whole, CancellationToken cancelled) => restore.Describe(whole ?? false, cancelled));
+        routes.MapPost("/v1/restore/buckets", (HttpRequest request) => restore.Change(request)).WithMetadata(BodyIsValue.Instance);
+        routes.MapPost("/v1/restore/keys", (string bucket, HttpRequest request) => restore.Write(bucket, request)).WithMetadata(BodyIsValue.Instance);
+    }
+
+    private async Task<IResult> Describe(bool whole, CancellationToken cancelled)
+    {
+        var (ring, inUse, note) = (spaces.Ring, default(string), ReadOnlyMemory<byte>.Empty);
+        foreach (var bucket in ring.Buckets.Definitions.Where(bucket => whole && bucket.Name != RestoreBucket.Name))
+        {
+            var failed = await new KeyListing(spaces).Each(bucket.Name, keys => (inUse = keys.Count > 0 ? bucket.Name.Value : null) is null, cancelled);
+            if (failed is not null) return Answer(failed);
+            if (inUse is not null) break;
+        }
+        if (whole && spaces.Of(RestoreBucket.Name).TryGet(out var space, out _))
+        {
+            if (!(await space.Read(RestoreBucket.Note, cancelled)).TryGet(out var held, out var problem)) return Answer(problem);
+            note = held.Bytes;
+        }
+        return Results.Json(new { schema = 1, ring = WireCodec.EncodeRing(ring), value_bytes = spaces.Gateway.MaxValueBytes, bucket_with_keys = inUse, note });
+    }
+
+    private async Task<IResult> Change(HttpRequest request)
+    {
+        using var share = _held.Open();
+        if (!(await ValueBody.Read(request, MaxChangeBytes, share)).TryGet(out var body, out var problem)) return Answer(problem);
+        if (!RestoreCodec.TryReadChange(body, out var change)) return Answer(Unreadable);
+        return await spaces.Changes.Make(change, request.HttpContext.RequestAborted) is { } failed
+            ? Answer(failed)
+            : Results.Json(new { schema = 1, outcome = "done" });
+    }
+
+    private async Task<IResult> Write(string bucket, HttpRequest request)
+    {
+        if (!BucketName.TryCreate(bucket, out var name, out var wrong)) return Answer(Problem.Wrong($"{wrong} Nothing was changed."));
+        using var share = _held.Open();
+        if (!(await ValueBody.Read(request, RestoreBatch.MostBytes, share)).TryGet(out var body, out var problem)) return Answer(problem);
+        if (!RestoreCodec.TryRead(body, out var batch)) return Answer(Unreadable);
+        if (!(await _keys.Write(name, batch, request.HttpContext.RequestAborted)).TryGet(out var fates, out problem)) return Answer(problem);
+        return Results.Json(new
+        {
+            schema = 1,
+            outcome = "done",
+            restored = fates.Count(fate => fate == RestoreFate.Restored),
+            replaced = fates.Count(fate => fate == RestoreFate.Replaced),
+            kept = fates.Count(fate => fate == RestoreFate.Kept),
+        });
+    }
+
+    private static IResult Answer(Problem problem) => problem.Code switch
+    {
+        "UNKNOWN" => Results.Json(new { schema = 1, outcome = "unknown", message = problem.Text }, statusCode: StatusCodes.Status503ServiceUnavailable),
+        ValueBody.TooLarge => ValueAnswers.Of(problem with { Text = Unreadable.Text }),
+        _ => ValueAnswers.Of(problem),
+    };
+}

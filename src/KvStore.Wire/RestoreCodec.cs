@@ -1,0 +1,92 @@
+using System.Diagnostics.CodeAnalysis;
+using KvStore.Core.Buckets;
+using KvStore.Core.Restoring;
+using KvStore.Wire.Formats;
+
+namespace KvStore.Wire;
+
+/// <summary>
+/// The bytes of a <see cref="RestoreBatch"/>: <c>format | replaces | count | (key | version | count | (value | expiry)*)*</c>. They are the body of a request
+/// to the HTTP port, and travel to the keys' home in the place of a command.
+/// </summary>
+public static class RestoreCodec
+{
+    /// <summary>No command begins with this byte.</summary>
+    private const byte Format = 0x52;
+
+    /// <summary>Clients see versions as signed numbers, and a key goes on counting.</summary>
+    private const ulong MaxVersion = long.MaxValue / 2;
+
+    public static byte[] Encode(RestoreBatch batch)
+    {
+        var writer = new WireWriter();
+        writer.Byte(Format);
+        writer.Flag(batch.Replaces);
+        writer.List(batch.Keys, Write);
+        return writer.Written.ToArray();
+    }
+
+    /// <summary>False when the bytes are no batch, or one beyond its limits. Its values share their memory.</summary>
+    public static bool TryRead(ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out RestoreBatch? batch)
+    {
+        batch = null;
+        if (bytes.Span is not [Format, ..] || bytes.Length > RestoreBatch.MostBytes) return false;
+        try
+        {
+            var reader = new WireReader(bytes[1..]);
+            var (replaces, room) = (reader.Flag(), RestoreBatch.MostValues);
+            var keys = reader.List(RestoreBatch.MostValues, itemSize: 4, (ref WireReader source) => Read(ref source, ref room));
+            reader.End();
+            if (!keys.IsEmpty && keys.DistinctBy(key => key.Key).Count() == keys.Length) batch = new RestoreBatch(keys, replaces);
+            return batch is not null;
+        }
+        catch (WireFormatException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>What is done to a bucket before its keys come.</summary>
+    public static byte[] Encode(BucketChange change)
+    {
+        var writer = new WireWriter();
+        writer.BucketChange(change);
+        return writer.Written.ToArray();
+    }
+
+    public static bool TryReadChange(ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out BucketChange? change)
+    {
+        try
+        {
+            var reader = new WireReader(bytes);
+            change = reader.BucketChange();
+            reader.End();
+            return true;
+        }
+        catch (WireFormatException)
+        {
+            change = null;
+            return false;
+        }
+    }
+
+    private static void Write(WireWriter writer, RestoredKey key)
+    {
+        writer.Bytes(key.Key.Span);
+        writer.Number(key.Version);
+        writer.List(key.Values, static (target, value) =>
+        {
+            target.Bytes(value.Bytes.Span);
+            target.Number((ulong)value.ExpiresAt);
+        });
+    }
+
+    private static RestoredKey Read(ref WireReader reader, ref int room)
+    {
+        var (key, version) = (reader.BareKey(), reader.Number(MaxVersion));
+        var values = reader.List(
+            room, itemSize: 2, static (ref WireReader source) => new RestoredValue(source.Bytes(WireLimits.MaxValue), (long)source.Number(long.MaxValue)));
+        room -= values.Length;
+        return new RestoredKey(key, values, version);
+    }
+}
