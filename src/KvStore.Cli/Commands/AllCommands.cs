@@ -21,6 +21,7 @@ internal static class AllCommands
         [
             .. RingCommands.Create(), .. MembershipCommands.Create(), TransfersCommand.Create(), .. WhereCommands.Create(), .. DataCommands.Create(),
             BucketCommands.Create(), .. HealingCommands.Create(), ConsoleCommand.Create(), .. InspectionCommands.Create(), RecoverCommand.Create(),
+            RestoreCommand.Create(),
             CertCommand.Create(), CompletionCommand.Create(), .. ScriptVerbs.Create(),
         ];
         foreach (var command in others) root.Add(command);

@@ -22,10 +22,11 @@ internal sealed class KeyNameArguments
         return parsed.GetValue(Bucket) is { } bucket ? $"{key}&bucket={Uri.EscapeDataString(bucket)}" : key;
     }
 
-    public byte[] Bytes(ParseResult parsed)
+    public byte[] Bytes(ParseResult parsed) => Bytes(parsed.GetValue(Key)!, parsed.GetValue(Hex));
+
+    public static byte[] Bytes(string text, bool isHex)
     {
-        var text = parsed.GetValue(Key)!;
-        if (!parsed.GetValue(Hex)) return Encoding.UTF8.GetBytes(text);
+        if (!isHex) return Encoding.UTF8.GetBytes(text);
         try
         {
             return Convert.FromHexString(WithoutPrefix(text));

@@ -34,6 +34,7 @@ internal static class Examples
         ["bucket change"] = ["bucket change sessions --ttl 600"],
         ["bucket empty"] = ["bucket empty sessions", "bucket empty default --placement tag"],
         ["bucket drop"] = ["bucket drop sessions"],
+        ["restore"] = ["restore backups   # into a new, empty cluster", "restore backups --bucket carts --key anna --replace"],
         ["hints"] = ["hints"],
         ["anti-entropy"] = ["anti-entropy"],
         ["repair"] = ["repair"],

@@ -16,12 +16,17 @@ public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replace
     /// <summary>Values of all its keys together. As many keys have an answer that homes still remember.</summary>
     public const int MostValues = 1024;
 
-    /// <summary>Its bytes: room for the largest state that can travel.</summary>
-    public const int MostBytes = (24 * 1024 + 512) * 1024;
+    /// <summary>Its bytes as it travels.</summary>
+    public const int MostBytes = MostOfKey + 64 * 1024;
+
+    /// <summary>Four times what clients can make of a key: cut off from each other, they may each do that.</summary>
+    private const int MostOfKey = 24 * 1024 * 1024;
 
     bool IRegisterFunction.IsRead => false;
 
     ulong IRegisterFunction.EarliestVersion => 1;
+
+    public static bool HasRoomFor(RestoredKey key) => key.Values.Length <= MostValues && key.Bytes <= MostOfKey;
 
     /// <summary>Null, or in a sentence why the bucket can't take it.</summary>
     public string? ProblemIn(BucketDefinition bucket, int maxValueBytes)

@@ -1,0 +1,72 @@
+using System.CommandLine;
+using System.Text;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Restoring;
+using KvStore.Commands;
+using KvStore.Core.Identity;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>kv restore: a whole backup into an empty cluster, or chosen buckets and keys into any.</summary>
+internal sealed class RestoreCommand
+{
+    private readonly Argument<string> _folder = new("folder") { Description = "the folder that kv backup wrote" };
+    private readonly Option<string?> _backup = new("--backup") { Description = "the name of a backup in the folder (default: the newest)" };
+    private readonly Option<string[]> _buckets = new("--bucket") { Description = "only this bucket. Can be given several times" };
+    private readonly Option<string[]> _keys = new("--key") { Description = "only this key, of --bucket or of default. Can be given several times" };
+    private readonly Option<bool> _hex = new("--hex") { Description = "each --key is in hexadecimal" };
+    private readonly Option<string[]> _match = new("--match") { Description = "only keys that match this pattern, as in SCAN. Otherwise as --key" };
+    private readonly Option<bool> _replace = new("--replace") { Description = "chosen keys that have a value get the backup's (default: they keep theirs)" };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "show the plan, and change nothing" };
+    private readonly Option<bool> _yes = new("--yes") { Description = "put the chosen keys back without asking" };
+    private readonly Option<bool> _risk = new("--accept-risk") { Description = "restore what can be read of a damaged backup, though keys are missing" };
+
+    private Symbol[] Symbols => [_folder, _backup, _buckets, _keys, _hex, _match, _replace, _dryRun, _yes, _risk];
+
+    public static Command Create()
+    {
+        var restore = new RestoreCommand();
+        return NodeVerb.Create("restore", "Fill a new cluster from a backup, or put buckets or keys back.", restore.Run, restore.Symbols);
+    }
+
+    private async Task<int> Run(Visit visit)
+    {
+        var parsed = visit.Parsed;
+        var request = new RestoreRequest(Chosen(parsed), parsed.GetValue(_replace), parsed.GetValue(_dryRun), parsed.GetValue(_yes), parsed.GetValue(_risk));
+        if (request is { Replaces: true, Selection.IsWhole: true }) throw Usage("--replace needs --bucket, --key or --match.");
+        try
+        {
+            var folder = BackupFolder.Open(parsed.GetValue(_folder)!);
+            var manifest = folder.Read(parsed.GetValue(_backup));
+            using var target = await TargetCluster.Open(visit.Cluster, visit.Cancelled);
+            return await new RestoreRun(folder, manifest, target, request, visit).Run();
+        }
+        catch (BackupException problem)
+        {
+            throw new CliException(ExitCode.Failed, problem.Message);
+        }
+        catch (StorageException problem)
+        {
+            throw new CliException(ExitCode.Failed, $"{problem.Message.TrimEnd('.')}. Nothing was changed. Check that this user can read the folder.");
+        }
+        catch (OperationCanceledException)
+        {
+            throw new CliException(ExitCode.Failed, "stopped before the restore began; nothing was changed.");
+        }
+    }
+
+    private Selection Chosen(ParseResult parsed)
+    {
+        var buckets = parsed.GetValue(_buckets)!.Select(text => BucketName.TryCreate(text, out var name, out var wrong) ? name : throw Usage(wrong));
+        var keys = parsed.GetValue(_keys)!
+            .Select(text => Key.TryCreate(KeyNameArguments.Bytes(text, parsed.GetValue(_hex)), out var key, out var wrong) ? key : throw Usage(wrong));
+        var patterns = Array.ConvertAll(parsed.GetValue(_match)!, Encoding.UTF8.GetBytes);
+        if (patterns.Any(pattern => pattern.Length > GlobPattern.MaxBytes)) throw Usage($"A pattern has at most {GlobPattern.MaxBytes} bytes.");
+        var selection = new Selection([.. buckets], keys.ToHashSet(), patterns);
+        return selection is { IsWhole: true, TakesEveryKey: false } ? selection with { Buckets = [BucketName.Default] } : selection;
+    }
+
+    private static CliException Usage(string what) => new(ExitCode.Usage, $"{what} Nothing was done.");
+}

@@ -1,0 +1,57 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Restoring;
+
+namespace KvStore.Cli.Restoring;
+
+/// <summary>Sends the keys of a backup, several batches at a time.</summary>
+internal sealed class BatchSender(MergedBackup backup, TargetCluster target, bool replaces)
+{
+    /// <summary>Clients' commands wait for the turn of a batch, so it is far smaller than it may be.</summary>
+    private const int BatchValues = 256, BatchBytes = 1024 * 1024;
+    private const int InFlight = 8;
+
+    private readonly Queue<(BackupPart Part, Task<Fates> Answer)> _sent = new();
+
+    public Dictionary<BucketName, Fates> Done { get; } = [];
+
+    /// <summary>Keys in their order. One that is larger than a batch has its own.</summary>
+    public static IEnumerable<RestoreBatch> Batches(IEnumerable<RestoredKey> keys, bool replaces)
+    {
+        var (batch, values, bytes) = (new List<RestoredKey>(), 0, 0L);
+        foreach (var key in keys.Where(RestoreBatch.HasRoomFor))
+        {
+            var count = Math.Max(1, key.Values.Length);
+            if (batch.Count > 0 && (values + count > BatchValues || bytes + key.Bytes > BatchBytes))
+            {
+                yield return new RestoreBatch([.. batch], replaces);
+                (batch, values, bytes) = ([], 0, 0);
+            }
+            batch.Add(key);
+            (values, bytes) = (values + count, bytes + key.Bytes);
+        }
+        if (batch.Count > 0) yield return new RestoreBatch([.. batch], replaces);
+    }
+
+    /// <param name="parts">By partition.</param>
+    /// <param name="reached">Hears after each batch before which partition all is acknowledged.</param>
+    /// <param name="cancelled">Ctrl-C.</param>
+    public async Task Send(IEnumerable<BackupPart> parts, Func<PartitionId, Task> reached, CancellationToken cancelled)
+    {
+        foreach (var part in parts)
+        {
+            foreach (var batch in Batches(backup.Read(part).Keys, replaces))
+            {
+                if (_sent.Count == InFlight) await reached(await EndOldest());
+                _sent.Enqueue((part, target.Write(part.Bucket.Name, batch, cancelled)));
+            }
+        }
+        while (_sent.Count > 0) await reached(await EndOldest());
+    }
+
+    private async Task<PartitionId> EndOldest()
+    {
+        var (part, answer) = _sent.Dequeue();
+        Done[part.Bucket.Name] = (await answer).Plus(Done.GetValueOrDefault(part.Bucket.Name));
+        return part.Partition;
+    }
+}

@@ -1,0 +1,95 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Registers;
+using KvStore.Core.Replication;
+using KvStore.Core.Restoring;
+using KvStore.Data;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+using KvStore.Storage.Format;
+using KvStore.Storage.Vfs;
+using KvStore.Wire;
+
+namespace KvStore.Cli.Restoring;
+
+/// <summary>The records of one node's copy in a backup. Whatever can't be read is a <see cref="DamagedCopyException"/>. One thread at a time.</summary>
+internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch epoch) : IDisposable
+{
+    /// <summary>Remembers a failure too.</summary>
+    private readonly Lazy<LsmStore> _store = new(() => Open(folder, copy));
+
+    public NodeId Node => copy.Node;
+
+    public PartitionCopy Describe(PartitionId partition) => Guarded(() =>
+    {
+        // As in a node: a partition without a record has only copies for others, under the ring in force.
+        var meta = ReplicaMeta.StandIn with { Fence = epoch };
+        if (_store.Value.Get(DataKeys.Meta(partition)) is { } bytes && !ReplicaMetaCodec.TryRead(bytes, out meta)) throw Unreadable();
+        var floor = _store.Value.Get(DataKeys.Floor(partition)) is { } stored ? WireCodec.DecodeFloor(stored) : RegisterFloor.None;
+        var lastMinted = new Lazy<ulong>(() =>
+            Records(DataKeys.States(partition), _ => true, StateOf).Select(record => record.Held.Context[meta.Tenure!.Value]).DefaultIfEmpty().Max());
+        return new PartitionCopy(copy.Node, meta with { IsWhole = meta.IsWhole && !copy.IsForHints }, floor, lastMinted);
+    });
+
+    public IEnumerable<(Key Key, SiblingSet Held)> States(BackupPart part, Func<Key, bool> takes) =>
+        Records(DataKeys.States(part.Partition, part.Bucket.Name), takes, StateOf);
+
+    public IEnumerable<(Key Key, AcceptorState<RegisterValue> Held)> Registers(BackupPart part, Func<Key, bool> takes) =>
+        Records(DataKeys.Registers(part.Partition, part.Bucket.Name), takes, WireCodec.DecodeRegister);
+
+    public void Dispose()
+    {
+        if (_store.IsValueCreated) _store.Value.Dispose();
+    }
+
+    /// <summary>Tables are checked as they are read. A list of tables that is cut short would pass for that of a store which crashed.</summary>
+    private static LsmStore Open(BackupFolder folder, NodeCopy copy)
+    {
+        foreach (var file in copy.Files.Where(file => FileNames.TryParse(file.Name, out var kind, out _) && kind != StoreFileKind.Table))
+        {
+            if (Checksum.Of(RealFileSystem.Instance, folder.PathOf(file)) != file.Sha256) throw new StorageException($"{folder.PathOf(file)} has changed");
+        }
+        return folder.OpenCopy(copy);
+    }
+
+    private IEnumerable<(Key Key, T Held)> Records<T>(byte[] prefix, Func<Key, bool> takes, Func<ReadOnlyMemory<byte>, T> decode)
+    {
+        using var records = Guarded(() => _store.Value.NewIterator(new IterateOptions { Prefix = prefix, FillCache = false }));
+        var next = Next;
+        while (Guarded(next) is { } record) yield return record;
+
+        (Key, T)? Next()
+        {
+            if (records.Valid) records.Next();
+            else records.SeekToFirst();
+            for (; records.Valid; records.Next())
+            {
+                if (!DataKeys.TryReadState(records.Key, out _, out var name) && !DataKeys.TryReadRegister(records.Key, out name)) throw Unreadable();
+                if (takes(name.Key)) return (name.Key, decode(records.Value.ToArray()));
+            }
+            return null;
+        }
+    }
+
+    private SiblingSet StateOf(ReadOnlyMemory<byte> bytes) => SiblingSetCodec.TryRead(bytes, out var state) ? state : throw Unreadable();
+
+    private DamagedCopyException Unreadable() => new(this, "a record cannot be read");
+
+    private T Guarded<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception problem) when (problem is StorageException or WireFormatException)
+        {
+            // The engine's own advice is for a node's data directory.
+            throw new DamagedCopyException(this, problem is CorruptionException found ? $"{found.File}: {found.Detail}" : problem.Message);
+        }
+    }
+}
+
+internal sealed class DamagedCopyException(CopyReader copy, string what) : Exception($"the copy of node {copy.Node.Short()} is damaged ({what.TrimEnd('.')})")
+{
+    public CopyReader Copy => copy;
+}

@@ -1,0 +1,51 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Restoring;
+using KvStore.Data.Backups;
+
+namespace KvStore.Cli.Restoring;
+
+/// <summary>What a restore will do with a cluster as it is.</summary>
+/// <param name="Buckets">Those of the backup that are restored.</param>
+/// <param name="Changes">Of the cluster's buckets, before the first key.</param>
+/// <param name="From">The first partition of the backup that an earlier run has not finished.</param>
+/// <param name="Warnings">What will not be as it was.</param>
+internal sealed record RestorePlan(IReadOnlyList<BucketDefinition> Buckets, IReadOnlyList<BucketChange> Changes, int From, IReadOnlyList<string> Warnings)
+{
+    /// <exception cref="CliException">The cluster can't take it.</exception>
+    public static RestorePlan Of(BackupManifest manifest, Selection selection, TargetState target, bool syncsEveryWrite)
+    {
+        var (buckets, existing, hasKeys) = (selection.BucketsOf(manifest.Ring), target.Ring.Buckets, target.BucketWithKeys.Length > 0);
+        var from = selection.IsWhole && hasKeys ? TakeUp(manifest, target, syncsEveryWrite) : 0;
+        if (from == manifest.Ring.PartitionCount) return new RestorePlan([], [], from, []);
+
+        var plans = buckets.Select(bucket => BucketPlan.Of(bucket, target.Ring, isEmpty: selection.IsWhole && !hasKeys)).ToList();
+        if (plans.Find(plan => plan.Refusal is not null) is { } refused)
+            throw new CliException(ExitCode.Failed, $"{refused.Refusal}; nothing was changed. Drop it first, or restore into another cluster.");
+        var changes = plans.SelectMany(plan => plan.Changes).ToList();
+        if (selection.IsWhole && existing.Find(RestoreBucket.Name) is null) changes.Add(RestoreBucket.CreationIn(existing));
+        if (existing.Definitions.Length + changes.Count(change => change is BucketChange.Create) > BucketCatalogue.MaxBuckets)
+            throw new CliException(
+                ExitCode.Failed,
+                $"the cluster would have more than {BucketCatalogue.MaxBuckets} buckets; nothing was changed. Drop some, or name those you want by --bucket.");
+        return new RestorePlan(buckets, changes, from, [.. manifest.Doubts, .. plans.Select(plan => plan.Warning).OfType<string>()]);
+    }
+
+    /// <summary>In a word, what is done with a bucket's settings.</summary>
+    public string ActionOn(BucketDefinition bucket) => Changes.FirstOrDefault(change => change.Name == bucket.Name) switch
+    {
+        null => "keep",
+        BucketChange.Create => "create",
+        _ => "change",
+    };
+
+    private static int TakeUp(BackupManifest manifest, TargetState target, bool syncsEveryWrite)
+    {
+        if (target.Note is { } note && note.IsOf(manifest))
+            return note.Next == manifest.Ring.PartitionCount || (syncsEveryWrite && note.Epoch == target.Ring.Epoch.ToString()) ? note.Next : 0;
+        throw new CliException(
+            ExitCode.Failed,
+            $"the cluster has keys, in bucket '{target.BucketWithKeys}'; nothing was changed. A whole backup goes only into an empty cluster. "
+            + "--bucket, --key or --match put a part of it into this one."
+            + (target.Note is { } other ? $" To go on with the restore that made this cluster, add --backup {other.Backup}." : ""));
+    }
+}

@@ -1,0 +1,119 @@
+using System.Diagnostics;
+using KvStore.Cli.Exports;
+using KvStore.Cli.Nodes;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Data.Backups;
+
+namespace KvStore.Cli.Restoring;
+
+/// <summary>What the command line asks for.</summary>
+internal sealed record RestoreRequest(Selection Selection, bool Replaces, bool IsDryRun, bool IsConfirmed, bool AcceptsRisk);
+
+/// <summary>
+/// One kv restore: plans, reads all once, and only then makes the buckets and sends the keys.
+/// <para>Invariants: (1) what is refused has changed nothing; (2) a whole restore writes its note before its first key, and the note never says more than is
+/// acknowledged.</para>
+/// </summary>
+internal sealed class RestoreRun(BackupFolder folder, BackupManifest manifest, TargetCluster target, RestoreRequest request, Visit visit)
+{
+    private Selection Selection => request.Selection;
+
+    public async Task<int> Run()
+    {
+        var (state, plan) = await Plan();
+        using var backup = new MergedBackup(folder, manifest, Selection, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var survey = new Survey(backup, Selection);
+        var report = new RestoreReport(manifest, plan, survey, visit.WantsJson);
+        if (plan.From == manifest.Ring.PartitionCount) return report.DoneBefore();
+
+        var parts = Selection.PartsOf(manifest.Ring).Where(part => part.Partition.Value >= plan.From).ToList();
+        Read(parts, survey);
+        report.Warn();
+        Check(survey, state);
+        report.ShowPlan(state.Ring.Cluster, request);
+        if (request.IsDryRun) return report.Planned();
+        if (!Selection.IsWhole && !request.IsConfirmed) await Confirm();
+        // Reading may have taken long, and a bucket gets another placement by being emptied.
+        if (plan.Changes.Count > 0 && !(await Plan()).Plan.Changes.SequenceEqual(plan.Changes))
+            throw new CliException(ExitCode.Failed, "the cluster's buckets have changed since the plan was made; nothing was changed. Run the command again.");
+
+        var began = Stopwatch.GetTimestamp();
+        try
+        {
+            return report.Done(await Write(plan, parts, backup, survey.Keys), Stopwatch.GetElapsedTime(began));
+        }
+        catch (Exception problem) when (problem is CliException or DamagedCopyException or OperationCanceledException)
+        {
+            var why = problem is OperationCanceledException ? "" : $"\nIts last step ended with: {problem.Message}";
+            throw new CliException(ExitCode.Unknown, $"the restore was broken off, and is done in part. Run the same command again to finish it.{why}");
+        }
+    }
+
+    private async Task<(TargetState State, RestorePlan Plan)> Plan()
+    {
+        try
+        {
+            var state = await target.Describe(Selection.IsWhole, visit.Cancelled);
+            return (state, RestorePlan.Of(manifest, Selection, state, target.SyncsEveryWrite));
+        }
+        catch (CliException problem) when (problem.ExitCode == ExitCode.Unknown)
+        {
+            throw new CliException(
+                ExitCode.Failed, $"the cluster cannot say what it holds; nothing was changed. Check that its nodes are up: {Installation.Kv} status.");
+        }
+    }
+
+    private void Read(List<BackupPart> parts, Survey survey)
+    {
+        using var progress = new ProgressLine();
+        foreach (var part in parts)
+        {
+            survey.Add(part, visit.Cancelled);
+            if (progress.IsDue) progress.Show($"reading the backup: {part.Partition.Value + 1} of {manifest.Ring.PartitionCount} partitions");
+        }
+    }
+
+    private void Check(Survey survey, TargetState state)
+    {
+        if (survey.Loss is { } loss && !request.AcceptsRisk)
+            throw new CliException(
+                ExitCode.Failed, $"{loss}; nothing was changed. Choose another backup by --backup NAME, or add --accept-risk to restore the rest.");
+        if (survey.LargestValue > state.MaxValueBytes)
+            throw new CliException(
+                ExitCode.Failed,
+                $"the backup has a value of {survey.LargestValue} bytes, and the cluster takes {state.MaxValueBytes}; nothing was changed. "
+                + "Raise kv-store.limits.value-bytes on all nodes.");
+        if (survey.Keys == 0 && !Selection.TakesEveryKey)
+            throw new CliException(
+                ExitCode.Absent,
+                $"backup {manifest.Name} has no such key in bucket {string.Join(", ", Selection.Buckets)}; nothing was changed. "
+                + "--bucket NAME looks in another bucket, --backup NAME in an older backup.");
+    }
+
+    private async Task Confirm()
+    {
+        await Console.Error.WriteAsync("To go on, type: yes\n> ");
+        if ((await Console.In.ReadLineAsync(visit.Cancelled))?.Trim() != "yes")
+            throw new CliException(ExitCode.Failed, "yes was not typed; nothing was changed. In a script, add --yes.");
+    }
+
+    private async Task<Dictionary<BucketName, Fates>> Write(RestorePlan plan, List<BackupPart> parts, MergedBackup backup, long keys)
+    {
+        foreach (var change in plan.Changes) await target.Change(change, visit.Cancelled);
+        var ring = (await target.Describe(whole: false, visit.Cancelled)).Ring;
+        var note = new RestoreNote($"{manifest.Ring.Cluster}", manifest.Name, $"{ring.Epoch}", plan.From);
+        await Save(note);
+        using var progress = new ProgressLine();
+        var sender = new BatchSender(backup, target, request.Replaces);
+        await sender.Send(parts, async reached =>
+        {
+            if (reached.Value > note.Next) await Save(note = note with { Next = reached.Value });
+            if (progress.IsDue) progress.Show($"restoring: {sender.Done.Values.Sum(fates => fates.All)} of {keys} keys");
+        }, visit.Cancelled);
+        await Save(note with { Next = manifest.Ring.PartitionCount });
+        return sender.Done;
+    }
+
+    private Task Save(RestoreNote note) => Selection.IsWhole ? target.Write(RestoreBucket.Name, note.ToBatch(), visit.Cancelled) : Task.CompletedTask;
+}

@@ -1,0 +1,98 @@
+using System.Diagnostics;
+using System.Text.Json;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Restoring;
+using KvStore.Wire;
+
+namespace KvStore.Cli.Restoring;
+
+/// <summary>The cluster that a backup goes into. What may be asked twice is asked again for a while, of the next node if there is one. Any thread.</summary>
+internal sealed class TargetCluster : IDisposable
+{
+    /// <summary>Longer than the others take to give a silent node up.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    private readonly NodeDoor[] _doors;
+    private int _current;
+
+    private TargetCluster(NodeDoor[] doors) => _doors = doors;
+
+    /// <summary>Whether what it acknowledges outlasts a power cut.</summary>
+    public bool SyncsEveryWrite { get; private init; }
+
+    public static async Task<TargetCluster> Open(ClusterAccess cluster, CancellationToken cancelled)
+    {
+        var (first, status) = await cluster.AnyNode(cancelled);
+        if (status.Number("level") < RingLevel.Commands)
+        {
+            first.Dispose();
+            throw new CliException(
+                ExitCode.Failed, $"a restore works only after all nodes have been updated; nothing was changed. See {Installation.Kv} status.");
+        }
+        var others = cluster.Nodes.Where(node => node.Place != first.Place).Select(node => new NodeDoor(node.Place, cluster.Keys));
+        return new TargetCluster([first, .. others]) { SyncsEveryWrite = status.Text("sync") == "group" };
+    }
+
+    /// <param name="whole">Whether to look for keys and for a note too.</param>
+    /// <param name="cancelled">Ctrl-C.</param>
+    public async Task<TargetState> Describe(bool whole, CancellationToken cancelled)
+    {
+        var said = await Insist(door => door.Send(HttpMethod.Get, $"/v1/restore?whole={whole}", cancelled), cancelled);
+        return new TargetState(
+            WireCodec.DecodeRing(said.GetProperty("ring").GetBytesFromBase64()), said.Number("value_bytes"), said.Text("bucket_with_keys"),
+            RestoreNote.Read(said.GetProperty("note").GetBytesFromBase64()));
+    }
+
+    public Task Change(BucketChange change, CancellationToken cancelled) =>
+        Post(_doors[_current], "/v1/restore/buckets", RestoreCodec.Encode(change), cancelled);
+
+    public async Task<Fates> Write(BucketName bucket, RestoreBatch batch, CancellationToken cancelled)
+    {
+        var body = RestoreCodec.Encode(batch);
+        var said = await Insist(door => Post(door, $"/v1/restore/keys?bucket={Uri.EscapeDataString(bucket.Value)}", body, cancelled), cancelled);
+        return new Fates(said.Number("restored"), said.Number("replaced"), said.Number("kept"));
+    }
+
+    public void Dispose()
+    {
+        foreach (var door in _doors) door.Dispose();
+    }
+
+    private static Task<JsonElement> Post(NodeDoor door, string path, byte[] body, CancellationToken cancelled) =>
+        door.Send(HttpMethod.Post, path, new ByteArrayContent(body), cancelled);
+
+    private async Task<JsonElement> Insist(Func<NodeDoor, Task<JsonElement>> ask, CancellationToken cancelled)
+    {
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancelled))
+        {
+            var asked = Volatile.Read(ref _current);
+            try
+            {
+                return await ask(_doors[asked]);
+            }
+            catch (CliException problem) when (problem.ExitCode != ExitCode.Failed && Stopwatch.GetElapsedTime(began) < Patience)
+            {
+                Interlocked.CompareExchange(ref _current, (asked + 1) % _doors.Length, asked);
+            }
+        }
+    }
+}
+
+/// <param name="Ring">With its buckets.</param>
+/// <param name="MaxValueBytes">Of the node that was asked.</param>
+/// <param name="BucketWithKeys">The name of one; empty when there is none.</param>
+/// <param name="Note">Of an earlier whole restore.</param>
+internal sealed record TargetState(Ring Ring, int MaxValueBytes, string BucketWithKeys, RestoreNote? Note);
+
+/// <summary>How many keys met each <see cref="RestoreFate"/>.</summary>
+internal readonly record struct Fates(long Restored, long Replaced, long Kept)
+{
+    public long All => Restored + Replaced + Kept;
+
+    public Fates Plus(Fates other) => new(Restored + other.Restored, Replaced + other.Replaced, Kept + other.Kept);
+}

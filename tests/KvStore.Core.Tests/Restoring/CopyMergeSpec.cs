@@ -1,0 +1,118 @@
+using FsCheck;
+using FsCheck.Fluent;
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Registers;
+using KvStore.Core.Replication;
+using KvStore.Core.Restoring;
+using KvStore.Core.Tests.Causality;
+using static KvStore.Core.Tests.Nodes;
+
+namespace KvStore.Core.Tests.Restoring;
+
+/// <summary>A, B and C own the partition.</summary>
+public sealed class CopyMergeSpec
+{
+    private const long Now = 1_000_000;
+
+    private static readonly ReplicaMeta Owner = ReplicaMeta.New with { Fence = RingEpoch.First };
+    private static readonly ReplicaMeta SawFive = Owner with { Watermarks = VersionVector.Of(Dot(B, 5)) };
+
+    private readonly Dictionary<NodeId, PartitionCopy> _copies = new[] { A, B, C, D }.ToDictionary(
+        node => node, node => new PartitionCopy(node, node == D ? ReplicaMeta.StandIn : Owner, RegisterFloor.None, new Lazy<ulong>(5)));
+
+    private BucketDefinition _bucket = BucketDefinition.Default(3);
+    private PreferenceList _plan = Settled();
+
+    private CopyMerge Merge => new(_bucket, _plan, [.. _copies.Values], Now);
+
+    [Fact]
+    public void Copies_come_to_what_healing_would_have_made_of_them() => Prop.ForAll(ArbMap.Default.ArbFor<int[]>(), script =>
+    {
+        var history = History.Run(script);
+        _copies[B] = _copies[B] with { Meta = Owner with { Watermarks = history.States[1].Context } };
+        var merged = Values(history.States[2], history.States[1], null, history.States[0]);
+        return merged.SequenceEqual(SiblingView.Shown(history.SyncAll(), ConflictPolicy.Siblings, Now).Select(shown => Convert.ToHexString(shown.Value.Span)));
+    }).QuickCheckThrowOnFailure();
+
+    [Fact]
+    public void What_only_a_stand_in_has_is_restored_unless_an_owner_has_seen_and_reaped_it()
+    {
+        _copies[A] = _copies[A] with { Meta = SawFive };
+        Assert.Equal(["0206"], Values(null, null, null, Single(B, 6)));
+        Assert.Empty(Values(null, null, null, Single(B, 5)));
+        Assert.Equal(["0301"], Values(Single(C, 1), null, null, Single(B, 5)));
+    }
+
+    [Fact]
+    public void An_owner_has_seen_what_it_minted_before_its_copy_was_taken_and_no_more()
+    {
+        _copies[A] = _copies[A] with { Meta = Owner with { Tenure = FirstOf(A), LeaseEnd = 1000 } };
+        Assert.Empty(Values(null, null, null, Single(A, 5)));
+        Assert.Equal(["0106"], Values(null, Single(A, 6)));
+    }
+
+    [Fact]
+    public void Only_a_whole_owner_of_the_bucket_can_say_that_a_key_is_gone()
+    {
+        _plan = new PreferenceList(RingEpoch.First, Partition, 2, MovePhase.None, [A, B, C], [A, B, C]);
+        _copies[A] = _copies[A] with { Meta = SawFive with { IsWhole = false } };
+        _copies[C] = _copies[C] with { Meta = SawFive };
+        Assert.Equal(["0205"], Values(null, Single(B, 5), null));
+        Assert.Equal(1, Merge.WholeOwners);
+    }
+
+    [Fact]
+    public void What_was_written_before_the_bucket_was_emptied_stays_away()
+    {
+        _bucket = _bucket with { CreatedAt = RingEpoch.First.Next() };
+        _copies[B] = _copies[B] with { Meta = Owner with { Fence = _bucket.CreatedAt } };
+        Assert.Equal(["0201"], Values(Single(A, 1), Single(B, 1)));
+        Assert.Null(Register(Accepted(1), Accepted(1)));
+    }
+
+    [Fact]
+    public void The_latest_sibling_comes_last_and_expired_ones_not_at_all()
+    {
+        SiblingSet[] held = [Stamped(A, 3, Now + 1), Stamped(B, 2, 0), Stamped(C, 1, Now)];
+        Assert.Equal(["0201", "0101"], Values(held));
+        _bucket = _bucket with { Policy = BucketPolicy.LastWriterWins };
+        Assert.Equal(["0101"], Values(held));
+    }
+
+    [Fact]
+    public void A_strong_key_has_the_value_of_the_highest_accepted_ballot() =>
+        Assert.Equal(7ul, Register(Accepted(3) with { Promised = BallotOf(9) }, Accepted(7), null, Accepted(1))!.Version);
+
+    [Fact]
+    public void Of_a_deleted_or_expired_strong_key_only_the_version_is_left()
+    {
+        Assert.True(Register(Accepted(3), Accepted(4) with { Value = new RegisterValue(null, 4, []) }) is { Version: 4, Values: [] });
+        Assert.True(Register(Accepted(3) with { Value = Accepted(3).Value! with { ExpiresAt = Now } }) is { Version: 4, Values: [] });
+        Assert.Null(Register(Accepted(3), Accepted(4) with { Value = RegisterValue.Blank(4) }));
+    }
+
+    [Fact]
+    public void A_strong_key_is_forgotten_only_when_the_floors_of_most_owners_say_so()
+    {
+        _copies[B] = _copies[B] with { Floor = new RegisterFloor(BallotOf(5), 5) };
+        Assert.NotNull(Register(Accepted(3), null, null));
+        _copies[C] = _copies[C] with { Floor = _copies[B].Floor };
+        Assert.Null(Register(Accepted(3), null, null));
+        Assert.NotNull(Register(Accepted(6), null, null));
+    }
+
+    private static Ballot BallotOf(ulong round) => new(RingEpoch.First, round, A, 1);
+
+    private static AcceptorState<RegisterValue> Accepted(ulong round) => new(BallotOf(round), BallotOf(round), new RegisterValue(new byte[1], round, []));
+
+    private static SiblingSet Stamped(NodeId node, ulong stamp, long expiresAt) =>
+        SiblingSet.Empty.Update(VersionVector.Empty, Value(node, 1).With(default, new HybridTimestamp(stamp), expiresAt));
+
+    private string[] Values(params SiblingSet?[] held) =>
+        [.. (Merge.Merge(SomeKey.Key, held)?.Values ?? []).Select(value => Convert.ToHexString(value.Bytes.Span))];
+
+    private RestoredKey? Register(params AcceptorState<RegisterValue>?[] held) => Merge.Merge(SomeKey.Key, held);
+}
