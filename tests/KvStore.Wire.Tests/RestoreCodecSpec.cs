@@ -22,5 +22,5 @@ public sealed class RestoreCodecSpec
         keys => Assert.False(RestoreCodec.TryRead(RestoreCodec.Encode(new RestoreBatch([.. keys], false)), out _)));
 
     [Fact]
-    public void Any_bytes_are_read_or_refused() => ParserCheck.Run([Bytes], bytes => RestoreCodec.TryRead(bytes, out _), bytesPerByte: 100);
+    public void Any_bytes_are_read_or_refused() => ParserTrial.Run([Bytes], bytes => RestoreCodec.TryRead(bytes, out _), bytesPerByte: 100);
 }

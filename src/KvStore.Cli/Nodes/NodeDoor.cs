@@ -48,9 +48,11 @@ internal sealed class NodeDoor(string place, DoorKeys keys) : IDisposable
     }
 
     /// <summary>Asks for a change, or for an answer.</summary>
-    public async Task<JsonElement> Send(HttpMethod method, string path, CancellationToken cancelled)
+    public Task<JsonElement> Send(HttpMethod method, string path, CancellationToken cancelled) => Send(method, path, body: null, cancelled);
+
+    public async Task<JsonElement> Send(HttpMethod method, string path, HttpContent? body, CancellationToken cancelled)
     {
-        using var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative));
+        using var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative)) { Content = body };
         try
         {
             using var answer = await _http.SendAsync(request, cancelled);

@@ -81,7 +81,7 @@ public sealed class RestoreBatchSpec
         var bucket = BucketDefinition.Default(3) with { DefaultTtl = TimeSpan.FromHours(1) };
         replica.OnTenureBegun(FirstOf(home), 1000, time, effects);
         replica.OnTurn(new CallId(1), RingEpoch.First, new KeyTurn([new TurnKey(SomeKey)], bucket, [call]), time, effects);
-        replica.OnLoaded(SomeKey, LoadResult.Found(held), time, effects);
+        replica.OnLoaded(SomeKey, new LoadResult(held), time, effects);
         Assert.Equal(expected, (RestoreFate)call.Answer.Span[0]);
         return effects.OfType<ReplicaEffect.Store>().SingleOrDefault()?.Set ?? held;
     }
