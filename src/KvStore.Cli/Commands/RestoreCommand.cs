@@ -2,10 +2,10 @@ using System.CommandLine;
 using System.Text;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Restoring;
-using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Data.Backups;
 using KvStore.Storage;
+using GlobPattern = KvStore.Commands.GlobPattern;
 
 namespace KvStore.Cli.Commands;
 
