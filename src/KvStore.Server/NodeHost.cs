@@ -154,6 +154,7 @@ internal static class NodeHost
         var app = builder.Build();
         HttpGuards.Use(app, doors.Http);
         app.MapPrometheusScrapingEndpoint("/metrics");
+        RestoreEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         RingEndpoints.Map(app, node);
         BucketEndpoints.Map(app, node);
         CheckpointEndpoints.Map(app, app.Services.GetService<NodeCheckpoints>());

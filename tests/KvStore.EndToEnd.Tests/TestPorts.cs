@@ -21,7 +21,7 @@ internal static class TestPorts
         nameof(HealingSpec), nameof(OldestNodeSpec), nameof(StrongBucketSpec), nameof(TravellingSpec), nameof(StoppedNodeSpec),
         nameof(TlsSpec), nameof(GuardedDoorsSpec), nameof(ConsoleSpec), nameof(LateGreetingSpec), nameof(GrowingClusterSpec), nameof(StartingAgainSpec),
         nameof(StrangeServerSpec), nameof(EarlierProgramsSpec), nameof(TerminalSpec), nameof(HttpValuesSpec), nameof(SilentUnderLoadSpec),
-        nameof(LocksAndCountersSpec), nameof(BackupSpec),
+        nameof(LocksAndCountersSpec), nameof(BackupSpec), nameof(RestoreSpec),
     ];
 
     /// <param name="spec">The class whose tests, one after the other, use the block.</param>

@@ -22,6 +22,7 @@ internal static class AllCommands
             .. RingCommands.Create(), .. MembershipCommands.Create(), TransfersCommand.Create(), .. WhereCommands.Create(), .. DataCommands.Create(),
             BackupCommand.Create(),
             BucketCommands.Create(), .. HealingCommands.Create(), ConsoleCommand.Create(), .. InspectionCommands.Create(), RecoverCommand.Create(),
+            RestoreCommand.Create(),
             CertCommand.Create(), CompletionCommand.Create(), .. ScriptVerbs.Create(),
         ];
         foreach (var command in others) root.Add(command);
