@@ -20,6 +20,7 @@ internal static class AllCommands
         Command[] others =
         [
             .. RingCommands.Create(), .. MembershipCommands.Create(), TransfersCommand.Create(), .. WhereCommands.Create(), .. DataCommands.Create(),
+            ExportCommand.Create(), ImportCommand.Create(),
             BucketCommands.Create(), .. HealingCommands.Create(), ConsoleCommand.Create(), .. InspectionCommands.Create(), RecoverCommand.Create(),
             CertCommand.Create(), CompletionCommand.Create(), .. ScriptVerbs.Create(),
         ];

@@ -116,7 +116,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return;
         }
         var now = Now;
-        var id = call is CommandCall ? new RequestId(_commandSession, ++_commands) : new RequestId(_session, ++_sequence);
+        var id = call is CommandCall ? new RequestId(_commandSession, ++_commands) : (call as WriteCall)?.Id ?? new RequestId(_session, ++_sequence);
         var deadline = now + call.Timeout;
         var pending = new PendingCall(call, id, Sender, now, deadline, NewRun(call, deadline, now));
         _calls.Add(id, pending);
@@ -129,6 +129,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         WriteCall => WriteAnswers.Busy(),
         StrongCall => StrongAnswers.Busy(),
         CommandCall => CommandOutcome.Busy,
+        ListCall => ListResult.Of(last: null),
         _ => BucketAnswers.Busy(),
     };
 
@@ -138,6 +139,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         WriteCall => WriteAnswers.NotConnected(),
         StrongCall => StrongAnswers.NotConnected(),
         CommandCall => CommandOutcome.NotConnected,
+        ListCall => ListResult.Of(last: null),
         _ => BucketAnswers.NotConnected(),
     };
 
@@ -147,6 +149,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         WriteCall write => WriteAnswers.Of(last: null, mayBeApplied: true, write.IsRepeatable, pending.Attempts),
         StrongCall strong => StrongAnswers.Of(last: null, strong.Command is RegisterCommand.Get, mayBeApplied: true, pending.Attempts),
         CommandCall => CommandOutcome.Of(last: null, mayBeApplied: true, pending.Attempts),
+        ListCall => ListResult.Of(last: null),
         _ => BucketAnswers.Of(last: null),
     };
 
@@ -154,8 +157,10 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     {
         if (call is not KeyCall key)
         {
-            // A change of a bucket is not safe to repeat, and is left to one node, which may need long.
-            var members = _routes!.Ring.Members.Select(member => member.Id).OrderBy(node => _health.IsSuspect(node, now)).ToList();
+            // A change of a bucket is not safe to repeat, and is left to one node, which may need long. So may a listing.
+            var all = _routes!.Ring.Members.Select(member => member.Id).ToArray();
+            var first = call is ListCall list ? list.Turn % all.Length : 0;
+            var members = all[first..].Concat(all[..first]).OrderBy(node => _health.IsSuspect(node, now)).ToList();
             return new RequestRun(members, new RunLimits(deadline, call.Timeout, 1, null), _budget, _health, _random.NextDouble());
         }
         var isRead = call is ReadCall;
@@ -180,6 +185,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         ClientProtocol.RegisterDone register => register.Request,
         ClientProtocol.CommandDone command => command.Request,
         ClientProtocol.BucketChanged bucket => bucket.Request,
+        ClientProtocol.KeysListed listed => listed.Request,
         ClientProtocol.Busy busy => busy.Request,
         ClientProtocol.BadRequest bad => bad.Request,
         ClientProtocol.OtherCluster other => other.Request,
@@ -223,6 +229,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             WriteCall write => WriteResultOf(pending, write, last),
             StrongCall strong => StrongAnswers.Of(last, strong.Command is RegisterCommand.Get, pending.Run.MayBeApplied, pending.Attempts),
             CommandCall => CommandOutcome.Of(last, pending.Run.MayBeApplied, pending.Attempts),
+            ListCall => ListResult.Of(last),
             _ => BucketAnswers.Of(last),
         };
         if (result is null) return; // it goes on

@@ -1,5 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Wire;
 
@@ -33,6 +34,12 @@ internal sealed record WriteCall(BucketKey Key, ReadOnlyMemory<byte>? Value, Put
 
     public CausalToken Context { get; init; }
 
+    /// <summary>The caller's own id, for a write that another process may send again; null for a new one. No two calls under way may share it.</summary>
+    public RequestId? Id { get; init; }
+
+    /// <summary>In milliseconds since 1970, which reach further than a calendar; 0 for the bucket's time to live.</summary>
+    public long ExpiresAt { get; init; } = Options.ExpiresAt?.ToUnixTimeMilliseconds() ?? 0;
+
     /// <summary>Whether writing it twice comes to the same as writing it once. A value without a context is one sibling more each time.</summary>
     public bool IsRepeatable => Value is null || Mode == Core.Replication.WriteMode.Overwrite || !Context.IsNone;
 
@@ -41,7 +48,7 @@ internal sealed record WriteCall(BucketKey Key, ReadOnlyMemory<byte>? Value, Put
         Quorum = Options.Quorum,
         Mode = Mode,
         Context = Context.Bytes,
-        ExpiresAt = Options.ExpiresAt?.ToUnixTimeMilliseconds() ?? 0,
+        ExpiresAt = ExpiresAt,
         WantsContext = true,
     };
 }
@@ -52,11 +59,17 @@ internal sealed record StrongCall(BucketKey Key, RegisterCommand Command, TimeSp
         new(id, Key, Command, budget) { IsRepeat = isRepeat };
 }
 
-/// <summary>A command that runs at its key's home, and answers a number.</summary>
+/// <summary>A command that runs at its key's home.</summary>
 internal sealed record CommandCall(BucketKey Key, ReadOnlyMemory<byte> Invocation, TimeSpan Timeout) : KeyCall(Key, Session: null, Timeout)
 {
     public override ClientProtocol.RunCommand RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
         new(id, Key, Invocation, budget) { IsRepeat = isRepeat };
+}
+
+/// <summary>A page of a bucket's keys, asked of one member: <paramref name="Turn"/> says of which.</summary>
+internal sealed record ListCall(BucketName Bucket, ScanPosition From, int Max, int Turn, TimeSpan Timeout) : ClientCall(Timeout)
+{
+    public override ClientProtocol.ListKeys RequestOf(RequestId id, TimeSpan budget, bool isRepeat) => new(id, Bucket, From, Max, budget);
 }
 
 internal sealed record BucketCall(BucketChange Change, TimeSpan Timeout) : ClientCall(Timeout)

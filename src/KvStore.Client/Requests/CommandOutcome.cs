@@ -5,7 +5,7 @@ using KvStore.Wire;
 
 namespace KvStore.Client.Requests;
 
-/// <summary>What became of a command that answers a number. Pure.</summary>
+/// <summary>What became of a command that answers a number or a list. Pure.</summary>
 internal sealed record CommandOutcome(WriteStatus Status, string Problem, int Attempts = 0, long Number = 0) : ILocalMessage
 {
     public static readonly CommandOutcome NotConnected = new(WriteStatus.NotDone, NotConnectedYet.Text);
@@ -15,6 +15,9 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
     public static readonly CommandOutcome NotYet = new(
         WriteStatus.NotDone, "Increments and conditions work only after all nodes have been updated and have met. Nothing was changed. See kv status.");
 
+    /// <summary>The answer, where it is a list.</summary>
+    public IReadOnlyList<Answer> Items { get; init; } = [];
+
     /// <param name="last">The last answer; null when there was none.</param>
     /// <param name="mayBeApplied">Whether any attempt may have run.</param>
     /// <param name="attempts">How many there were.</param>
@@ -23,6 +26,7 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
         ClientProtocol.CommandDone { Result: CommandResult.Done } done => (AnswerCodec.TryRead(done.Answer, out var said) ? said : null) switch
         {
             Answer.Integer number => new(WriteStatus.Done, "", attempts, number.Value),
+            Answer.List list => new(WriteStatus.Done, "", attempts) { Items = list.Items },
             Answer.Error wrong => new(WriteStatus.NotDone, $"Nothing was changed: {wrong.Text}.", attempts),
             _ => new(WriteStatus.Unknown, "The command has run, and its answer got lost. Read the key to find out.", attempts),
         },

@@ -21,6 +21,7 @@ internal sealed record Verdict(IWireMessage Answer, bool IsFinal, bool MayBeAppl
             command, command is { Result: CommandResult.Done } or { Failure: CommandFailure.TooLarge }, command.Result == CommandResult.Unknown),
         ClientProtocol.BucketChanged bucket => new Verdict(
             bucket, IsFinal: true, bucket.Outcome == ClientProtocol.BucketOutcome.Unknown),
+        ClientProtocol.KeysListed listed => new Verdict(listed, IsFinal: true, MayBeApplied: false),
         ClientProtocol.Busy busy => new Verdict(busy, IsFinal: false, MayBeApplied: false),
         ClientProtocol.OtherCluster other => new Verdict(other, IsFinal: false, MayBeApplied: false),
         ClientProtocol.BadRequest bad => new Verdict(bad, IsFinal: true, MayBeApplied: false),

@@ -46,6 +46,7 @@ internal static class StatusEndpoints
         keys = node.Keys,
         bytes = BytesOf(node.Disk.Store.Statistics()),
         sync = node.Disk.Settings.Sync.ToString().ToLowerInvariant(),
+        max_value_bytes = node.Settings.Limits.ValueBytes,
         quorum = NumbersOf(QuorumOf(node.Ring)),
         quorum_now = NumbersOf(node.Ring.InForce(QuorumOf(node.Ring))),
         members = node.Ring.Members.Select(member => new

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using KvStore.Commands;
 using KvStore.Parsers;
 using KvStore.Server.Resp;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Server.Resp;
+using KvStore.Commands;
 
 namespace KvStore.Server.Tests.Resp;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Scripts;
 using KvStore.Commands.Transactions;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using KvStore.Commands;
 
 namespace KvStore.Server.Resp.Commands;
 

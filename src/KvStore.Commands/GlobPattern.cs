@@ -1,11 +1,11 @@
-namespace KvStore.Server.Resp;
+namespace KvStore.Commands;
 
 /// <summary>
 /// The patterns of KEYS and SCAN, as Redis takes them: <c>*</c> any bytes, <c>?</c> one, <c>[ab] [a-z] [^a]</c> one of those or none of them,
 /// <c>\</c> takes the next byte as it is. Of a class that is not closed the end of the pattern is the end.
 /// <para>Invariant: takes at most as many steps as pattern and text have bytes, multiplied: a star only ever goes back to the last one.</para>
 /// </summary>
-internal static class GlobPattern
+public static class GlobPattern
 {
     /// <summary>The longest pattern that a command takes: four times the longest key.</summary>
     public const int MaxBytes = 8192;

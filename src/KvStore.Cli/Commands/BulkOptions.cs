@@ -1,0 +1,48 @@
+using System.CommandLine;
+using System.Text;
+using KvStore.Cli.Exports;
+using KvStore.Cli.Rows;
+using KvStore.Commands;
+using KvStore.Core.Identity;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>The options that kv export and kv import share.</summary>
+internal sealed class BulkOptions(string usualFormat)
+{
+    private readonly Option<string[]> _buckets = new("--bucket") { Description = "only the keys of this bucket; can be given several times" };
+    private readonly Option<string[]> _patterns = new("--match") { Description = "only keys that match this pattern, as in SCAN; can be given several times" };
+    private readonly Option<string> _format = new Option<string>("--format") { Description = $"default: {usualFormat}" }.AcceptOnlyFromAmong("jsonl", "csv");
+    private readonly Option<bool> _resume = new("--resume") { Description = "go on where the same command was broken off" };
+    private readonly Option<bool> _restart = new("--restart") { Description = "begin anew where the same command was broken off" };
+    private readonly Option<int?> _rate = new("--rate") { Description = "at most so many keys a second" };
+    private readonly Option<int> _timeout = new("--timeout") { Description = "seconds for which a request is tried again", DefaultValueFactory = _ => 60 };
+
+    public Symbol[] All => [_buckets, _patterns, _format, _resume, _restart, _rate, _timeout];
+
+    public static CliException Wrong(string rule) => new(ExitCode.Usage, $"{rule} Nothing was done.");
+
+    public static BucketName BucketOf(string text) => BucketName.TryCreate(text, out var name, out var wrong) ? name : throw Wrong(wrong);
+
+    /// <summary>A mistyped option would be taken for the name of the file.</summary>
+    public static string FileOf(string text) => text is "" or ['-', _, ..]
+        ? throw Wrong($"'{text}' is neither an option nor the name of a file. Write ./ before a name that begins with a hyphen.")
+        : text;
+
+    public Chosen Read(ParseResult parsed)
+    {
+        var (patterns, resumes, restarts) = (parsed.GetValue(_patterns) ?? [], parsed.GetValue(_resume), parsed.GetValue(_restart));
+        if (patterns.Any(pattern => Encoding.UTF8.GetByteCount(pattern) is 0 or > GlobPattern.MaxBytes))
+            throw Wrong($"--match must have 1 to {GlobPattern.MaxBytes} bytes.");
+        if (resumes && restarts) throw Wrong("--resume and --restart cannot be used together.");
+        if (parsed.GetValue(_rate) < 1 || parsed.GetValue(_timeout) < 1) throw Wrong("--rate and --timeout must be at least 1.");
+        return new Chosen(
+            new KeyFilter([.. (parsed.GetValue(_buckets) ?? []).Select(BucketOf).Order().Select(name => name.Value)], patterns),
+            parsed.GetValue(_format) is { } format ? Enum.Parse<RowFormat>(format, ignoreCase: true) : null,
+            resumes ? Unfinished.Resume : restarts ? Unfinished.Restart : Unfinished.Refuse,
+            parsed.GetValue(_rate),
+            TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
+    }
+
+    public sealed record Chosen(KeyFilter Filter, RowFormat? Format, Unfinished Unfinished, int? Rate, TimeSpan Patience);
+}

@@ -1,0 +1,90 @@
+using System.CommandLine;
+using System.Diagnostics;
+using KvStore.Cli.Exports;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+using KvStore.Cli.Rows;
+using KvStore.Core.Buckets;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>kv export: the keys of a running cluster, as JSON lines or CSV.</summary>
+internal sealed class ExportCommand
+{
+    private readonly Argument<string> _file = new("file") { Description = "where to write; - is stdout", DefaultValueFactory = _ => "-" };
+    private readonly BulkOptions _bulk = new("csv for a file named *.csv, else jsonl");
+    private readonly Option<bool> _overwrite = new("--overwrite") { Description = "replace the file if it exists, once the export is whole" };
+    private readonly Option<bool> _plain = new("--plain") { Description = "CSV for programs, without apostrophes. Not safe to open in a spreadsheet" };
+
+    public static Command Create()
+    {
+        var export = new ExportCommand();
+        return NodeVerb.Create(
+            "export", "Write keys and values to a file of JSON lines or CSV.", export.Run,
+            [export._file, .. export._bulk.All, export._overwrite, export._plain]);
+    }
+
+    private async Task<int> Run(Visit visit)
+    {
+        var (clock, parsed) = (Stopwatch.StartNew(), visit.Parsed);
+        var (path, bulk, isPlain) = (BulkOptions.FileOf(parsed.GetValue(_file)!), _bulk.Read(parsed), parsed.GetValue(_plain));
+        var (isStream, format) = (path == "-", bulk.Format ?? FormatOf(path));
+        if (isStream && (visit.WantsJson || bulk.Unfinished == Unfinished.Resume)) throw BulkOptions.Wrong("--json and --resume need a file to export to.");
+        var writer = new RowWriter(format, isPlain, isStream);
+        await using var client = await DataAccess.Connect(visit, ClusterReader.RequestTimeout);
+        ExportPlace end;
+        try
+        {
+            var ring = await client.GetRingAsync();
+            var buckets = Chosen(ring.Buckets, bulk.Filter);
+            var job = WorkFolder.Fingerprint(
+                new { cluster = $"{ring.Cluster}", buckets = buckets.Select(bucket => $"{bucket.Name} {bucket.CreatedAt}"), bulk.Filter, format, isPlain });
+            using IExportOutput output = isStream
+                ? new ExportStream(Console.OpenStandardOutput(), writer)
+                : new ExportFile(path, job, writer, bulk.Unfinished, parsed.GetValue(_overwrite));
+            if (bulk.Unfinished == Unfinished.Resume) NodeVerb.Remark($"going on after {ProgressLine.Count(output.Start.Keys, "key")}");
+            using var progress = new ProgressLine();
+            var cluster = new ClusterReader(client, new Retries(bulk.Patience, visit.Cancelled), visit.Cancelled);
+            end = await new Export(cluster, buckets, output, progress).Run(bulk.Filter, bulk.Rate, visit.Cancelled);
+        }
+        catch (Exception problem) when (BrokenOffException.ReasonOf(problem) is { } reason)
+        {
+            throw new CliException(ExitCode.Failed, $"the export is not finished. {reason} " + (isStream
+                ? "What was printed is only a part. Export again."
+                : $"{path} was not written. The same command with --resume goes on."));
+        }
+        if (writer.HasLongCell)
+            NodeVerb.Remark($"Some values have more than {SpreadsheetText.MaxCell:N0} characters. Excel cuts those: do not import what it saves.");
+        Report(visit, path, end, Math.Round(clock.Elapsed.TotalSeconds, 1));
+        return ExitCode.Done;
+    }
+
+    private static RowFormat FormatOf(string path) => Path.GetExtension(path).ToLowerInvariant() switch
+    {
+        ".csv" => RowFormat.Csv,
+        ".tsv" or ".xls" or ".xlsx" or ".ods" or ".gz" or ".zip" => throw BulkOptions.Wrong($"An export is no such file as {path}. Name it *.jsonl or *.csv."),
+        _ => RowFormat.Jsonl,
+    };
+
+    private static List<BucketDefinition> Chosen(BucketCatalogue catalogue, KeyFilter filter)
+    {
+        var buckets = catalogue.Definitions.Where(bucket => !bucket.Name.IsReserved && filter.Takes(bucket.Name)).ToList();
+        return filter.Buckets.Except(buckets.Select(bucket => bucket.Name.Value)).FirstOrDefault() is { } missing
+            ? throw new CliException(ExitCode.Failed, $"there is no bucket '{missing}' to export; nothing was done. kv bucket list shows all buckets.")
+            : buckets;
+    }
+
+    private static void Report(Visit visit, string path, ExportPlace end, double seconds)
+    {
+        var what = $"exported: {ProgressLine.Count(end.Keys, "key")} with {ProgressLine.Count(end.Rows, "value")} "
+            + $"from {ProgressLine.Count(end.Bucket, "bucket")} in {seconds:0.0} s";
+        if (path == "-")
+        {
+            NodeVerb.Remark(what);
+            return;
+        }
+        var bytes = new FileInfo(path).Length;
+        if (!visit.WantsJson) Console.WriteLine($"{what}; {path} has {ProgressLine.Count(bytes, "byte")}");
+        else Json.Write(new { schema = 1, outcome = "done", file = path, keys = end.Keys, values = end.Rows, buckets = end.Bucket, bytes, seconds });
+    }
+}

@@ -1,0 +1,131 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Security.Cryptography;
+using KvStore.Cli.Exports;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+using KvStore.Cli.Rows;
+using KvStore.Core.Placement;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>kv import: checks a whole file of JSON lines or CSV, and then writes its keys.</summary>
+internal sealed class ImportCommand
+{
+    private readonly Argument<string> _file = new("file") { Description = "what to read; - is stdin" };
+    private readonly BulkOptions _bulk = new("by what is in the file");
+    private readonly ReadingOptions _reading = new();
+    private readonly Option<string?> _into = new("--into") { Description = "the bucket for all keys (default: the one that a row names, or default)" };
+    private readonly Option<bool> _keep = new("--keep-existing") { Description = "leave keys as they are that have a value" };
+    private readonly Option<bool> _latest = new("--latest-sibling") { Description = "of a key's siblings take the latest only" };
+    private readonly Option<bool> _unfinished = new("--allow-unfinished") { Description = "take an export to stdout whose last row is missing" };
+    private readonly Option<bool> _dry = new("--dry-run") { Description = "check the file, and write nothing" };
+
+    private Symbol[] All => [_file, _into, _keep, _dry, .. _bulk.All, _latest, _unfinished, .. _reading.All];
+
+    public static Command Create()
+    {
+        var import = new ImportCommand();
+        return NodeVerb.Create("import", "Read keys and values from a file of JSON lines or CSV. They replace what is there.", import.Run, import.All);
+    }
+
+    private async Task<int> Run(Visit visit)
+    {
+        var (clock, parsed) = (Stopwatch.StartNew(), visit.Parsed);
+        var (path, bulk) = (BulkOptions.FileOf(parsed.GetValue(_file)!), _bulk.Read(parsed));
+        var name = path == "-" ? "the standard input" : path;
+        var options = new ImportOptions(_reading.Read(parsed, bulk.Format), bulk.Filter)
+        {
+            Into = parsed.GetValue(_into) is { } into ? BulkOptions.BucketOf(into) : null,
+            KeepsExisting = parsed.GetValue(_keep),
+            TakesLatestSibling = parsed.GetValue(_latest),
+            AllowsUnfinished = parsed.GetValue(_unfinished),
+        };
+        await using var client = await DataAccess.Connect(visit, ClusterReader.RequestTimeout);
+        Import? import = null;
+        ImportPlan plan;
+        try
+        {
+            await using var file = ImportInput.Open(path, visit.Cancelled);
+            var ring = await client.GetRingAsync();
+            plan = new ImportPlan(file, options, new ImportTarget(ring.Buckets.Find, client.MaxValueBytes, ring.Level >= RingLevel.Commands));
+            Check(plan, name, visit.Cancelled);
+            if (!parsed.GetValue(_dry))
+            {
+                using var folder = FolderOf(file, options, ring, plan);
+                var start = folder.Load<ImportPlace>(bulk.Unfinished, $"an earlier import of {name}") ?? ImportPlace.Beginning();
+                if (bulk.Unfinished == Unfinished.Resume) NodeVerb.Remark($"going on after {ProgressLine.Count(start.Done, "key")}");
+                var cluster = new ClusterWriter(client, new Retries(bulk.Patience, visit.Cancelled), start.Session, options.KeepsExisting, visit.Cancelled);
+                import = new Import(plan, ring.Buckets, cluster, folder, start);
+                await import.Run(bulk.Rate, visit.Cancelled);
+            }
+        }
+        catch (Exception problem) when (BrokenOffException.ReasonOf(problem) is { } reason)
+        {
+            throw import is null
+                ? new CliException(ExitCode.Failed, $"{name} was not imported. {reason} Nothing was written.")
+                : new CliException(
+                    ExitCode.Unknown,
+                    $"the import is not finished. {reason} It has written {ProgressLine.Count(import.Place.Keys, "key")}, and perhaps some more. "
+                    + "The same command with --resume goes on.");
+        }
+        Report(visit, plan, import?.Place, Math.Round(clock.Elapsed.TotalSeconds, 1));
+        return ExitCode.Done;
+    }
+
+    private static void Check(ImportPlan plan, string name, CancellationToken cancelled)
+    {
+        Findings findings;
+        using (var progress = new ProgressLine()) findings = plan.Check(progress, cancelled);
+        foreach (var note in findings.Notes) NodeVerb.Remark(note);
+        if (findings.Mistakes.Count > 0)
+            throw new CliException(
+                ExitCode.Failed,
+                $"{name} is refused; nothing was written. Correct this, and import it again:\n  {string.Join("\n  ", findings.Mistakes)}"
+                + (findings.IsFull ? "\nThe rest was not checked." : ""));
+        if (plan is { Keys: 0, Filtered: > 0 })
+            throw new CliException(ExitCode.Failed, $"--bucket and --match leave out all keys of {name}; nothing was written. Check these options.");
+    }
+
+    /// <summary>Not beside the file: that may be a pipe, or on a disk that is only read. A bucket that was emptied since makes it another import.</summary>
+    private static WorkFolder FolderOf(FileStream file, ImportOptions options, Ring ring, ImportPlan plan)
+    {
+        file.Position = 0;
+        var buckets = plan.Buckets.Select(bucket => $"{bucket} {ring.Buckets.Find(bucket)!.CreatedAt}");
+        var job = WorkFolder.Fingerprint(new { content = SHA256.HashData(file), options, cluster = $"{ring.Cluster}", buckets });
+        var state = Environment.GetEnvironmentVariable("XDG_STATE_HOME") is { Length: > 0 } named
+            ? named
+            : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".local", "state");
+        return new WorkFolder(Path.GetFullPath(Path.Combine(state, "kvstore", "imports", job)), "Set XDG_STATE_HOME to a folder for the import's progress.");
+    }
+
+    /// <summary>A dry run has no end.</summary>
+    private static void Report(Visit visit, ImportPlan plan, ImportPlace? end, double seconds)
+    {
+        if (visit.WantsJson)
+        {
+            Json.Write(new
+            {
+                schema = 1,
+                outcome = end is null ? "checked" : "done",
+                keys = end?.Keys ?? plan.Keys,
+                values = end?.Rows,
+                buckets = plan.Buckets.Count,
+                expired = end?.Expired,
+                kept = end?.Kept,
+                repeated = plan.Repeated,
+                filtered = plan.Filtered,
+                seconds,
+            });
+            return;
+        }
+        var buckets = ProgressLine.Count(plan.Buckets.Count, "bucket");
+        Console.WriteLine(end is null
+            ? $"checked: {ProgressLine.Count(plan.Keys, "key")} for {buckets}; nothing was written"
+            : $"imported: {ProgressLine.Count(end.Keys, "key")} with {ProgressLine.Count(end.Rows, "value")} into {buckets} in {seconds:0.0} s");
+        (long? Count, string Why)[] left =
+            [(end?.Expired, "expired"), (end?.Kept, "there already"), (plan.Repeated, "again in a later row"), (plan.Filtered, "by --bucket or --match")];
+        foreach (var (count, why) in left)
+            if (count > 0) Console.WriteLine($"left out: {ProgressLine.Count(count.Value, "key")}, {why}");
+    }
+}

@@ -1,0 +1,43 @@
+using KvStore.Cli.Rows;
+using KvStore.Core.Buckets;
+using KvStore.Core.Placement;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>Walks over buckets in the order of their keys' tokens, which no change of the ring alters, and writes what each key holds.</summary>
+internal sealed class Export(ClusterReader cluster, IReadOnlyList<BucketDefinition> buckets, IExportOutput output, ProgressLine progress)
+{
+    private ExportPlace _place = output.Start;
+
+    /// <summary>What the next key is thought to weigh: as the largest of the last ones.</summary>
+    private long _expectedBytes;
+
+    public async Task<ExportPlace> Run(KeyFilter filter, int? rate, CancellationToken cancelled)
+    {
+        var reads = new InFlight<(ScanPosition Position, Row[] Rows)>(rate, read => Take(read.Position, read.Rows));
+        while (_place.Bucket < buckets.Count)
+        {
+            var bucket = buckets[_place.Bucket];
+            _expectedBytes = 1 << 20;
+            await foreach (var key in cluster.Keys(bucket.Name, new ScanPosition(_place.Position)))
+            {
+                var position = ScanPosition.Of(bucket.TokenOf(key));
+                if (filter.Takes(key)) await reads.Start(_expectedBytes, async () => (position, await cluster.Rows(bucket, key)), cancelled);
+                if (progress.IsDue) progress.Show($"exporting: {_place.Keys:N0} keys, bucket {bucket.Name} ({_place.Bucket + 1} of {buckets.Count})");
+            }
+            await reads.Finish();
+            _place = _place with { Bucket = _place.Bucket + 1, Position = 0 };
+        }
+        output.Finish(_place);
+        return _place;
+    }
+
+    private void Take(ScanPosition position, Row[] rows)
+    {
+        // Keys may share a position, and a listing begins with the first of them.
+        if (position.Value != _place.Position) output.Reach(_place = _place with { Position = position.Value });
+        foreach (var row in rows) output.Write(row);
+        _place = _place with { Keys = _place.Keys + Math.Sign(rows.Length), Rows = _place.Rows + rows.Length };
+        _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, rows.Sum(row => row.Value.Length));
+    }
+}

@@ -1,0 +1,130 @@
+using System.Buffers;
+using KvStore.Cli.Rows;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>
+/// An export to a file. The rows grow in the folder FILE.unfinished.
+/// Invariants: (1) the file gets its name when it is whole and on disk; (2) the saved progress counts only bytes that are on disk, and a resume cuts off
+/// the others.
+/// </summary>
+internal sealed class ExportFile : IExportOutput
+{
+    public const string FolderSuffix = ".unfinished";
+    public const string RowsName = "rows.partial";
+
+    private const int FlushBytes = 1 << 20;
+
+    private static readonly RealFileSystem Files = RealFileSystem.Instance;
+
+    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly string _path;
+    private readonly string _job;
+    private readonly RowWriter _writer;
+    private readonly bool _overwrites;
+    private readonly WorkFolder _folder;
+
+    /// <summary>Null where an earlier run has done all but clear the folder away.</summary>
+    private IWritableFile? _rows;
+    private long _length;
+
+    /// <param name="path">The file.</param>
+    /// <param name="job">The fingerprint of what is exported, and how.</param>
+    /// <param name="writer">Makes the bytes.</param>
+    /// <param name="unfinished">What to do about an earlier run.</param>
+    /// <param name="overwrites">Whether a file that is there may be replaced.</param>
+    public ExportFile(string path, string job, RowWriter writer, Unfinished unfinished, bool overwrites)
+    {
+        (_path, _job, _writer, _overwrites) = (Path.GetFullPath(path), job, writer, overwrites);
+        if (Path.Exists(_path) && !FileKinds.IsRegularFile(_path))
+            throw Refused($"{path} is a folder, a link, a pipe or a device", "Name a file, or - for the standard output.");
+        if (!Directory.Exists(Path.GetDirectoryName(_path))) throw Refused($"there is no folder {Path.GetDirectoryName(_path)}", "Create it first.");
+        _folder = new WorkFolder(_path + FolderSuffix, "Export to another place.");
+        try
+        {
+            Open(path, _folder.Load<Saved>(unfinished, $"an earlier export to {path}"));
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    public ExportPlace Start { get; private set; }
+
+    private string RowsPath => _folder.PathOf(RowsName);
+
+    public void Write(Row row)
+    {
+        _writer.Write(_buffer, row);
+        if (_buffer.WrittenCount >= FlushBytes) Flush();
+    }
+
+    public void Reach(ExportPlace place)
+    {
+        if (_folder.IsDue) Save(place);
+    }
+
+    public void Save(ExportPlace place, bool isWhole = false)
+    {
+        Flush();
+        _rows!.Sync();
+        _folder.Save(new Saved(_job, place, _length, isWhole));
+    }
+
+    public void Finish(ExportPlace end)
+    {
+        if (_rows is not null)
+        {
+            if (end.Rows == 0) _writer.WriteNoRows(_buffer);
+            Save(end, isWhole: true);
+            File.Move(RowsPath, _path, _overwrites);
+        }
+        Files.SyncDirectory(Path.GetDirectoryName(_path)!);
+        _folder.Finish();
+    }
+
+    public void Dispose()
+    {
+        _rows?.Dispose();
+        _folder.Dispose();
+    }
+
+    private static CliException Refused(string what, string advice) => new(ExitCode.Failed, $"{what}; nothing was done. {advice}");
+
+    private void Open(string name, Saved? saved)
+    {
+        if (saved is not null && saved.Job != _job)
+            throw Refused(
+                $"the earlier export to {name} had other options or another cluster, or one of its buckets was created, emptied or dropped since",
+                "Give the same options, or use --restart to begin anew.");
+        (Start, _length) = (saved?.Place ?? default, saved?.Bytes ?? 0);
+        if (saved is { IsWhole: true } && LengthOf(RowsPath) < 0 && LengthOf(_path) == _length) return;
+        if (File.Exists(_path) && !_overwrites) throw Refused($"{name} exists already", "Use another name, or add --overwrite.");
+        if (saved is not null)
+        {
+            if (LengthOf(RowsPath) < _length) throw Refused($"{RowsPath} has lost rows", "Use --restart to begin anew.");
+            _rows = Files.OpenWrite(RowsPath);
+            _rows.SetLength(_length);
+            return;
+        }
+        _folder.Finish();
+        File.Delete(RowsPath);
+        _rows = Files.Create(RowsPath);
+        _writer.WriteHeader(_buffer);
+        Save(Start);
+
+        static long LengthOf(string path) => new FileInfo(path) is { Exists: true } file ? file.Length : -1;
+    }
+
+    private void Flush()
+    {
+        _rows!.WriteAt(_length, _buffer.WrittenSpan);
+        _length += _buffer.WrittenCount;
+        _buffer.ResetWrittenCount();
+    }
+
+    private sealed record Saved(string Job, ExportPlace Place, long Bytes, bool IsWhole);
+}

@@ -1,0 +1,54 @@
+using System.Security.Cryptography;
+using KvStore.Core.Buckets;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>How far an import is.</summary>
+/// <param name="Session">Names its writes.</param>
+/// <param name="Began">From when a time to live counts, in milliseconds since 1970.</param>
+/// <param name="Keys">How many were written.</param>
+/// <param name="Rows">How many values they have.</param>
+/// <param name="Expired">Keys whose time was over.</param>
+/// <param name="Kept">Keys that had a value, and keep it.</param>
+internal sealed record ImportPlace(ulong Session, long Began, long Keys, long Rows, long Expired, long Kept)
+{
+    /// <summary>So many keys from the beginning of the file need nothing more.</summary>
+    public long Done => Keys + Expired + Kept;
+
+    public static ImportPlace Beginning() =>
+        new(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), 0, 0, 0, 0);
+}
+
+/// <summary>
+/// Writes the keys of a checked file. Invariants: (1) the session is on disk before the first write; (2) the saved progress counts only what the cluster
+/// has acknowledged.
+/// </summary>
+internal sealed class Import(ImportPlan plan, BucketCatalogue buckets, ClusterWriter cluster, WorkFolder folder, ImportPlace start)
+{
+    public ImportPlace Place { get; private set; } = start;
+
+    public async Task Run(int? rate, CancellationToken cancelled)
+    {
+        using var progress = new ProgressLine();
+        folder.Save(Place);
+        var writes = new InFlight<(int Rows, bool IsWritten)>(rate, result =>
+        {
+            Place = result.IsWritten ? Place with { Keys = Place.Keys + 1, Rows = Place.Rows + result.Rows }
+                : result.Rows == 0 ? Place with { Expired = Place.Expired + 1 }
+                : Place with { Kept = Place.Kept + 1 };
+            if (folder.IsDue) folder.Save(Place);
+            if (progress.IsDue) progress.Show($"importing: {Place.Done:N0} of {plan.Keys:N0} keys");
+        });
+        foreach (var entry in plan.Entries(Place.Began).Skip((int)Place.Done))
+            await writes.Start(entry.Rows.Sum(row => row.Value.Length), () => Write(entry), cancelled);
+        await writes.Finish();
+        folder.Finish();
+    }
+
+    private async Task<(int Rows, bool IsWritten)> Write(ImportEntry entry)
+    {
+        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var living = entry.Rows.Where(row => row.ExpiresAt == 0 || row.ExpiresAt > now).ToList();
+        return (living.Count, living.Count > 0 && await cluster.Write(buckets.Find(entry.Bucket)!, living));
+    }
+}

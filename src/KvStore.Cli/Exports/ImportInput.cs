@@ -1,0 +1,52 @@
+namespace KvStore.Cli.Exports;
+
+/// <summary>An import reads its input more than once. What comes by a pipe is copied to a temporary file for that.</summary>
+internal static class ImportInput
+{
+    /// <summary>What an input without an end leaves of the disk.</summary>
+    private const long SparedBytes = 64 << 20;
+
+    public static FileStream Open(string path, CancellationToken cancelled)
+    {
+        if (path == "-") return Copy(Console.OpenStandardInput(), cancelled);
+        if (Path.GetFileName(path) == ExportFile.RowsName || (!File.Exists(path) && Directory.Exists(path + ExportFile.FolderSuffix)))
+            throw new CliException(ExitCode.Failed, $"the export to {path} is not finished; nothing was written. Finish it with kv export and --resume.");
+        if (!File.Exists(path)) throw new CliException(ExitCode.Usage, $"there is no file {path}; nothing was written. Name one, or - for the standard input.");
+        var file = File.OpenRead(path);
+        return file.CanSeek ? file : Copy(file, cancelled);
+    }
+
+    /// <summary>It has no name, so it goes with the process, however that ends.</summary>
+    public static FileStream TemporaryFile()
+    {
+        var path = Path.GetTempFileName();
+        var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 64 * 1024);
+        File.Delete(path);
+        return file;
+    }
+
+    private static FileStream Copy(Stream pipe, CancellationToken cancelled)
+    {
+        using var input = pipe;
+        var (copy, part, disk) = (TemporaryFile(), new byte[1 << 20], new DriveInfo(Path.GetTempPath()));
+        try
+        {
+            while (input.ReadAtLeast(part, part.Length, throwOnEndOfStream: false) is var length)
+            {
+                cancelled.ThrowIfCancellationRequested();
+                copy.Write(part, 0, length);
+                if (length < part.Length) break;
+                if (disk.AvailableFreeSpace < SparedBytes)
+                    throw new CliException(ExitCode.Failed, $"{disk.Name} has no room for the input; nothing was written. Import a file, or set TMPDIR.");
+            }
+            copy.Flush();
+            copy.Position = 0;
+            return copy;
+        }
+        catch
+        {
+            copy.Dispose();
+            throw;
+        }
+    }
+}

@@ -1,0 +1,131 @@
+using System.Collections;
+using KvStore.Cli.Rows;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Replication;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>All that decides what an import makes of its file.</summary>
+internal sealed record ImportOptions(ReadOptions Reading, KeyFilter Filter)
+{
+    public BucketName? Into { get; init; }
+
+    public bool KeepsExisting { get; init; }
+
+    public bool TakesLatestSibling { get; init; }
+
+    public bool AllowsUnfinished { get; init; }
+}
+
+/// <summary>What a cluster takes.</summary>
+internal sealed record ImportTarget(Func<BucketName, BucketDefinition?> Bucket, int MaxValueBytes, bool StrongKeysExpire);
+
+/// <summary>One key of a file: where it goes, and its values, the latest last.</summary>
+internal sealed record ImportEntry(BucketName Bucket, IReadOnlyList<Row> Rows);
+
+/// <summary>Which keys a file gives to a cluster, each once. <see cref="Check"/> reads all of it first, and finds what the cluster would refuse.</summary>
+internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarget target)
+{
+    public const int MaxKeys = 500_000_000;
+
+    private static readonly ReplicaOptions Limits = new();
+
+    private readonly SortedSet<BucketName> _buckets = [];
+    private BitArray _repeated = new(0);
+
+    public IReadOnlyCollection<BucketName> Buckets => _buckets;
+
+    public long Keys => _repeated.Length - Repeated;
+
+    /// <summary>How often a key is passed over because it comes again.</summary>
+    public long Repeated { get; private set; }
+
+    public long Filtered { get; private set; }
+
+    public Findings Check(ProgressLine progress, CancellationToken cancelled)
+    {
+        var findings = new Findings();
+        using var keys = new RepeatedKeys();
+        foreach (var rows in Groups(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), findings))
+        {
+            cancelled.ThrowIfCancellationRequested();
+            if (progress.IsDue) progress.Show($"checking: line {rows[0].Line:N0}, {100 * file.Position / file.Length} %");
+            if (rows[0].Bucket is null && !options.Filter.Takes(BucketName.Default))
+                findings.Note("Rows that name no bucket are left out by --bucket. --into says where keys go.");
+            if (EntryOf(rows) is not { } entry)
+            {
+                Filtered++;
+                continue;
+            }
+            keys.Add(entry.Bucket, rows[0].Key);
+            if (keys.Count > MaxKeys) findings.Mistake(rows[0].Line, $"An import takes at most {MaxKeys:N0} keys. Import parts, by --bucket or --match.");
+            else if (MistakeOf(entry) is { } mistake) findings.Mistake(rows[0].Line, mistake);
+        }
+        if (findings.Mistakes.Count == 0) _repeated = keys.Find(cancelled);
+        Repeated = Enumerable.Range(0, _repeated.Length).Count(_repeated.Get);
+        return findings;
+    }
+
+    /// <param name="now">From when a time to live counts, in milliseconds since 1970.</param>
+    /// <exception cref="BrokenOffException">The file is not what was checked.</exception>
+    public IEnumerable<ImportEntry> Entries(long now)
+    {
+        var (findings, index) = (new Findings(), 0);
+        foreach (var entry in Groups(now, findings).Select(EntryOf).OfType<ImportEntry>())
+        {
+            if (findings.Mistakes.Count > 0 || index == _repeated.Length || MistakeOf(entry) is not null) throw Changed();
+            if (!_repeated[index++]) yield return entry;
+        }
+        if (findings.Mistakes.Count > 0 || index < _repeated.Length) throw Changed();
+
+        static BrokenOffException Changed() => new("The file was changed after it had been checked.");
+    }
+
+    /// <summary>The rows of each key.</summary>
+    private IEnumerable<List<Row>> Groups(long now, Findings findings)
+    {
+        var (rows, openStreams, line) = (new List<Row>(), 0, 0L);
+        foreach (var row in RowReader.Read(file, options.Reading, now, findings))
+        {
+            line = row.Line;
+            openStreams += row.Mark switch { StreamMark.First => 1, StreamMark.Last => -1, _ => 0 };
+            if (row.Sibling <= 1)
+            {
+                if (rows.Count > 0) yield return rows;
+                rows = [row];
+            }
+            else if (rows is not [.., var before] || before.Key != row.Key || before.Bucket != row.Bucket || before.Sibling >= row.Sibling)
+                findings.Mistake(line, $"Sibling {row.Sibling} must follow an earlier sibling of its key. Sort the rows by bucket, key and sibling.");
+            else if (options.TakesLatestSibling) rows = [row];
+            else if (rows.Count == Limits.MaxSiblings || rows.Sum(sibling => sibling.Value.Length) + row.Value.Length > Limits.MaxObjectBytes)
+                findings.Mistake(line, $"A key takes {Limits.MaxSiblings} siblings, of {Limits.MaxObjectBytes:N0} bytes together. See --latest-sibling.");
+            else rows.Add(row);
+        }
+        if (rows.Count > 0) yield return rows;
+        if (openStreams > 0 && !options.AllowsUnfinished && !findings.IsFull)
+            findings.Mistake(line, "The export is not finished: its last row is missing. Export again, or add --allow-unfinished to take what is there.");
+    }
+
+    private ImportEntry? EntryOf(List<Row> rows) =>
+        (rows[0].Bucket ?? BucketName.Default) is var bucket && options.Filter.Takes(bucket) && options.Filter.Takes(rows[0].Key)
+            ? new ImportEntry(options.Into ?? bucket, rows)
+            : null;
+
+    /// <summary>What is wrong with a bucket is said once.</summary>
+    private string? MistakeOf(ImportEntry entry)
+    {
+        var (name, rows) = entry;
+        var isNew = _buckets.Add(name);
+        if (name.IsReserved) return isNew ? $"Bucket '{name}' is the store's own. Use another one." : null;
+        if (target.Bucket(name) is not { } bucket)
+            return isNew ? $"There is no bucket '{name}'. Create it (kv bucket create {name}), or name another one with --into." : null;
+        if (rows.Max(row => row.Value.Length) is var bytes && bytes > target.MaxValueBytes)
+            return $"A value has {bytes:N0} bytes, and the cluster takes {target.MaxValueBytes:N0} (kv-store.limits.value-bytes).";
+        if (rows.Count > 1 && bucket.Policy != BucketPolicy.Siblings)
+            return $"The key has {rows.Count} siblings, and bucket '{name}' keeps one value. Add --latest-sibling to take the latest.";
+        return bucket.IsStrong && rows[0].ExpiresAt != 0 && !target.StrongKeysExpire
+            ? "Keys of a strong bucket can expire only after all nodes have been updated. See kv status."
+            : null;
+    }
+}

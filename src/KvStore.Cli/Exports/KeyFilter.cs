@@ -1,0 +1,17 @@
+using System.Text;
+using KvStore.Commands;
+using KvStore.Core.Identity;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>Which keys are wanted: those of any of the buckets that match any of the patterns. An empty list stands for all.</summary>
+internal sealed record KeyFilter(IReadOnlyList<string> Buckets, IReadOnlyList<string> Patterns)
+{
+    public static readonly KeyFilter All = new([], []);
+
+    private readonly byte[][] _patterns = [.. Patterns.Select(Encoding.UTF8.GetBytes)];
+
+    public bool Takes(BucketName bucket) => Buckets.Count == 0 || Buckets.Contains(bucket.Value);
+
+    public bool Takes(Key key) => _patterns.Length == 0 || Array.Exists(_patterns, pattern => GlobPattern.Matches(pattern, key.Span));
+}

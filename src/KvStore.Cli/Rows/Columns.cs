@@ -1,0 +1,49 @@
+namespace KvStore.Cli.Rows;
+
+/// <summary>What a row can have, in the order in which it is written.</summary>
+internal enum Column
+{
+    Bucket,
+    Key,
+    Value,
+    Type,
+    ExpiresAt,
+    Sibling,
+    KeyEncoding,
+    ValueEncoding,
+    Export,
+    Ttl,
+}
+
+/// <summary>Finds the columns of a file, or the fields of its objects, by their names. Case, spaces, hyphens and underscores do not count.</summary>
+internal sealed class Columns
+{
+    public const int Count = (int)Column.Ttl + 1;
+
+    private static readonly string[] Names =
+        ["bucket", "key", "value", "type", "expires_at", "sibling", "key_encoding", "value_encoding", "export", "ttl"];
+
+    private readonly Dictionary<string, Column> _known = [];
+    private readonly IReadOnlyDictionary<Column, string> _own;
+
+    public Columns(ReadOptions options)
+    {
+        _own = options.OwnNames;
+        foreach (var column in Enum.GetValues<Column>().Except(_own.Keys)) _known[Bare(NameOf(column))] = column;
+        foreach (var name in options.Ignored) _known.Remove(Bare(name));
+        foreach (var (column, name) in _own) _known[Bare(name)] = column;
+    }
+
+    /// <summary>Those that a header must have.</summary>
+    public IEnumerable<Column> Required => _own.Keys.Union([Column.Key, Column.Value]).Order();
+
+    public static string NameOf(Column column) => Names[(int)column];
+
+    public static string Bare(string name) => name.AsSpan().ContainsAnyExceptInRange('a', 'z')
+        ? string.Concat(name.Where(c => !char.IsWhiteSpace(c) && c is not ('-' or '_'))).ToLowerInvariant()
+        : name;
+
+    public string Expected(Column column) => _own.GetValueOrDefault(column) ?? NameOf(column);
+
+    public Column? Find(string name) => _known.TryGetValue(Bare(name), out var column) ? column : null;
+}

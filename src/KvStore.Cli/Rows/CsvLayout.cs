@@ -1,0 +1,76 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using CsvHelper;
+using CsvHelper.Configuration;
+
+namespace KvStore.Cli.Rows;
+
+/// <summary>How a CSV file is laid out. The header decides: it is the first line that has the needed columns by one of the separators.</summary>
+/// <param name="Separator">Between cells.</param>
+/// <param name="LinesAbove">Before the first row: the header, and what stands above it.</param>
+/// <param name="Header">The names of the columns.</param>
+/// <param name="Meanings">What each is; null for one that is ignored.</param>
+/// <param name="IsSpaced">Whether it was typed with a space after each separator.</param>
+internal sealed partial record CsvLayout(char Separator, int LinesAbove, IReadOnlyList<string> Header, IReadOnlyList<Column?> Meanings, bool IsSpaced)
+{
+    private const int HeaderWithin = 20;
+    private const string Separators = ",;\t|";
+
+    /// <param name="start">The beginning of the file.</param>
+    /// <param name="options">What the user says about it.</param>
+    /// <param name="findings">Takes notes.</param>
+    /// <exception cref="BadRowException">There is no header that can be used.</exception>
+    public static CsvLayout Of(string start, ReadOptions options, Findings findings)
+    {
+        var columns = new Columns(options);
+        var lines = start.Split(["\r\n", "\n", "\r"], StringSplitOptions.None).Take(HeaderWithin).ToList();
+        var declared = SeparatorLine().Match(lines[0]);
+        var above = declared.Success ? 1 : 0;
+        var separators = options.Separator is { } asked ? $"{asked}" : declared.Success ? declared.Groups[1].Value : Separators;
+        var filled = lines.Index().Skip(above).Where(line => !string.IsNullOrWhiteSpace(line.Item)).DefaultIfEmpty((Index: above, Item: "")).ToList();
+        var candidates = options.Header is { } names
+            ? [Laid(SeparatorOf(filled[0].Item, separators, names.Count), above, names, "")]
+            : filled.SelectMany(line => separators.Select(separator => Laid(separator, line.Index + 1, Split(line.Item, separator), line.Item)));
+        var layout = candidates.FirstOrDefault(candidate => columns.Required.All(column => candidate.Meanings.Contains(column)))
+            ?? throw new BadRowException(
+                $"No header has the columns {string.Join(" and ", columns.Required.Select(column => Findings.Quote(columns.Expected(column))))}. "
+                + $"The file begins with {Findings.Quote(filled[0].Item)}. Name its columns with --key-column and --value-column, "
+                + "or give --header key,value if it has no header.");
+        if (layout.Meanings.OfType<Column>().GroupBy(column => column).FirstOrDefault(same => same.Count() > 1) is { } twice)
+            throw new BadRowException($"The header has the column {Findings.Quote(columns.Expected(twice.Key))} twice. Keep one.");
+        if (filled[0].Index + 1 < layout.LinesAbove) findings.Note($"The header is in line {layout.LinesAbove}. The lines above it are ignored.");
+        if (layout.IsSpaced) findings.Note("The header has a space after each separator, so spaces around cells are dropped.");
+        foreach (var name in layout.Header.Where(name => name.Length > 0 && columns.Find(name) is null))
+            findings.Note($"The column {Findings.Quote(name)} is ignored.");
+        return layout;
+
+        CsvLayout Laid(char separator, int linesAbove, IReadOnlyList<string> header, string line) => new(
+            separator, linesAbove, header, [.. header.Select(columns.Find)],
+            line.Split(separator)[1..] is { Length: > 0 } others && others.All(cell => cell.StartsWith(' ')));
+    }
+
+    public static CsvConfiguration Configuration(char separator, bool trims) => new(CultureInfo.InvariantCulture)
+    {
+        Delimiter = $"{separator}",
+        TrimOptions = trims ? TrimOptions.Trim : TrimOptions.None,
+        IgnoreBlankLines = false,
+        BadDataFound = null,
+    };
+
+    private static char SeparatorOf(string row, string separators, int cells) =>
+        separators.Where(separator => Split(row, separator).Length == cells).ToList() switch
+        {
+            [] => separators[0],
+            [var only] => only,
+            _ => throw new BadRowException($"More than one separator fits {Findings.Quote(row)}. Name it with --separator."),
+        };
+
+    private static string[] Split(string line, char separator)
+    {
+        using var parser = new CsvParser(new StringReader(line), Configuration(separator, trims: true));
+        return parser.Read() ? parser.Record! : [];
+    }
+
+    [GeneratedRegex("""\A"?sep=([^" ])[",;\s]*\z""", RegexOptions.IgnoreCase)]
+    private static partial Regex SeparatorLine();
+}

@@ -1,0 +1,65 @@
+namespace KvStore.Cli.Rows;
+
+/// <summary>Reads the rows of a file in either format. A row with a mistake is left out and told to the findings.</summary>
+internal abstract class RowReader(BoundedText text) : IDisposable
+{
+    private const int StartCharacters = 64 * 1024;
+
+    protected BoundedText Text => text;
+
+    /// <summary>Where the row begins that is being read.</summary>
+    protected long Line { get; set; }
+
+    /// <param name="file">It must be able to seek, and stays open.</param>
+    /// <param name="options">What the user says about it.</param>
+    /// <param name="now">From when a time to live counts, in milliseconds since 1970.</param>
+    /// <param name="findings">Takes mistakes and notes.</param>
+    public static IEnumerable<Row> Read(Stream file, ReadOptions options, long now, Findings findings)
+    {
+        using var reader = Open(file, options, findings);
+        while (reader?.NextRow(now, findings) is { } row) yield return row;
+    }
+
+    public virtual void Dispose() => text.Dispose();
+
+    /// <summary>The next row that is not blank; null at the end.</summary>
+    /// <exception cref="BadRowException">It cannot be read.</exception>
+    protected abstract Cells? Next();
+
+    private static RowReader? Open(Stream file, ReadOptions options, Findings findings)
+    {
+        try
+        {
+            var encoding = TextEncodings.Of(file, options.Encoding);
+            if (encoding.IsSingleByte && options.Encoding is null) findings.Note("The text is not UTF-8, and is read as Windows-1252. See --encoding.");
+            using var text = new BoundedText(file, encoding);
+            var part = new char[Math.Min(StartCharacters, file.Length)];
+            var start = new string(part, 0, text.Read(part, 0, part.Length));
+            var isJson = options.Header is null && start.AsSpan().TrimStart() is [] or ['{' or '[', ..];
+            return (options.Format ?? (isJson ? RowFormat.Jsonl : RowFormat.Csv)) == RowFormat.Jsonl
+                ? new JsonRowReader(new BoundedText(file, encoding), new Columns(options), findings)
+                : new CsvRowReader(CsvLayout.Of(start, options, findings), new BoundedText(file, encoding));
+        }
+        catch (BadRowException problem)
+        {
+            findings.Mistake(1, problem.Message);
+            return null;
+        }
+    }
+
+    private Row? NextRow(long now, Findings findings)
+    {
+        while (!findings.IsFull && !text.IsOverrun)
+        {
+            try
+            {
+                return Next()?.ToRow(Line, now);
+            }
+            catch (BadRowException problem)
+            {
+                findings.Mistake(Line, problem.Message);
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,68 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+
+namespace KvStore.Cli.Rows;
+
+/// <summary>Makes the bytes of rows, in UTF-8.</summary>
+/// <param name="format">Which.</param>
+/// <param name="isPlain">Whether a CSV file is for programs only.</param>
+/// <param name="isStream">Whether rows have a <see cref="StreamMark"/>.</param>
+internal sealed class RowWriter(RowFormat format, bool isPlain, bool isStream)
+{
+    private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    /// <summary>With all that a spreadsheet may be set to take for a separator.</summary>
+    private static readonly SearchValues<char> Quoted = SearchValues.Create("\",;|\t\r\n ");
+
+    private readonly Column[] _columns = [.. Enum.GetValues<Column>().Where(column => column < Column.Export || (column == Column.Export && isStream))];
+
+    /// <summary>Whether a cell was written that a spreadsheet would cut.</summary>
+    public bool HasLongCell { get; private set; }
+
+    private bool IsForSpreadsheet => format == RowFormat.Csv && !isPlain;
+
+    /// <summary>Without a byte order mark Excel does not take a file for UTF-8.</summary>
+    public void WriteHeader(IBufferWriter<byte> output)
+    {
+        if (IsForSpreadsheet) output.Write(Encoding.UTF8.Preamble);
+        if (format == RowFormat.Csv) WriteCsv(output, _columns.Select(Columns.NameOf));
+    }
+
+    /// <summary>An export without keys is not empty: an empty file is what a failed command leaves.</summary>
+    public void WriteNoRows(IBufferWriter<byte> output)
+    {
+        if (format == RowFormat.Jsonl) output.Write("\n"u8);
+    }
+
+    public void Write(IBufferWriter<byte> output, Row row)
+    {
+        var cells = Cells.Of(row, IsForSpreadsheet);
+        HasLongCell |= IsForSpreadsheet && cells[Column.Value]!.Length > SpreadsheetText.MaxCell;
+        if (format == RowFormat.Csv)
+        {
+            WriteCsv(output, _columns.Select(column => cells[column] ?? ""));
+            return;
+        }
+        using (var json = new Utf8JsonWriter(output, Readable))
+        {
+            json.WriteStartObject();
+            foreach (var column in _columns)
+            {
+                if (cells[column] is not { } text) continue;
+                if (column == Column.Sibling) json.WriteNumber(Columns.NameOf(column), row.Sibling);
+                else json.WriteString(Columns.NameOf(column), text);
+            }
+            json.WriteEndObject();
+        }
+        output.Write("\n"u8);
+    }
+
+    private static void WriteCsv(IBufferWriter<byte> output, IEnumerable<string> cells)
+    {
+        var written = cells.Select(cell => cell.AsSpan().ContainsAny(Quoted) ? $"\"{cell.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : cell);
+        Encoding.UTF8.GetBytes(string.Join(',', written), output);
+        output.Write("\r\n"u8);
+    }
+}

@@ -1,0 +1,95 @@
+using KvStore.Cli.Rows;
+using static KvStore.Cli.Exports.TestRows;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>The file of an export is whole or not there, and replaces nothing unasked.</summary>
+public sealed class ExportFileSpec : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("kv-export-").FullName;
+
+    private string Target => Path.Combine(_folder, "all.csv");
+
+    private string Partial => Path.Combine(Target + ExportFile.FolderSuffix, ExportFile.RowsName);
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public void However_often_it_is_broken_off_each_row_is_there_once()
+    {
+        var random = new Random(1);
+        var rows = Generated(random, 100);
+        while (true)
+        {
+            Assert.False(File.Exists(Target));
+            using var file = Open(Unfinished.Resume);
+            var next = (int)file.Start.Rows;
+            for (; next < rows.Count && random.Next(10) > 0; next++)
+            {
+                if (random.Next(5) == 0) file.Save(After(next));
+                file.Write(rows[next]);
+            }
+            if (next == rows.Count)
+            {
+                file.Finish(After(next));
+                break;
+            }
+            File.AppendAllText(Partial, new string('x', 50_000));
+        }
+        Assert.Equal(Written(rows, RowFormat.Csv), File.ReadAllBytes(Target));
+        Assert.Equal([Target], Directory.GetFileSystemEntries(_folder));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, new FileInfo(Target).UnixFileMode);
+    }
+
+    [Fact]
+    public void A_crash_after_the_file_got_its_name_is_cleared_up()
+    {
+        using (var file = Open()) file.Save(After(0), isWhole: true);
+        File.Move(Partial, Target);
+        using (var file = Open(Unfinished.Resume)) file.Finish(file.Start);
+        Assert.Equal([Target], Directory.GetFileSystemEntries(_folder));
+    }
+
+    [Fact]
+    public void A_file_is_replaced_only_when_asked_and_only_at_the_end()
+    {
+        using (var file = Open())
+        {
+            File.WriteAllText(Target, "mine");
+            Assert.Throws<IOException>(() => file.Finish(After(0)));
+        }
+        AssertRefused("exists already", () => Open(Unfinished.Restart));
+        using var again = Open(Unfinished.Restart, overwrites: true);
+        Assert.Equal("mine", File.ReadAllText(Target));
+        again.Finish(After(0));
+        Assert.Empty(Taken(File.ReadAllBytes(Target)));
+    }
+
+    [Fact]
+    public void A_link_is_never_replaced()
+    {
+        File.CreateSymbolicLink(Target, Path.Combine(_folder, "other"));
+        AssertRefused("a link", () => Open(overwrites: true));
+    }
+
+    [Fact]
+    public void An_unfinished_export_goes_on_only_as_it_began()
+    {
+        using (Open()) AssertRefused("another kv", () => Open(Unfinished.Restart));
+        AssertRefused("Add --resume", () => Open());
+        AssertRefused("other options", () => Open(Unfinished.Resume, job: "another"));
+        AssertRefused("not finished", () => ImportInput.Open(Partial, default));
+        File.WriteAllText(Partial, "");
+        AssertRefused("lost rows", () => Open(Unfinished.Resume));
+        File.WriteAllText(Path.Combine(Target + ExportFile.FolderSuffix, "progress"), "{}");
+        AssertRefused("damaged", () => Open(Unfinished.Resume));
+    }
+
+    private static ExportPlace After(int rows) => new(0, (ulong)rows, rows, rows);
+
+    private static void AssertRefused(string words, Func<object> open) =>
+        Assert.Contains(words, Assert.Throws<CliException>(open).Message, StringComparison.Ordinal);
+
+    private ExportFile Open(Unfinished unfinished = Unfinished.Refuse, bool overwrites = false, string job = "job") =>
+        new(Target, job, new RowWriter(RowFormat.Csv, isPlain: false, isStream: false), unfinished, overwrites);
+}

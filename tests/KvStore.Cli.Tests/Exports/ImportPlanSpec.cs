@@ -1,0 +1,85 @@
+using KvStore.Cli.Rows;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using static KvStore.Cli.Exports.TestRows;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>What a file gives to a cluster, and what is refused beforehand.</summary>
+public sealed class ImportPlanSpec
+{
+    private const string Header = "bucket,key,value,sibling,ttl\n";
+
+    private static readonly ImportOptions Usual = new(new ReadOptions(), KeyFilter.All);
+
+    private static readonly ImportTarget Target = new(
+        name => name.Value switch
+        {
+            "default" => BucketDefinition.Default(3),
+            "locks" => BucketDefinition.Default(3) with { Policy = BucketPolicy.Strong },
+            _ => null,
+        },
+        MaxValueBytes: 5, StrongKeysExpire: false);
+
+    [Fact]
+    public void Of_a_key_that_is_there_twice_only_the_last_is_written_with_its_siblings() =>
+        Assert.Equal(["locks a=3", "default a=4|a=4"], Entries(",a,1,1\n,a,2,2\nlocks,a,3\n,a,4,1\n,a,4,2\n", Usual));
+
+    [Fact]
+    public void Filters_look_at_the_bucket_of_the_file() => Assert.Equal(
+        ["locks a=2"],
+        Entries(
+            "old,a,1,1\nold,a,2,2\nold,b,3\ngone,ab,4\n",
+            Usual with { Filter = new KeyFilter(["old"], ["a*"]), Into = BucketName.Create("locks"), TakesLatestSibling = true }));
+
+    [Theory]
+    [InlineData("gone,a,1\ngone,b,1", "line 2: There is no bucket 'gone'")]
+    [InlineData("kv.functions,a,1", "line 2: Bucket 'kv.functions' is the store's own")]
+    [InlineData(",a,12345\n,b,123456", "line 3: A value has 6 bytes")]
+    [InlineData("locks,a,1,1\nlocks,a,2,2", "line 2: The key has 2 siblings")]
+    [InlineData("locks,a,1,,60", "line 2: Keys of a strong bucket can expire only")]
+    [InlineData(",a,1,1\n,b,1\n,a,2,2", "line 4: Sibling 2 must follow")]
+    public void What_the_cluster_would_refuse_is_found_first(string rows, string expected) =>
+        Assert.StartsWith(expected, Assert.Single(Checked(Utf8(Header + rows), Usual).Mistakes), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_stream_that_is_cut_anywhere_in_its_rows_is_refused(bool isCsv)
+    {
+        var whole = Streamed(Of("a", "1"), Of("b", "2"), Of("c", "3"));
+        Assert.All([whole, [.. whole, .. whole], Streamed(), Streamed(Of("a", "1"))], file => Assert.Empty(Checked(file, Usual).Mistakes));
+        // Within a first row of CSV the mark has not come yet.
+        for (var length = isCsv ? whole.AsSpan().IndexOf("first"u8) + 1 : 0; length < whole.AsSpan().TrimEnd("\r\n"u8).Length; length++)
+            Assert.NotEmpty(Checked(whole[..length], Usual).Mistakes);
+        Assert.Empty(Checked(whole[..whole.AsSpan(..^1).LastIndexOf((byte)'\n')], Usual with { AllowsUnfinished = true }).Mistakes);
+
+        byte[] Streamed(params Row[] rows)
+        {
+            var bytes = new MemoryStream();
+            using var output = new ExportStream(bytes, new RowWriter(isCsv ? RowFormat.Csv : RowFormat.Jsonl, isPlain: false, isStream: true));
+            foreach (var row in rows) output.Write(row);
+            output.Finish(default);
+            return bytes.ToArray();
+        }
+    }
+
+    [Fact]
+    public void Repeated_keys_are_found_among_more_than_fit_in_memory()
+    {
+        var numbers = new Random(1).GetItems([.. Enumerable.Range(0, 500)], 1_000);
+        using var keys = new RepeatedKeys(inMemory: 70);
+        foreach (var number in numbers) keys.Add(BucketName.Default, Key.Of($"{number}"));
+        Assert.Equal(numbers.Select((number, i) => Array.LastIndexOf(numbers, number) > i), keys.Find(default).Cast<bool>());
+    }
+
+    private static (ImportPlan Plan, IReadOnlyList<string> Mistakes) Checked(byte[] file, ImportOptions options)
+    {
+        using var progress = new ProgressLine();
+        var plan = new ImportPlan(new MemoryStream(file), options, Target);
+        return (plan, plan.Check(progress, default).Mistakes);
+    }
+
+    private static IEnumerable<string> Entries(string rows, ImportOptions options) =>
+        Checked(Utf8(Header + rows), options).Plan.Entries(now: 0).Select(entry => $"{entry.Bucket} {Pairs(entry.Rows)}");
+}

@@ -1,0 +1,77 @@
+using System.Text;
+using KvStore.Cli.Rows;
+using KvStore.Parsers;
+using Microsoft.VisualBasic.FileIO;
+using static KvStore.Cli.Exports.TestRows;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>What is written comes back, also by way of a spreadsheet.</summary>
+public sealed class RoundTripProperties
+{
+    private static readonly int Seeds = ParserTrial.Inputs / 200;
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Any_rows_come_back_as_they_were(bool isCsv, bool isPlain)
+    {
+        for (var seed = 0; seed < Seeds; seed++)
+        {
+            var rows = Generated(new Random(seed), 200);
+            var back = Taken(Written(rows, isCsv ? RowFormat.Csv : RowFormat.Jsonl, isPlain));
+            Assert.Equal(rows.Select(row => $"{seed}: {Whole(row)}"), back.Select(row => $"{seed}: {Whole(row)}"));
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void They_come_back_whether_a_spreadsheet_keeps_apostrophes_or_drops_them(bool drops)
+    {
+        for (var seed = 0; seed < Seeds; seed++)
+        {
+            // The framework's parser drops blank lines within cells.
+            var rows = Generated(new Random(seed), 100).FindAll(row => row.Key.Span.Count((byte)'\n') < 2 && row.Value.Span.Count((byte)'\n') < 2);
+            var sheet = Sheet(Written(rows, RowFormat.Csv));
+            Assert.All(sheet.SelectMany(cells => cells[..5]), cell => Assert.DoesNotMatch(@"\A[\s\d=+\-@#]", cell));
+            var saved = sheet.Select(cells => string.Join(';', cells.Select(cell => drops && cell.StartsWith('\'') ? cell[1..] : cell)
+                .Select(cell => $"\"{cell.Replace("\"", "\"\"", StringComparison.Ordinal)}\"")));
+            Assert.Equal(rows.Select(Whole), Taken(Encoding.Unicode.GetBytes($"\uFEFF{string.Join("\r\n", saved)}")).Select(Whole));
+        }
+    }
+
+    [Theory]
+    [InlineData("'", "=1+1|+49 30|-2|@SUM(A1)|\t=1| 5|007|12345678901234567890|1e5|2030-01-02|1/2|12:30|SEPT2|Jan 5|true|WAHR|$5|(5)|#N/A|＝1")]
+    [InlineData("", "apple|Zoë Smith|user:17|{\"a\":1}|anna@example.org")]
+    public void What_a_spreadsheet_would_convert_gets_an_apostrophe(string guard, string texts) =>
+        Assert.All(texts.Split('|'), text => Assert.Equal([guard + text, guard + text], Sheet(Written([Of(text, text)], RowFormat.Csv))[1][1..3]));
+
+    [Theory]
+    [InlineData("a;=1+1")]
+    [InlineData("a\n=1+1")]
+    public void No_formula_begins_where_a_spreadsheet_splits_by_another_separator(string text) =>
+        Assert.DoesNotContain("=1", Encoding.UTF8.GetString(Written([Of("k", text)], RowFormat.Csv)), StringComparison.Ordinal);
+
+    [Fact]
+    public void The_largest_value_comes_back()
+    {
+        var row = Of("k", new string('"', 4 << 20));
+        Assert.All(Enum.GetValues<RowFormat>(), format => Assert.True(Taken(Written([row], format))[0].Value.Span.SequenceEqual(row.Value.Span)));
+    }
+
+    [Fact]
+    public void Any_file_is_read_or_refused() => ParserTrial.Run(
+        [.. Enum.GetValues<RowFormat>().Select(format => Written(Generated(new Random(1), 2), format)), Utf8("sep=;\nKey; Value; TTL\na; \"b\"; 5\nc; d\n")],
+        file => Read(file).Findings.Mistakes.Count == 0, bytesPerByte: 1_000, atLeast: 4 << 20);
+
+    /// <summary>By another parser than the import's.</summary>
+    private static List<string[]> Sheet(byte[] file)
+    {
+        using var parser = new TextFieldParser(new MemoryStream(file)) { Delimiters = [","], TrimWhiteSpace = false };
+        var rows = new List<string[]>();
+        while (parser.ReadFields() is { } cells) rows.Add(cells);
+        return rows;
+    }
+}

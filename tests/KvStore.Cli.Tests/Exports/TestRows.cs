@@ -1,0 +1,62 @@
+using System.Buffers;
+using System.Text;
+using KvStore.Cli.Rows;
+using KvStore.Core.Identity;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>Makes rows, writes them and reads them.</summary>
+internal static class TestRows
+{
+    private static readonly string[] Pieces =
+    [
+        "'", "\"", ",", ";", "\t", "\n", "\r", "\r\n", " ", "=", "+", "-", "@", "007", "1e5", "key", "value", "sep=", "é", "日本", "😀", "\uFEFF", "\uFFFF",
+        "\u2028", "\\", "{", "#", "a", "user:", "TRUE",
+    ];
+
+    public static Row Of(string key, string value) => new(BucketName.Default, Key.Of(key), Encoding.UTF8.GetBytes(value));
+
+    public static List<Row> Generated(Random random, int count) =>
+    [
+        .. Enumerable.Range(0, count).Select(_ => new Row(
+            BucketName.Create(random.GetItems(["default", "007", "1-2", "true"], 1)[0]), Key.Create(Bytes(random, 1, 6)),
+            Bytes(random, 0, random.Next(50) == 0 ? 5_000 : 8),
+            random.GetItems([0, random.NextInt64(1, 1L << 47), random.NextInt64(1, long.MaxValue), long.MaxValue], 1)[0], random.Next(3))),
+    ];
+
+    public static byte[] Written(IEnumerable<Row> rows, RowFormat format, bool isPlain = false)
+    {
+        var (writer, output) = (new RowWriter(format, isPlain, isStream: false), new ArrayBufferWriter<byte>());
+        writer.WriteHeader(output);
+        foreach (var row in rows) writer.Write(output, row);
+        return output.WrittenSpan.ToArray();
+    }
+
+    public static (List<Row> Rows, Findings Findings) Read(byte[] file, ReadOptions? options = null)
+    {
+        var findings = new Findings();
+        return ([.. RowReader.Read(new MemoryStream(file), options ?? new ReadOptions(), now: 1_000, findings)], findings);
+    }
+
+    public static List<Row> Taken(byte[] file, ReadOptions? options = null)
+    {
+        var (rows, findings) = Read(file, options);
+        Assert.True(findings.Mistakes.Count == 0, string.Join('\n', findings.Mistakes));
+        return rows;
+    }
+
+    public static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
+
+    public static string Pairs(IEnumerable<Row> rows) =>
+        string.Join('|', rows.Select(row => $"{Encoding.UTF8.GetString(row.Key.Span)}={Encoding.UTF8.GetString(row.Value.Span)}"));
+
+    public static string Whole(Row row) =>
+        $"{row.Bucket} {Convert.ToHexString(row.Key.Span)} {Convert.ToHexString(row.Value.Span)} {row.ExpiresAt} {row.Sibling}";
+
+    private static byte[] Bytes(Random random, int fewest, int most)
+    {
+        var bytes = new byte[random.Next(fewest, most)];
+        random.NextBytes(bytes);
+        return random.Next(4) == 0 ? bytes : Utf8(string.Concat(random.GetItems(random.GetItems(Pieces, 4), bytes.Length)));
+    }
+}

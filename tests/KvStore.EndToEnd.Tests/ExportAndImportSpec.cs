@@ -1,0 +1,127 @@
+using System.Diagnostics;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>kv export and kv import with three real nodes. One test, for the cluster is what takes the time.</summary>
+public sealed class ExportAndImportSpec : IAsyncLifetime
+{
+    private const string Binary = "\u00FF\0\u00FE", Expiry = "4102444800123";
+
+    private static readonly int Keys = TestLength.Of(600, 100_000);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("kv-export-").FullName;
+    private RealCluster _cluster = null!;
+
+    public async Task InitializeAsync() => _cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(ExportAndImportSpec)));
+
+    public async Task DisposeAsync()
+    {
+        await _cluster.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task Keys_go_there_and_back_whole_and_once_though_kv_and_a_node_are_killed()
+    {
+        await Waiting.Until(async () => await _cluster.Door(1).Number("status", "level") >= 2, "strong keys can expire");
+        await _cluster.Door(1).Put("buckets/locks?policy=strong");
+        using var redis = await RespClient.Connect(_cluster.RespPort(1));
+        await StrongKeysTravelByPipes(redis);
+
+        var rows = Enumerable.Range(0, Keys).SelectMany(RowsOf).ToList();
+        await ImportIsResumed(redis, rows);
+        string[] export = ["export", In("out.jsonl"), "--bucket", "default"];
+        await Killed(export, () => Progress(In("out.jsonl.unfinished"))?.GetProperty("Place").GetProperty("Keys").GetInt64() > 0);
+        Assert.False(File.Exists(In("out.jsonl")));
+        if (TestLength.Of(0, 1) == 1)
+        {
+            await _cluster.Up();
+            await Waiting.UntilTreesAreEqual(Enumerable.Range(1, 3).Select(_cluster.Door));
+        }
+        var resumed = await Kv(0, [.. export, "--resume", "--json"]);
+        Assert.Matches("^going on after [1-9]", resumed.Errors);
+        Assert.Equal(Keys, JsonElement.Parse(resumed.Output).GetProperty("keys").GetInt32());
+        Assert.Equal(rows.Order(StringComparer.Ordinal), File.ReadLines(In("out.jsonl")).Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>Every third key has siblings, of which two have the same value and one expires.</summary>
+    private static string[] RowsOf(int number)
+    {
+        var name = $"\"bucket\":\"default\",\"key\":\"k{number}\"";
+        return number % 3 > 0 ? [$$"""{{{name}},"value":"{{number}}","type":"string"}"""] :
+        [
+            $$"""{{{name}},"value":"/wD+","type":"string","sibling":1,"value_encoding":"base64"}""",
+            $$"""{{{name}},"value":"same","type":"string","expires_at":"2100-01-01T00:00:00.123Z","sibling":2}""",
+            $$"""{{{name}},"value":"same","type":"string","sibling":3}""",
+        ];
+    }
+
+    private static JsonElement? Progress(string folder) =>
+        Directory.Exists(folder) && Directory.GetFiles(folder, "progress", SearchOption.AllDirectories) is [var file]
+            ? JsonElement.Parse(File.ReadAllText(file))
+            : null;
+
+    private async Task StrongKeysTravelByPipes(RespClient redis)
+    {
+        string[][] writes = [["KV.USE", "locks"], ["SET", Binary, "=007", "PXAT", Expiry], ["SET", "own", "old"], ["SET", "unwanted", "1"]];
+        Assert.All(await redis.AskAll(writes), reply => Assert.Equal("OK", reply.Text));
+        var csv = (await Kv(0, ["export", "--format", "csv", "--bucket", "locks", "--match", "???"])).Output;
+        await redis.AskAll([["DEL", Binary], ["DEL", "unwanted"], ["SET", "own", "new"]]);
+
+        Assert.Contains("line 4: The type 'hash'", (await Kv(1, ["import", "-"], $"{csv}\nlocks,h,1,hash,,,,,\n")).Errors, StringComparison.Ordinal);
+        Assert.Null((await redis.Ask("GET", Binary)).Text);
+
+        await Kv(0, ["import", "-", "--keep-existing"], csv);
+        var found = await redis.AskAll([["GET", Binary], ["PEXPIRETIME", Binary], ["GET", "own"], ["GET", "unwanted"], ["KV.USE", "default"]]);
+        Assert.Equal(["=007", Expiry, "new", null, "OK"], found.Select(reply => reply.Text));
+    }
+
+    private async Task ImportIsResumed(RespClient redis, List<string> rows)
+    {
+        await redis.Ask("SET", "k0", "replaced");
+        await File.WriteAllLinesAsync(
+            In("in.jsonl"), ["""{"key":"k7","value":"comes again"}""", .. rows, """{"key":"past","value":"1","expires_at":"2020-01-01T00:00Z"}"""]);
+        await Killed(["import", In("in.jsonl")], () => Progress(In("kvstore"))?.GetProperty("Keys").GetInt64() > 3, node: 2);
+
+        // As if the kill had come when only the first key was saved: the later writes are sent again, and none may be a new one.
+        var saved = JsonObject.Create(Progress(In("kvstore"))!.Value)!;
+        (saved["Keys"], saved["Rows"]) = (1, RowsOf(0).Length);
+        await File.WriteAllTextAsync(Directory.GetFiles(In("kvstore"), "progress", SearchOption.AllDirectories)[0], saved.ToJsonString());
+
+        var report = JsonElement.Parse((await Kv(0, ["import", In("in.jsonl"), "--resume", "--json"])).Output);
+        Assert.Equal([Keys, rows.Count, 1, 1], ((string[])["keys", "values", "repeated", "expired"]).Select(name => report.GetProperty(name).GetInt32()));
+        Assert.Null(Progress(In("kvstore")));
+        Assert.Equal("same", (await redis.Ask("GET", "k0")).Text);
+    }
+
+    /// <summary>Runs kv so slowly that it would take minutes, and kills it once it has saved some progress.</summary>
+    private async Task Killed(string[] arguments, Func<bool> hasProgress, int? node = null)
+    {
+        using var kv = Process.Start("env", Line([.. arguments, "--rate", $"{Keys / 100}"]));
+        try
+        {
+            await Waiting.Until(() => Task.FromResult(kv.HasExited || hasProgress()), "progress is saved");
+            Assert.False(kv.HasExited);
+            if (node is { } killed) await _cluster.Kill(killed);
+        }
+        finally
+        {
+            kv.Kill();
+            await kv.WaitForExitAsync();
+        }
+    }
+
+    private async Task<Ended> Kv(int code, string[] arguments, string? input = null)
+    {
+        var ended = await Programs.Run("env", Line(arguments), input);
+        Assert.True(ended.ExitCode == code, $"{ended}");
+        return ended;
+    }
+
+    private string[] Line(string[] arguments) =>
+        [$"XDG_STATE_HOME={_folder}", "dotnet", Programs.Cli, .. arguments, "--node", $"127.0.0.1:{_cluster.HttpPort(1)}"];
+
+    private string In(string name) => Path.Combine(_folder, name);
+}
