@@ -20,9 +20,8 @@ internal static class AllCommands
         Command[] others =
         [
             .. RingCommands.Create(), .. MembershipCommands.Create(), TransfersCommand.Create(), .. WhereCommands.Create(), .. DataCommands.Create(),
-            BackupCommand.Create(),
+            BackupCommand.Create(), RestoreCommand.Create(), ExportCommand.Create(), ImportCommand.Create(),
             BucketCommands.Create(), .. HealingCommands.Create(), ConsoleCommand.Create(), .. InspectionCommands.Create(), RecoverCommand.Create(),
-            RestoreCommand.Create(),
             CertCommand.Create(), CompletionCommand.Create(), .. ScriptVerbs.Create(),
         ];
         foreach (var command in others) root.Add(command);
