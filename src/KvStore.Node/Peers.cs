@@ -51,6 +51,9 @@ public sealed class Peers(string systemName, NodeId self)
     /// <summary>How addresses begin in this actor system, and so in all of the cluster: it says whether they speak TLS.</summary>
     public string Protocol { get; init; } = "akka.tcp";
 
+    /// <summary>The highest level of the process at the other end of a node's line; 0 while that is not open.</summary>
+    internal int LevelOf(NodeId node) => _open.TryGetValue(node, out var address) && address.IsOpen ? address.Level : 0;
+
     /// <summary>Where a member of the ring is.</summary>
     internal PeerAddress AddressOf(RingMember member) => new(member.Id, At(member.Address));
 

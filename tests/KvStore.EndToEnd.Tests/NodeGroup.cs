@@ -26,8 +26,9 @@ internal sealed class NodeGroup : IAsyncDisposable
     /// <param name="settings">Settings of every node that are not the default ones.</param>
     /// <param name="cuttable">Whether the lines between them can be cut.</param>
     /// <param name="prepare">What becomes of these lines before the nodes start.</param>
+    /// <param name="build">What they run; null for today's.</param>
     public static async Task<NodeGroup> Up(
-        int nodes, int portOffset, string settings = "", bool cuttable = false, Action<CuttableLines>? prepare = null)
+        int nodes, int portOffset, string settings = "", bool cuttable = false, Action<CuttableLines>? prepare = null, NodeBuild? build = null)
     {
         var group = new NodeGroup(portOffset);
         var numbers = Enumerable.Range(1, nodes).ToList();
@@ -47,6 +48,7 @@ internal sealed class NodeGroup : IAsyncDisposable
                 kv-store.cluster.members = [{members}]
                 akka.remote.dot-netty.tcp.public-port = {(cuttable ? group.PortsOf(number).Remoting + shift : 0)}
                 """));
+            group._nodes[^1].Build = build ?? NodeBuild.Today;
             group._nodes[^1].Start(init: true);
             group.Lines?.Is(number, group._nodes[^1].Pid);
         }

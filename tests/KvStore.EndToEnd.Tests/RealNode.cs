@@ -31,6 +31,9 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
 
     public string Log => File.Exists(LogFile) ? File.ReadAllText(LogFile) : "";
 
+    /// <summary>What it runs from its next start on.</summary>
+    public NodeBuild Build { get; set; } = NodeBuild.Today;
+
     public int Pid => _process!.Id;
 
     public bool IsRunning => _process is { HasExited: false };
@@ -48,14 +51,16 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
         var file = Path.Combine(folder, "node.conf");
         File.WriteAllText(file, $$"""
             {{configuration}}
-            kv-store.doors { resp.port = {{ports.Resp}}, resp.cluster.port = {{ClusterPort}}, http.port = {{ports.Http}} }
+            {{Build.Settings}}
+            kv-store.doors { resp.port = {{ports.Resp}}, http.port = {{ports.Http}} }
+            {{(Build.HasClusterPort ? $"kv-store.doors.resp.cluster.port = {ClusterPort}" : "")}}
             petabridge.cmd.port = {{ports.Console}}
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{ports.Remoting}} }
             """);
         _process?.Dispose();
         // The shell execs: the process is the node's own.
         _process = Process.Start(new ProcessStartInfo("/bin/sh",
-            ["-c", "exec dotnet \"$0\" --config \"$1\" $3 >>\"$2\" 2>&1 </dev/null", Programs.Server, file, LogFile, init ? "--init" : ""]))!;
+            ["-c", "exec dotnet \"$0\" --config \"$1\" $3 >>\"$2\" 2>&1 </dev/null", Build.Server, file, LogFile, init ? "--init" : ""]))!;
     }
 
     /// <summary>Until it serves; fails when it ends before.</summary>

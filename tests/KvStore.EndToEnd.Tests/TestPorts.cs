@@ -21,7 +21,7 @@ internal static class TestPorts
         nameof(HealingSpec), nameof(OldestNodeSpec), nameof(StrongBucketSpec), nameof(TravellingSpec), nameof(StoppedNodeSpec),
         nameof(TlsSpec), nameof(GuardedDoorsSpec), nameof(ConsoleSpec), nameof(LateGreetingSpec), nameof(GrowingClusterSpec),
         nameof(StrangeServerSpec), nameof(EarlierProgramsSpec), nameof(TerminalSpec), nameof(HttpValuesSpec), nameof(SilentUnderLoadSpec),
-        nameof(LocksAndCountersSpec),
+        nameof(LocksAndCountersSpec), nameof(RollingUpgradeSpec),
     ];
 
     /// <param name="spec">The class whose tests, one after the other, use the block.</param>

@@ -77,6 +77,40 @@ public sealed class LevelSpec
         });
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_node_that_comes_back_held_keeps_the_level_down_though_it_could_do_more_when_it_was_last_heard(int seed)
+    {
+        const string held = "kv-store.node.max-level = 1";
+        using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
+        var cluster = new SimulatedCluster(
+            world, nodes: 3, PlantedBugs.None, settings: "kv-store.cluster.placement = key\nkv-store.timeouts.gossip-interval = 5s");
+        world.Run(async () =>
+        {
+            cluster.Set(2, held);
+            await cluster.StartAll();
+            await world.Delay(TimeSpan.FromSeconds(15));
+
+            await cluster.Stop(1);
+            await cluster.Stop(2);
+            cluster.Set(2, "");
+            await cluster.Start(2);
+            await world.Delay(TimeSpan.FromSeconds(15));
+            Assert.Equal(Earlier, cluster.Ring(0)!.Level);
+            cluster.Set(1, held);
+            await cluster.Start(1);
+            await world.Delay(TimeSpan.FromSeconds(15));
+            Assert.Equal(Earlier, cluster.Ring(0)!.Level);
+
+            await cluster.Stop(1);
+            cluster.Set(1, "");
+            await cluster.Start(1);
+            await Risen(world, cluster);
+        });
+    }
+
     private static async Task Refused(World world, SimulatedCluster cluster, int node)
     {
         if (cluster.Machine(node).IsUp) cluster.Crash(node, Machines.CrashKind.Reset);

@@ -16,6 +16,7 @@ internal static class AllCommands
             DownCommand.Create(),
             StatusCommand.Create(),
             NodeCommand.Create(),
+            UpgradeCommand.Create(),
         };
         Command[] others =
         [

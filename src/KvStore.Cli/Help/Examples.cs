@@ -12,6 +12,7 @@ internal static class Examples
         ["down"] = ["down"],
         ["status"] = ["status", "status --node 127.0.0.1:8080 --json"],
         ["node"] = ["node --config node.conf", "node --config node.conf --set kv-store.quorum.r=1"],
+        ["upgrade"] = ["upgrade --check", "upgrade --check --wait 600 --node 127.0.0.1:8080"],
         ["ring"] = ["ring", "ring --partitions"],
         ["plan"] = ["plan", "plan --moves"],
         ["commit"] = ["commit --wait"],

@@ -65,6 +65,9 @@ public sealed class NodeDisk : IExtension
     /// <summary>How many keys each replica holds, as it last said; by partition.</summary>
     public long[] Keys { get; } = new long[PartitionId.MaxCount];
 
+    /// <summary>Whether each replica may lack keys, as it last said; by partition.</summary>
+    internal bool[] Incomplete { get; } = new bool[PartitionId.MaxCount];
+
     public static NodeDisk Get(ActorSystem system) => system.WithExtension<NodeDisk, NodeDiskProvider>();
 
     /// <summary>Opens the data set; once in an actor system.</summary>

@@ -35,6 +35,9 @@ public sealed class PeerAddress(NodeId node, Address address)
         }
     }
 
+    /// <summary>The highest level that the peer named in its last greeting. Written by the link's actor alone, before <see cref="IsOpen"/>.</summary>
+    internal int Level { get; set; }
+
     /// <summary>How often the line has been opened or lost.</summary>
     public int Changes => Volatile.Read(ref _changes);
 

@@ -26,6 +26,11 @@ public sealed class CurrentRing
         public string Words =>
             $"The cluster is at level {Ring.Level}, and this release of KvStore can do level {Highest} at most. This node stops, with its data whole: start it "
             + "with the release that the other nodes run.";
+
+        /// <summary>The same, where its release could do the level.</summary>
+        internal string WordsWhenHeld =>
+            $"The cluster is at level {Ring.Level}, and kv-store.node.max-level holds this node at level {Highest}. A level never falls. This node stops, "
+            + "with its data whole: start it without that setting.";
     }
 
     /// <summary>On the event stream: this node is not in the ring any more and has nothing left to serve.</summary>

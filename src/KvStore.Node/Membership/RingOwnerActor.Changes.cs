@@ -328,8 +328,10 @@ public sealed partial class RingOwnerActor
         if (!_rings.IsProposing && IsDirector(ring) && RingSteps.Raise(ring, HighestOf) is { } next) ProposeMove(next);
     }
 
+    /// <summary>A node that has gone back is in reach before its first heartbeat comes. The last one is of the release that it has left.</summary>
     private int HighestOf(NodeId node) =>
-        node == Me ? _context.Highest : IsLive(node) && _context.Descriptions.Of(node) is { } heard ? heard.Level : 0;
+        node == Me ? _context.Highest
+        : IsLive(node) && _context.Descriptions.Of(node) is { } heard ? Math.Min(heard.Level, _context.GreetedLevelOf(node)) : 0;
 
     private bool IsDirector(Ring ring) =>
         ring.Members.Where(member => IsLive(member.Id)).Select(member => member.Id).FirstOrDefault() == Me;

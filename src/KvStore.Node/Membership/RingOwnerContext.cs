@@ -34,6 +34,9 @@ public sealed record RingOwnerContext(
     /// <summary>The highest level that this node can do.</summary>
     public int Highest { get; init; } = RingLevel.Highest;
 
+    /// <summary>The highest level that a peer named when its line was opened; 0 while none is open.</summary>
+    internal Func<NodeId, int> GreetedLevelOf { get; init; } = _ => RingLevel.Most;
+
     /// <summary>What the others can do, among other things.</summary>
     public CurrentDescriptions Descriptions { get; init; } = new();
 

@@ -96,6 +96,7 @@ public sealed partial class ReplicaActor
         var isWhole = _replica!.Role != ReplicaRole.Primary || _replica.Meta.IsWhole;
         if (!isWhole && _wasWhole) Context.System.EventStream.Publish(new ReplicaExchanges.NotWhole(_partition));
         _wasWhole = isWhole;
+        _context.Disk.Incomplete[_partition.Value] = !isWhole;
     }
 
     /// <summary>Let go of a copy that was kept for an owner, if it is still what was delivered.</summary>

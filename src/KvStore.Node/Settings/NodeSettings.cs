@@ -82,6 +82,9 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
     /// <summary>How the default bucket of a new cluster spreads its keys.</summary>
     public KeyPlacement Placement { get; init; } = KeyPlacement.Tag;
 
+    /// <summary>The level above which this node does not let the cluster rise; null for none.</summary>
+    public int? MaxLevel { get; init; }
+
     private const int MinSecret = 16;
 
     internal static ClusterSettings Read(SettingsReader reader)
@@ -108,6 +111,7 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
             Seeds = [.. seeds],
             Rack = reader.Text("kv-store.node.rack"),
             Placement = ReadPlacement(reader),
+            MaxLevel = reader.Int("kv-store.node.max-level", 0, RingLevel.Most) is > 0 and var level ? level : null,
         };
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using KvStore.Commands;
 using KvStore.Commands.Strings;
+using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -37,8 +38,8 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
     /// <summary>Writes if the key is what the options' context has seen, or without a context if it has no value. Null deletes.</summary>
     public async Task<Outcome<Versions>> Write(BucketKey key, ReadOnlyMemory<byte>? value, VersionOptions options, CancellationToken cancelled)
     {
+        if (ring().Level < RingLevel.Commands) return await WriteWithoutHome(key, value, options, cancelled);
         if (options.Quorum is not null) return NoNumbers;
-        if (ring().Level < RingLevel.Commands) return NotYet;
         var (write, began) = (new WriteIf(value, options.ExpiresAt), Stopwatch.GetTimestamp());
         for (var tries = 0; tries < WriteIf.MostTries; tries++)
         {
@@ -56,6 +57,21 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
         return Unsettled;
 
         TimeSpan Rest() => (options.Budget ?? gateway.Longest) - Stopwatch.GetElapsedTime(began);
+    }
+
+    /// <summary>
+    /// What nodes of the first level offer, and their clients count on during an upgrade: a look, then a write. What is written between the two stays as a
+    /// sibling, so only buckets of siblings have it.
+    /// </summary>
+    private async Task<Outcome<Versions>> WriteWithoutHome(BucketKey key, ReadOnlyMemory<byte>? value, VersionOptions options, CancellationToken cancelled)
+    {
+        if (options.Context.IsEmpty || options.Bucket.Policy != BucketPolicy.Siblings) return NotYet;
+        var (versions, began) = (new VersionedKeys(gateway), Stopwatch.GetTimestamp());
+        if (!(await versions.Read(key, options, cancelled)).TryGet(out var found, out var unread))
+            return unread with { Text = $"{unread.Text}; nothing was changed" };
+        if (!found.Context.Span.SequenceEqual(options.Context.Span)) return Changed;
+        var rest = (options.Budget ?? gateway.Longest) - Stopwatch.GetElapsedTime(began);
+        return rest <= TimeSpan.Zero ? Unsettled : await versions.Write(key, value, options with { Overwrites = false, Budget = rest }, cancelled);
     }
 
     private async Task<ReadOnlyMemory<byte>> ContextAfter(BucketKey key, WriteIf write, TimeSpan within, CancellationToken cancelled) =>

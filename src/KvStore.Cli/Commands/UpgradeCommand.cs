@@ -1,0 +1,107 @@
+using System.CommandLine;
+using System.Diagnostics;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+using KvStore.Cli.Upgrades;
+using KvStore.Core.Placement;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>kv upgrade --check: exit code 0 when any one node may be stopped now, and 1 when not. It changes nothing.</summary>
+internal static class UpgradeCommand
+{
+    private const int LongestWait = 86_400;
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
+    private static readonly (Version, int) Own = (new Version(typeof(UpgradeCommand).Assembly.GetName().Version!.ToString(3)), RingLevel.Highest);
+
+    public static Command Create()
+    {
+        var check = new Option<bool>("--check") { Description = "say whether a node may be stopped now, and what to do next" };
+        var wait = new Option<int>("--wait") { Description = "check again until the cluster is ready, at most so long", HelpName = "seconds" };
+        var risk = new Option<bool>("--accept-risk") { Description = "only warn of damaged data, and of buckets that fail while a node is stopped" };
+        var alone = new Option<bool>("--this-node") { Description = "ask only one node, where the HTTP ports of the others cannot be reached" };
+        return NodeVerb.Create("upgrade", "Check whether the cluster is ready for the next node to be updated.", async visit =>
+        {
+            var parsed = visit.Parsed;
+            if (!parsed.GetValue(check))
+                throw new CliException(ExitCode.Usage, $"this command installs nothing; nothing was done. {Installation.Kv} upgrade --check says what to do.");
+            if (parsed.GetValue(wait) is < 0 or > LongestWait)
+                throw new CliException(ExitCode.Usage, $"--wait must be from 0 to {LongestWait} seconds. Nothing was done.");
+            try
+            {
+                var survey = new ClusterSurvey(visit.Cluster, asksOthers: !parsed.GetValue(alone));
+                var verdict = await UntilReady(survey, parsed.GetValue(risk), TimeSpan.FromSeconds(parsed.GetValue(wait)), visit.Cancelled);
+                if (visit.WantsJson) WriteJson(verdict);
+                else Write(verdict);
+                return verdict.IsReady ? ExitCode.Done : ExitCode.Failed;
+            }
+            catch (OperationCanceledException)
+            {
+                throw new CliException(ExitCode.Failed, "stopped before the answer; nothing was changed. Check again before you stop a node.");
+            }
+        }, check, wait, risk, alone);
+    }
+
+    /// <summary>The first verdict that is good, or the last one in time.</summary>
+    private static async Task<UpgradeVerdict> UntilReady(ClusterSurvey survey, bool acceptsRisk, TimeSpan longest, CancellationToken cancelled)
+    {
+        var (waited, said) = (Stopwatch.StartNew(), "");
+        while (true)
+        {
+            Obstacle first;
+            try
+            {
+                var verdict = new UpgradeVerdict(await survey.Take(cancelled), Own, acceptsRisk);
+                if (verdict.IsReady || waited.Elapsed >= longest) return verdict;
+                first = verdict.Obstacles[0];
+            }
+            // The node that was named may be the one that is starting.
+            catch (CliException problem) when (problem.ExitCode == ExitCode.NothingThere && waited.Elapsed < longest)
+            {
+                first = new Obstacle("down", problem.Message);
+            }
+            if (first.Kind != said) NodeVerb.Remark($"waiting: {first.Message}");
+            said = first.Kind;
+            await Task.Delay(LookEvery, cancelled);
+        }
+    }
+
+    private static void Write(UpgradeVerdict verdict)
+    {
+        var table = new TextTable("node", "state", "remoting", "release", "can do level", "held at");
+        foreach (var member in verdict.Cluster.Members)
+            table.Add(
+                member.Name, StateOf(member), member.Address, $"{member.Said?.Release}", $"{member.Said?.ReleaseLevel}",
+                member.IsHeld ? $"{member.HighestLevel}" : "");
+        table.Write(Console.Out);
+        Console.WriteLine($"level: {verdict.Cluster.Level}");
+        Console.WriteLine($"way back: {verdict.WayBack}");
+        foreach (var warning in verdict.Warnings) Console.WriteLine($"warning: {warning}");
+        Console.WriteLine($"ready: {(verdict.IsReady ? "yes" : "no")}");
+        foreach (var obstacle in verdict.Obstacles) Console.WriteLine($"  {obstacle.Message}");
+        Console.WriteLine($"next: {verdict.Next}");
+    }
+
+    private static void WriteJson(UpgradeVerdict verdict) => Json.Write(new
+    {
+        schema = 1,
+        ready = verdict.IsReady,
+        level = verdict.Cluster.Level,
+        way_back = verdict.HasWayBack,
+        next = verdict.Next,
+        obstacles = verdict.Obstacles.Select(obstacle => new { kind = obstacle.Kind, message = obstacle.Message }),
+        warnings = verdict.Warnings,
+        nodes = verdict.Cluster.Members.Select(member => new
+        {
+            node_id = member.Id,
+            address = member.Address,
+            state = StateOf(member),
+            version = member.Said?.Release.ToString(),
+            release_level = member.Said?.ReleaseLevel,
+            held_at = member.IsHeld ? member.HighestLevel : null,
+            needs_update = member.Said is null ? default(bool?) : verdict.IsBehind(member),
+        }),
+    });
+
+    private static string StateOf(MemberFacts member) => member.Said is not null ? "up" : member.Silence is null ? "not asked" : "no answer";
+}

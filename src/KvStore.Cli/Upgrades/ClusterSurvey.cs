@@ -1,0 +1,94 @@
+using System.Text.Json;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+using KvStore.Core.Coordination;
+
+namespace KvStore.Cli.Upgrades;
+
+/// <summary>Asks the members of a cluster how they are. It only reads, and only by routes that the earlier release has too.</summary>
+/// <param name="cluster">Its first node that answers names the members.</param>
+/// <param name="asksOthers">Whether these are asked as well.</param>
+internal sealed class ClusterSurvey(ClusterAccess cluster, bool asksOthers)
+{
+    public async Task<ClusterFacts> Take(CancellationToken cancelled)
+    {
+        var (door, status) = await cluster.AnyNode(cancelled);
+        using (door)
+        {
+            if (!HasLevels(status))
+                throw new CliException(
+                    ExitCode.Failed,
+                    $"what answers at {door.Place} is no node of release 0.2.0 or later; nothing was changed. To upgrade from release 0.1.0, stop all nodes "
+                    + "first: see docs/operations/upgrade.md.");
+            var buckets = await door.Get("/v1/buckets?counts=false", cancelled);
+            var members = await Task.WhenAll(status.Items("members").Select(member =>
+                member.Text("node_id") == status.Text("node_id") ? Ask(member, door.Place, cancelled)
+                : asksOthers ? Ask(member, PlaceOf(member), cancelled)
+                : Task.FromResult(Heard(member))));
+            return new ClusterFacts(
+                status.Number("level"), [.. members.OrderBy(member => member.Address, StringComparer.Ordinal)], [.. buckets.Items("buckets").Select(BucketOf)]);
+        }
+    }
+
+    private async Task<MemberFacts> Ask(JsonElement member, string place, CancellationToken cancelled)
+    {
+        var heard = Heard(member);
+        if (!Uri.TryCreate($"http://{place}", UriKind.Absolute, out _)) return Silent("it names no HTTP port that other machines reach.");
+        using var door = new NodeDoor(place, cluster.Keys);
+        try
+        {
+            var status = await door.Get("/v1/status", cancelled);
+            if (!HasLevels(status) || status.Text("node_id") != heard.Id) return Silent($"something else answers at {place}.");
+            var highest = status.Items("members").Where(own => own.Text("node_id") == heard.Id).Max(own => Optional(own, "highest_level"));
+            return heard with { HighestLevel = highest, Said = await Facts(door, status, highest ?? status.Number("level"), cancelled) };
+        }
+        catch (CliException problem)
+        {
+            return Silent(problem.Message);
+        }
+
+        MemberFacts Silent(string why) => heard with
+        {
+            Silence = member.Is("reachable")
+                ? $"runs, and could not be asked: {why} If its port is not open to this machine, check on each node with --this-node."
+                : $"does not answer. Start it. If it is lost, see {Installation.Kv} replace.",
+        };
+    }
+
+    private async Task<NodeFacts> Facts(NodeDoor door, JsonElement status, int highest, CancellationToken cancelled)
+    {
+        var ring = await door.Get("/v1/ring", cancelled);
+        var transfers = await door.Get("/v1/ring/transfers", cancelled);
+        var hints = await door.Get("/v1/hints", cancelled);
+        var stats = await door.Get("/v1/stats", cancelled);
+        var missed = status.Items("members").Where(other => !other.Is("reachable") || Optional(other, "highest_level") is null);
+        var release = Version.TryParse(status.Text("version"), out var version) ? version : new Version();
+        return new NodeFacts(release, Optional(status, "release_level") ?? highest, status.Text("ring_epoch"))
+        {
+            IsReady = status.Is("ready"),
+            Misses = [.. missed.Select(other => cluster.NameOf(other.Text("node_id")))],
+            IsRingChanging = ring.Is("changing") || ring.Is("proposing"),
+            Transfers = transfers.Items("filling").Count() + transfers.Items("sending").Count(),
+            IncompletePartitions = Optional(status, "incomplete_partitions"),
+            Hints = hints.Number("hints"),
+            IsDiskFull = stats.Is("disk_full"),
+            IsDamaged = stats.Number("damage") > 0,
+        };
+    }
+
+    private MemberFacts Heard(JsonElement member) =>
+        new(cluster.NameOf(member.Text("node_id")), member.Text("node_id"), member.Text("address"), Optional(member, "highest_level"));
+
+    private string PlaceOf(JsonElement member) => cluster.Nodes.FirstOrDefault(node => node.Local?.Id == member.Text("node_id"))?.Place ?? member.Text("http");
+
+    private static bool HasLevels(JsonElement status) =>
+        status.ValueKind == JsonValueKind.Object && Optional(status, "level") is not null && status.Items("members").Any();
+
+    private static BucketFacts BucketOf(JsonElement bucket) => new(
+        bucket.Text("name"), bucket.Text("policy") == "strong",
+        Quorum.Create(
+            bucket.Number("n"), bucket.Number("r"), bucket.Number("w"), bucket.Number("pr"), bucket.Number("pw"), bucket.Number("dw"), bucket.Is("sloppy")));
+
+    private static int? Optional(JsonElement element, string name) =>
+        element.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.Number ? element.Number(name) : null;
+}

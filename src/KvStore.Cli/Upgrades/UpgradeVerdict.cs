@@ -1,0 +1,66 @@
+namespace KvStore.Cli.Upgrades;
+
+/// <summary>Whether one node may be stopped, how far an upgrade is, and what comes next. Pure.</summary>
+internal sealed class UpgradeVerdict
+{
+    private const string Hold = "kv-store.node.max-level";
+
+    private readonly (Version Release, int Level) _newest;
+
+    /// <param name="cluster">What the nodes said.</param>
+    /// <param name="own">The release of this command: nodes of an earlier one are yet to be updated.</param>
+    /// <param name="acceptsRisk">Whether what waiting does not end is only warned of.</param>
+    public UpgradeVerdict(ClusterFacts cluster, (Version Release, int Level) own, bool acceptsRisk)
+    {
+        Cluster = cluster;
+        var accepted = Obstacle.AllOf(cluster).ToLookup(obstacle => acceptsRisk && obstacle.IsRisk);
+        Obstacles = [.. accepted[false]];
+        Warnings = [.. accepted[true].Select(obstacle => obstacle.Message), .. Unchecked()];
+        _newest = cluster.Members.Select(member => member.Said).OfType<NodeFacts>().Select(node => (node.Release, node.ReleaseLevel)).Append(own).Max();
+    }
+
+    public ClusterFacts Cluster { get; }
+
+    public IReadOnlyList<Obstacle> Obstacles { get; }
+
+    public IReadOnlyList<string> Warnings { get; }
+
+    public bool IsReady => Obstacles.Count == 0;
+
+    /// <summary>Whether the cluster stays below the newest release's level, or an earlier release still runs in it.</summary>
+    public bool HasWayBack => !Cluster.IsRising && (Cluster.Level < _newest.Level || Cluster.Members.Any(IsBehind));
+
+    public string WayBack =>
+        HasWayBack ? $"open. A node can go back to a release that can do level {Cluster.Level}."
+        : Cluster.IsRising ? "closing now."
+        : $"closed for releases that cannot do level {Cluster.Level}.";
+
+    public string Next
+    {
+        get
+        {
+            if (!IsReady)
+                return $"stop no node. Check again when this is mended{(Obstacles.All(obstacle => obstacle.IsRisk) ? ", or add --accept-risk" : "")}.";
+            if (Cluster.Members.Any(member => member.Said is null)) return "check the other nodes too. If all are ready, stop one node.";
+            if (Cluster.Members.FirstOrDefault(IsBehind) is { } next)
+            {
+                var isLast = _newest.Level > Cluster.Level && Cluster.Members.All(other => other == next || other.HighestLevel > Cluster.Level);
+                return $"stop node {next.Name}, update it, start it, and check again."
+                    + (isLast ? $" This closes the way back, unless you start it with {Hold} = {Cluster.Level}." : "");
+            }
+            return Cluster.Members.FirstOrDefault(member => member.IsHeld) is { } held
+                ? $"to finish, restart node {held.Name} without {Hold}, and check again. The way back closes when no node is held."
+                : $"nothing. All nodes run release {_newest.Release}. To go to a later one, begin with any node.";
+        }
+    }
+
+    public bool IsBehind(MemberFacts member) => member.Said is { } said && (said.Release, said.ReleaseLevel).CompareTo(_newest) < 0;
+
+    private IEnumerable<string> Unchecked()
+    {
+        var mute = Cluster.Members.Where(member => member.Said is { IncompletePartitions: null }).Select(member => member.Name).ToList();
+        if (mute.Count > 0)
+            yield return $"the release of {string.Join(", ", mute)} does not say whether partitions lack keys. After a loss of data, run {Installation.Kv} "
+                + "repair first.";
+    }
+}

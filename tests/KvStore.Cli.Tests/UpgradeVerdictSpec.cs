@@ -1,0 +1,86 @@
+using KvStore.Cli.Upgrades;
+using KvStore.Core.Coordination;
+
+namespace KvStore.Cli;
+
+public sealed class UpgradeVerdictSpec
+{
+    private static readonly NodeFacts Well = new(new Version(0, 10, 0), ReleaseLevel: 2, "e1") { IncompletePartitions = 0 };
+    private static readonly MemberFacts New = new("", "", "", HighestLevel: 2) { Said = Well };
+    private static readonly MemberFacts Held = New with { HighestLevel = 1 };
+    private static readonly MemberFacts Old = Held with { Said = new NodeFacts(new Version(0, 9, 0), ReleaseLevel: 1, "e1") };
+
+    [Fact]
+    public void Each_trouble_of_one_node_is_enough_to_stop_no_other()
+    {
+        (string Kind, NodeFacts Said)[] troubles =
+        [
+            ("unheard", Well with { IsReady = false }), ("unreachable", Well with { Misses = ["1"] }), ("ring", Well with { IsRingChanging = true }),
+            ("ring", Well with { Epoch = "e2" }), ("transfers", Well with { Transfers = 1 }), ("incomplete", Well with { IncompletePartitions = 1 }),
+            ("hints", Well with { Hints = 1 }), ("disk_full", Well with { IsDiskFull = true }), ("damage", Well with { IsDamaged = true }),
+        ];
+        Assert.All(troubles, trouble =>
+        {
+            MemberFacts[] members = [New, New, New with { Said = trouble.Said }];
+            Assert.Equal(trouble.Kind, Assert.Single(Of(2, members).Obstacles).Kind);
+            Assert.StartsWith("stop no node", Of(2, members).Next, StringComparison.Ordinal);
+            Assert.Equal(trouble.Kind == "damage", Of(2, members, acceptsRisk: true).IsReady);
+        });
+    }
+
+    [Fact]
+    public void The_next_node_is_named_and_the_last_one_with_a_word_on_the_way_back()
+    {
+        Assert.Equal("stop node 1, update it, start it, and check again.", Of(1, [Old, Old, Old]).Next);
+        Assert.Equal("stop node 3, update it, start it, and check again.", Of(1, [Held, New, Old]).Next);
+        Assert.EndsWith("unless you start it with kv-store.node.max-level = 1.", Of(1, [New, New, Old]).Next, StringComparison.Ordinal);
+        Assert.StartsWith("to finish, restart node 3 without", Of(1, [New, New, Held]).Next, StringComparison.Ordinal);
+        Assert.StartsWith("nothing.", Of(2, [New, New, New]).Next, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_way_back_is_open_while_a_node_keeps_the_level_down()
+    {
+        Assert.All([Old, Held, New with { Said = null, Silence = "is away" }], last => Assert.True(Of(1, [New, New, last]).HasWayBack));
+        Assert.True(Of(1, [New, New, New]) is { HasWayBack: false, Obstacles: [{ Kind: "level" }] });
+        Assert.True(Of(2, [New, New, New]) is { HasWayBack: false, IsReady: true });
+    }
+
+    [Fact]
+    public void What_was_not_checked_is_said()
+    {
+        Assert.Contains("release of 3 does not say", Assert.Single(Of(1, [New, New, Old]).Warnings), StringComparison.Ordinal);
+        Assert.StartsWith("check the other nodes", Of(2, [New, New with { Said = null }, New with { Said = null }]).Next, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Two_nodes_are_ready_only_for_who_accepts_the_risk()
+    {
+        Assert.Equal("quorum", Assert.Single(Of(2, [New, New]).Obstacles).Kind);
+        Assert.True(Of(2, [New, New], acceptsRisk: true) is { IsReady: true, Warnings.Count: 1 });
+    }
+
+    [Theory]
+    [InlineData(3, 3, 2, 2, 0, false, true)]
+    [InlineData(2, 3, 1, 1, 0, false, true)]
+    [InlineData(1, 3, 1, 1, 0, true, false)]
+    [InlineData(5, 1, 1, 1, 0, true, false)]
+    [InlineData(3, 3, 1, 3, 0, true, false)]
+    [InlineData(4, 3, 1, 3, 0, true, true)]
+    [InlineData(4, 3, 1, 3, 0, false, false)]
+    [InlineData(4, 3, 1, 3, 3, true, false)]
+    [InlineData(4, 3, 3, 1, 0, false, false)]
+    public void A_bucket_spares_a_node_if_the_rest_meet_its_numbers(int members, int n, int r, int w, int pw, bool sloppy, bool spares) =>
+        Assert.Equal(spares, new BucketFacts("b", IsStrong: false, Quorum.Create(n, r, w, pw: pw, sloppy: sloppy)).SparesOneOf(members));
+
+    [Theory]
+    [InlineData(3, 3, true)]
+    [InlineData(2, 3, false)]
+    [InlineData(5, 2, false)]
+    public void A_strong_bucket_spares_a_node_if_a_majority_is_left(int members, int n, bool spares) =>
+        Assert.Equal(spares, new BucketFacts("b", IsStrong: true, Quorum.Create(n, 1, 1)).SparesOneOf(members));
+
+    private static UpgradeVerdict Of(int level, MemberFacts[] members, bool acceptsRisk = false) => new(
+        new ClusterFacts(level, [.. members.Select((member, i) => member with { Name = $"{i + 1}" })], [new BucketFacts("default", false, Quorum.Default)]),
+        (Well.Release, Well.ReleaseLevel), acceptsRisk);
+}

@@ -1,0 +1,95 @@
+using System.Reflection;
+using System.Runtime.Loader;
+using KvStore.Client;
+using KvStore.Core.Identity;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>
+/// One .NET client of a build that counts keys up, in the default bucket and in a strong one. It is their only writer, so each read must find just what
+/// was acknowledged last. What fails is tried again, as a program would.
+/// </summary>
+internal sealed class DotnetTraffic : IDisposable
+{
+    private const int Keys = 16, Tries = 20;
+    private readonly CancellationTokenSource _end = new();
+    private readonly string _name;
+    private readonly Task _loop;
+    private long _done;
+    private long _failed;
+
+    public DotnetTraffic(NodeBuild build, string[] nodes, string strongBucket)
+    {
+        _name = build.Name;
+        var type = build.Cli == Programs.Cli
+            ? typeof(DotnetTraffic)
+            : new Libraries(Path.GetDirectoryName(build.Cli)!).LoadFromAssemblyPath(GetType().Assembly.Location).GetType(GetType().FullName!)!;
+        var loop = type.GetMethod(nameof(Loop), BindingFlags.NonPublic | BindingFlags.Static)!;
+        Action<bool> count = isDone => Interlocked.Increment(ref isDone ? ref _done : ref _failed);
+        _loop = Task.Run(() => (Task)loop.Invoke(null, [nodes, strongBucket, _name, count, _end.Token])!);
+    }
+
+    /// <summary>Until so many requests more have ended well.</summary>
+    public async Task Goes(int requests)
+    {
+        var goal = Interlocked.Read(ref _done) + requests;
+        await Waiting.Until(() => Task.FromResult(Interlocked.Read(ref _done) >= goal || _loop.IsCompleted), $"{goal} requests of the .NET client");
+        if (_loop.IsCompleted) await _loop;
+    }
+
+    /// <summary>Ends it after one more look at every key; what there was, in words.</summary>
+    public async Task<string> Stop()
+    {
+        await _end.CancelAsync();
+        await _loop;
+        return $".NET client, {_name}: {_done} requests, {_failed} tried again";
+    }
+
+    public void Dispose()
+    {
+        _end.Cancel();
+        _end.Dispose();
+    }
+
+    /// <summary>Takes only types of .NET itself, which are the same for the libraries of both builds.</summary>
+    private static async Task Loop(string[] nodes, string strongBucket, string prefix, Action<bool> count, CancellationToken end)
+    {
+        var never = CancellationToken.None;
+        await using var client = await KvClient.ConnectAsync(nodes, new KvClientOptions { ConnectTimeout = TimeSpan.FromMinutes(1) }, never);
+        var strong = client.Strong(BucketName.Create(strongBucket));
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        using var again = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
+        for (var (step, left) = (0, Keys); left > 0 && await pace.WaitForNextTickAsync(never); step++)
+        {
+            var (key, round) = ($"{prefix}-{step % Keys}", step / Keys);
+            var read = await Mended(() => client.GetAsync(key, cancellationToken: never), result => result.IsKnown);
+            Assert.Equal(round, read.Siblings.Select(value => int.Parse(value.Span)).DefaultIfEmpty().Max());
+            await Mended(() => client.PutAsync(key, $"{round + 1}", read.Context, cancellationToken: never), result => result.IsDone);
+
+            var held = await Mended(() => strong.GetAsync(key, never), result => result.IsDone);
+            Assert.Equal(($"{round}", (ulong)round), (held.Text ?? "0", held.Version));
+            // After an unknown outcome a mismatch shows the client its own write.
+            await Mended(() => strong.CompareAndSetAsync(key, held.Version, $"{round + 1}", never), result => result.IsDone || result.Text == $"{round + 1}");
+            if (end.IsCancellationRequested) left--;
+        }
+
+        async Task<T> Mended<T>(Func<Task<T>> request, Func<T, bool> isDone)
+        {
+            for (var tries = 1; ; tries++)
+            {
+                var result = await request();
+                count(isDone(result));
+                if (isDone(result)) return result;
+                Assert.True(tries < Tries, $"a request of {prefix} failed {Tries} times");
+                await again.WaitForNextTickAsync(never);
+            }
+        }
+    }
+
+    /// <summary>The libraries of another build, in place of those that the tests were built with.</summary>
+    private sealed class Libraries(string folder) : AssemblyLoadContext
+    {
+        protected override Assembly? Load(AssemblyName assemblyName) =>
+            Path.Combine(folder, $"{assemblyName.Name}.dll") is var file && File.Exists(file) ? LoadFromAssemblyPath(file) : null;
+    }
+}
