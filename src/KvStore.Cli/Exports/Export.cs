@@ -1,3 +1,4 @@
+using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Core.Buckets;
 using KvStore.Core.Placement;

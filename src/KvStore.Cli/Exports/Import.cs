@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 
 namespace KvStore.Cli.Exports;

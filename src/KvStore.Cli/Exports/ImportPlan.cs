@@ -1,4 +1,5 @@
 using System.Collections;
+using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;

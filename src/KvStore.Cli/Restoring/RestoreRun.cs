@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Data.Backups;

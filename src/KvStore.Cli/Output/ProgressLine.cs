@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace KvStore.Cli.Exports;
+namespace KvStore.Cli.Output;
 
 /// <summary>Says on stderr how far a long run is: in one line that changes on a terminal, and else in a new one now and then.</summary>
 internal sealed class ProgressLine : IDisposable
