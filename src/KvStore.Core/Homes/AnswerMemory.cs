@@ -29,6 +29,9 @@ public sealed class AnswerMemory
     /// <summary>How many answers are kept.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The keys whose answers are not to be given again.</summary>
+    public ForkedKeys Doubted { get; } = new();
+
     /// <summary>What is kept of an answer.</summary>
     public static ReadOnlyMemory<byte> Kept(ReadOnlyMemory<byte> answer) => answer.Length <= MostOfOne ? answer : default;
 

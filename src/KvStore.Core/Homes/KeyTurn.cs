@@ -68,7 +68,7 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
         foreach (var call in Calls)
         {
             memory.Settle(call.Request.Session, call.Settled);
-            if (call.IsRepeat && (Bugs & PlantedHomeBugs.RepeatRuns) == 0) Recall(call, memory, _answers.AsSpan(0, ran));
+            if (call.IsRepeat && (Bugs & PlantedHomeBugs.RepeatRuns) == 0) Recall(call, memory, _answers.AsSpan(0, ran), time.Now);
             else if (TryRun(call, time.WallMilliseconds)) _answers[ran++] = new RememberedAnswer(call.Request, AnswerMemory.Kept(call.Answer));
         }
         if (ran < _answers.Length) Array.Resize(ref _answers, ran);
@@ -121,9 +121,10 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
         return fits;
     }
 
-    private void Recall(TurnCall call, AnswerMemory memory, ReadOnlySpan<RememberedAnswer> ofTurn)
+    private void Recall(TurnCall call, AnswerMemory memory, ReadOnlySpan<RememberedAnswer> ofTurn, TimeSpan now)
     {
-        if (memory.TryFind(call.Request, out var answer) || TryFind(ofTurn, call.Request, out answer) || IsHeard(call, out answer))
+        var isSure = !call.Places.Any(place => memory.Doubted.Contains(Keys[place].Name, now));
+        if (TryFind(ofTurn, call.Request, out var answer) || (isSure && (memory.TryFind(call.Request, out answer) || IsHeard(call, out answer))))
             (call.Result, call.Answer, HasRecalled) = (CommandResult.Done, answer, true);
         else
             (call.Result, call.Failure) = (CommandResult.Unknown, CommandFailure.Forgotten);

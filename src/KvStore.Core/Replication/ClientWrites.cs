@@ -13,14 +13,15 @@ internal sealed class ClientWrites(ReplicaOptions options)
 {
     private readonly RecentRequests _recent = new(options.RememberedRequests, options.RememberRequestsFor);
     private readonly HybridClock _clock = new(HybridTimestamp.None);
+    private readonly FastestClock _fastest = new();
 
     /// <summary>A state came, to be merged: its requests and those of what it may supersede are remembered, its stamps observed.</summary>
     public void Observe(SiblingSet held, SiblingSet arriving, ReplicaTime time)
     {
         _recent.Remember(held, time.Now);
         _recent.Remember(arriving, time.Now);
-        if (SiblingView.Latest(arriving) is { } latest)
-            _clock.Observe(latest.Timestamp, time.WallMilliseconds);
+        if (SiblingView.Latest(arriving) is { Timestamp: var stamp } && stamp > _clock.Last && _clock.Observe(stamp, time.WallMilliseconds))
+            _fastest.Observe(stamp, time.Now);
     }
 
     /// <summary>Forgets the requests: what was seen may not have been stored.</summary>
@@ -59,11 +60,13 @@ internal sealed class ClientWrites(ReplicaOptions options)
             if (!tenure.TryMint(out dot))
                 return Refusal.NotReady;
             var (bytes, expiresAt) = key.Values[i];
-            after = after.Update(held.Context, Sibling.OfValue(dot, bytes).With(key.RequestOf(i), _clock.Next(time.WallMilliseconds), expiresAt));
+            after = after.Update(held.Context, Sibling.OfValue(dot, bytes).With(key.RequestOf(i), NextStamp(time), expiresAt));
         }
 
         return Refusal.None;
     }
+
+    private HybridTimestamp NextStamp(ReplicaTime time) => _clock.Next(Math.Max(time.WallMilliseconds, _fastest.MillisecondsAt(time.Now)));
 
     private bool IsRepeated(RequestId request, SiblingSet held, out Dot earlier)
     {
@@ -83,7 +86,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
             context = held.Context;
         _clock.Observe(CausalContext.Of(held).Latest, time.WallMilliseconds);
         _clock.Observe(write.Context.Latest, time.WallMilliseconds);
-        var stamp = _clock.Next(time.WallMilliseconds);
+        var stamp = NextStamp(time);
         if (write.Mode == WriteMode.Overwrite || write.Policy == ConflictPolicy.LastWriterWins)
             context = context.Join(held.Context);
         var version = (write.IsDelete ? Sibling.Tombstone(dot) : Sibling.OfValue(dot, write.Value))

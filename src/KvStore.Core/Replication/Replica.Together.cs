@@ -48,7 +48,7 @@ public sealed partial class Replica
         foreach (var key in keys)
             key.Waiting.RemoveAt(0);
         for (var i = 0; i < call.States.Length; i++)
-            next[i] = Receive(next[i], call.States[i].Set, SeenEvents.None, time);
+            next[i] = Receive(keys[i].Key, next[i], call.States[i].Set, SeenEvents.None, time);
         if (call.Turn is null || Run(call, next, time, effects))
             StoreTogether(call, next, lastMinted, time, effects);
         _tenure.Extend(effects);

@@ -31,7 +31,7 @@ public sealed partial class Replica
         for (var i = 0; i < next.Length; i++)
         {
             if (!turn.Keys[i].Reading.IsEmpty)
-                next[i] = Receive(next[i], turn.Keys[i].Reading, SeenEvents.None, time);
+                next[i] = Receive(turn.Keys[i].Name, next[i], turn.Keys[i].Reading, SeenEvents.None, time);
         }
 
         turn.Run(next, Answers, time);

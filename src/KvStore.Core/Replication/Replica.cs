@@ -405,7 +405,7 @@ public sealed partial class Replica
             case CallKind.Read:
                 return Answer(call, Meta.AnswerOf(pending.Held!, Bugs), effects);
             case CallKind.Merge:
-                next = Receive(next, call.Set!, call.SeenBySender, time);
+                next = Receive(pending.Key, next, call.Set!, call.SeenBySender, time);
                 return true;
             case CallKind.Coordinate:
                 return call.Write is { } write ? Coordinate(call, write, ref next, time, effects) : Run(call, new Span<SiblingSet>(ref next), time, effects);
@@ -426,13 +426,16 @@ public sealed partial class Replica
         }
     }
 
-    private SiblingSet Receive(SiblingSet held, SiblingSet arriving, SeenEvents seenBySender, ReplicaTime time)
+    private SiblingSet Receive(BucketKey key, SiblingSet held, SiblingSet arriving, SeenEvents seenBySender, ReplicaTime time)
     {
         _writes.Observe(held, arriving, time);
         if ((Bugs & PlantedBugs.MergeKeepsArriving) != 0)
             return arriving;
         var vouches = Role == ReplicaRole.Primary && (Bugs & PlantedBugs.LateArrivalsAccepted) == 0;
-        return SiblingSet.Sync(held, arriving, vouches ? Seen : SeenEvents.None, seenBySender);
+        var merged = SiblingSet.Sync(held, arriving, vouches ? Seen : SeenEvents.None, seenBySender);
+        if (merged.Count > 1)
+            Answers.Doubted.Add(key, time.Now);
+        return merged;
     }
 
     private bool Coordinate(PendingCall call, WriteRequest write, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)

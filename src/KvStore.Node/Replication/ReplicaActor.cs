@@ -168,7 +168,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
             return;
         }
         var call = NewCall();
-        if (!m.Repeats.IsEmpty) _repeats.Add(call, m.Repeats);
+        if (!m.Repeats.IsEmpty && !_replica!.Answers.Doubted.Contains(m.Key, Now.Now)) _repeats.Add(call, m.Repeats);
         _replica!.OnRead(call, m.Epoch, m.Key, Now, _effects);
         Perform();
     }

@@ -14,12 +14,13 @@ namespace KvStore.Core.Tests.Homes;
 public sealed class KeyTurnSpec
 {
     private static readonly RingEpoch Epoch = new(1, 1);
-    private static readonly ReplicaTime Now = new(TimeSpan.FromSeconds(1), 1_000_000);
     private static readonly BucketDefinition Bucket = new(BucketName.Default, Epoch, BucketPolicy.Siblings, Quorum.Default, null);
 
     private readonly List<ReplicaEffect> _effects = [];
     private readonly Dictionary<Replica, SiblingSet> _held = [];
     private long _calls;
+
+    private ReplicaTime Now { get; set; } = new(TimeSpan.FromSeconds(1), 1_000_000);
 
     [Fact]
     public void All_commands_of_a_turn_are_one_write_and_each_sees_the_one_before()
@@ -55,6 +56,36 @@ public sealed class KeyTurnSpec
         Assert.Equal((CommandResult.Done, 1), (again.Calls[0].Result, again.Calls[0].Answer.Span[0]));
         Assert.True(again.HasRecalled);
         Assert.Equal(2, Run(next, Calls(8)).Calls[0].Answer.Span[0]);
+    }
+
+    [Fact]
+    public void A_change_that_the_next_home_passed_over_is_not_answered_as_done()
+    {
+        var third = Ready(C);
+        Merge(third, Run(Ready(A), Calls(7)));
+        Merge(third, Run(Ready(B), Calls(8)));
+        Run(third, Calls(9));
+        var again = Run(third, [new TurnCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
+        Assert.Equal(CommandResult.Unknown, again.Calls[0].Result);
+    }
+
+    [Fact]
+    public void The_last_change_of_a_dead_home_whose_clock_was_ahead_does_not_hide_those_of_the_next()
+    {
+        var (first, next) = (Ready(A), Ready(B));
+        At(second: 1, ahead: 10);
+        var known = Run(first, Calls(1));
+        At(second: 1, ahead: 0);
+        Merge(next, known);
+        At(second: 2, ahead: 10);
+        var unsent = Run(first, Calls(2));
+
+        At(second: 3, ahead: 0);
+        Run(next, Calls(3, 4, 5));
+        Merge(next, unsent);
+        Assert.Equal(5, Run(next, Calls(6)).Calls[0].Answer.Span[0]);
+
+        void At(int second, int ahead) => Now = new ReplicaTime(TimeSpan.FromSeconds(second), 1_000_000 + 1000 * (second + ahead));
     }
 
     [Fact]
@@ -96,6 +127,13 @@ public sealed class KeyTurnSpec
         replica.OnTurn(new CallId(++_calls), Epoch, turn, Now, _effects);
         Carry(replica);
         return turn;
+    }
+
+    private void Merge(Replica replica, KeyTurn turn)
+    {
+        _effects.Clear();
+        replica.OnMerge(new CallId(++_calls), Epoch, SomeKey, turn.States[0].Set, null, Now, _effects, turn.Answers);
+        Carry(replica);
     }
 
     private SiblingSet Minted() => _effects.OfType<ReplicaEffect.Minted>().Last().Set;
