@@ -100,11 +100,12 @@ public sealed class BackupRunSpec
         using var cluster = new DiskCluster(3);
         var node = cluster.Nodes[0];
         node.Data.Store.Flush();
-        cluster.Put("k", Large);
+        // The node itself reads a table's first block, and would notice damage there.
+        foreach (var key in (string[])["a", "k", "z"]) cluster.Put(key, Large);
         node.Data.Store.Flush();
         var table = Directory.GetFiles(node.Path, "*.sst").Max()!;
         var bytes = await File.ReadAllBytesAsync(table);
-        bytes[Large.Length / 2] ^= 1;
+        bytes[bytes.Length / 2] ^= 1;
         await File.WriteAllBytesAsync(table, bytes);
         Assert.StartsWith($"Its file {Path.GetFileName(table)} is damaged.", (await cluster.Backup()).Away[node.Id], StringComparison.Ordinal);
         Assert.Equal([Large, Large], cluster.Values("k"));
