@@ -11,10 +11,11 @@ using KvStore.Wire;
 
 namespace KvStore.Cli.Exports;
 
-/// <summary>Reads keys with all their values and expiries. One listing at a time, and any number of reads.</summary>
+/// <summary>Reads keys with all their values and expiries. Any thread.</summary>
 internal sealed class ClusterReader(KvClient client, Retries retries, CancellationToken cancelled)
 {
     private const int PageKeys = 16 * 1024;
+    private const int PartitionsAhead = 8;
 
     /// <summary>Short at first, for the node may be dead. It grows where pages are late, for the partitions may be large.</summary>
     private TimeSpan _pageTimeout = TimeSpan.FromSeconds(3);
@@ -25,11 +26,19 @@ internal sealed class ClusterReader(KvClient client, Retries retries, Cancellati
     /// <summary>Every key that any owner has, in the order of their tokens. A read says whether it is there.</summary>
     public async IAsyncEnumerable<Key> Keys(BucketName bucket, ScanPosition from)
     {
-        for (var next = Page(bucket, from); next is not null;)
+        var ring = await client.GetRingAsync();
+        var starts = new Queue<ScanPosition>(
+            ring.Partitions.Select(partition => ScanPosition.Of(partition, ring.PartitionCount)).Where(start => start > from).Prepend(from));
+        var ahead = new Queue<(PartitionId Partition, Task<ListResult> FirstPage)>();
+        while (starts.Count + ahead.Count > 0)
         {
-            var page = (await next).Page!;
-            next = page.Next is { } position ? Page(bucket, position) : null;
-            foreach (var listed in page.Keys) yield return listed.Key;
+            while (ahead.Count < PartitionsAhead && starts.TryDequeue(out var start)) ahead.Enqueue((ring.PartitionOf(start.First), Page(bucket, start)));
+            for (var (partition, next) = ahead.Dequeue(); next is not null;)
+            {
+                var page = (await next).Page!;
+                next = page.Next is { } position && ring.PartitionOf(position.First) == partition ? Page(bucket, position) : null;
+                foreach (var listed in page.Keys) yield return listed.Key;
+            }
         }
     }
 
@@ -56,9 +65,11 @@ internal sealed class ClusterReader(KvClient client, Retries retries, Cancellati
     private Task<ListResult> Page(BucketName bucket, ScanPosition from) => retries.Until(
         async () =>
         {
-            var listed = await client.Send(new ListCall(bucket, from, PageKeys, _turn, _pageTimeout), cancelled);
-            if (listed.Page is null) _turn++;
-            if (listed.IsLate && _pageTimeout * 2 <= WireLimits.MaxBudget) _pageTimeout *= 2;
+            // Pages that fail together count as one failure.
+            var (turn, timeout) = (_turn, _pageTimeout);
+            var listed = await client.Send(new ListCall(bucket, from, PageKeys, turn, timeout), cancelled);
+            if (listed.Page is null) _turn = turn + 1;
+            if (listed.IsLate && timeout * 2 <= WireLimits.MaxBudget) _pageTimeout = timeout * 2;
             return listed;
         },
         listed => listed.Problem);

@@ -39,6 +39,8 @@ internal sealed class CsvRowReader : RowReader
             Text.BeginRow();
             if (!_parser.Read()) return null;
             var texts = _parser.Record!;
+            // At the end of a file the parser takes half of a doubled quote for the closing one.
+            _hasBadQuote |= Text.Peek() < 0 && _parser.RawRecord is [.., '"', '"'] raw && raw.AsSpan().Count('"') % 2 == 1;
             if (_hasBadQuote) throw new BadRowException("A cell begins with a quote, and does not end with one. Write a quote within such a cell twice.");
             if (!texts.All(string.IsNullOrWhiteSpace) && !IsHeader(texts)) return CellsOf(texts);
         }

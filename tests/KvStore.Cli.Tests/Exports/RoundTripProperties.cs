@@ -43,7 +43,7 @@ public sealed class RoundTripProperties
     }
 
     [Theory]
-    [InlineData("'", "=1+1|+49 30|-2|@SUM(A1)|\t=1| 5|007|12345678901234567890|1e5|2030-01-02|1/2|12:30|SEPT2|Jan 5|true|WAHR|$5|(5)|#N/A|＝1")]
+    [InlineData("'", "=1+1|+49 30|-2|@SUM(A1)| =1| 5|007|12345678901234567890|1e5|2030-01-02|1/2|12:30|SEPT2|Jan 5|true|WAHR|$5|(5)|#N/A|＝1")]
     [InlineData("", "apple|Zoë Smith|user:17|{\"a\":1}|anna@example.org")]
     public void What_a_spreadsheet_would_convert_gets_an_apostrophe(string guard, string texts) =>
         Assert.All(texts.Split('|'), text => Assert.Equal([guard + text, guard + text], Sheet(Written([Of(text, text)], RowFormat.Csv))[1][1..3]));
