@@ -100,11 +100,13 @@ public sealed class BackupRunSpec
         using var cluster = new DiskCluster(3);
         var node = cluster.Nodes[0];
         node.Data.Store.Flush();
+        // The damage is in the second block: the node reads the first itself, and would refuse the checkpoint.
+        cluster.Put("a", Large);
         cluster.Put("k", Large);
         node.Data.Store.Flush();
         var table = Directory.GetFiles(node.Path, "*.sst").Max()!;
         var bytes = await File.ReadAllBytesAsync(table);
-        bytes[Large.Length / 2] ^= 1;
+        bytes[Large.Length * 3 / 2] ^= 1;
         await File.WriteAllBytesAsync(table, bytes);
         Assert.StartsWith($"Its file {Path.GetFileName(table)} is damaged.", (await cluster.Backup()).Away[node.Id], StringComparison.Ordinal);
         Assert.Equal([Large, Large], cluster.Values("k"));
