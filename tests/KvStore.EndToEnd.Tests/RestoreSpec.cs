@@ -130,7 +130,7 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
     private string LargestFile(int copy)
     {
         var manifest = JsonSerializer.Deserialize<JsonElement>(File.ReadAllText(Directory.GetFiles($"{_folder}/backups", "*.json").Single()));
-        var copies = manifest.GetProperty("backup").GetProperty("copies").EnumerateArray().Where(one => !one.GetProperty("isForHints").GetBoolean());
+        var copies = manifest.GetProperty("backup").GetProperty("copies").EnumerateArray().Where(one => !one.GetProperty("is_for_hints").GetBoolean());
         var largest = copies.ElementAt(copy).GetProperty("files").EnumerateArray().MaxBy(file => file.GetProperty("bytes").GetInt64());
         return $"{_folder}/files/{largest.GetProperty("sha256")}";
     }

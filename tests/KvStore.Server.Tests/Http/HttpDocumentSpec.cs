@@ -25,6 +25,7 @@ public sealed partial class HttpDocumentSpec
         builder.WebHost.UseKestrelCore();
         await using var app = builder.Build();
         // Nothing is asked: there is no node behind the routes.
+        RestoreEndpoints.Map(app, null!);
         RingEndpoints.Map(app, null!);
         BucketEndpoints.Map(app, null!);
         CheckpointEndpoints.Map(app, null);

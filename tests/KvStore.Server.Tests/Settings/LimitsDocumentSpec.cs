@@ -11,6 +11,7 @@ using KvStore.Core.Homes;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
+using KvStore.Core.Restoring;
 using KvStore.Data.Backups;
 using KvStore.Node.Settings;
 using KvStore.Server.Http;
@@ -37,6 +38,7 @@ public sealed class LimitsDocumentSpec
         $"a value | {Bytes(Default("limits.value-bytes"))}. Up to {Bytes(LimitSettings.LargestValue)} can be set",
         $"siblings of a key | {Number(Replica.MaxSiblings)} |",
         $"all siblings of a key together | {Bytes(Replica.MaxObjectBytes)} |",
+        $"a key that is restored from a backup | {Number(RestoreBatch.MostValues)} siblings, {Bytes(Private(typeof(RestoreBatch), "MostOfKey"))} together |",
         $"a context | {Bytes(CausalContextCodec.MaxLength)} |",
         $"a time to live of a bucket | {Number((long)BucketDefinition.MaxTtl.TotalDays)} days |",
         $"nodes | {Number(Ring.MaxMembers)} |",
