@@ -59,6 +59,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 Filtered++;
                 continue;
             }
+            if (rows[0].Key.Span is [(byte)' ', ..] or [.., (byte)' ']) findings.Note("Some keys begin or end with a space. It is a part of the key.");
             keys.Add(entry.Bucket, rows[0].Key);
             if (keys.Count > MaxKeys) findings.Mistake(rows[0].Line, $"An import takes at most {MaxKeys:N0} keys. Import parts, by --bucket or --match.");
             else if (MistakeOf(entry) is { } mistake) findings.Mistake(rows[0].Line, mistake);

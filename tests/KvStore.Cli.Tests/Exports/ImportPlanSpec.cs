@@ -27,6 +27,17 @@ public sealed class ImportPlanSpec
         Assert.Equal(["locks a=3", "default a=4|a=4"], Entries(",a,1,1\n,a,2,2\nlocks,a,3\n,a,4,1\n,a,4,2\n", Usual));
 
     [Fact]
+    public void Spaces_around_a_key_are_pointed_out()
+    {
+        using var progress = new ProgressLine();
+        var findings = new ImportPlan(new MemoryStream(Utf8("key,value
+ a,1
+b ,2
+")), Usual, Target).Check(progress, default);
+        Assert.Contains("with a space", Assert.Single(findings.Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Filters_look_at_the_bucket_of_the_file() => Assert.Equal(
         ["locks a=2"],
         Entries(
