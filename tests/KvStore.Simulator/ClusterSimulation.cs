@@ -42,8 +42,8 @@ public static class ClusterSimulation
         world.Run(() => Bounded(world, cluster, longest ?? Longest, async () =>
         {
             await cluster.StartAll();
-            // Nodes that have not met yet are split, and with stand-ins each side counts for itself.
-            if (scenario is { HasCommands: true, IsSloppy: true }) await cluster.Connected();
+            // Nodes that have not met yet are split, and with stand-ins each side counts for itself. And homes count none in their first seconds.
+            if (scenario is { HasCommands: true, IsSloppy: true }) await Task.WhenAll(cluster.Connected(), world.Delay(TimeSpan.FromSeconds(5)));
             var faults = scenario.Faults(world, cluster);
             await Task.WhenAll(clients.Run(OperationsPerClient), strong?.Run(OperationsPerClient) ?? Task.CompletedTask,
                 commands?.Run(2 * OperationsPerClient) ?? Task.CompletedTask);
