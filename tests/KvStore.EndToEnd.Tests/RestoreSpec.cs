@@ -132,7 +132,7 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
         var manifest = JsonSerializer.Deserialize<JsonElement>(File.ReadAllText(Directory.GetFiles($"{_folder}/backups", "*.json").Single()));
         var copies = manifest.GetProperty("backup").GetProperty("copies").EnumerateArray().Where(one => !one.GetProperty("is_for_hints").GetBoolean());
         var largest = copies.ElementAt(copy).GetProperty("files").EnumerateArray().MaxBy(file => file.GetProperty("bytes").GetInt64());
-        return $"{_folder}/files/{largest.GetProperty("sha256")}";
+        return Directory.GetFiles($"{_folder}/files", $"*{largest.GetProperty("sha256")}*", SearchOption.AllDirectories).Single();
     }
 
     private Task<Ended> Restore(RealNode node, params string[] more) => Programs.Kv(["restore", _folder, "--node", PlaceOf(node), .. more]);
