@@ -59,7 +59,6 @@ public sealed class ClusterSimulationSpec
     [InlineData(nameof(PlantedHomeBugs.NoReading), "commands")]
     [InlineData(nameof(PlantedHomeBugs.SendsOneKey), "commands")]
     [InlineData(nameof(PlantedHomeBugs.NoHandover), "commands-restart")]
-    [InlineData(nameof(PlantedHomeBugs.StandInsFirst), "commands-away")]
     public void A_planted_bug_of_homes_is_caught(string bug, string scenario)
     {
         var caught = Enumerable.Range(1, 100)

@@ -12,24 +12,21 @@ internal enum PlantedHomeBugs
     /// <summary>A repeated command runs again.</summary>
     RepeatRuns = 1 << 0,
 
-    /// <summary>Stand-ins fill W although W owners can be reached.</summary>
-    StandInsFirst = 1 << 1,
-
     /// <summary>A home runs commands on what its own replica holds.</summary>
-    NoReading = 1 << 2,
+    NoReading = 1 << 1,
 
     /// <summary>A home begins without waiting for the one before it to end its turns.</summary>
-    NoHandover = 1 << 3,
+    NoHandover = 1 << 2,
 
     /// <summary>What others have said holds for ever, and the last change serves as the reading for as long.</summary>
-    WordNeverOld = 1 << 4,
+    WordNeverOld = 1 << 3,
 
     /// <summary>An owner lets a home begin without asking those that the home can't reach.</summary>
-    NobodyVouches = 1 << 5,
+    NobodyVouches = 1 << 4,
 
     /// <summary>A command on several keys takes its first one, and waits for the others.</summary>
-    HoldsItsFirstKey = 1 << 6,
+    HoldsItsFirstKey = 1 << 5,
 
     /// <summary>Of a change to several keys one is sent to the other owners, and the rest is left to healing.</summary>
-    SendsOneKey = 1 << 7,
+    SendsOneKey = 1 << 6,
 }

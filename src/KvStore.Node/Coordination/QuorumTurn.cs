@@ -130,7 +130,7 @@ public sealed class QuorumTurn : UntypedActor
         _put = new PutOperation(_context.Self, _plan, _quorum, _context.IsReachable, Rest, _context.Timeouts.Replica)
         {
             Bugs = _context.Bugs,
-            OwnersFirst = (_context.HomeBugs & PlantedHomeBugs.StandInsFirst) == 0,
+            OwnersFirst = true,
         };
         _put.Start(_effects);
         Perform();

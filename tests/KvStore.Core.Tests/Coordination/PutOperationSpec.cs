@@ -86,6 +86,29 @@ public sealed class PutOperationSpec
         Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
     }
 
+    /// <summary>The next home reads from R owners. Without the rule, which is the planted bug, some order of answers lets it miss a change.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void In_any_order_of_answers_R_owners_meet_what_is_done_only_with_owners_first(bool ownersFirst) =>
+        Assert.Equal(ownersFirst, Enumerable.Range(1, 200).All(seed =>
+        {
+            var (random, answered) = (new Random(seed), new HashSet<NodeId>());
+            var reachable = random.GetItems<Func<NodeId, bool>>([AllReachable, Without(B), Without(C)], 1)[0];
+            var put = new PutOperation(A, Settled(), Quorum.Default, reachable, Deadline, TimeSpan.FromSeconds(1)) { OwnersFirst = ownersFirst };
+            _effects.Clear();
+            put.Start(_effects);
+            put.OnMinted(Dot(A, 1), Set, _effects);
+            while (!_effects.OfType<PutEffect.Reply>().Any())
+            {
+                if (random.Next(3) == 0) put.OnHedge(_effects);
+                var node = random.GetItems<NodeId>([A, .. _effects.OfType<PutEffect.Send>().Select(send => send.Node)], 1)[0];
+                if (answered.Add(node)) put.OnAck(node, durable: true, _effects);
+            }
+            Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+            return Settled().Primaries.Except(answered).Count() < Quorum.Default.R;
+        }));
+
     [Fact]
     public void PW_counts_primaries_only()
     {
