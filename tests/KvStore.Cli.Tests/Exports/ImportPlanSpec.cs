@@ -30,10 +30,7 @@ public sealed class ImportPlanSpec
     public void Spaces_around_a_key_are_pointed_out()
     {
         using var progress = new ProgressLine();
-        var findings = new ImportPlan(new MemoryStream(Utf8("key,value
- a,1
-b ,2
-")), Usual, Target).Check(progress, default);
+        var findings = new ImportPlan(new MemoryStream(Utf8("key,value\n a,1\nb ,2\n")), Usual, Target).Check(progress, default);
         Assert.Contains("with a space", Assert.Single(findings.Notes), StringComparison.Ordinal);
     }
 
