@@ -302,6 +302,8 @@ public sealed partial class RingOwnerActor : ReceivePersistentActor, IWithTimers
         if (to == Me) Self.Tell(says);
         else if (_strangers.TryGetValue(to, out var stranger)) stranger.Tell(says);
         else _context.Routes.RingOf(to).Tell(says);
+        // That way ends with the process that wrote. A member may have started again since, and has a link.
+        if (_rings.Current?.Contains(to) == true) _strangers.Remove(to);
     }
 
     private void Publish(Ring ring)

@@ -35,6 +35,19 @@ public sealed class RingOwnerSpec
     }
 
     [Fact]
+    public async Task Members_that_wrote_past_the_links_and_have_started_again_are_reached()
+    {
+        using var owners = new RingOwners(2);
+        await owners.When(_ => true, 1, 2);
+        owners[1].Ref.Tell(new NodeProtocol.RingLogSays(RingOwners.Id(2), new RingLogMessage.Behind(owners.First.Cluster, owners.First.Epoch)), owners[2].Ref);
+        owners.Restart(2);
+
+        await owners[1].Ask(NewBucket("b"));
+
+        await owners.When(ring => ring.Epoch == owners.First.Epoch.Next(), 1, 2);
+    }
+
+    [Fact]
     public async Task Without_a_majority_the_outcome_is_unknown_and_nothing_is_in_force()
     {
         using var owners = new RingOwners(3);
