@@ -17,7 +17,7 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_backup_under_load_brings_back_all_that_was_acknowledged_and_nothing_that_was_deleted()
     {
-        await using (var source = await NodeGroup.Up(3, Ports, $"kv-store.cluster.partitions = {TestLength.Of(64, 256)}"))
+        await using (var source = await NodeGroup.Up(3, Ports, SettingsOf(TestLength.Of(64, 256))))
         {
             await SavedShop.Fill(source[1]);
             Say("filled");
@@ -28,7 +28,7 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
         Damage(copy: 0);
         foreach (var (nodes, partitions) in new[] { (1, 128), (3, 256), (5, 512) }.Take(TestLength.Of(1, 3)))
         {
-            await using var target = await NodeGroup.Up(nodes, Ports, $"kv-store.cluster.partitions = {partitions}");
+            await using var target = await NodeGroup.Up(nodes, Ports, SettingsOf(partitions));
             if (nodes == 1) await RefuseWhatNoCopyCovers(target[1]);
             await KillHalfWay(target);
             await Finish(target);
@@ -138,6 +138,9 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
     private Task<Ended> Restore(RealNode node, params string[] more) => Programs.Kv(["restore", _folder, "--node", PlaceOf(node), .. more]);
 
     private void Say(string what) => output.WriteLine($"{_time.Elapsed.TotalSeconds,6:0.0} s  {what}");
+
+    /// <summary>The long form outlasts the ten minutes after which a deleted strong key may lose its version.</summary>
+    private static string SettingsOf(int partitions) => $"kv-store {{ cluster.partitions = {partitions}, anti-entropy.reap-interval = 24h }}";
 
     private static string PlaceOf(RealNode node) => $"127.0.0.1:{node.Ports.Http}";
 
