@@ -29,7 +29,7 @@ internal static class DataAccess
                     ConnectTimeout = ConnectWithin,
                     RequestTimeout = timeout,
                     CertificateFile = visit.Cluster.Keys.Bundle,
-                    MaxValueBytes = status.Number("max_value_bytes") is > 0 and var most ? most : KvClientOptions.Default.MaxValueBytes,
+                    MaxValueBytes = status.Number("max_value") is > 0 and var most ? most : KvClientOptions.Default.MaxValueBytes,
                 };
                 return await KvClient.ConnectAsync(ContactPoints(status), options, visit.Cancelled);
             }

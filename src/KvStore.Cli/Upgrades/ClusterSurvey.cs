@@ -63,13 +63,13 @@ internal sealed class ClusterSurvey(ClusterAccess cluster, bool asksOthers)
         var stats = await door.Get("/v1/stats", cancelled);
         var missed = status.Items("members").Where(other => !other.Is("reachable") || Optional(other, "highest_level") is null);
         var release = Version.TryParse(status.Text("version"), out var version) ? version : new Version();
-        return new NodeFacts(release, Optional(status, "release_level") ?? highest, status.Text("ring_epoch"))
+        return new NodeFacts(release, Optional(status, "can_do") ?? highest, status.Text("ring_epoch"))
         {
             IsReady = status.Is("ready"),
             Misses = [.. missed.Select(other => cluster.NameOf(other.Text("node_id")))],
             IsRingChanging = ring.Is("changing") || ring.Is("proposing"),
             Transfers = transfers.Items("filling").Count() + transfers.Items("sending").Count(),
-            IncompletePartitions = Optional(status, "incomplete_partitions"),
+            IncompletePartitions = Optional(status, "incomplete"),
             Hints = hints.Number("hints"),
             IsDiskFull = stats.Is("disk_full"),
             IsDamaged = stats.Number("damage") > 0,
