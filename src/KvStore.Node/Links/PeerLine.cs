@@ -8,7 +8,10 @@ namespace KvStore.Node.Links;
 /// </summary>
 internal abstract class PeerLine(IActorRef link) : MinimalActorRef
 {
-    public override ActorPath Path { get; } = link.Path / "line";
+    private static long _made;
+
+    /// <summary>Refs with one path are equal. The end of one line would then be taken for that of another.</summary>
+    public override ActorPath Path { get; } = link.Path / $"line-{Interlocked.Increment(ref _made)}";
 
     public override IActorRefProvider Provider => ((IInternalActorRef)link).Provider;
 
