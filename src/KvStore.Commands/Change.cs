@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using KvStore.Core.Objects;
 
 namespace KvStore.Commands;
 
@@ -14,16 +15,33 @@ public abstract record Change
     /// <summary>What the key holds after it.</summary>
     public Held After(Held before) => this switch
     {
-        Put put => new Held(true, put.Value, put.ExpiresAt, before.NextVersion),
+        Put put => new Held(true, put.Value, put.ExpiresAt, before.NextVersion)
+        {
+            History = put.Added is not { } added ? ValueHistory.Replaced
+                : (before.Exists && before.ExpiresAt == put.ExpiresAt ? before.History : ValueHistory.Replaced).Plus(added),
+        },
+        PutMembers { Members.Count: > 0 } put => Held.Of(put.Members, put.ExpiresAt) with { Version = before.NextVersion },
         Expire expire => before with { ExpiresAt = expire.At, Version = before.NextVersion },
-        Delete => before.Emptied() with { Version = before.NextVersion },
+        Delete or PutMembers => before.Emptied() with { Version = before.NextVersion },
         _ => throw new UnreachableException(),
     };
 
     /// <summary>A value takes the place of all that is there.</summary>
     /// <param name="Value">Its bytes.</param>
     /// <param name="ExpiresAt">When it goes, in milliseconds since 1970 (UTC); 0 for never.</param>
-    public sealed record Put(ReadOnlyMemory<byte> Value, long ExpiresAt = 0) : Change;
+    public sealed record Put(ReadOnlyMemory<byte> Value, long ExpiresAt = 0) : Change
+    {
+        /// <summary>Where the value is the number before and this much more.</summary>
+        public long? Added { get; init; }
+    }
+
+    /// <summary>
+    /// The key holds these members; with none it is deleted. Where they were made of the key's own, only what was touched is written. Any others take the
+    /// place of all that is there.
+    /// </summary>
+    /// <param name="Members">All of them.</param>
+    /// <param name="ExpiresAt">When they go, in milliseconds since 1970 (UTC); 0 for never.</param>
+    public sealed record PutMembers(Members Members, long ExpiresAt = 0) : Change;
 
     /// <summary>What is there stays, until another time.</summary>
     /// <param name="At">In milliseconds since 1970 (UTC); 0 for ever.</param>

@@ -1,3 +1,5 @@
+using KvStore.Core.Placement;
+
 namespace KvStore.Commands;
 
 /// <summary>What a command may know besides what its key holds.</summary>
@@ -5,4 +7,8 @@ namespace KvStore.Commands;
 /// <param name="Random">For commands that choose; new for each.</param>
 /// <param name="MaxValueBytes">The largest value, in bytes.</param>
 /// <param name="Clock">A monotonic one. It serves only to stop a script, which then changes nothing.</param>
-public readonly record struct Circumstances(long Now, ulong Random, int MaxValueBytes, Func<TimeSpan>? Clock = null);
+public readonly record struct Circumstances(long Now, ulong Random, int MaxValueBytes, Func<TimeSpan>? Clock = null)
+{
+    /// <summary>The ring's: nothing is made that a node of this level could not read.</summary>
+    public int Level { get; init; } = RingLevel.Highest;
+}

@@ -1,4 +1,5 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Objects;
 using KvStore.Core.Registers;
 
 namespace KvStore.Commands;
@@ -11,6 +12,15 @@ namespace KvStore.Commands;
 public readonly record struct Held(bool Exists, ReadOnlyMemory<byte> Bytes, long ExpiresAt, ulong Version = 0)
 {
     public static readonly Held Nothing;
+
+    /// <summary>What it is. Only a string has <see cref="Bytes"/>.</summary>
+    public ObjectType Type { get; init; }
+
+    /// <summary>Those of any other type, at least one. Only a command that says <see cref="KeyCommand.ReadsMembers"/>, or updates, is sure to get them.</summary>
+    public Members? Members { get; init; }
+
+    /// <summary>How a string came about in this turn.</summary>
+    public ValueHistory History { get; init; }
 
     /// <summary>Outside strong buckets: a number that is another after each change of the key; 0 where nothing is stored.</summary>
     public ulong Stamp { get; init; }
@@ -26,6 +36,8 @@ public readonly record struct Held(bool Exists, ReadOnlyMemory<byte> Bytes, long
 
     public static Held Value(ReadOnlyMemory<byte> bytes, long expiresAt = 0) => new(true, bytes, expiresAt);
 
+    public static Held Of(Members members, long expiresAt = 0) => new(true, default, expiresAt) { Type = members.Type, Members = members };
+
     /// <summary>A strong key.</summary>
     public static Held Of(RegisterValue value) => new(value.Data is not null, value.Data ?? default, value.ExpiresAt, value.Version);
 
@@ -35,11 +47,11 @@ public readonly record struct Held(bool Exists, ReadOnlyMemory<byte> Bytes, long
     /// <param name="now">The time, in milliseconds since 1970 (UTC).</param>
     /// <param name="hidden">How many siblings a reader could be shown besides this one.</param>
     public static Held Of(SiblingSet state, ConflictPolicy policy, long now, out int hidden) =>
-        SiblingView.LatestShown(state, policy, now, out hidden) is { } latest ? Value(latest.Value, latest.ExpiresAt) : Nothing;
+        SiblingView.LatestShown(state, policy, now, out hidden) is { } latest ? Value(latest.Value, latest.ExpiresAt) with { Type = latest.Type } : Nothing;
 
     /// <summary>Whether its time is over: then nobody is shown it any more.</summary>
     public bool IsPast(long now) => ExpiresAt != 0 && ExpiresAt <= now;
 
     /// <summary>The same key without a value.</summary>
-    public Held Emptied() => new(false, default, ExpiresAt: 0, Version) { Stamp = Stamp, Floor = Floor };
+    public Held Emptied() => new(false, default, ExpiresAt: 0, Version) { Stamp = Stamp, Floor = Floor, History = ValueHistory.Replaced };
 }

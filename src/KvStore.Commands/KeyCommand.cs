@@ -17,6 +17,9 @@ public abstract record KeyCommand : Command
 
     public override bool NeedsRoom => Access != Access.Reads;
 
+    /// <summary>Whether it looks into a hash, list, set or sorted set. It then runs at the key's home, also if it only reads.</summary>
+    public virtual bool ReadsMembers => false;
+
     /// <summary>Whether who does not know if it was done may send it again: what is there then is the same.</summary>
     public virtual bool IsRepeatable => Access != Access.Updates;
 

@@ -27,6 +27,7 @@ public static class DataKeys
     private const byte HandoffArea = 0x02;
     private const byte StateArea = 0x10;
     private const byte RegisterArea = 0x11;
+    private const byte PageArea = 0x12;
     private const byte FloorArea = 0x16;
     private const byte StateCountsArea = 0x1C;
     private const byte RegisterCountsArea = 0x1D;
@@ -167,17 +168,28 @@ public static class DataKeys
         (BucketStart(partition, RegisterArea, bucket, 0), BucketStart(partition, RegisterArea, bucket, 1));
 
     /// <summary>All states of a partition that are in none of these buckets, which are sorted.</summary>
-    public static IEnumerable<(byte[] Begin, byte[] End)> StatesOfOthers(PartitionId partition, IReadOnlyList<BucketName> buckets)
+    public static IEnumerable<(byte[] Begin, byte[] End)> StatesOfOthers(PartitionId partition, IReadOnlyList<BucketName> buckets) =>
+        OfOthers(partition, StateArea, buckets);
+
+    /// <summary>A page of a large object. The key has its length before it, so the pages of one never lie among another's.</summary>
+    public static byte[] Page(PartitionId partition, BucketKey name, long page)
     {
-        var begin = InPartition(partition, StateArea);
-        foreach (var bucket in buckets)
-        {
-            var (first, end) = StatesOf(partition, bucket);
-            yield return (begin, first);
-            begin = end;
-        }
-        yield return (begin, InPartition(partition, StateArea + 1));
+        var start = BucketStart(partition, PageArea, name.Bucket, 0);
+        var key = new byte[start.Length + sizeof(uint) + name.Key.Length + sizeof(long)];
+        start.CopyTo(key, 0);
+        BinaryPrimitives.WriteInt32BigEndian(key.AsSpan(start.Length), name.Key.Length);
+        name.Key.Span.CopyTo(key.AsSpan(start.Length + sizeof(uint)));
+        BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(^sizeof(long)), page);
+        return key;
     }
+
+    /// <summary>All pages of one bucket in a partition: from the first key to before the second.</summary>
+    public static (byte[] Begin, byte[] End) PagesOf(PartitionId partition, BucketName bucket) =>
+        (BucketStart(partition, PageArea, bucket, 0), BucketStart(partition, PageArea, bucket, 1));
+
+    /// <summary>All pages of a partition that are in none of these buckets, which are sorted.</summary>
+    public static IEnumerable<(byte[] Begin, byte[] End)> PagesOfOthers(PartitionId partition, IReadOnlyList<BucketName> buckets) =>
+        OfOthers(partition, PageArea, buckets);
 
     /// <summary>The states of one bucket in a partition, in the order of their keys.</summary>
     public static byte[] States(PartitionId partition, BucketName bucket) => BucketStart(partition, StateArea, bucket, 0);
@@ -211,6 +223,17 @@ public static class DataKeys
         name = default;
         return key.Length > PartitionHeader && key[0] == PartitionSpace && key[3] == RegisterArea
             && TryReadName(key[PartitionHeader..], out name);
+    }
+
+    private static IEnumerable<(byte[] Begin, byte[] End)> OfOthers(PartitionId partition, byte area, IReadOnlyList<BucketName> buckets)
+    {
+        var begin = InPartition(partition, area);
+        foreach (var bucket in buckets)
+        {
+            yield return (begin, BucketStart(partition, area, bucket, 0));
+            begin = BucketStart(partition, area, bucket, 1);
+        }
+        yield return (begin, InPartition(partition, (byte)(area + 1)));
     }
 
     private static byte[] InPartition(PartitionId partition, byte? area)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Core.Causality;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Storage;
 using KvStore.Storage.Scheduling;
@@ -55,6 +56,14 @@ public static class DataSetDump
         var versions = set.Siblings.ToArray();
         return string.Create(CultureInfo.InvariantCulture,
             $"{partition}\t{bucket}\t{key}\t{set.Context}\t{string.Join(' ', versions.Select(v => v.Dot))}\t")
-            + string.Join(' ', versions.Select(v => v.IsTombstone ? "deleted" : StableHash.Of(v.Value.Span).ToString("x16", CultureInfo.InvariantCulture)));
+            + string.Join(' ', versions.Select(v => ValueOf(v, set)));
     }
+
+    private static string ValueOf(Sibling version, SiblingSet set) => version switch
+    {
+        { IsTombstone: true } => "deleted",
+        { IsTotal: true } => string.Create(CultureInfo.InvariantCulture, $"total:{version.Added}"),
+        { Type: ObjectType.Bytes } => StableHash.Of(version.Value.Span).ToString("x16", CultureInfo.InvariantCulture),
+        _ => string.Create(CultureInfo.InvariantCulture, $"{version.Type.Name()}:{set.Cells.CountOf(version.Type)}:{set.Cells.Sum:x16}"),
+    };
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Homes;
@@ -60,6 +61,16 @@ public static class ReplicaProtocol
         /// <summary>Commands that may have run: what did they answer?</summary>
         public ImmutableArray<RequestId> Repeats { get; init; } = [];
     }
+
+    /// <summary>
+    /// What have you in these ranges of a large object? Answered by <see cref="CellsAre"/> or <see cref="ReplicaRefused"/>. Asked from
+    /// <see cref="RingLevel.Objects"/> on.
+    /// </summary>
+    /// <param name="Hash">Of the state that earlier answers were of; 0 in the first question.</param>
+    public sealed record AskCells(PartitionId Partition, BucketKey Key, ulong Hash, ImmutableArray<CellQuestion> Questions) : IReplicaRequest;
+
+    /// <summary>These, in this state. A state that is small has its cells itself, and no pieces.</summary>
+    public sealed record CellsAre(SiblingSet State, ImmutableArray<CellPiece> Pieces) : IWireMessage;
 
     /// <summary>The state is held; <paramref name="Durable"/> when it is on disk.</summary>
     public sealed record ReplicaStored(NodeId Node, bool Durable) : IWireMessage;

@@ -13,6 +13,6 @@ internal sealed record Add(long Amount) : KeyCommand
         var after = unchecked(before + Amount);
         // The sum overflows when both have the sign that the sum has not.
         if (((before ^ after) & (Amount ^ after)) < 0) return Decision.Only(CommandErrors.Overflow);
-        return new Decision(new Change.Put(Words.OfInteger(after), held.ExpiresAt), new Answer.Integer(after));
+        return new Decision(new Change.Put(Words.OfInteger(after), held.ExpiresAt) { Added = Amount }, new Answer.Integer(after));
     }
 }

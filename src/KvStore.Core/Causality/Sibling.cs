@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 
 namespace KvStore.Core.Causality;
 
@@ -34,6 +35,21 @@ public sealed class Sibling
     /// <summary>When it stops being shown, in milliseconds since 1970 (UTC); 0 for never.</summary>
     public long ExpiresAt { get; init; }
 
+    /// <summary>What it is the head of. Only that of a string has a value.</summary>
+    public ObjectType Type => Part?.Type ?? ObjectType.Bytes;
+
+    /// <summary>Whether it is no head, but what one incarnation has added to a counter. Readers are never shown one.</summary>
+    public bool IsTotal => Part is { IsTotal: true };
+
+    /// <summary>What a total has added.</summary>
+    public Int128 Added => IsTotal ? Part!.Tallies[0].Sum : 0;
+
+    /// <summary>Null in a plain string or delete.</summary>
+    internal ObjectPart? Part { get; private init; }
+
+    /// <summary>When its type and expiry were chosen.</summary>
+    internal HybridTimestamp DecidedAt => Type == ObjectType.Bytes ? Timestamp : Part!.DecidedAt;
+
     /// <summary>A version with a value.</summary>
     public static Sibling OfValue(Dot dot, ReadOnlyMemory<byte> value) => new(dot, value, isTombstone: false);
 
@@ -48,11 +64,14 @@ public sealed class Sibling
 
     /// <summary>The same version with these particulars.</summary>
     public Sibling With(RequestId request, HybridTimestamp timestamp, long expiresAt) =>
-        new(Dot, Value, IsTombstone) { Request = request, Timestamp = timestamp, ExpiresAt = expiresAt };
+        new(Dot, Value, IsTombstone) { Request = request, Timestamp = timestamp, ExpiresAt = expiresAt, Part = Part };
+
+    internal Sibling With(ObjectPart? part) => new(Dot, Value, IsTombstone) { Request = Request, Timestamp = Timestamp, ExpiresAt = ExpiresAt, Part = part };
 
     /// <summary>The same version without the bytes that nobody is shown any more.</summary>
     public Sibling AsTombstone() =>
         IsTombstone ? this : Tombstone(Dot).With(Request, Timestamp, ExpiresAt);
 
-    public override string ToString() => IsTombstone ? $"{Dot}=tombstone" : $"{Dot}={Value.Length} B";
+    public override string ToString() =>
+        $"{Dot}=" + (IsTombstone ? "tombstone" : IsTotal ? $"total {Added}" : Type == ObjectType.Bytes ? $"{Value.Length} B" : Type.Name());
 }

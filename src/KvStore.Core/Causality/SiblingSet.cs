@@ -1,4 +1,6 @@
+using KvStore.Core.Cells;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 
 namespace KvStore.Core.Causality;
 
@@ -11,6 +13,7 @@ namespace KvStore.Core.Causality;
 /// <para>Invariants: (1) siblings are sorted by dot, and no dot is there twice; (2) the clock covers every sibling's dot;
 /// (3) a dot that the clock covers and that no sibling carries is known to be superseded; (4) only <see cref="Empty"/>
 /// has no siblings: a delete leaves a tombstone.</para>
+/// <para>In an object with <see cref="Cells"/> the siblings are its heads, and the same clock and rule hold for the versions of each cell.</para>
 /// <para>After Preguiça, Baquero, Almeida, Fonte, Gonçalves: "Dotted Version Vectors" (2012), and Riak KV.</para>
 /// </summary>
 public sealed class SiblingSet
@@ -28,6 +31,15 @@ public sealed class SiblingSet
 
     /// <summary>The versions that none of the others supersedes, sorted by dot; tombstones among them.</summary>
     public ReadOnlySpan<Sibling> Siblings => _siblings;
+
+    /// <summary>The fields, elements or members of an object.</summary>
+    public CellMap Cells { get; private init; } = CellMap.None;
+
+    /// <summary>Whether it has strings and deletes only, as every release knows them.</summary>
+    public bool IsPlain => Cells == CellMap.None && Array.TrueForAll(_siblings, static sibling => sibling.Part is null);
+
+    /// <summary>How many versions are no totals: more than one were written without knowing of each other.</summary>
+    public int HeadCount => _siblings.Count(static sibling => !sibling.IsTotal);
 
     /// <summary>How many versions, tombstones among them.</summary>
     public int Count => _siblings.Length;
@@ -71,6 +83,14 @@ public sealed class SiblingSet
         return new SiblingSet(context, siblings.ToArray());
     }
 
+    /// <summary>The same heads and clock over these cells. Without heads there are none.</summary>
+    public SiblingSet With(CellMap cells)
+    {
+        if (cells is { IsEmpty: true, IsLarge: false })
+            cells = CellMap.None;
+        return cells == Cells || IsEmpty ? this : new SiblingSet(Context, _siblings) { Cells = cells };
+    }
+
     /// <summary>Whether a sibling carries the dot.</summary>
     public bool Contains(Dot dot) => Find(dot) is not null;
 
@@ -99,6 +119,8 @@ public sealed class SiblingSet
     {
         if (StateEquals(other))
             return true;
+        if (Cells != other.Cells)
+            return Context.Covers(other.Context) && Sync(this, other) == this;
         return Context.Covers(other.Context) && KeepsAll(other, SeenEvents.None) && other.AddsNothingTo(this, SeenEvents.None);
     }
 
@@ -123,6 +145,22 @@ public sealed class SiblingSet
     {
         if (held.StateEquals(arriving))
             return held;
+        if (held.Cells == arriving.Cells)
+            return SyncHeads(held, arriving, seen, seenByOther).With(held.Cells);
+        var cells = held.Cells.IsLarge || arriving.Cells.IsLarge
+            ? OutlineOf(held, arriving)
+            : CellMap.Merge(held.Cells, new Knowledge(held.Context, seen), arriving.Cells, new Knowledge(arriving.Context, seenByOther));
+        var merged = SyncHeads(held, arriving, seen, seenByOther).With(cells);
+        return merged.StateEquals(held) ? held : merged.StateEquals(arriving) ? arriving : merged;
+    }
+
+    /// <summary>For readers only. A replica merges large objects by <see cref="LargeMerge"/>.</summary>
+    private static CellMap OutlineOf(SiblingSet a, SiblingSet b) =>
+        a.Context.Covers(b.Context) ? a.Cells : b.Context.Covers(a.Context) ? b.Cells : CellMap.OutlineOf(a.Cells, b.Cells);
+
+    /// <summary>The merged siblings and clock. Whoever calls gives the result its cells.</summary>
+    internal static SiblingSet SyncHeads(SiblingSet held, SiblingSet arriving, SeenEvents seen, SeenEvents seenByOther)
+    {
         if (arriving.AddsNothingTo(held, seen) && held.KeepsAll(arriving, seenByOther)
             && (held.IsEmpty || held.Context.Covers(arriving.Context)))
             return held;
@@ -156,7 +194,7 @@ public sealed class SiblingSet
     /// </summary>
     public SiblingSet Update(VersionVector context, Sibling version)
     {
-        Invariant.Check(!Context.Covers(version.Dot));
+        Invariant.Check(IsPlain && !Context.Covers(version.Dot));
         var kept = new List<Sibling>(Count + 1);
         foreach (var sibling in Discard(context))
             kept.Add(sibling);
@@ -174,7 +212,7 @@ public sealed class SiblingSet
         var any = false;
         foreach (var sibling in _siblings)
             any |= !sibling.IsTombstone && sibling.IsDeadAt(wallMilliseconds);
-        if (!any)
+        if (!any || !IsPlain)
             return this;
         return new SiblingSet(
             Context,
@@ -184,7 +222,7 @@ public sealed class SiblingSet
     /// <summary>Whether every version is a tombstone or expired. False for <see cref="Empty"/>.</summary>
     public bool IsDeadAt(long wallMilliseconds)
     {
-        foreach (var sibling in _siblings)
+        foreach (var sibling in ObjectView.Flatten(this)._siblings)
         {
             if (!sibling.IsDeadAt(wallMilliseconds))
                 return false;
@@ -193,10 +231,10 @@ public sealed class SiblingSet
         return !IsEmpty;
     }
 
-    /// <summary>Bytes of all values; with <see cref="SiblingSetCodec.MaxOverhead"/> a bound on its encoded size.</summary>
+    /// <summary>Bytes of all values, and of the cells that travel with it.</summary>
     public long ValueBytes()
     {
-        long bytes = 0;
+        var bytes = Cells.IsLarge ? Cells.Change?.Bytes ?? 0 : Cells.Bytes;
         foreach (var sibling in _siblings)
             bytes += sibling.Value.Length;
         return bytes;
@@ -246,6 +284,7 @@ public sealed class SiblingSet
         var hash = Context.Fold(Mix64.Fold(0, (ulong)Context.Count));
         foreach (var sibling in _siblings)
             hash = Mix64.Fold(hash, sibling.Dot);
+        hash = unchecked(hash + Cells.Sum);
         return hash == 0 ? 1 : hash;
     }
 }

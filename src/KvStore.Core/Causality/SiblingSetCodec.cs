@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 
 namespace KvStore.Core.Causality;
 
@@ -15,6 +16,9 @@ public static class SiblingSetCodec
     /// <summary>The format. Never reused for another.</summary>
     public const byte Format = 1;
 
+    /// <summary>That of a state with cells or totals: the same, and then what <see cref="ObjectCodec"/> writes.</summary>
+    public const byte ObjectFormat = 2;
+
     /// <summary>What a sibling needs at most beside its value, in bytes.</summary>
     public const int MaxOverhead = 1 + ClockCodec.MaxDot + 5 * ClockCodec.MaxVarint;
 
@@ -25,18 +29,23 @@ public static class SiblingSetCodec
     private const byte KnownFlags = TombstoneFlag | RequestFlag | TimestampFlag | ExpiryFlag;
 
     /// <summary>A bound on the encoded size, in bytes.</summary>
-    public static long MaxSize(SiblingSet set) =>
-        1 + ClockCodec.MaxVarint + ClockCodec.MaxSize(set.Context) + (long)set.Count * MaxOverhead + set.ValueBytes();
+    public static long MaxSize(SiblingSet set)
+    {
+        var size = 1 + ClockCodec.MaxVarint + ClockCodec.MaxSize(set.Context) + (set.IsPlain ? 0 : ObjectCodec.MaxSize(set));
+        foreach (var sibling in set.Siblings)
+            size += MaxOverhead + sibling.Value.Length;
+        return size;
+    }
 
     /// <summary>Writes a state; returns its length, at most <see cref="MaxSize"/>.</summary>
     public static int Write(Span<byte> target, SiblingSet set)
     {
-        target[0] = Format;
+        target[0] = set.IsPlain ? Format : ObjectFormat;
         var length = 1 + ClockCodec.Write(target[1..], set.Context);
         length += ClockCodec.WriteVarint(target[length..], (ulong)set.Count);
         foreach (var sibling in set.Siblings)
             length += Write(target[length..], sibling);
-        return length;
+        return target[0] == Format ? length : length + ObjectCodec.Write(target[length..], set);
     }
 
     /// <summary>
@@ -47,7 +56,7 @@ public static class SiblingSetCodec
     {
         set = null;
         var rest = source.Span;
-        if (rest.IsEmpty || rest[0] != Format)
+        if (rest.IsEmpty || rest[0] is not (Format or ObjectFormat))
             return false;
         rest = rest[1..];
         if (!ClockCodec.TryReadVector(ref rest, out var context) || !ClockCodec.TryReadVarint(ref rest, out var count)
@@ -62,10 +71,13 @@ public static class SiblingSetCodec
             siblings.Add(sibling);
         }
 
-        if (!rest.IsEmpty || (count == 0 && !context.IsEmpty))
+        if (count == 0 && !context.IsEmpty)
             return false;
-        set = SiblingSet.Of(context, [.. siblings]);
-        return true;
+        if (source.Span[0] == ObjectFormat)
+            set = ObjectCodec.Read(source[^rest.Length..], context, [.. siblings]);
+        else if (rest.IsEmpty)
+            set = SiblingSet.Of(context, [.. siblings]);
+        return set is not null;
     }
 
     private static int Write(Span<byte> target, Sibling sibling)

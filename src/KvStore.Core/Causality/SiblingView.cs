@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 
 namespace KvStore.Core.Causality;
 
@@ -20,9 +21,10 @@ public enum ConflictPolicy : byte
 /// </summary>
 public static class SiblingView
 {
-    /// <summary>The versions to show, sorted by dot. Empty when the key is not there or deleted.</summary>
+    /// <summary>The versions to show, sorted by dot. Empty when the key is not there or deleted. Of an object with cells, its head.</summary>
     public static IReadOnlyList<Sibling> Shown(SiblingSet set, ConflictPolicy policy, long wallMilliseconds)
     {
+        set = ObjectView.Flatten(set);
         var siblings = set.Siblings;
         if (siblings.Length == 1)
             return siblings[0].IsDeadAt(wallMilliseconds) ? [] : [siblings[0]];

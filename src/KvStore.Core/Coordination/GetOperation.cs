@@ -58,6 +58,9 @@ public sealed class GetOperation
     /// <summary>Who answered until now.</summary>
     public OperationTally Tally => new(OwnersAnswered(), StandInsAnswered(), 0, 0, CountOf(State.Failed));
 
+    /// <summary>The states that the outcome is merged of.</summary>
+    public IEnumerable<SiblingSet> States => _answers.Where(known => Uses(known.Answer)).Select(known => known.Answer.Set);
+
     /// <summary>Begins: asks the owners, or answers at once when the quorum cannot be met.</summary>
     public void Start(List<GetEffect> effects)
     {

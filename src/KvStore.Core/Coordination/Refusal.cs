@@ -42,4 +42,7 @@ public enum Refusal : byte
     /// This request was applied here before, as a stand-in, and its copy has been handed on: an owner knows what became of it.
     /// </summary>
     HandedOn = 11,
+
+    /// <summary>The key holds an object with cells, and the write is one that replaces strings only.</summary>
+    WrongType = 12,
 }

@@ -1,5 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 
@@ -16,6 +17,9 @@ public readonly record struct CountedKey(long Bytes, long ExpiresAt)
     /// <summary>A key is there as long as <see cref="SiblingView.Shown"/> shows one of its versions.</summary>
     public static CountedKey Of(Key key, SiblingSet set, ConflictPolicy policy)
     {
+        if (!set.Cells.IsEmpty && ObjectView.HeadOf(set) is { } head)
+            return new CountedKey(key.Length + set.Cells.Bytes, head.ExpiresAt);
+        set = ObjectView.Flatten(set);
         var only = policy == ConflictPolicy.LastWriterWins ? SiblingView.Latest(set) : null;
         CountedKey counted = default;
         foreach (var sibling in set.Siblings)

@@ -1,4 +1,5 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Objects;
 using KvStore.Core.Restoring;
 
 namespace KvStore.Core.Homes;
@@ -12,6 +13,12 @@ public readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes
     /// <summary>Is another after each change: the hash of the stored state, until a command of the turn has changed the key.</summary>
     public ulong Stamp { get; init; }
 
+    /// <summary>Those of a hash, list, set or sorted set, at least one; null for a string.</summary>
+    public Members? Members { get; init; }
+
+    /// <summary>How a string came about in this turn.</summary>
+    public ValueHistory History { get; init; } = ValueHistory.Replaced;
+
     /// <summary>The state that a value was found in, until a command of the turn has changed the key.</summary>
     internal SiblingSet? Stored { get; init; }
 
@@ -20,8 +27,14 @@ public readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes
 
     public static KeyContent Of(SiblingSet state, ConflictPolicy policy, long wallMilliseconds) =>
         SiblingView.LatestShown(state, policy, wallMilliseconds, out _) is { } shown
-            ? new KeyContent(true, shown.Value, shown.ExpiresAt) { Stamp = state.Hash, Stored = state }
-            : new KeyContent { Stamp = state.Hash };
+            ? new KeyContent(true, shown.Value, shown.ExpiresAt)
+            {
+                Stamp = state.Hash,
+                Stored = state,
+                Members = shown.Type == ObjectType.Bytes ? null : Members.Of(shown.Type, state.Cells),
+                History = default,
+            }
+            : new KeyContent { Stamp = state.Hash, History = ValueHistory.Replaced };
 }
 
 /// <summary>A command as a function of what its keys hold. Run once, and on nothing else than the turn's content.</summary>
@@ -29,6 +42,9 @@ public interface IKeyFunction
 {
     /// <summary>Whether it may store a value.</summary>
     bool NeedsRoom => true;
+
+    /// <summary>Whether it never changes anything. Its answer is then not remembered, and a repetition is run.</summary>
+    bool OnlyReads => false;
 
     /// <param name="found">What its keys hold, in the order in which they came with the call.</param>
     /// <param name="made">For what they are to hold; left null where the command writes nothing.</param>

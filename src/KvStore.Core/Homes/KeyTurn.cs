@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
@@ -23,13 +24,14 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
     /// <summary>Bytes of the keys and values that a turn writes: they travel in one message.</summary>
     public const int MostWritten = 16 * 1024 * 1024;
 
-    /// <summary>Bytes of the values that a turn reads.</summary>
+    /// <summary>Bytes of the values, or of the pages, that a turn reads.</summary>
     public const int MostRead = 64 * 1024 * 1024;
 
     private RememberedAnswer[] _answers = [];
     private KeyContent[] _found = [];
     private KeyContent?[] _made = [];
     private long _written;
+    private PageAllowance? _allowance;
 
     public ImmutableArray<TurnKey> Keys { get; } = keys;
 
@@ -38,7 +40,7 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
     public IReadOnlyList<TurnCall> Calls { get; } = calls;
 
     /// <summary>The repeated ones, which other owners may remember.</summary>
-    public ImmutableArray<RequestId> Repeats { get; } = [.. calls.Where(call => call.IsRepeat).Select(call => call.Request)];
+    public ImmutableArray<RequestId> Repeats { get; } = [.. calls.Where(call => call.IsRepeat && !call.Function.OnlyReads).Select(call => call.Request)];
 
     /// <summary>What travels with the change.</summary>
     public ImmutableArray<RememberedAnswer> Answers => ImmutableCollectionsMarshal.AsImmutableArray(_answers);
@@ -62,13 +64,29 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
     /// <summary>Runs the commands on what the replica holds, in the order of <see cref="Keys"/>.</summary>
     internal void Run(ReadOnlySpan<SiblingSet> held, AnswerMemory memory, ReplicaTime time)
     {
-        for (var i = 0; i < Keys.Length; i++) (Keys[i].Content, Keys[i].IsChanged) = (KeyContent.Of(held[i], Bucket.Conflicts, time.WallMilliseconds), false);
+        for (var i = 0; i < Keys.Length; i++)
+            (Keys[i].Content, Keys[i].Cells, Keys[i].IsChanged) = (KeyContent.Of(held[i], Bucket.Conflicts, time.WallMilliseconds), held[i].Cells, false);
+        _allowance = null;
+        foreach (var key in Keys) key.Cells.Pages?.Allowance = _allowance ??= new PageAllowance(MostRead);
+        try
+        {
+            RunCalls(memory, time);
+        }
+        finally
+        {
+            foreach (var key in Keys) key.Cells.Pages?.Allowance = null;
+        }
+    }
+
+    private void RunCalls(AnswerMemory memory, ReplicaTime time)
+    {
         (_answers, _found, _made, _written) = (new RememberedAnswer[Calls.Count], new KeyContent[Keys.Length], new KeyContent?[Keys.Length], 0);
         var ran = 0;
         foreach (var call in Calls)
         {
             memory.Settle(call.Request.Session, call.Settled);
-            if (call.IsRepeat && (Bugs & PlantedHomeBugs.RepeatRuns) == 0) Recall(call, memory, _answers.AsSpan(0, ran), time.Now);
+            if (call.Function.OnlyReads) TryRun(call, time.WallMilliseconds);
+            else if (call.IsRepeat && (Bugs & PlantedHomeBugs.RepeatRuns) == 0) Recall(call, memory, _answers.AsSpan(0, ran), time.Now);
             else if (TryRun(call, time.WallMilliseconds)) _answers[ran++] = new RememberedAnswer(call.Request, AnswerMemory.Kept(call.Answer));
         }
         if (ran < _answers.Length) Array.Resize(ref _answers, ran);
@@ -90,8 +108,7 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
     {
         var places = call.Places;
         for (var i = 0; i < places.Length; i++) (_found[i], _made[i]) = (Keys[places[i]].Content, null);
-        var answer = call.Function.Run(_found.AsSpan(0, places.Length), _made.AsSpan(0, places.Length), wall);
-        if (!TryTakeRoom(call)) return false;
+        if (Decide(call, wall) is not { } answer || !TryTakeRoom(call)) return false;
         for (var i = 0; i < places.Length; i++)
         {
             if (_made[i] is not { } made) continue;
@@ -104,6 +121,21 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
         return true;
     }
 
+    /// <summary>Null where the command has read more pages than the turn had left. Unless it had all of them, it gets another turn.</summary>
+    private ReadOnlyMemory<byte>? Decide(TurnCall call, long wall)
+    {
+        var hasAll = _allowance?.Left == MostRead;
+        try
+        {
+            return call.Function.Run(_found.AsSpan(0, call.Places.Length), _made.AsSpan(0, call.Places.Length), wall);
+        }
+        catch (CellsException unread) when (unread.Problem == CellsProblem.TooMuch)
+        {
+            (call.Result, call.Failure) = (CommandResult.NotDone, hasAll ? CommandFailure.TooMuch : CommandFailure.Unreachable);
+            return default(ReadOnlyMemory<byte>?);
+        }
+    }
+
     /// <summary>A command that only lacks room beside those before it is sent again, and gets another turn.</summary>
     private bool TryTakeRoom(TurnCall call)
     {
@@ -112,12 +144,12 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
         {
             if (_made[i] is not { } made) continue;
             var key = Keys[call.Places[i]];
-            own += key.Name.Key.Length + made.Bytes.Length;
-            if (key.IsChanged) replaced += key.Name.Key.Length + key.Content.Bytes.Length;
+            own += key.BytesOf(made);
+            if (key.IsChanged) replaced += key.BytesOf(key.Content);
         }
         var fits = _written - replaced + own <= MostWritten;
         if (fits) _written += own - replaced;
-        else (call.Result, call.Failure) = (CommandResult.NotDone, own > MostWritten ? CommandFailure.TooMuch : CommandFailure.Unreachable);
+        else (call.Result, call.Failure) = (CommandResult.NotDone, own - replaced > MostWritten ? CommandFailure.TooMuch : CommandFailure.Unreachable);
         return fits;
     }
 

@@ -13,11 +13,14 @@ public static class RingLevel
     /// <summary>Commands travel to their keys, and what becomes of them is remembered there. Buckets have a placement.</summary>
     public const int Commands = 2;
 
+    /// <summary>Keys hold hashes, lists, sets, sorted sets and counters that add up. There are 16 databases.</summary>
+    public const int Objects = 3;
+
     /// <summary>
     /// What this release can do. It rises with the first thing that an earlier release could not read or answer, and whatever that is asks
     /// <see cref="Ring.Level"/> first.
     /// </summary>
-    public const int Highest = Commands;
+    public const int Highest = Objects;
 
     /// <summary>The highest that there may ever be.</summary>
     public const int Most = ushort.MaxValue;

@@ -1,6 +1,8 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Restoring;
 
 namespace KvStore.Core.Replication;
@@ -39,9 +41,12 @@ internal sealed class ClientWrites(ReplicaOptions options)
             return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOn;
         if (time.Now > write.Until)
             return Refusal.Expired;
-        if (!tenure.TryMint(out dot))
+        if ((write.SparesObjects || write.Mode != WriteMode.Overwrite) && ObjectView.HeadOf(held)?.IsDeadAt(time.WallMilliseconds) == false)
+            return Refusal.WrongType;
+        Dot second = default;
+        if (!tenure.TryMint(out dot) || ((write.History.Added is not null || !held.IsPlain) && !tenure.TryMint(out second)))
             return Refusal.NotReady;
-        var refusal = Mint(write, dot, held, time, bugs, out after);
+        var refusal = Mint(write, dot, second, held, time, bugs, out after);
         if (refusal != Refusal.None)
             return refusal;
         _recent.Remember(held, time.Now);
@@ -60,7 +65,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
             if (!tenure.TryMint(out dot))
                 return Refusal.NotReady;
             var (bytes, expiresAt) = key.Values[i];
-            after = after.Update(held.Context, Sibling.OfValue(dot, bytes).With(key.RequestOf(i), NextStamp(time), expiresAt));
+            after = ObjectWrites.Replace(after, held.Context, Sibling.OfValue(dot, bytes).With(key.RequestOf(i), NextStamp(time), expiresAt));
         }
 
         return Refusal.None;
@@ -76,7 +81,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
         return true;
     }
 
-    private Refusal Mint(WriteRequest write, Dot dot, SiblingSet held, ReplicaTime time, PlantedBugs bugs, out SiblingSet after)
+    private Refusal Mint(WriteRequest write, Dot dot, Dot second, SiblingSet held, ReplicaTime time, PlantedBugs bugs, out SiblingSet after)
     {
         after = held;
         var context = write.Context.Seen;
@@ -87,18 +92,25 @@ internal sealed class ClientWrites(ReplicaOptions options)
         _clock.Observe(CausalContext.Of(held).Latest, time.WallMilliseconds);
         _clock.Observe(write.Context.Latest, time.WallMilliseconds);
         var stamp = NextStamp(time);
+        if (write.Members is { } members)
+        {
+            after = ObjectWrites.Write(held, members, write.ExpiresAt, new CellWrite(dot, stamp));
+            return Refusal.None;
+        }
+
         if (write.Mode == WriteMode.Overwrite || write.Policy == ConflictPolicy.LastWriterWins)
             context = context.Join(held.Context);
         var version = (write.IsDelete ? Sibling.Tombstone(dot) : Sibling.OfValue(dot, write.Value))
             .With(write.Request, stamp, write.IsDelete ? 0 : write.ExpiresAt);
-        after = held.Update(context, version);
+        after = (write.History == ValueHistory.Replaced ? null : ObjectWrites.Count(held, version, write.History, second))
+            ?? ObjectWrites.Put(held, context, version, second);
         return Limit(held, after);
     }
 
     /// <summary>A write that makes an object smaller is never refused, however large it still is.</summary>
     private Refusal Limit(SiblingSet held, SiblingSet after)
     {
-        if (after.Count > options.MaxSiblings && after.Count > held.Count)
+        if (after.HeadCount > options.MaxSiblings && after.HeadCount > held.HeadCount)
             return Refusal.TooManySiblings;
         var isLarger = after.ValueBytes() > held.ValueBytes();
         return isLarger && after.ValueBytes() > options.MaxObjectBytes ? Refusal.TooLarge : Refusal.None;

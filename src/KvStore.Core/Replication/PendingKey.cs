@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
 
@@ -15,12 +16,14 @@ internal enum CallKind : byte
     Drop,
     Reap,
     Forget,
+    Discard,
 }
 
 /// <summary>One call that waits for its key. <see cref="Result"/> is filled in when it is applied.</summary>
 internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
 {
     private int _firstIn;
+    private List<SiblingSet>? _fetched;
 
     public CallId Id { get; } = id;
 
@@ -61,7 +64,28 @@ internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
     /// <summary>The states to merge into them.</summary>
     public ImmutableArray<KeyState> States { get; init; } = [];
 
-    /// <summary>Whether nothing is before it at any of its <see cref="Keys"/>. Where that is so it stays so.</summary>
+    /// <summary>Whether it has waited for a fetch for a while.</summary>
+    public bool HasWaited { get; set; }
+
+    /// <summary>The states that it brings for one of its keys, by their number; null after the last.</summary>
+    public SiblingSet? StateAt(int place, int number) => Turn?.Keys[place].Readings is { } readings ? readings.ElementAtOrDefault(number)
+        : number > 0 ? null
+        : States.IsEmpty ? Set : States[place].Set;
+
+    public bool Brings(PendingKey key, SiblingSet state)
+    {
+        var place = Keys is null ? 0 : Array.IndexOf(Keys, key);
+        return Turn?.Keys[place].Readings.Contains(state) ?? StateAt(place, 0) == state;
+    }
+
+    public bool HasFetched(SiblingSet state) => _fetched?.Contains(state) == true;
+
+    public void OnFetched(SiblingSet state) => (_fetched ??= []).Add(state);
+
+    /// <summary>One of its keys is busy again.</summary>
+    public void WaitAgain() => _firstIn = 0;
+
+    /// <summary>Whether nothing is before it at any of its <see cref="Keys"/>. Where that is so it stays so, until it has to wait again.</summary>
     public bool IsFirstEverywhere()
     {
         while (_firstIn < Keys!.Length && Keys[_firstIn].IsFree && Keys[_firstIn].Waiting[0] == this)
@@ -84,8 +108,10 @@ internal sealed class PendingKey(BucketKey key)
     /// <summary>What is being written; null when nothing is.</summary>
     public SiblingSet? Storing { get; set; }
 
-    /// <summary>Whether it is neither being read nor written.</summary>
-    public bool IsFree => Held is not null && Storing is null;
+    public CellFetch? Fetch { get; set; }
+
+    /// <summary>Whether it is not being read, written or fetched.</summary>
+    public bool IsFree => Held is not null && Storing is null && Fetch is null;
 
     /// <summary>The other keys of the write under way.</summary>
     public PendingKey[] StoredWith { get; set; } = [];

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
 
@@ -44,15 +45,42 @@ public sealed partial class Replica
         }
 
         var keys = call.Keys!;
+        for (var i = 0; i < keys.Length; i++)
+        {
+            if (Lacks(call, i, keys[i].Held!) is not { } lacking)
+                continue;
+            call.WaitAgain();
+            BeginFetch(keys[i], lacking, time, effects);
+            return;
+        }
+
         var (next, lastMinted) = (Array.ConvertAll(keys, static key => key.Held!), _tenure.LastMinted);
         foreach (var key in keys)
             key.Waiting.RemoveAt(0);
-        for (var i = 0; i < call.States.Length; i++)
-            next[i] = Receive(keys[i].Key, next[i], call.States[i].Set, SeenEvents.None, time);
-        if (call.Turn is null || Run(call, next, time, effects))
+        if (TryApplyTogether(call, next, time, effects))
             StoreTogether(call, next, lastMinted, time, effects);
         _tenure.Extend(effects);
         GoOn(keys, time, effects);
+    }
+
+    private bool TryApplyTogether(PendingCall call, SiblingSet[] next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        if (call.Kind == CallKind.Discard && next[0].Cells.IsLarge)
+        {
+            OnDamageFound(call.Keys![0].Key, effects);
+            next[0] = SiblingSet.Empty;
+        }
+
+        try
+        {
+            for (var i = 0; i < call.States.Length; i++)
+                next[i] = Receive(call.Keys![i].Key, next[i], call.States[i].Set, SeenEvents.None, time);
+            return call.Turn is null || Run(call, next, time, effects);
+        }
+        catch (CellsException unread)
+        {
+            return RefuseUnread(call, unread, effects);
+        }
     }
 
     /// <summary>The last key that is stored stands for all: it has the call, and its store is the one that is answered.</summary>

@@ -30,8 +30,8 @@ public sealed partial class Replica
         var turn = call.Turn!;
         for (var i = 0; i < next.Length; i++)
         {
-            if (!turn.Keys[i].Reading.IsEmpty)
-                next[i] = Receive(turn.Keys[i].Name, next[i], turn.Keys[i].Reading, SeenEvents.None, time);
+            foreach (var reading in turn.Keys[i].Readings)
+                next[i] = Receive(turn.Keys[i].Name, next[i], reading, SeenEvents.None, time);
         }
 
         turn.Run(next, Answers, time);

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 
 namespace KvStore.Core.Replication;
@@ -247,7 +249,7 @@ public sealed partial class Replica
             result = LoadResult.Absent;
         if (result.Set is { } set)
         {
-            pending.Held = set;
+            pending.Held = Opened(key, set);
             Apply(pending, time, effects);
         }
         else
@@ -375,12 +377,15 @@ public sealed partial class Replica
         var next = held;
         var lastMinted = _tenure.LastMinted;
         var (parked, taken) = (0, 0);
+        LargeMerge? lacking = null;
         for (; taken < pending.Waiting.Count && pending.Waiting[taken].Keys is null; taken++)
         {
             var call = pending.Waiting[taken];
             if (call.Kind == CallKind.Coordinate && _tenure.Current is null)
                 pending.Waiting[parked++] = call;
-            else if (ApplyOne(pending, call, ref next, time, effects))
+            else if ((lacking = Lacks(call, 0, next)) is not null)
+                break;
+            else if (TryApply(pending, call, ref next, time, effects))
                 pending.InFlight.Add(call);
         }
 
@@ -392,7 +397,9 @@ public sealed partial class Replica
         else
             AcknowledgeUnchanged(pending, time, effects);
         _tenure.Extend(effects);
-        if (pending.Waiting is [{ Keys: not null } together, ..])
+        if (lacking is { } merge && pending.IsFree)
+            BeginFetch(pending, merge, time, effects);
+        else if (pending.Waiting is [{ Keys: not null } together, ..])
             ApplyTogether(together, time, effects);
     }
 
@@ -419,11 +426,19 @@ public sealed partial class Replica
                 return true;
             case CallKind.Reap or CallKind.Forget:
                 if (next.Hash == call.Hash && (call.Kind == CallKind.Forget || CanReap(next, time)))
-                    next = SiblingSet.Empty;
+                    next = next.IsPlain || call.Kind == CallKind.Forget ? SiblingSet.Empty : EndObject(next, effects);
                 return true;
             default:
                 throw new InvariantViolationException($"No such call: {call.Kind}.");
         }
+    }
+
+    /// <summary>Without a dot it stays, and the next round finds it again.</summary>
+    private SiblingSet EndObject(SiblingSet dead, List<ReplicaEffect> effects)
+    {
+        if (_tenure.Current is null)
+            _tenure.Ask(effects);
+        return _tenure.TryMint(out var dot) ? ObjectWrites.End(dead, dot) : dead;
     }
 
     private SiblingSet Receive(BucketKey key, SiblingSet held, SiblingSet arriving, SeenEvents seenBySender, ReplicaTime time)
@@ -431,9 +446,8 @@ public sealed partial class Replica
         _writes.Observe(held, arriving, time);
         if ((Bugs & PlantedBugs.MergeKeepsArriving) != 0)
             return arriving;
-        var vouches = Role == ReplicaRole.Primary && (Bugs & PlantedBugs.LateArrivalsAccepted) == 0;
-        var merged = SiblingSet.Sync(held, arriving, vouches ? Seen : SeenEvents.None, seenBySender);
-        if (merged.Count > 1)
+        var merged = MergeOf(held, arriving, seenBySender).Result();
+        if (merged.HeadCount > 1)
             Answers.Doubted.Add(key, time.Now);
         return merged;
     }
@@ -465,10 +479,11 @@ public sealed partial class Replica
 
     private ReplicaEffect.Store StoreOf(StoreTicket ticket, PendingKey pending, SiblingSet next, IReadOnlyList<NodeId> standsFor)
     {
-        pending.Storing = next;
         var before = _damaged.Remove(pending.Key) ? null : pending.Held;
+        var pages = Settle(pending, ref next, wasDamaged: before is null);
+        pending.Storing = next;
         _tree.Update(pending.Key, pending.Held!.Hash, next.Hash);
-        return new ReplicaEffect.Store(ticket, pending.Key, next, standsFor) { Before = before };
+        return new ReplicaEffect.Store(ticket, pending.Key, next, standsFor) { Before = before, Pages = pages };
     }
 
     private void AcknowledgeUnchanged(PendingKey pending, ReplicaTime time, List<ReplicaEffect> effects)
@@ -526,7 +541,7 @@ public sealed partial class Replica
     private void RemoveRemains(List<ReplicaEffect> effects)
     {
         foreach (var key in _damaged.Where(key => !_pending.ContainsKey(key)).Order())
-            effects.Add(new ReplicaEffect.Store(new StoreTicket(++_lastTicket), key, SiblingSet.Empty, []));
+            effects.Add(new ReplicaEffect.Store(new StoreTicket(++_lastTicket), key, SiblingSet.Empty, []) { Pages = PageBatch.DeletingBeyond(CellMap.None) });
         _damaged.Clear();
     }
 

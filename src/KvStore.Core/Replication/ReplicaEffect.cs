@@ -1,5 +1,6 @@
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 
@@ -32,7 +33,19 @@ public abstract record ReplicaEffect
 
         /// <summary>The state whose place it takes; null where that could not be read.</summary>
         public SiblingSet? Before { get; init; }
+
+        /// <summary>What happens to the pages of a large object, in the same batch.</summary>
+        public PageBatch? Pages { get; init; }
     }
+
+    /// <summary>Drive this fetch; answer with OnFetched or OnFetchFailed, and with OnFetchSlow now and then until then.</summary>
+    public sealed record Fetch(CellFetch Cells) : ReplicaEffect;
+
+    /// <summary>Change pages that no record leads to, in order with the stores. Nobody waits for it.</summary>
+    public sealed record WritePages(BucketKey Key, PageBatch Pages) : ReplicaEffect;
+
+    /// <summary>A page of a large object is missing or damaged. Answer with OnPageLost where the object has another copy.</summary>
+    public sealed record PageLost(BucketKey Key) : ReplicaEffect;
 
     /// <summary>Write what the replica keeps beside the data, in order with the stores. Nobody waits for it.</summary>
     public sealed record SaveMeta(ReplicaMeta Meta) : ReplicaEffect;

@@ -12,6 +12,12 @@ public sealed record ReplicaOptions
     /// </summary>
     public long MaxObjectBytes { get; init; } = 6 << 20;
 
+    /// <summary>The most bytes of cells in a key's record. A larger object lies in pages.</summary>
+    public int SmallObjectBytes { get; init; } = 16 << 10;
+
+    /// <summary>The most bytes of a large object that a stand-in fetches in order to keep a change of it.</summary>
+    public long MaxStandInBytes { get; init; } = 8 << 20;
+
     /// <summary>The most requests under way; more are answered <c>Busy</c>.</summary>
     public int MaxPending { get; init; } = 10_000;
 

@@ -1,5 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Restoring;
 
 namespace KvStore.Core.Replication;
@@ -48,4 +49,13 @@ public sealed record WriteRequest
 
     /// <summary>Siblings from a backup, which are written instead of <see cref="Value"/> and supersede all that is held.</summary>
     internal RestoredKey? Restored { get; init; }
+
+    /// <summary>Whether it is refused where the key holds an object with cells. A write that is no <see cref="WriteMode.Overwrite"/> always is.</summary>
+    public bool SparesObjects { get; init; }
+
+    /// <summary>Of a turn: the object that is written instead of <see cref="Value"/>.</summary>
+    internal Members? Members { get; init; }
+
+    /// <summary>Of a turn: how the value came about.</summary>
+    internal ValueHistory History { get; init; } = ValueHistory.Replaced;
 }

@@ -1,22 +1,40 @@
 using KvStore.Commands;
 using KvStore.Core.Homes;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>A command as the turn of its keys runs it.</summary>
-internal sealed class CommandFunction(SentCommand command, ulong random, int maxValueBytes, Func<TimeSpan> clock) : IKeyFunction
+internal sealed class CommandFunction(SentCommand command, ulong random, int maxValueBytes, Func<TimeSpan> clock, int level) : IKeyFunction
 {
     public bool NeedsRoom => command.Command.NeedsRoom;
+
+    public bool OnlyReads => command.Command is KeyCommand { Access: Access.Reads } or JointCommand { Access: Access.Reads };
 
     public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds)
     {
         var keys = new Held?[found.Length];
-        for (var i = 0; i < keys.Length; i++) keys[i] = new Held(found[i].Exists, found[i].Bytes, found[i].ExpiresAt) { Stamp = found[i].Stamp };
-        var answer = command.Run(keys, new Circumstances(wallMilliseconds, random, maxValueBytes, clock));
+        for (var i = 0; i < keys.Length; i++) keys[i] = HeldOf(found[i]);
+        var answer = command.Run(keys, new Circumstances(wallMilliseconds, random, maxValueBytes, clock) { Level = level });
         for (var i = 0; i < keys.Length; i++)
         {
-            if (keys[i] is { } after) made[i] = new KeyContent(after.Exists, after.Bytes, after.ExpiresAt);
+            if (keys[i] is { } after) made[i] = ContentOf(after);
         }
         return answer;
     }
+
+    private static Held HeldOf(in KeyContent found) => new(found.Exists, found.Bytes, found.ExpiresAt)
+    {
+        Stamp = found.Stamp,
+        Type = found.Members?.Type ?? ObjectType.Bytes,
+        Members = found.Members,
+        History = found.History,
+    };
+
+    private KeyContent ContentOf(in Held after) => new(after.Exists, after.Bytes, after.ExpiresAt)
+    {
+        Members = after.Members,
+        History = level >= RingLevel.Objects ? after.History : ValueHistory.Replaced,
+    };
 }

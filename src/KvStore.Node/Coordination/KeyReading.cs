@@ -113,7 +113,7 @@ internal sealed class KeyReading(RequestContext context, PreferenceList plan, Qu
             Start();
             return;
         }
-        key.Reading = outcome.State;
+        key.Readings = outcome.State.Cells.IsLarge ? [.. _get.States] : outcome.State.IsEmpty ? [] : [outcome.State];
         Outcome = outcome.Result;
     }
 }

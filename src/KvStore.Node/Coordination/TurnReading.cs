@@ -55,7 +55,7 @@ internal sealed class TurnReading(RequestContext context, PreferenceList plan, Q
         reading.Stop();
         _open.Remove(place);
         if (reading.Plan.Epoch > Plan.Epoch) Plan = reading.Plan;
-        _bytes += turn.Keys[place].Reading.ValueBytes();
+        foreach (var state in turn.Keys[place].Readings) _bytes += state.ValueBytes();
         if (outcome != GetResult.Done) Outcome = CommandFailure.TooFewOwners;
         else if (_bytes > KeyTurn.MostRead) Outcome = CommandFailure.TooMuch;
     }

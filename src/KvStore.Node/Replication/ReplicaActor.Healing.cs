@@ -79,7 +79,8 @@ public sealed partial class ReplicaActor
 
     private void OnAnswered(Tagged answer)
     {
-        if (_asked.Remove(answer.Tag, out var done)) IfOpen(() => done(answer.Answer));
+        if (answer.Tag < 0) IfOpen(() => _fetches.OnAnswer(answer));
+        else if (_asked.Remove(answer.Tag, out var done)) IfOpen(() => done(answer.Answer));
     }
 
     /// <summary>A call that an exchange, a reap round or a retirement made; true when this was one.</summary>

@@ -30,6 +30,7 @@ public sealed partial class ReplicaActor
         {
             _deletion = new Deletion(ring, gone);
             _exchanges.EndAll();
+            EndFetches();
         }
         else RaiseFence(ring);
         Perform();

@@ -59,6 +59,8 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         _exchanges = new ReplicaExchanges(new Host(this), context.Settings.AntiEntropy);
         _reaping = new ReplicaReaping(new Host(this), context.Settings.AntiEntropy);
         _retirement = new ReplicaRetirement(new Host(this), context.Settings.AntiEntropy);
+        _fetches = new ReplicaFetches(new Host(this), context, Self, WritePages);
+        _sources = new CellSources(new Host(this), context.Disk.Store);
         Receive<MintReplica>(OnMint);
         Receive<RunTurn>(OnTurn);
         Receive<ReplicaProtocol.StoreReplica>(OnStore);
@@ -74,6 +76,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         Receive<FollowRing>(_ => WhenOpen(Follow));
         Receive<ReplicaProtocol.CountReplica>(OnCount);
         Receive<CountMessage>(_counts.Handle);
+        Receive<ReplicaProtocol.AskCells>(OnAskedCells);
         TakePartInMoves();
         ReceiveHealing();
     }
@@ -89,6 +92,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     {
         _exchanges.OnStopped();
         _reaping.OnStopped();
+        _sources.ReleaseAll();
         base.PostStop();
     }
 
@@ -98,6 +102,8 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         _deletion = null;
         _whenStored.Clear();
         _listings.Clear();
+        _fetches.Forget();
+        _sources.ReleaseAll();
         _reaping.OnStorageLost();
         _counts.OnOpening();
         _disk.Open();
@@ -126,7 +132,8 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     {
         var unbroken = opened.Meta is not null && _context.Disk.TakesOver(_partition);
         var tree = ReplicaDisk.TreeOf(opened.Tree, unbroken);
-        _replica = new Replica(_partition, meta, unbroken, tree, _context.Options) { Bugs = _context.Bugs };
+        var pages = new StoredPages(_context.Disk.Store, _context.Self, _partition);
+        _replica = new Replica(_partition, meta, unbroken, tree, _context.Options) { Bugs = _context.Bugs, Pages = pages };
         if (!unbroken) _lastTenure = meta.Tenure;
         _replica.Start(_effects);
     }
@@ -194,7 +201,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     {
         foreach (var sibling in set.Siblings)
         {
-            if (!sibling.IsTombstone) return false;
+            if (!sibling.IsTombstone && !sibling.IsTotal) return false;
         }
         return true;
     }
@@ -287,7 +294,8 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
             Context.Stop(Self);
             return;
         }
-        CloseWhenIdle();
+        EndFetches();
+        Perform();
     }
 
     private void CloseWhenIdle()
@@ -328,6 +336,15 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
                 _disk.Store(store, _replica!.AwaitsLogged(store.Ticket), Now.WallMilliseconds);
                 _reaping.OnStored(store.Key, store.Set);
                 break;
+            case ReplicaEffect.Fetch fetch:
+                OnFetch(fetch.Cells);
+                break;
+            case ReplicaEffect.WritePages write:
+                _disk.Write(write.Key, write.Pages);
+                break;
+            case ReplicaEffect.PageLost lost:
+                OnPageLost(lost.Key);
+                break;
             case ReplicaEffect.SaveMeta save:
                 _disk.SaveMeta(save.Meta);
                 break;
@@ -357,7 +374,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
             case ReplicaEffect.Damaged damaged:
                 _counts.Forget();
                 StorageMetrics.CountDamage();
-                _log.Error("The key {Key} in {Partition} cannot be read. The copies on other nodes replace it", _partition, damaged.Key);
+                _log.Error("The key {Key} in {Partition} cannot be read. The copies on other nodes replace it", damaged.Key, _partition);
                 break;
             case ReplicaEffect.Fenced fenced:
                 Answer(fenced.Call, new ReplicaProtocol.ReplicaFenced(_context.Self, _partition, fenced.Epoch));

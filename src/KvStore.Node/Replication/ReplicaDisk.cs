@@ -3,6 +3,7 @@ using KvStore.Core;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
@@ -89,6 +90,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         ReadOnlyMemory<byte>? bytes = null;
         if (!store.Set.IsEmpty) bytes = BytesOf(store.Set);
         _batch.Add(new StorageProtocol.DataWrite(DataKeys.State(partition, store.Key), bytes));
+        if (store.Pages is { } pages) _batch.AddRange(WritesOf(store.Key, pages));
         for (var i = 0; i < store.StandsFor.Count; i++)
         {
             var hint = new HintRecord(wallMilliseconds, bytes?.Length ?? 0, Counts: true).ToBytes();
@@ -104,6 +106,14 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     /// <summary>The same for any other record.</summary>
     public void Write(StorageProtocol.DataWrite record) => Send(--_lastTag, [record], synced: false);
+
+    /// <summary>Writes pages in order with the stores; returns the tag of the Committed that follows.</summary>
+    public long Write(BucketKey name, PageBatch pages)
+    {
+        // Storage answers no empty batch, and there is never a page 0.
+        Send(--_lastTag, [.. WritesOf(name, pages).DefaultIfEmpty(new StorageProtocol.DataWrite(DataKeys.Page(partition, name, 0), Value: null))], synced: false);
+        return _lastTag;
+    }
 
     /// <summary>The tag of the last <see cref="SaveMeta"/>.</summary>
     public long LastMeta { get; private set; }
@@ -163,8 +173,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     public void DeleteBuckets(GoneBuckets gone)
     {
         var ranges = gone.AllButThese
-            ? DataKeys.StatesOfOthers(partition, gone.Names)
-            : gone.Names.Select(bucket => DataKeys.StatesOf(partition, bucket));
+            ? DataKeys.StatesOfOthers(partition, gone.Names).Concat(DataKeys.PagesOfOthers(partition, gone.Names))
+            : gone.Names.SelectMany(bucket => new[] { DataKeys.StatesOf(partition, bucket), DataKeys.PagesOf(partition, bucket) });
         Send(
             DeletingTag = --_lastTag, [.. ranges.Select(range => new StorageProtocol.DataWrite(range.Begin, Value: null, range.End))],
             synced: true);
@@ -182,6 +192,12 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         }
         _promised.Clear();
         Send(ClosingTag = --_lastTag, [MetaRecord(replica.Meta), new StorageProtocol.DataWrite(DataKeys.Tree(partition), tree)], synced: true);
+    }
+
+    private IEnumerable<StorageProtocol.DataWrite> WritesOf(BucketKey name, PageBatch pages)
+    {
+        if (pages.DeletesFrom is { } first) yield return new(DataKeys.Page(partition, name, first), Value: null, DataKeys.Page(partition, name, long.MaxValue));
+        foreach (var (page, bytes) in pages.Pages) yield return new(DataKeys.Page(partition, name, page), bytes is null ? default(ReadOnlyMemory<byte>?) : bytes);
     }
 
     private static ReadOnlyMemory<byte> BytesOf(SiblingSet set)

@@ -20,7 +20,8 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
     /// </summary>
     public async Task<Outcome<Answer>> Run(BucketKey key, KeyCommand command, Invocation invocation, CancellationToken cancelled)
     {
-        if (command.Access == Access.Updates && ring().Level >= RingLevel.Commands) return Problems.OfCommand(await gateway.Run(key, invocation, cancelled));
+        if ((command.Access == Access.Updates || command.ReadsMembers) && ring().Level >= RingLevel.Commands)
+            return Problems.OfCommand(await gateway.Run(key, invocation, cancelled));
         ClientProtocol.GetDone? found = null;
         if (command.Access != Access.Writes)
         {

@@ -35,7 +35,7 @@ public sealed class KeyTurnSpec
     public void What_other_owners_hold_is_merged_before_the_commands_run()
     {
         var elsewhere = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Dot(B, 1), new byte[] { 41 }));
-        var turn = new KeyTurn([new(SomeKey) { Reading = elsewhere }], Bucket, Calls(1));
+        var turn = new KeyTurn([new(SomeKey) { Readings = [elsewhere] }], Bucket, Calls(1));
         Run(Ready(A), turn);
         Assert.Equal(42, turn.Calls[0].Answer.Span[0]);
         Assert.Single(Minted().Siblings.ToArray());

@@ -1,0 +1,57 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Cells;
+
+/// <summary>A name inside an object, with its latest version. Versions that were written without knowing of it follow, each earlier than the last.</summary>
+public sealed class Cell(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> value, CellWrite write, Cell? earlier = null)
+{
+    /// <summary>What a version counts for beside its name and value, in bytes.</summary>
+    public const int Overhead = 16;
+
+    public ReadOnlyMemory<byte> Name { get; } = name;
+
+    public ReadOnlyMemory<byte> Value { get; } = value;
+
+    public CellWrite Write { get; } = write;
+
+    public Cell? Earlier { get; } = earlier;
+
+    /// <summary>Of all versions.</summary>
+    public long Bytes { get; } = Overhead + name.Length + value.Length + (earlier?.Bytes ?? 0);
+
+    /// <summary>Of the name and the dots. Those of many cells are added, so the sum of a range does not depend on how it is split into pages.</summary>
+    public ulong Hash { get; } = write == CellWrite.None ? 0 : unchecked(Mix64.Fold(write.Hash, StableHash.Of(name.Span)) + (earlier?.Hash ?? 0));
+
+    /// <summary>
+    /// What two sides hold under one name, merged: a version stays unless the other side knows its write and does not have it. Null for nothing, and
+    /// <paramref name="ours"/> itself where that is the result.
+    /// </summary>
+    public static Cell? Merge(Cell? ours, in Knowledge weKnow, Cell? theirs, in Knowledge theyKnow)
+    {
+        if (ours is null && theirs is null) return null;
+        if (ours is not null && ours.Write.Dot == theirs?.Write.Dot) return ours.Before(Merge(ours.Earlier, weKnow, theirs.Earlier, theyKnow));
+        if (ours is not null && (theirs is null || ours.Write.IsAfter(theirs.Write)))
+            return ours.UnlessKnown(theyKnow, Merge(ours.Earlier, weKnow, theirs, theyKnow));
+        return theirs!.UnlessKnown(weKnow, Merge(ours, weKnow, theirs.Earlier, theyKnow));
+    }
+
+    /// <summary>Walks two sequences that are sorted by name side by side.</summary>
+    public static IEnumerable<(Cell? Ours, Cell? Theirs)> Pair(IEnumerable<Cell> ours, IEnumerable<Cell> theirs)
+    {
+        using var left = ours.GetEnumerator();
+        using var right = theirs.GetEnumerator();
+        var (hasLeft, hasRight) = (left.MoveNext(), right.MoveNext());
+        while (hasLeft || hasRight)
+        {
+            var order = !hasLeft ? 1 : !hasRight ? -1 : left.Current.Name.Span.SequenceCompareTo(right.Current.Name.Span);
+            yield return (order <= 0 ? left.Current : null, order >= 0 ? right.Current : null);
+            if (order <= 0) hasLeft = left.MoveNext();
+            if (order >= 0) hasRight = right.MoveNext();
+        }
+    }
+
+    private Cell? UnlessKnown(in Knowledge other, Cell? rest) => other.Covers(Write.Dot) ? rest : Before(rest);
+
+    private Cell Before(Cell? rest) => rest == Earlier ? this : new Cell(Name, Value, Write, rest);
+}

@@ -1,0 +1,108 @@
+using System.Collections.Immutable;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
+namespace KvStore.Core.Cells;
+
+/// <summary>
+/// Merges another replica's state of a large object into the own one, at the cost of what differs: it compares sums of ranges, and asks for the cells of
+/// those that differ. Its driver calls <see cref="Next"/>, does what that says, and calls again. The key takes no change meanwhile. Not thread-safe.
+/// <para>Invariants: (1) all answers are of one state of the holder; (2) what is merged gathers in pages that no record leads to, and counts only with the
+/// clock, at the end; (3) a step's time and memory do not grow with the object.</para>
+/// </summary>
+public sealed class CellFetch
+{
+    /// <summary>What a piece counts for by itself, in bytes: it changes a page or two.</summary>
+    private const int PieceBytes = 512;
+
+    private readonly IPageStore _store;
+    private readonly long _stepBytes;
+    private readonly Stack<CellRange> _toAsk = [];
+    private readonly Stack<(CellRange Range, ArraySegment<Cell> Cells)> _toMerge = [];
+    private LargeMerge _merge;
+    private CellMap _cells;
+    private ulong _sourceHash;
+    private long _unwritten;
+
+    internal CellFetch(BucketKey key, LargeMerge merge, IPageStore store, long stepBytes)
+    {
+        (Key, Cause, _merge, _cells, _store, _stepBytes) = (key, merge.Arriving, merge, merge.Held.Cells, store, stepBytes);
+        if (!Cause.Cells.IsLarge) TakeWhole();
+        else foreach (var type in ObjectTypes.WithCells) _toAsk.Push(new CellRange(type));
+    }
+
+    public BucketKey Key { get; }
+
+    /// <summary>The state that could not be merged at once.</summary>
+    internal SiblingSet Cause { get; }
+
+    internal bool HasPagesAside { get; private set; }
+
+    /// <summary>What the replica is to hold, when it is done.</summary>
+    internal SiblingSet Result => _merge.With(_cells);
+
+    /// <summary>Whether the holder still had all that its outline stood for.</summary>
+    internal bool HasCause => _merge.Arriving.Context.Covers(Cause.Context);
+
+    /// <exception cref="CellsException">An own page can't be read.</exception>
+    public FetchStep Next()
+    {
+        while (_unwritten < _stepBytes && _toMerge.TryPop(out var piece)) Merge(piece.Range, piece.Cells);
+        if (_toMerge.Count == 0 && _toAsk.Count == 0) return new FetchStep.Done();
+        if (_unwritten >= _stepBytes) return PutAside();
+        var questions = new List<CellQuestion>();
+        for (var bytes = 0; questions.Count < CellSource.MostQuestions && bytes < CellSource.MessageBytes && _toAsk.TryPop(out var range);)
+        {
+            questions.Add(new CellQuestion(range, range.In(_cells).Count));
+            bytes += range.From.Length + range.To.Length;
+        }
+        return new FetchStep.Ask(Cause.Cells.Holder, _sourceHash, [.. questions]);
+    }
+
+    /// <summary>The holder has answered from this state. False where that is not the state of its first answer: the fetch has failed.</summary>
+    /// <exception cref="CellsException">An own page can't be read.</exception>
+    public bool OnAnswer(SiblingSet state, ImmutableArray<CellPiece> pieces)
+    {
+        if (state.IsEmpty || (_sourceHash != 0 && _sourceHash != state.Hash)) return false;
+        (_sourceHash, _merge) = (state.Hash, _merge with { Arriving = state });
+        if (!state.Cells.IsLarge) TakeWhole();
+        foreach (var (range, sum, cells) in pieces.Reverse())
+        {
+            if (range.In(_cells).Sum == sum) continue;
+            if (cells is null) _toAsk.Push(range);
+            else _toMerge.Push((range, cells));
+        }
+        return true;
+    }
+
+    private void TakeWhole()
+    {
+        _toAsk.Clear();
+        foreach (var type in ObjectTypes.WithCells) _toMerge.Push((new CellRange(type), _merge.Arriving.Cells.All(type).ToArray()));
+    }
+
+    private void Merge(CellRange range, ArraySegment<Cell> cells)
+    {
+        foreach (var (ours, theirs) in Cell.Pair(range.Of(_cells), cells))
+        {
+            if (_unwritten >= _stepBytes)
+            {
+                _toMerge.Push((range with { From = (ours ?? theirs)!.Name }, cells));
+                return;
+            }
+            _cells = _cells.Replace(range.Type, ours, Cell.Merge(ours, _merge.WeKnow, theirs, _merge.TheyKnow));
+            _unwritten += Math.Max(ours?.Bytes ?? 0, theirs?.Bytes ?? 0);
+            if (theirs is not null) cells = cells[1..];
+        }
+        _unwritten += PieceBytes;
+    }
+
+    private FetchStep.Write PutAside()
+    {
+        // A fetch that a crash has ended may have left some.
+        var pages = HasPagesAside ? new PageBatch() : PageBatch.DeletingBeyond(_merge.Held.Cells);
+        (_cells, _unwritten, HasPagesAside) = (pages.PutAside(_merge.Held.Cells, _cells, _store.Holder).On(_store, Key), 0, true);
+        return new FetchStep.Write(pages);
+    }
+}

@@ -1,0 +1,128 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
+namespace KvStore.Core.Cells;
+
+/// <summary>
+/// All cells of an object, by type and name. After a split there may be some of several types. Immutable.
+/// <para>A small map is whole in memory, and is shared freely. A large one lies in pages at its <see cref="Holder"/>, and is read by whoever has opened it
+/// (<see cref="On"/>). To anybody else it is an outline: numbers and a sum.</para>
+/// </summary>
+public sealed class CellMap
+{
+    /// <summary>The place of the order by score among the roots. Strings have no cells, so theirs is free.</summary>
+    internal const int Scores = (int)ObjectType.Bytes;
+
+    internal const int Trees = (int)ObjectType.SortedSet + 1;
+
+    public static readonly CellMap None = new([null, CellNode.Empty, CellNode.Empty, CellNode.Empty, CellNode.Empty], bytes: 0);
+
+    private readonly CellNode?[] _roots;
+
+    internal CellMap(CellNode?[] roots, long bytes, PageBook? book = null, PageReader? pages = null)
+    {
+        (_roots, Bytes, Book, Pages) = (roots, bytes, book, pages);
+        foreach (var root in roots.AsSpan(1)) Sum = unchecked(Sum + root!.Sum);
+    }
+
+    /// <summary>Of all versions, each with <see cref="Cell.Overhead"/>.</summary>
+    public long Bytes { get; }
+
+    /// <summary>Of the hashes of all cells.</summary>
+    public ulong Sum { get; }
+
+    public bool IsEmpty => Bytes == 0;
+
+    public bool IsLarge => Book is not null;
+
+    /// <summary>The node that has the pages of a large one.</summary>
+    public NodeId Holder => Book?.Holder ?? NodeId.None;
+
+    /// <summary>Where an outline travels from a turn: what the turn has changed.</summary>
+    public CellChange? Change { get; private init; }
+
+    internal PageBook? Book { get; }
+
+    internal PageReader? Pages { get; }
+
+    /// <summary>The members of a sorted set under <see cref="Score.Key"/>. Each replica derives it; it is neither sent nor hashed.</summary>
+    internal CellTree ByScore => new(RootAt(Scores), Pages);
+
+    public long CountOf(ObjectType type) => _roots[(int)type]!.Count;
+
+    public Cell? Find(ObjectType type, ReadOnlySpan<byte> name) => TreeOf(type).Find(name);
+
+    /// <summary>In the order of their names, read as they are asked for.</summary>
+    public IEnumerable<Cell> All(ObjectType type) => TreeOf(type).From(0);
+
+    /// <summary>Opens a large one where its pages lie.</summary>
+    public CellMap On(IPageStore store, BucketKey key) => IsLarge ? new CellMap(_roots, Bytes, Book, new PageReader(store, key)) : this;
+
+    /// <summary>With this under a name; null removes.</summary>
+    public CellMap Set(ObjectType type, ReadOnlySpan<byte> name, Cell? cell) => Replace(type, Find(type, name), cell);
+
+    /// <summary>A small one.</summary>
+    /// <param name="cellsOf">The cells of each type, sorted by name.</param>
+    public static CellMap Of(Func<ObjectType, Cell[]> cellsOf)
+    {
+        var (roots, bytes) = (new CellNode?[Trees], 0L);
+        for (var i = 1; i < Trees; i++)
+        {
+            var root = cellsOf((ObjectType)i) is { Length: > 0 } cells ? new CellNode.Leaf(cells) : CellNode.Empty;
+            (roots[i], bytes) = (root, bytes + root.Bytes);
+        }
+        return bytes == 0 ? None : new CellMap(roots, bytes);
+    }
+
+    /// <summary>Merges two small ones, cell by cell.</summary>
+    internal static CellMap Merge(CellMap ours, Knowledge weKnow, CellMap theirs, Knowledge theyKnow) => ours.Sum == theirs.Sum ? ours : Of(type =>
+    {
+        if (ours.CountOf(type) + theirs.CountOf(type) == 0) return [];
+        var kept = new List<Cell>((int)theirs.CountOf(type));
+        foreach (var (own, other) in Cell.Pair(ours.All(type), theirs.All(type)))
+        {
+            if (Cell.Merge(own, weKnow, other, theyKnow) is { } cell) kept.Add(cell);
+        }
+        return [.. kept];
+    });
+
+    /// <summary>What a reader makes of two that differ, of which one is large: an outline that has the types of both, and equals neither.</summary>
+    internal static CellMap OutlineOf(CellMap a, CellMap b)
+    {
+        var roots = new CellNode?[Trees];
+        for (var i = 1; i < Trees; i++) roots[i] = new CellNode.Stored(0, 0, Math.Max(a._roots[i]!.Count, b._roots[i]!.Count), 0);
+        roots[Scores] = CellNode.Empty;
+        return new CellMap(roots, Math.Max(a.Bytes, b.Bytes), a.Book ?? b.Book);
+    }
+
+    internal CellMap With(CellChange? change) => new(_roots, Bytes, Book, Pages) { Change = change };
+
+    /// <summary>With one cell in the place of another of the same name, which is what it holds. Either may be null.</summary>
+    internal CellMap Replace(ObjectType type, Cell? before, Cell? after)
+    {
+        if (before == after) return this;
+        CellNode?[] roots = [.. _roots];
+        roots[(int)type] = TreeOf(type).Set((before ?? after)!.Name.Span, after);
+        var keepsScore = before is not null && after is not null && before.Value.Span.SequenceEqual(after.Value.Span);
+        if (type == ObjectType.SortedSet && !keepsScore && roots[Scores] is { } scores)
+        {
+            if (before is not null) scores = new CellTree(scores, Pages).Set(Scored(before).Name.Span, null);
+            if (after is not null && Scored(after) is var scored) scores = new CellTree(scores, Pages).Set(scored.Name.Span, scored);
+            roots[Scores] = scores;
+        }
+        return new CellMap(roots, Bytes - (before?.Bytes ?? 0) + (after?.Bytes ?? 0), Book, Pages);
+    }
+
+    internal CellTree TreeOf(ObjectType type) => new(_roots[(int)type]!, Pages);
+
+    /// <summary>A small one sorts by score when it is first asked to. Two threads that do so at once come to the same.</summary>
+    internal CellNode RootAt(int place)
+    {
+        if (_roots[place] is { } root) return root;
+        Cell[] scored = [.. All(ObjectType.SortedSet).Select(Scored)];
+        Array.Sort(scored, static (a, b) => a.Name.Span.SequenceCompareTo(b.Name.Span));
+        return _roots[place] = new CellNode.Leaf(scored);
+    }
+
+    private static Cell Scored(Cell member) => new(Score.Key(Score.Read(member.Value.Span), member.Name.Span), member.Value, CellWrite.None);
+}

@@ -1,0 +1,103 @@
+namespace KvStore.Core.Cells;
+
+/// <summary>A node of a <see cref="CellTree"/>, with the number and the sum of the cells below it. Immutable.</summary>
+internal abstract class CellNode
+{
+    /// <summary>A change writes one page of each level, so pages are small.</summary>
+    public const int PageBytes = 2048;
+
+    public static readonly CellNode Empty = new Leaf([]);
+
+    public int Height { get; private init; }
+
+    public long Count { get; private init; }
+
+    public ulong Sum { get; private init; }
+
+    /// <summary>About what its own page takes.</summary>
+    public long Bytes { get; private init; }
+
+    /// <summary>A node that lies in a page, and is read when it is needed.</summary>
+    public sealed class Stored : CellNode
+    {
+        public Stored(long page, int height, long count, ulong sum) => (Page, Height, Count, Sum) = (page, height, count, sum);
+
+        public long Page { get; }
+    }
+
+    public sealed class Leaf : CellNode
+    {
+        public Leaf(Cell[] cells)
+        {
+            (Cells, Count) = (cells, cells.Length);
+            foreach (var cell in cells) (Sum, Bytes) = (unchecked(Sum + cell.Hash), Bytes + cell.Bytes);
+        }
+
+        public Cell[] Cells { get; }
+
+        /// <summary>The place of a name, or the complement of where it would go.</summary>
+        public int PlaceOf(ReadOnlySpan<byte> name)
+        {
+            var (from, to) = (0, Cells.Length);
+            while (from < to)
+            {
+                var middle = (from + to) / 2;
+                var order = Cells[middle].Name.Span.SequenceCompareTo(name);
+                if (order == 0) return middle;
+                (from, to) = order < 0 ? (middle + 1, to) : (from, middle);
+            }
+            return ~from;
+        }
+    }
+
+    public sealed class Branch : CellNode
+    {
+        private const int ChildBytes = 32;
+
+        public Branch(CellNode[] children, ReadOnlyMemory<byte>[] bounds)
+        {
+            (Children, Bounds, Height, Bytes) = (children, bounds, children[0].Height + 1, (long)children.Length * ChildBytes);
+            foreach (var child in children) (Count, Sum) = (Count + child.Count, unchecked(Sum + child.Sum));
+            foreach (var bound in bounds) Bytes += bound.Length;
+        }
+
+        public CellNode[] Children { get; }
+
+        /// <summary>One between each two children: above all names of the first, and not above any of the second.</summary>
+        public ReadOnlyMemory<byte>[] Bounds { get; }
+
+        public int PlaceOf(ReadOnlySpan<byte> name)
+        {
+            var (from, to) = (0, Bounds.Length);
+            while (from < to)
+            {
+                var middle = (from + to) / 2;
+                (from, to) = Bounds[middle].Span.SequenceCompareTo(name) <= 0 ? (middle + 1, to) : (from, middle);
+            }
+            return from;
+        }
+
+        /// <summary>With the children of <paramref name="parts"/> in the place of some of its own.</summary>
+        public Branch Replace(int from, int count, Branch parts) => new(
+            [.. Children.AsSpan(0, from), .. parts.Children, .. Children.AsSpan(from + count)],
+            count == 1 && parts.Bounds.Length == 0 ? Bounds : [.. Bounds.AsSpan(0, from), .. parts.Bounds, .. Bounds.AsSpan(from + count - 1)]);
+    }
+
+    /// <summary>A branch over nodes that each fit a page, as far as their cells and names let them.</summary>
+    public Branch Split() => this switch
+    {
+        Leaf { Bytes: > PageBytes, Cells: { Length: >= 2 and var count } cells } => Join(
+            new Leaf(cells[..(count / 2)]).Split(), Between(cells[count / 2 - 1].Name, cells[count / 2].Name), new Leaf(cells[(count / 2)..]).Split()),
+        Branch { Bytes: > PageBytes, Children: { Length: >= 4 and var count } children, Bounds: var bounds } => Join(
+            new Branch(children[..(count / 2)], bounds[..(count / 2 - 1)]).Split(),
+            bounds[count / 2 - 1],
+            new Branch(children[(count / 2)..], bounds[(count / 2)..]).Split()),
+        _ => new Branch([this], []),
+    };
+
+    public static Branch Join(Branch left, ReadOnlyMemory<byte> bound, Branch right) =>
+        new([.. left.Children, .. right.Children], [.. left.Bounds, bound, .. right.Bounds]);
+
+    /// <summary>The shortest name that is above the first and not above the second.</summary>
+    public static ReadOnlyMemory<byte> Between(ReadOnlyMemory<byte> low, ReadOnlyMemory<byte> high) => high[..(low.Span.CommonPrefixLength(high.Span) + 1)];
+}

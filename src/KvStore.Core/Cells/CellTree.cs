@@ -1,0 +1,104 @@
+using static KvStore.Core.Cells.CellNode;
+
+namespace KvStore.Core.Cells;
+
+/// <summary>
+/// Cells in the order of their names: a B-tree that counts and sums. A name, a rank and the sum of a range each cost one walk from the root. A change copies
+/// its path, and leaves the tree before it as it was.
+/// </summary>
+internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
+{
+    public Cell? Find(ReadOnlySpan<byte> name)
+    {
+        var node = Open(Root);
+        while (node is Branch branch) node = Open(branch.Children[branch.PlaceOf(name)]);
+        var leaf = (Leaf)node;
+        return leaf.PlaceOf(name) is >= 0 and var place ? leaf.Cells[place] : null;
+    }
+
+    /// <summary>The number and the sum of the cells whose names are below this one.</summary>
+    public (long Count, ulong Sum) Below(ReadOnlySpan<byte> name)
+    {
+        var (node, count, sum) = (Open(Root), 0L, 0UL);
+        while (node is Branch branch)
+        {
+            var child = branch.PlaceOf(name);
+            foreach (var before in branch.Children.AsSpan(0, child)) (count, sum) = (count + before.Count, unchecked(sum + before.Sum));
+            node = Open(branch.Children[child]);
+        }
+        var place = ((Leaf)node).PlaceOf(name);
+        foreach (var before in ((Leaf)node).Cells.AsSpan(0, place < 0 ? ~place : place)) (count, sum) = (count + 1, unchecked(sum + before.Hash));
+        return (count, sum);
+    }
+
+    /// <summary>The cell of a rank and all after it, or all before it. Nothing where no cell has the rank.</summary>
+    public IEnumerable<Cell> From(long rank, bool backwards = false)
+    {
+        var step = backwards ? -1 : 1;
+        while (rank >= 0 && rank < Root.Count)
+        {
+            var (cells, place) = LeafOf(rank);
+            for (; place >= 0 && place < cells.Length; place += step, rank += step) yield return cells[place];
+        }
+    }
+
+    /// <summary>The root of the tree that has this under a name; null removes.</summary>
+    public CellNode Set(ReadOnlySpan<byte> name, Cell? cell)
+    {
+        var root = Fit(Set(Root, name, cell));
+        while (root is Branch { Children: [var only] }) root = only;
+        return root;
+    }
+
+    /// <summary>The same cells under a root that fits a page.</summary>
+    public static CellNode Fit(CellNode root)
+    {
+        while (root.Bytes > PageBytes && root.Split() is { Children.Length: > 1 } above) root = above;
+        return root;
+    }
+
+    private CellNode Set(CellNode node, ReadOnlySpan<byte> name, Cell? cell)
+    {
+        node = Open(node);
+        if (node is Leaf leaf)
+        {
+            var found = leaf.PlaceOf(name);
+            var (from, to) = found < 0 ? (~found, ~found) : (found, found + 1);
+            ReadOnlySpan<Cell> cells = leaf.Cells;
+            return cell is null ? new Leaf([.. cells[..from], .. cells[to..]]) : new Leaf([.. cells[..from], cell, .. cells[to..]]);
+        }
+        var branch = (Branch)node;
+        var place = branch.PlaceOf(name);
+        var child = Set(branch.Children[place], name, cell);
+        if (child.Count == 0) return Without(branch, place);
+        if (cell is not null || child.Bytes >= PageBytes / 4 || branch.Children.Length == 1) return branch.Replace(place, 1, child.Split());
+        var first = Math.Max(0, place - 1);
+        var (left, right) = place == 0 ? (child, Open(branch.Children[1])) : (Open(branch.Children[first]), child);
+        CellNode both = left is Leaf low ? new Leaf([.. low.Cells, .. ((Leaf)right).Cells]) : Join((Branch)left, branch.Bounds[first], (Branch)right);
+        return branch.Replace(first, 2, both.Split());
+    }
+
+    private static CellNode Without(Branch branch, int place)
+    {
+        if (branch.Children.Length == 1) return Empty;
+        var bound = Math.Max(0, place - 1);
+        return new Branch(
+            [.. branch.Children.AsSpan(0, place), .. branch.Children.AsSpan(place + 1)],
+            [.. branch.Bounds.AsSpan(0, bound), .. branch.Bounds.AsSpan(bound + 1)]);
+    }
+
+    private (Cell[] Cells, int Place) LeafOf(long rank)
+    {
+        var node = Open(Root);
+        while (node is Branch branch)
+        {
+            var place = 0;
+            while (rank >= branch.Children[place].Count) rank -= branch.Children[place++].Count;
+            node = Open(branch.Children[place]);
+        }
+        return (((Leaf)node).Cells, (int)rank);
+    }
+
+    private CellNode Open(CellNode node) =>
+        node is Stored stored ? (Pages ?? throw new InvariantViolationException("The cells of an outline are at its holder.")).Read(stored) : node;
+}

@@ -1,0 +1,49 @@
+using System.Buffers.Binary;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Cells;
+
+/// <summary>Reads what a <see cref="FieldWriter"/> wrote. From the first thing that is wrong it gives zeros, and is not sound any more.</summary>
+internal ref struct FieldReader(ReadOnlyMemory<byte> source)
+{
+    private ReadOnlySpan<byte> _rest = source.Span;
+
+    public bool IsSound { get; private set; } = true;
+
+    /// <summary>Whether all was sound, and nothing is left.</summary>
+    public readonly bool IsDone => IsSound && _rest.IsEmpty;
+
+    public bool Require(bool condition) => IsSound &= condition;
+
+    public ulong Number() => Require(ClockCodec.TryReadVarint(ref _rest, out var value)) ? value : 0;
+
+    public long Count(long most = 1L << 48) => Number() is var value && Require(value <= (ulong)most) ? (long)value : 0;
+
+    /// <summary>How many things follow that each take a byte at least.</summary>
+    public int Items() => Count() is var count && Require(count <= _rest.Length) ? (int)count : 0;
+
+    public long Signed()
+    {
+        var value = Number();
+        return (long)(value >> 1) ^ -(long)(value & 1);
+    }
+
+    public ulong Hash() => Require(_rest.Length >= sizeof(ulong)) ? BinaryPrimitives.ReadUInt64LittleEndian(Take(sizeof(ulong)).Span) : 0;
+
+    public NodeId Node() => Require(_rest.Length >= NodeId.Size) ? NodeId.Read(Take(NodeId.Size).Span) : NodeId.None;
+
+    public Dot Dot() => Require(ClockCodec.TryReadDot(ref _rest, out var dot)) ? dot : default;
+
+    public VersionVector Clock() => Require(ClockCodec.TryReadVector(ref _rest, out var clock)) ? clock! : VersionVector.Empty;
+
+    /// <summary>They share the source's memory.</summary>
+    public ReadOnlyMemory<byte> Bytes() => Take(Items());
+
+    private ReadOnlyMemory<byte> Take(int bytes)
+    {
+        var taken = source.Slice(source.Length - _rest.Length, bytes);
+        _rest = _rest[bytes..];
+        return taken;
+    }
+}

@@ -1,0 +1,50 @@
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Cells;
+
+/// <summary>Where the pages of a partition's large objects lie.</summary>
+public interface IPageStore
+{
+    /// <summary>The node that has them.</summary>
+    NodeId Holder { get; }
+
+    /// <summary>A page's bytes; null where it is missing or damaged. May wait for the disk.</summary>
+    /// <exception cref="CellsException">The disk has refused.</exception>
+    byte[]? Read(BucketKey key, long page);
+}
+
+/// <summary>Reads the pages of one state of one object, and keeps the last ones. Not thread-safe.</summary>
+internal sealed class PageReader(IPageStore store, BucketKey key)
+{
+    private const int MostKept = 1024 * 1024;
+
+    private readonly Dictionary<long, CellNode> _kept = [];
+    private long _keptBytes;
+
+    /// <summary>Null for no limit.</summary>
+    public PageAllowance? Allowance { get; set; }
+
+    public CellNode Read(CellNode.Stored stored)
+    {
+        if (_kept.TryGetValue(stored.Page, out var node)) return node;
+        if (Allowance?.Left <= 0) throw new CellsException(key, CellsProblem.TooMuch);
+        var bytes = store.Read(key, stored.Page);
+        node = bytes is null ? null : PageCodec.Read(bytes);
+        if (node is null || (node.Height, node.Count, node.Sum) != (stored.Height, stored.Count, stored.Sum))
+            throw new CellsException(key, CellsProblem.Damaged);
+        if (_keptBytes > MostKept)
+        {
+            _kept.Clear();
+            _keptBytes = 0;
+        }
+        Allowance?.Left -= node.Bytes;
+        _keptBytes += node.Bytes;
+        return _kept[stored.Page] = node;
+    }
+}
+
+/// <summary>How many bytes of pages the commands of a turn may still read. Their partition waits meanwhile.</summary>
+internal sealed class PageAllowance(long bytes)
+{
+    public long Left { get; set; } = bytes;
+}

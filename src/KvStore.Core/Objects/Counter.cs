@@ -1,0 +1,80 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using KvStore.Core.Causality;
+
+namespace KvStore.Core.Objects;
+
+/// <summary>
+/// The totals of a state, read against its heads. A counter's value is its latest head's and what was added since. What any head has replaced stays spent:
+/// so increments on two sides of a split add up, and deleted ones stay deleted.
+/// </summary>
+internal sealed class Counter
+{
+    private readonly SiblingSet _state;
+    private readonly List<Tally> _spent = [];
+
+    public Counter(SiblingSet state)
+    {
+        _state = state;
+        var overwrittenAt = HybridTimestamp.None;
+        foreach (var head in state.Siblings)
+        {
+            if (head.IsTotal) continue;
+            foreach (var tally in head.Part?.Tallies ?? []) Raise(_spent, tally);
+            if (head.Type == ObjectType.Bytes && (Head is null || head.Timestamp >= Head.Timestamp)) Head = head;
+            // A client's own write has not read first, as a turn does. Its replica may have lacked increments that were acknowledged long before.
+            if (!head.Request.IsNone && head.Timestamp > overwrittenAt) overwrittenAt = head.Timestamp;
+        }
+        foreach (var total in state.Siblings)
+        {
+            if (total.Part is not { IsTotal: true, Tallies: [var tally] }) continue;
+            if (total.Timestamp < overwrittenAt) Raise(_spent, tally);
+            var spent = _spent.Find(known => known.Name == tally.Name);
+            if (spent.Last.Counter >= tally.Last.Counter) continue;
+            Added += tally.Sum - spent.Sum;
+            if (Latest is null || total.Timestamp >= Latest.Timestamp) Latest = total;
+        }
+    }
+
+    /// <summary>The latest head that is a string or a delete.</summary>
+    public Sibling? Head { get; }
+
+    /// <summary>The latest total that is not all spent.</summary>
+    public Sibling? Latest { get; }
+
+    public Int128 Added { get; }
+
+    /// <summary>What a head records that lets the count go on.</summary>
+    public ImmutableArray<Tally> Spent => [.. _spent];
+
+    /// <summary>The value; null where nothing was added since the head, or the head is no number.</summary>
+    public Int128? Value => Latest is null ? null : Head is null or { IsTombstone: true } ? Added : NumberOf(Head.Value.Span) + Added;
+
+    /// <summary>What a head records that replaces the value.</summary>
+    public ImmutableArray<Tally> All()
+    {
+        List<Tally> all = [.. _spent];
+        foreach (var total in _state.Siblings)
+        {
+            if (total.IsTotal) Raise(all, total.Part!.Tallies[0]);
+        }
+        return [.. all];
+    }
+
+    public static byte[] TextOf(Int128 number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Null unless the text is a number exactly as <see cref="TextOf"/> writes it, and far from the end of what can be added.</summary>
+    public static Int128? NumberOf(ReadOnlySpan<byte> text) =>
+        text is { Length: <= 30 } and not ([(byte)'+', ..] or [(byte)'0', _, ..] or [(byte)'-', (byte)'0', ..] or [.., 0])
+        && Int128.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : null;
+
+    private static void Raise(List<Tally> tallies, Tally tally)
+    {
+        var place = tallies.FindIndex(known => known.Name == tally.Name);
+        if (place < 0) tallies.Add(tally);
+        else if (tally.Last.Counter > tallies[place].Last.Counter) tallies[place] = tally;
+    }
+}

@@ -1,0 +1,134 @@
+using System.Collections.Immutable;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+
+namespace KvStore.Core.Objects;
+
+/// <summary>What follows the siblings in the bytes of a state that is more than strings. docs/formats/objects.md has the grammar.</summary>
+internal static class ObjectCodec
+{
+    private const int Total = CellMap.Trees;
+    private const int MaxOutline = (4 * CellMap.Trees + 6) * ClockCodec.MaxVarint;
+
+    private enum Form
+    {
+        Whole = 0,
+        Outline = 1,
+        OutlineWithChange = 2,
+    }
+
+    public static long MaxSize(SiblingSet set)
+    {
+        var size = MaxOutline + (!set.Cells.IsLarge ? MaxSize(set.Cells) : 0);
+        if (set.Cells.Change is { } change) size += ClockCodec.MaxSize(change.Ground) + MaxSize(change.Written) + change.Bytes - change.Written.Bytes;
+        foreach (var sibling in set.Siblings) size += (1 + (sibling.Part?.Tallies.Length ?? 0)) * (ClockCodec.MaxDot + 3 * ClockCodec.MaxVarint);
+        return size;
+    }
+
+    public static int Write(Span<byte> target, SiblingSet set)
+    {
+        var writer = new FieldWriter(target);
+        foreach (var sibling in set.Siblings) Write(ref writer, sibling);
+        var cells = set.Cells;
+        writer.Count((int)(!cells.IsLarge ? Form.Whole : cells.Change is null ? Form.Outline : Form.OutlineWithChange));
+        if (cells.IsLarge) WriteOutline(ref writer, cells);
+        else WriteWhole(ref writer, cells);
+        if (cells.Change is { } change) Write(ref writer, change);
+        return writer.Length;
+    }
+
+    /// <summary>Null where the bytes do not go with these siblings.</summary>
+    public static SiblingSet? Read(ReadOnlyMemory<byte> source, VersionVector clock, Sibling[] siblings)
+    {
+        var reader = new FieldReader(source);
+        for (var i = 0; i < siblings.Length; i++) siblings[i] = siblings[i].With(ReadPart(ref reader, siblings[i]));
+        var form = (Form)reader.Count((int)Form.OutlineWithChange);
+        var cells = form == Form.Whole ? ReadWhole(ref reader, clock) : ReadOutline(ref reader);
+        if (form == Form.OutlineWithChange) cells = cells.With(ReadChange(ref reader, clock));
+        return reader.IsDone && SiblingSet.Of(clock, siblings).With(cells) is { IsPlain: false } set ? set : null;
+    }
+
+    private static long MaxSize(CellMap cells) =>
+        cells.IsEmpty ? CellMap.Trees : ObjectTypes.WithCells.Sum(type => cells.CountOf(type) == 0 ? 1 : CellCodec.MaxSize(cells.All(type)));
+
+    private static void Write(ref FieldWriter writer, Sibling sibling)
+    {
+        writer.Count(sibling.IsTotal ? Total : (int)sibling.Type);
+        if (sibling.Type != ObjectType.Bytes) writer.Number(sibling.DecidedAt.Value);
+        var tallies = sibling.Part?.Tallies ?? [];
+        if (!sibling.IsTotal) writer.Count(tallies.Length);
+        foreach (var tally in tallies)
+        {
+            if (!sibling.IsTotal) writer.Dot(tally.Last);
+            writer.Number(tally.Began);
+            var low = unchecked((long)tally.Sum);
+            writer.Signed(low);
+            writer.Signed(unchecked((long)((tally.Sum - low) >> 64)));
+        }
+    }
+
+    private static ObjectPart? ReadPart(ref FieldReader reader, Sibling sibling)
+    {
+        var kind = reader.Count(Total);
+        reader.Require(kind == 0 || !sibling.IsTombstone);
+        if (kind == Total) return ObjectPart.TotalOf(ReadTally(ref reader, sibling.Dot));
+        var decidedAt = new HybridTimestamp(kind == 0 ? 0 : reader.Number());
+        var tallies = ImmutableArray.CreateBuilder<Tally>(0);
+        for (var left = reader.Items(); left > 0 && reader.IsSound; left--) tallies.Add(ReadTally(ref reader, reader.Dot()));
+        return ObjectPart.HeadOf((ObjectType)kind, decidedAt, tallies.DrainToImmutable());
+    }
+
+    private static Tally ReadTally(ref FieldReader reader, Dot last) =>
+        new(last, reader.Number(), unchecked(reader.Signed() + ((Int128)reader.Signed() << 64)));
+
+    private static void WriteWhole(ref FieldWriter writer, CellMap cells)
+    {
+        for (var type = ObjectType.Hash; type <= ObjectType.SortedSet; type++)
+            CellCodec.Write(ref writer, cells.CountOf(type), cells.CountOf(type) == 0 ? [] : cells.All(type));
+    }
+
+    private static CellMap ReadWhole(ref FieldReader reader, VersionVector clock)
+    {
+        var cells = new Cell[CellMap.Trees][];
+        for (var i = 1; i < cells.Length; i++) cells[i] = CellCodec.Read(ref reader, (ObjectType)i, clock);
+        return CellMap.Of(type => cells[(int)type]);
+    }
+
+    private static void WriteOutline(ref FieldWriter writer, CellMap cells)
+    {
+        writer.Node(cells.Holder);
+        writer.Count(cells.Book!.Next);
+        writer.Count(cells.Bytes);
+        for (var i = 0; i < CellMap.Trees; i++)
+        {
+            writer.Count(cells.RootAt(i).Height);
+            PageCodec.WriteLink(ref writer, cells.RootAt(i));
+        }
+    }
+
+    private static CellMap ReadOutline(ref FieldReader reader)
+    {
+        var (holder, next, bytes, roots) = (reader.Node(), reader.Count(), reader.Count(), new CellNode[CellMap.Trees]);
+        for (var i = 0; i < roots.Length; i++) roots[i] = PageCodec.ReadLink(ref reader, (int)reader.Count(PageCodec.MostHeight));
+        return new CellMap(roots, bytes, new PageBook(holder, roots, next));
+    }
+
+    private static void Write(ref FieldWriter writer, CellChange change)
+    {
+        writer.Clock(change.Ground);
+        WriteWhole(ref writer, change.Written);
+        writer.Count(change.Removed.Count);
+        foreach (var (type, name) in change.Removed)
+        {
+            writer.Count((int)type - 1);
+            writer.Bytes(name);
+        }
+    }
+
+    private static CellChange ReadChange(ref FieldReader reader, VersionVector clock)
+    {
+        var (ground, written, removed) = (reader.Clock(), ReadWhole(ref reader, clock), new List<(ObjectType, ReadOnlyMemory<byte>)>());
+        for (var left = reader.Items(); left > 0 && reader.IsSound; left--) removed.Add(((ObjectType)(reader.Count(CellMap.Trees - 2) + 1), reader.Bytes()));
+        return new CellChange(ground, written, removed);
+    }
+}

@@ -1,0 +1,39 @@
+using KvStore.Core.Causality;
+
+namespace KvStore.Core.Objects;
+
+/// <summary>What a state with cells or totals is to a reader. It does not depend on the time: what is past its expiry still hides what it hid.</summary>
+public static class ObjectView
+{
+    /// <summary>
+    /// The same clock over what can be shown: the one head of an object with cells, a counter as one string, or the strings. In the last two cases it is a
+    /// plain state, which every release reads. It is for readers, and is never merged.
+    /// </summary>
+    public static SiblingSet Flatten(SiblingSet state)
+    {
+        if (state.IsPlain) return state;
+        if (HeadOf(state) is { } head) return SiblingSet.Of(state.Context, [head]);
+        if (new Counter(state) is { Value: { } value, Latest: { } latest } counter)
+        {
+            var shown = Sibling.OfValue(latest.Dot, Counter.TextOf(value));
+            return SiblingSet.Of(state.Context, [shown.With(default, SiblingView.Latest(state)!.Timestamp, counter.Head?.ExpiresAt ?? 0)]);
+        }
+        Sibling[] strings = [.. state.Siblings.ToArray().Where(static one => one is { IsTotal: false, Type: ObjectType.Bytes }).Select(static one => one.With(null))];
+        return SiblingSet.Of(state.Context, strings.Length > 0 ? strings : [Sibling.Tombstone(state.Siblings[0].Dot)]);
+    }
+
+    /// <summary>
+    /// The head that makes the state an object with cells; null where it is none. The latest decides. A delete hides nothing: it has removed what it saw.
+    /// </summary>
+    public static Sibling? HeadOf(SiblingSet state)
+    {
+        Sibling? latest = null;
+        foreach (var head in state.Siblings)
+        {
+            // A string that has lost its bytes at its expiry still has them at a replica whose clock is behind.
+            var counts = head.Type == ObjectType.Bytes ? !head.IsTotal && (!head.IsTombstone || head.ExpiresAt != 0) : state.Cells.CountOf(head.Type) > 0;
+            if (counts && (latest is null || head.DecidedAt >= latest.DecidedAt)) latest = head;
+        }
+        return latest?.Type == ObjectType.Bytes ? null : latest;
+    }
+}

@@ -1,0 +1,27 @@
+using System.Buffers.Binary;
+
+namespace KvStore.Core.Objects;
+
+/// <summary>The value of a sorted set's member: a floating-point number that is not NaN.</summary>
+public static class Score
+{
+    public const int Size = sizeof(double);
+
+    public static double Read(ReadOnlySpan<byte> value) => BinaryPrimitives.ReadDoubleLittleEndian(value);
+
+    public static byte[] Write(double score)
+    {
+        var value = new byte[Size];
+        BinaryPrimitives.WriteDoubleLittleEndian(value, score);
+        return value;
+    }
+
+    /// <summary>Bytes that sort by score, then by name. The two zeros are one score.</summary>
+    internal static byte[] Key(double score, ReadOnlySpan<byte> name)
+    {
+        var (key, bits) = (new byte[Size + name.Length], score == 0 ? 0 : BitConverter.DoubleToInt64Bits(score));
+        BinaryPrimitives.WriteInt64BigEndian(key, bits < 0 ? ~bits : bits | long.MinValue);
+        name.CopyTo(key.AsSpan(Size));
+        return key;
+    }
+}

@@ -1,0 +1,144 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Replication;
+
+/// <summary>
+/// Objects that lie in pages. A call that brings a state which can't be merged at once waits for a fetch, and so do the calls behind it. Reads go on: what is
+/// held stays whole. A long fetch outlasts its calls, which are refused, so that it holds up no fence and no other key.
+/// </summary>
+public sealed partial class Replica
+{
+    /// <summary>Where large objects lie. Without it every object is one record.</summary>
+    public IPageStore? Pages { get; init; }
+
+    /// <summary>Whether a state of the key is on its way to storage. Other nodes may have heard of it already.</summary>
+    public bool IsStoring(BucketKey key) => _pending.GetValueOrDefault(key)?.Storing is not null;
+
+    /// <summary>A fetch is done: its result is stored, and the key goes on.</summary>
+    public void OnFetched(CellFetch fetch, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        if (FetchingKey(fetch) is not { } pending)
+            return;
+        var (call, result) = (new PendingCall(CallId.None, CallKind.Merge, Fence), fetch.Result);
+        if (result.IsEmpty)
+            DropPagesAside(pending, effects);
+        if (result.HeadCount > 1)
+            Answers.Doubted.Add(pending.Key, time.Now);
+        _writes.Observe(pending.Held!, result, time);
+        Enter(call);
+        pending.InFlight.Add(call);
+        pending.Fetch = null;
+        effects.Add(StoreOf(Issue(pending, _tenure.LastMinted, effects), pending, result, standsFor: []));
+        if (fetch.HasCause)
+            pending.Waiting.Find(waiting => waiting.Brings(pending, fetch.Cause))?.OnFetched(fetch.Cause);
+        else
+            RefuseWaiting(pending, waiting => waiting.Brings(pending, fetch.Cause), time, effects);
+    }
+
+    /// <summary>A fetch is given up. Nothing was changed, and the calls that wait for the key are refused.</summary>
+    public void OnFetchFailed(CellFetch fetch, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        if (FetchingKey(fetch) is not { } pending)
+            return;
+        DropPagesAside(pending, effects);
+        RefuseWaiting(pending, static _ => true, time, effects);
+        _pending.Remove(pending.Key);
+    }
+
+    /// <summary>A fetch has taken another while. The calls that have waited through all of that are refused.</summary>
+    public void OnFetchSlow(CellFetch fetch, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        if (FetchingKey(fetch) is not { } pending)
+            return;
+        RefuseWaiting(pending, static waiting => waiting.HasWaited, time, effects);
+        foreach (var waiting in pending.Waiting)
+            waiting.HasWaited = true;
+    }
+
+    /// <summary>A page of an object is lost. Its record would go on agreeing with the other owners', so it goes too, and they bring the object back.</summary>
+    public void OnPageLost(BucketKey key, ReplicaTime time, List<ReplicaEffect> effects) =>
+        EnqueueTogether([key], new PendingCall(CallId.None, CallKind.Discard, Fence), time, effects);
+
+    private PendingKey? FetchingKey(CellFetch fetch) => _pending.TryGetValue(fetch.Key, out var pending) && pending.Fetch == fetch ? pending : null;
+
+    private LargeMerge MergeOf(SiblingSet held, SiblingSet arriving, SeenEvents seenBySender) =>
+        new(held, arriving, Role == ReplicaRole.Primary && (Bugs & PlantedBugs.LateArrivalsAccepted) == 0 ? Seen : SeenEvents.None, seenBySender);
+
+    /// <summary>What has to be fetched before a call can be applied to one of its keys; null for nothing.</summary>
+    private LargeMerge? Lacks(PendingCall call, int place, SiblingSet held)
+    {
+        for (var i = 0; call.StateAt(place, i) is { } state; i++)
+        {
+            if (MergeOf(held, state, call.SeenBySender) is { NeedsFetch: true } merge && !call.HasFetched(state))
+                return merge;
+        }
+
+        return null;
+    }
+
+    private void BeginFetch(PendingKey pending, LargeMerge merge, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        pending.Fetch = new CellFetch(pending.Key, merge, Pages!, stepBytes: 8L * _options.SmallObjectBytes);
+        if (Role == ReplicaRole.Primary || merge.Arriving.Cells.Bytes - merge.Held.Cells.Bytes <= _options.MaxStandInBytes)
+            effects.Add(new ReplicaEffect.Fetch(pending.Fetch));
+        else
+            OnFetchFailed(pending.Fetch, time, effects);
+    }
+
+    private static void DropPagesAside(PendingKey pending, List<ReplicaEffect> effects)
+    {
+        if (!pending.Fetch!.HasPagesAside)
+            return;
+        effects.Add(new ReplicaEffect.WritePages(pending.Key, PageBatch.DeletingBeyond(pending.Held!.Cells)));
+    }
+
+    private void RefuseWaiting(PendingKey pending, Predicate<PendingCall> which, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        var refused = pending.Waiting.FindAll(which);
+        pending.Waiting.RemoveAll(which);
+        foreach (var call in refused)
+        {
+            Refuse(call, Refusal.Busy, effects);
+            foreach (var key in call.Keys ?? [])
+                key.Waiting.Remove(call);
+        }
+
+        GoOn([.. refused.SelectMany(static call => call.Keys ?? [])], time, effects);
+        _fence.Confirm(Bugs, effects);
+    }
+
+    private bool TryApply(PendingKey pending, PendingCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        try
+        {
+            return ApplyOne(pending, call, ref next, time, effects);
+        }
+        catch (CellsException unread)
+        {
+            return RefuseUnread(call, unread, effects);
+        }
+    }
+
+    private bool RefuseUnread(PendingCall call, CellsException unread, List<ReplicaEffect> effects)
+    {
+        if (unread.Problem == CellsProblem.Damaged)
+            effects.Add(new ReplicaEffect.PageLost(unread.Key));
+        return Refuse(call, Refusal.Unreadable, effects);
+    }
+
+    private SiblingSet Opened(BucketKey key, SiblingSet set) => set.Cells.IsLarge ? set.With(set.Cells.On(Pages!, key)) : set;
+
+    /// <summary>Makes of a state what its record is to have, and says what that does to the object's pages; null for nothing.</summary>
+    private PageBatch? Settle(PendingKey pending, ref SiblingSet next, bool wasDamaged)
+    {
+        var (stored, cells) = (pending.Held!.Cells, next.Cells);
+        if (Pages is null || !(wasDamaged || stored.IsLarge || cells.IsLarge || cells.Bytes > _options.SmallObjectBytes))
+            return null;
+        var pages = wasDamaged && !cells.IsLarge ? PageBatch.DeletingBeyond(CellMap.None) : new PageBatch();
+        next = Opened(pending.Key, next.With(pages.Settle(stored, cells, _options.SmallObjectBytes, Pages.Holder)));
+        return pages;
+    }
+}

@@ -1,0 +1,27 @@
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+using KvStore.Storage;
+
+namespace KvStore.Data;
+
+/// <summary>The pages of one partition's large objects in a node's engine: as they are now, or at a snapshot.</summary>
+public sealed class StoredPages(LsmStore store, NodeId holder, PartitionId partition, StoreSnapshot? snapshot = null) : IPageStore
+{
+    public NodeId Holder => holder;
+
+    public byte[]? Read(BucketKey key, long page)
+    {
+        try
+        {
+            return store.Get(DataKeys.Page(partition, key, page), snapshot);
+        }
+        catch (CorruptionException)
+        {
+            return null;
+        }
+        catch (StorageException)
+        {
+            throw new CellsException(key, CellsProblem.Refused);
+        }
+    }
+}

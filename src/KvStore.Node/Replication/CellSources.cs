@@ -1,0 +1,70 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Replication;
+using KvStore.Data;
+using KvStore.Node.AntiEntropy;
+using KvStore.Storage;
+using KvStore.Wire;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>
+/// Answers the fetches of other nodes, each from a snapshot of the engine, so that the object goes on changing here. Owner: a replica's actor; its thread.
+/// </summary>
+internal sealed class CellSources(IReplicaHost host, LsmStore store)
+{
+    private const int MostKept = 32 * ReplicaFetches.AtOnce;
+
+    /// <summary>A snapshot keeps the engine from letting go of what was replaced since.</summary>
+    private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(20);
+
+    /// <summary>The one that was asked for last is last.</summary>
+    private readonly List<Source> _kept = [];
+
+    public IWireMessage Answer(ReplicaProtocol.AskCells ask)
+    {
+        try
+        {
+            var source = _kept.Find(kept => kept.State.Hash == ask.Hash && kept.Key == ask.Key) ?? Open(ask.Key);
+            _kept.Remove(source);
+            _kept.Add(source with { AskedAt = host.Now.Now });
+            Sweep();
+            var cells = source.State.Cells.On(new StoredPages(store, host.Self, host.Partition, source.Snapshot), ask.Key);
+            return new ReplicaProtocol.CellsAre(source.State, cells.IsLarge ? CellSource.Answer(cells, ask.Questions) : []);
+        }
+        catch (Exception e) when (e is CellsException or StorageException)
+        {
+            if (e is CellsException { Problem: CellsProblem.Damaged }) host.Effects.Add(new ReplicaEffect.PageLost(ask.Key));
+            Release(kept => kept.Key == ask.Key);
+            return new ReplicaProtocol.ReplicaRefused(host.Self, Refusal.Unreadable, host.Replica.Fence);
+        }
+    }
+
+    public void ReleaseAll() => Release(static _ => true);
+
+    private Source Open(BucketKey key)
+    {
+        // Kept before it is read, so that it is released if that fails.
+        _kept.Add(new Source(key, store.Snapshot(), SiblingSet.Empty, host.Now.Now));
+        if (SiblingSetCodec.TryRead(store.Get(DataKeys.State(host.Partition, key), _kept[^1].Snapshot), out var state))
+            _kept[^1] = _kept[^1] with { State = state };
+        return _kept[^1];
+    }
+
+    private void Sweep()
+    {
+        var (now, surplus) = (host.Now.Now, _kept.Count > MostKept ? _kept[0] : null);
+        Release(kept => now - kept.AskedAt >= KeptFor || kept == surplus);
+        if (_kept.Count > 0) host.StartTimer(this, KeptFor, Sweep);
+    }
+
+    private void Release(Predicate<Source> which)
+    {
+        foreach (var source in _kept.FindAll(which)) source.Snapshot.Dispose();
+        _kept.RemoveAll(which);
+    }
+
+    private sealed record Source(BucketKey Key, StoreSnapshot Snapshot, SiblingSet State, TimeSpan AskedAt);
+}

@@ -1,0 +1,121 @@
+using Akka.Actor;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+using KvStore.Core.Replication;
+using KvStore.Node.AntiEntropy;
+using KvStore.Wire;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>Carries out what the fetches of one replica say, a few at a time. Owner: the replica's actor; its thread.</summary>
+/// <param name="host">That actor.</param>
+/// <param name="context">Its node.</param>
+/// <param name="self">Gets the holders' answers, <see cref="Tagged"/> by numbers below zero.</param>
+/// <param name="write">Writes pages, and calls back when they can be read.</param>
+internal sealed class ReplicaFetches(IReplicaHost host, ReplicaContext context, IActorRef self, Action<BucketKey, PageBatch, Action> write)
+{
+    public const int AtOnce = 8;
+
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1), Patience = TimeSpan.FromSeconds(3);
+
+    private readonly List<CellFetch> _running = [];
+    private readonly Queue<CellFetch> _waiting = [];
+    private readonly Dictionary<long, (CellFetch Fetch, TimeSpan Until)> _asked = [];
+
+    public void Begin(CellFetch fetch)
+    {
+        if (_running.Count == 0) host.StartTimer(this, Tick, OnTick);
+        _waiting.Enqueue(fetch);
+        RunMore();
+    }
+
+    public void OnAnswer(Tagged answer)
+    {
+        if (!_asked.Remove(answer.Tag, out var asked)) return;
+        if (answer.Answer is ReplicaProtocol.CellsAre cells) Step(asked.Fetch, cells);
+        else Fail(asked.Fetch);
+        RunMore();
+    }
+
+    /// <summary>Gives up all of them.</summary>
+    public void EndAll()
+    {
+        foreach (var fetch in _running.Concat(_waiting)) host.Replica.OnFetchFailed(fetch, host.Now, host.Effects);
+        Forget();
+    }
+
+    /// <summary>The replica has forgotten them.</summary>
+    public void Forget()
+    {
+        _running.Clear();
+        _waiting.Clear();
+        _asked.Clear();
+    }
+
+    private void RunMore()
+    {
+        while (_running.Count < AtOnce && _waiting.TryDequeue(out var fetch))
+        {
+            _running.Add(fetch);
+            Step(fetch);
+        }
+    }
+
+    private void Step(CellFetch fetch, ReplicaProtocol.CellsAre? answer = null)
+    {
+        try
+        {
+            if (answer is null || fetch.OnAnswer(answer.State, answer.Pieces)) Perform(fetch, fetch.Next());
+            else Fail(fetch);
+        }
+        catch (CellsException unread)
+        {
+            Fail(fetch);
+            if (unread.Problem == CellsProblem.Damaged) host.Effects.Add(new ReplicaEffect.PageLost(fetch.Key));
+        }
+    }
+
+    private void Perform(CellFetch fetch, FetchStep step)
+    {
+        switch (step)
+        {
+            case FetchStep.Ask ask when ask.Holder != host.Self:
+                var tag = -context.Disk.NextLife();
+                _asked.Add(tag, (fetch, host.Now.Now + Patience));
+                context.Peers.Link(ask.Holder).Tell(new ReplicaProtocol.AskCells(host.Partition, fetch.Key, ask.Hash, ask.Questions), new TaggedRef(self, tag));
+                break;
+            case FetchStep.Write aside when !context.Disk.IsFull:
+                write(fetch.Key, aside.Pages, () =>
+                {
+                    if (_running.Contains(fetch)) Step(fetch);
+                    RunMore();
+                });
+                break;
+            case FetchStep.Done:
+                _running.Remove(fetch);
+                host.Replica.OnFetched(fetch, host.Now, host.Effects);
+                break;
+            default:
+                // An own outline of what is not held any more, or a full disk.
+                Fail(fetch);
+                break;
+        }
+    }
+
+    private void Fail(CellFetch fetch)
+    {
+        _running.Remove(fetch);
+        host.Replica.OnFetchFailed(fetch, host.Now, host.Effects);
+    }
+
+    private void OnTick()
+    {
+        foreach (var (tag, asked) in _asked)
+        {
+            if (asked.Until <= host.Now.Now && _asked.Remove(tag)) Fail(asked.Fetch);
+        }
+        RunMore();
+        foreach (var fetch in _running.Concat(_waiting)) host.Replica.OnFetchSlow(fetch, host.Now, host.Effects);
+        if (_running.Count > 0) host.StartTimer(this, Tick, OnTick);
+    }
+}

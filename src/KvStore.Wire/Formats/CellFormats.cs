@@ -1,0 +1,74 @@
+using System.Collections.Immutable;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Objects;
+
+namespace KvStore.Wire.Formats;
+
+/// <summary>Messages that fetch the cells of a large object: numbers 106 and 107.</summary>
+internal static class CellFormats
+{
+    private const int ShortestRange = 4;
+
+    public static readonly MessageFormat[] All =
+    [
+        new MessageFormat<ReplicaProtocol.AskCells>(
+            106,
+            static (writer, message) =>
+            {
+                writer.Partition(message.Partition);
+                writer.Key(message.Key);
+                writer.Number(message.Hash);
+                writer.List(message.Questions, WriteQuestion);
+            },
+            static (ref WireReader reader) =>
+                new(reader.Partition(), reader.Key(), reader.Number(), reader.List(CellSource.MostQuestions, ShortestRange, ReadQuestion))),
+        new MessageFormat<ReplicaProtocol.CellsAre>(
+            107,
+            static (writer, message) =>
+            {
+                writer.State(message.State);
+                writer.List(message.Pieces, WritePiece);
+            },
+            static (ref WireReader reader) =>
+            {
+                var state = reader.State();
+                return new(state, ReadPieces(ref reader, state.Context));
+            }),
+    ];
+
+    private static void WriteRange(WireWriter writer, CellRange range)
+    {
+        writer.Byte((byte)range.Type);
+        writer.Bytes(range.From.Span);
+        writer.Bytes(range.To.Span);
+    }
+
+    private static CellRange ReadRange(ref WireReader reader) => new(
+        (ObjectType)reader.Choice((byte)ObjectType.SortedSet, (byte)ObjectType.Hash), reader.Bytes(WireLimits.MaxValue), reader.Bytes(WireLimits.MaxValue));
+
+    private static void WriteQuestion(WireWriter writer, CellQuestion question)
+    {
+        WriteRange(writer, question.Range);
+        writer.Number((ulong)question.Held);
+    }
+
+    private static CellQuestion ReadQuestion(ref WireReader reader) => new(ReadRange(ref reader), (long)reader.Number(long.MaxValue));
+
+    private static void WritePiece(WireWriter writer, CellPiece piece)
+    {
+        WriteRange(writer, piece.Range);
+        writer.Number(piece.Sum);
+        writer.Bytes(piece.Cells is { } cells ? CellCodec.Write(cells).Span : []);
+    }
+
+    private static ImmutableArray<CellPiece> ReadPieces(ref WireReader source, VersionVector clock) =>
+        source.List(CellSource.MostQuestions * CellSource.Fanout, ShortestRange, (ref WireReader reader) =>
+        {
+            var (range, sum, bytes) = (ReadRange(ref reader), reader.Number(), reader.Bytes(WireLimits.MaxState));
+            if (bytes.IsEmpty) return new CellPiece(range, sum, Cells: null);
+            return CellCodec.Read(bytes, range.Type, clock) is { } cells && Array.TrueForAll(cells, cell => range.Contains(cell.Name.Span))
+                ? new CellPiece(range, sum, cells)
+                : throw new WireFormatException("The cells of a range are damaged.");
+        });
+}
