@@ -39,7 +39,9 @@ public readonly record struct Held(bool Exists, ReadOnlyMemory<byte> Bytes, long
     public static Held Of(Members members, long expiresAt = 0) => new(true, default, expiresAt) { Type = members.Type, Members = members };
 
     /// <summary>A strong key.</summary>
-    public static Held Of(RegisterValue value) => new(value.Data is not null, value.Data ?? default, value.ExpiresAt, value.Version);
+    public static Held Of(RegisterValue value) => PackedMembers.Of(value.Type, value.Data) is { } packed
+        ? new(true, default, value.ExpiresAt, value.Version) { Type = packed.Type, Members = packed.Members }
+        : new(value.Data is not null, value.Data ?? default, value.ExpiresAt, value.Version);
 
     /// <summary>A key whose copies may differ: of several siblings the latest.</summary>
     /// <param name="state">All that is kept of it.</param>

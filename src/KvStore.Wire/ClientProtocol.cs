@@ -88,7 +88,11 @@ public static class ClientProtocol
     public sealed record Busy(RequestId Request) : IWireMessage;
 
     /// <summary>The request makes no sense as it stands: nothing was done, and <paramref name="Text"/> says why and what would.</summary>
-    public sealed record BadRequest(RequestId Request, string Text) : IWireMessage;
+    public sealed record BadRequest(RequestId Request, string Text) : IWireMessage
+    {
+        /// <summary>Where the request was for a string, and the key holds something else.</summary>
+        public MetObject? Met { get; init; }
+    }
 
     /// <summary>Do this to a strong key. Answered by <see cref="RegisterDone"/>.</summary>
     public sealed record DoRegister(RequestId Request, BucketKey Key, RegisterCommand Command, TimeSpan Budget) : IClientRequest

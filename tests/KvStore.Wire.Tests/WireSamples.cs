@@ -8,6 +8,7 @@ using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Core.Membership;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
@@ -131,6 +132,7 @@ internal static class WireSamples
             Request, (PutResult)1, PutReason.Refused, Refusal.TooLarge, new OperationTally(0, 0, 0, 0, 1), null)),
         ("addressed", new ClientProtocol.Addressed(Cluster, Data)),
         ("other-cluster", new ClientProtocol.OtherCluster(Request, Cluster)),
+        ("met-object", new ClientProtocol.BadRequest(Request, "The key holds a set.") { Met = new MetObject(ObjectType.Set, 12, 5000) }),
         ("bad-request", new ClientProtocol.BadRequest(Request, "The causal context is damaged.")),
         ("busy", new ClientProtocol.Busy(Request)),
         ("list-keys", new ClientProtocol.ListKeys(Request, Key.Bucket, new ScanPosition(5), 500, Budget)),
@@ -156,6 +158,8 @@ internal static class WireSamples
         ("accept", new ReplicaProtocol.AcceptRegister(Epoch, Partition, Key, Low, Value)),
         ("accept-next", new ReplicaProtocol.AcceptRegister(Epoch, Partition, Key, Low, Remembering) { Next = High }),
         ("read-register", new ReplicaProtocol.ReadRegister(Epoch, Partition, Key, Low)),
+        ("accept-set", new ReplicaProtocol.AcceptRegister(
+            Epoch, Partition, Key, Low, Value with { Type = ObjectType.Set, Data = MembersCodec.Encode(Members.Empty(ObjectType.Set).With(Data)) })),
         ("accept-blank", new ReplicaProtocol.AcceptRegister(Epoch, Partition, Key, Low, RegisterValue.Blank(300))),
         ("forget-register", new ReplicaProtocol.ForgetRegister(Epoch, Partition, Key, Low)),
         ("raise-floor", new ReplicaProtocol.RaiseFloor(Epoch, Partition, new RegisterFloor(High, 300))),

@@ -1,3 +1,5 @@
+using KvStore.Core.Objects;
+
 namespace KvStore.Core.Registers;
 
 /// <summary>
@@ -25,6 +27,16 @@ public interface IRegisterFunction
 /// <param name="Floor">See <see cref="RegisterValue.Floor"/>.</param>
 public readonly record struct RegisterContent(ReadOnlyMemory<byte>? Data, long ExpiresAt, ulong Version, ulong Floor = 0)
 {
+    private readonly ReadOnlyMemory<byte>? _data = Data;
+
+    /// <summary>A string, an object as <see cref="MembersCodec"/> writes it, or null when the key is absent.</summary>
+    public ReadOnlyMemory<byte>? Data => Packed?.Bytes ?? _data;
+
+    /// <summary>The object, where it holds one.</summary>
+    public PackedMembers? Packed { get; init; }
+
+    public ObjectType Type => Packed?.Type ?? ObjectType.Bytes;
+
     /// <summary>The version that a change makes.</summary>
     public ulong NextVersion => Math.Max(Version, Floor) + 1;
 }
@@ -44,6 +56,12 @@ public readonly record struct RegisterDecision(bool Changes, ReadOnlyMemory<byte
 {
     /// <summary>The change makes this version, if it is above the next one.</summary>
     public ulong LeastVersion { get; init; }
+
+    /// <summary>What <see cref="Data"/> is.</summary>
+    public ObjectType Type { get; init; }
+
+    /// <summary>An object in place of <see cref="Data"/> and <see cref="Type"/>.</summary>
+    public PackedMembers? Packed { get; init; }
 
     /// <summary>Nothing changes.</summary>
     public static RegisterDecision Only(object answer, ReadOnlyMemory<byte> kept = default) => new(false, null, 0, answer, kept);

@@ -2,7 +2,7 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Core.Registers;
 
-/// <summary>What a client wants of a strong key.</summary>
+/// <summary>What a client wants of a strong key that holds a string, or nothing. Any other answers with a <see cref="MetObject"/>.</summary>
 public abstract record RegisterCommand : IRegisterFunction
 {
     private RegisterCommand()
@@ -64,6 +64,7 @@ public abstract record RegisterCommand : IRegisterFunction
 
     RegisterDecision IRegisterFunction.Decide(in RegisterContent content, RegisterMoment at)
     {
+        if (content.Packed is not null) return RegisterDecision.Only(new MetObject(content.Type, content.Version, content.ExpiresAt));
         var found = new RegisterValue(content.Data, content.Version, []);
         return this switch
         {

@@ -23,7 +23,7 @@ internal sealed class RegisterTurn
     public RegisterTurn(RegisterValue before, long wall, PlantedRingBugs bugs)
     {
         (_before, _wall, _bugs) = (before, wall, bugs);
-        _content = new RegisterContent(before.Data, before.ExpiresAt, before.Version, before.Floor);
+        _content = new RegisterContent(before.Data, before.ExpiresAt, before.Version, before.Floor) { Packed = PackedMembers.Of(before.Type, before.Data) };
         if (before.ExpiresAt != 0 && before.ExpiresAt <= wall)
             _content = new RegisterContent(null, 0, before.Version + (IsExpiryOnlyTold ? 0u : 1u));
         _keepsMemory = before.Memory is not { } memory || wall - memory.ChangedAt < RegisterMemory.Window.TotalMilliseconds;
@@ -66,7 +66,9 @@ internal sealed class RegisterTurn
             return 0;
         }
 
-        _content = new RegisterContent(decision.Data, decision.Data is null ? 0 : decision.ExpiresAt, Math.Max(_content.NextVersion, decision.LeastVersion));
+        var packed = decision.Packed ?? PackedMembers.Of(decision.Type, decision.Data);
+        var expiresAt = packed is null && decision.Data is null ? 0 : decision.ExpiresAt;
+        _content = new RegisterContent(decision.Data, expiresAt, Math.Max(_content.NextVersion, decision.LeastVersion)) { Packed = packed };
         Note(request, decision);
         return _content.Version;
     }
@@ -83,6 +85,7 @@ internal sealed class RegisterTurn
         return new RegisterValue(_content.Data, _content.Version, recent)
         {
             ExpiresAt = _content.ExpiresAt,
+            Type = _content.Type,
             Floor = _content.Floor,
             Memory = new RegisterMemory(Math.Max(_wall, _before.Memory?.ChangedAt ?? 0), forgotten, lost, [.. _settled]),
         };

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 
 namespace KvStore.Core.Registers;
 
@@ -22,6 +23,9 @@ public sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, Im
     /// <summary>When it goes, in milliseconds since 1970 (UTC); 0 for never. Past that it is still there until a round has deleted it.</summary>
     public long ExpiresAt { get; init; }
 
+    /// <summary>What <see cref="Data"/> is: a string, or an object as <see cref="MembersCodec"/> writes it.</summary>
+    public ObjectType Type { get; init; }
+
     /// <summary>What is known of earlier requests; null where a single operation made the value, as in rings of the first level.</summary>
     public RegisterMemory? Memory { get; init; }
 
@@ -32,7 +36,7 @@ public sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, Im
     public bool IsBlank => Data is null && Version == 0 && Memory is null;
 
     /// <summary>Whether every release can read it.</summary>
-    public bool IsPlain => ExpiresAt == 0 && Memory is null && Floor == 0;
+    public bool IsPlain => ExpiresAt == 0 && Memory is null && Floor == 0 && Type == ObjectType.Bytes;
 
     /// <summary>A key that was never written, or is forgotten.</summary>
     public static RegisterValue Blank(ulong floor) => floor == 0 ? Absent : Absent with { Floor = floor };

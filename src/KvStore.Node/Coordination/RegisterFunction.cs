@@ -1,23 +1,51 @@
+using System.Buffers;
 using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Core.Objects;
 using KvStore.Core.Registers;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>A command as a strong key's round runs it. Its answers are bytes.</summary>
-internal sealed class RegisterFunction(SentCommand command, int maxValueBytes, Func<TimeSpan> clock) : IRegisterFunction
+internal sealed class RegisterFunction(SentCommand command, int maxValueBytes, Func<TimeSpan> clock, int level) : IRegisterFunction
 {
     public bool IsRead => command.Command is KeyCommand { Access: Access.Reads } or JointCommand { Access: Access.Reads };
 
     public ulong EarliestVersion => 1;
 
+    private bool NeedsMembers => command.Command is not KeyCommand { Access: not Access.Updates, ReadsMembers: false };
+
     public RegisterDecision Decide(in RegisterContent content, RegisterMoment at)
     {
-        Span<Held?> key = [new Held(content.Data is not null, content.Data ?? default, content.ExpiresAt, content.Version) { Floor = content.Floor }];
-        var answer = command.Run(key, new Circumstances(at.Wall, at.Random, maxValueBytes, clock)).ToArray();
-        return key[0] is { } after
-            ? new RegisterDecision(Changes: true, after.BytesOrNull, after.ExpiresAt, answer, answer)
-            : RegisterDecision.Only(answer, answer);
+        if (NeedsMembers && content.Packed is { Members: null })
+            return Refuse($"the key's {content.Type.Name()} is damaged; nothing was changed. Restore the key from a backup, or replace it with SET.");
+        var before = HeldOf(content);
+        Span<Held?> key = [before];
+        var answer = command.Run(key, new Circumstances(at.Wall, at.Random, maxValueBytes, clock) { Level = level }).ToArray();
+        if (key[0] is not { } after) return RegisterDecision.Only(answer, answer);
+        if (after.Members is not { } members) return new RegisterDecision(Changes: true, after.BytesOrNull, after.ExpiresAt, answer, answer);
+        // What was written under a higher limit can still shrink.
+        if (members.Bytes > Math.Max(maxValueBytes, before.Members?.Bytes ?? 0))
+        {
+            return Refuse($"the {members.Type.Name()} would have {members.Bytes} bytes, and in a strong bucket the most is {maxValueBytes} "
+                + "(kv-store.limits.value-bytes); nothing was changed. Use several keys, or a bucket that is not strong.");
+        }
+        return new RegisterDecision(Changes: true, Data: null, after.ExpiresAt, answer, answer)
+        {
+            Packed = members == before.Members ? content.Packed : new PackedMembers(members),
+        };
     }
 
     public object Recall(RecentRequest made) => made.Answer.ToArray();
+
+    private static RegisterDecision Refuse(string why)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        AnswerCodec.Write(bytes, new Answer.Error("ERR", why));
+        return RegisterDecision.Only(bytes.WrittenSpan.ToArray(), bytes.WrittenMemory);
+    }
+
+    private Held HeldOf(in RegisterContent content) => content.Packed is { } packed
+        ? new Held(Exists: true, default, content.ExpiresAt, content.Version) { Type = packed.Type, Members = NeedsMembers ? packed.Members : null }
+        : new Held(content.Data is not null, content.Data ?? default, content.ExpiresAt, content.Version) { Floor = content.Floor };
 }

@@ -93,7 +93,7 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
         }
         else if (!SentCommand.TryRead(run, Now, out var sent, out var why)) Refuse(run, why);
         else if (sent.Keys.Length > 1) Refuse(run, "In a strong bucket a command has one key. Nothing was done.");
-        else Add(run, new RegisterFunction(sent, _context.MaxValueBytes, () => Now));
+        else Add(run, new RegisterFunction(sent, _context.MaxValueBytes, () => Now, _context.Ring.Level));
     }
 
     private void Add(ClientProtocol.RunCommand run, IRegisterFunction function) => Add(run.Key, new RegisterRequest(run.Request, function, Now + run.Budget)
@@ -234,7 +234,9 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
         RequestCounters.OnRegister(result, Now - asker.Since);
         if (!asker.IsCommand)
         {
-            asker.Client.Tell(new ClientProtocol.RegisterDone(request.Id, OutcomeOf(result)));
+            asker.Client.Tell(result is RegisterResult.Done { Answer: MetObject met }
+                ? new ClientProtocol.BadRequest(request.Id, $"WRONGTYPE {met.Explain()}") { Met = met }
+                : new ClientProtocol.RegisterDone(request.Id, OutcomeOf(result)));
             return;
         }
         asker.Client.Tell(result switch

@@ -19,8 +19,14 @@ internal sealed class StrongKeys(KeyValueGateway gateway, Func<Ring> ring) : IKe
     private static readonly Problem Contended = new(
         "TRYAGAIN", "other clients changed the key each time before this one could; the change was not applied, try again");
 
+    /// <summary>An object comes without its members.</summary>
     public async Task<Outcome<Held>> Read(BucketKey key, CancellationToken cancelled) =>
-        (await Do(key, new RegisterCommand.Get(), cancelled)).TryGet(out var value, out var problem) ? Held.Of(value) : problem;
+        await gateway.Ask(gateway.Register(key, new RegisterCommand.Get()), cancelled) switch
+        {
+            ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Done done } => Held.Of(done.Value),
+            ClientProtocol.BadRequest { Met: { } met } => new Held(Exists: true, default, met.ExpiresAt, met.Version) { Type = met.Type },
+            var answer => Problems.OfRegister(answer)!,
+        };
 
     /// <summary>
     /// Runs it at the key's home, as soon as every node can do that. Before, it is run here: on what was read, and again where another was faster.

@@ -102,8 +102,9 @@ internal static class ClientFormats
             {
                 writer.Request(message.Request);
                 writer.Text(message.Text);
+                writer.Met(message.Met);
             },
-            static (ref WireReader reader) => new(reader.Request(), reader.Text())),
+            static (ref WireReader reader) => new(reader.Request(), reader.Text()) { Met = reader.Met() }),
         new MessageFormat<ClientProtocol.ChangeBucket>(
             43,
             static (writer, message) =>

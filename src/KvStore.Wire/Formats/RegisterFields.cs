@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 
@@ -10,6 +11,7 @@ internal static class RegisterFields
     private const int MinRecent = 3;
     private const byte WithData = 1;
     private const byte WithMemory = 2;
+    private const byte WithType = 3;
 
     public static void Ballot(this WireWriter writer, Ballot ballot)
     {
@@ -35,7 +37,9 @@ internal static class RegisterFields
     {
         if (!value.IsPlain)
         {
-            writer.Byte(WithMemory);
+            writer.Byte(value.Type == ObjectType.Bytes ? WithMemory : WithType);
+            if (value.Type != ObjectType.Bytes)
+                writer.Byte((byte)value.Type);
             writer.ValueAndMemory(value);
             return;
         }
@@ -51,7 +55,9 @@ internal static class RegisterFields
 
     public static RegisterValue Value(this ref WireReader reader)
     {
-        var kind = reader.Choice(WithMemory);
+        var kind = reader.Choice(WithType);
+        if (kind == WithType)
+            return reader.TypedValue();
         if (kind == WithMemory)
             return reader.ValueAndMemory();
         ReadOnlyMemory<byte>? data = null;
@@ -110,6 +116,27 @@ internal static class RegisterFields
 
     public static AcceptorReply<Ring> RingReply(this ref WireReader reader) =>
         reader.Reply(static (ref WireReader source) => source.Enclosed(RingFields.Ring));
+
+    /// <summary>At the end of a message that earlier releases have without it.</summary>
+    public static void Met(this WireWriter writer, MetObject? met)
+    {
+        writer.Byte((byte)(met?.Type ?? ObjectType.Bytes));
+        if (met is null)
+            return;
+        writer.Number(met.Version);
+        writer.Number((ulong)met.ExpiresAt);
+    }
+
+    /// <summary>Of a later release's type there are only the message's words.</summary>
+    public static MetObject? Met(this ref WireReader reader) => reader.HasMore && (ObjectType)reader.Byte() is var type && ObjectTypes.WithCells.Contains(type)
+        ? new MetObject(type, reader.Number(), (long)reader.Number(long.MaxValue))
+        : null;
+
+    private static RegisterValue TypedValue(this ref WireReader reader)
+    {
+        var (type, value) = (reader.Choice<ObjectType>(), reader.ValueAndMemory());
+        return type != ObjectType.Bytes && value.Data is not null ? value with { Type = type } : throw new WireFormatException("a register's type is damaged");
+    }
 
     private static void Reply<TValue>(this WireWriter writer, AcceptorReply<TValue> reply, Action<WireWriter, TValue> write)
         where TValue : class
