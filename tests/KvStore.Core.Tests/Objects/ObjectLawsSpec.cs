@@ -1,0 +1,163 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Homes;
+using KvStore.Core.Objects;
+using KvStore.Core.Replication;
+using static KvStore.Core.Tests.Objects.Orders;
+using static KvStore.Core.Tests.Objects.Owner;
+
+namespace KvStore.Core.Tests.Objects;
+
+/// <summary>Laws of the states that owners reach by any commands, and by messages that are late, lost or doubled.</summary>
+public sealed class ObjectLawsSpec
+{
+    private static IEnumerable<Random> Seeds =>
+        Enumerable.Range(1, Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 500 : 30).Select(seed => new Random(seed));
+
+    [Fact]
+    public void Merging_is_commutative_associative_and_idempotent() => Assert.All(Seeds, random =>
+    {
+        var states = History(random, new Owners(int.MaxValue));
+        for (var i = 0; i < 30; i++)
+        {
+            var (a, b, c) = (Any(random, states), Any(random, states), Any(random, states));
+            var both = SiblingSet.Sync(a, b);
+            Assert.Equal(Encode(both), Encode(SiblingSet.Sync(b, a)));
+            Assert.Equal(Encode(SiblingSet.Sync(both, c)), Encode(SiblingSet.Sync(a, SiblingSet.Sync(b, c))));
+            Assert.True(both.Dominates(a) && both.Dominates(b));
+            Assert.Same(both, SiblingSet.Sync(both, a));
+        }
+    });
+
+    [Fact]
+    public void Pages_changes_and_fetches_come_to_what_a_merge_of_whole_states_does() => Assert.All(Seeds, random =>
+    {
+        var owners = new Owners(Any(random, [Owners.Paged, 300, 3000]));
+        History(random, owners);
+        owners.Heal();
+    });
+
+    [Fact]
+    public void A_field_has_the_latest_value_that_no_write_or_removal_has_seen() => Assert.All(Seeds, random =>
+    {
+        var owners = new Owners(Any(random, [Owners.Paged, 60, Owners.Usual]));
+        var heard = owners.All.ToDictionary(owner => owner, _ => new HashSet<(string Field, int Value)>());
+        var superseded = new HashSet<(string Field, int Value)>();
+        for (var step = 0; step < 40; step++)
+        {
+            var (at, from, field, kind) = (Any(random, owners.All), Any(random, owners.All), $"f{random.Next(8)}", random.Next(12));
+            if (random.Next(3) == 0)
+            {
+                at.Merge(from.State);
+                heard[at].UnionWith(heard[from]);
+            }
+            at.Run(kind == 0 ? Del : kind < 4 ? HDel(field) : HSet(field, $"{step}"));
+            superseded.UnionWith(heard[at].Where(write => kind == 0 || write.Field == field));
+            if (kind >= 4) heard[at].Add((field, step));
+        }
+        var left = heard.Values.SelectMany(writes => writes).Except(superseded).GroupBy(write => write.Field, write => write.Value);
+        Assert.Equal(string.Join(' ', left.Select(field => $"{field.Key}={field.Max()}").Order(StringComparer.Ordinal)), owners.Heal() ?? "");
+    });
+
+    [Fact]
+    public void A_counter_is_the_sum_of_the_increments_that_no_delete_has_seen() => Assert.All(Seeds, random =>
+    {
+        var owners = new Owners();
+        var heard = owners.All.ToDictionary(owner => owner, _ => new HashSet<(int Step, int Amount)>());
+        var deleted = new HashSet<(int Step, int Amount)>();
+        for (var step = 0; step < 60; step++)
+        {
+            var (at, from, amount, kind) = (Any(random, owners.All), Any(random, owners.All), random.Next(-1000, 1000), random.Next(12));
+            if (random.Next(3) == 0)
+            {
+                at.Merge(from.State);
+                heard[at].UnionWith(heard[from]);
+            }
+            at.Run(kind switch { 0 => [Del], 1 => [Del, IncrBy(amount)], 2 => [IncrBy(amount), ExpireAt(9_000_000 + step)], _ => [IncrBy(amount)] });
+            if (kind == 3) at.Run(ExpireAt(8_000_000));
+            if (kind <= 1) deleted.UnionWith(heard[at]);
+            if (kind >= 1) heard[at].Add((step, amount));
+        }
+        Assert.Equal($"{heard.Values.SelectMany(all => all).Except(deleted).Sum(increment => increment.Amount)}", owners.Heal() ?? "0");
+    });
+
+    [Fact]
+    public void A_list_keeps_its_order_wherever_elements_are_put() => Assert.All(Seeds, random =>
+    {
+        var (list, model, index) = (Members.Empty(ObjectType.List), new List<string>(), 0);
+        for (var step = 0; step < 500; step++)
+        {
+            index = Math.Min(model.Count, random.Next(20) == 0 ? random.Next(model.Count + 1) : index + random.Next(2));
+            if (index < model.Count && random.Next(4) == 0)
+            {
+                list = list.Without(list.At(index).Name);
+                model.RemoveAt(index);
+            }
+            list = list.Insert(index, Bytes($"{step}"), Any(random, [0UL, ulong.MaxValue, (ulong)random.NextInt64()]));
+            model.Insert(index, $"{step}");
+        }
+        Assert.Equal(model, list.From(0).Select(member => Text(member.Value)));
+        Assert.Equal(model, list.From(list.Count - 1, backwards: true).Select(member => Text(member.Value)).Reverse());
+        Assert.Equal(index, list.RankOf(list.At(index).Name.Span));
+    });
+
+    [Fact]
+    public void Damaged_bytes_are_no_state_or_one_that_can_be_written_again() => Assert.All(Seeds.Take(30), random =>
+    {
+        var owner = new Owners(Any(random, [Owners.Paged, Owners.Usual])).All[0];
+        for (var i = 0; i < 60; i++)
+        {
+            var bytes = Encode(owner.Run(AnyCommand(random, Any(random, ObjectTypes.WithCells))));
+            Assert.False(SiblingSetCodec.TryRead(bytes.AsMemory(0, random.Next(bytes.Length)), out _));
+            bytes[random.Next(Math.Min(bytes.Length, 300))] = (byte)random.Next(256);
+            if (SiblingSetCodec.TryRead(bytes, out var read)) Assert.True(SiblingSetCodec.TryRead(Encode(read), out _));
+        }
+    });
+
+    /// <summary>All states that were sent. Each merge on the way is compared with that of the whole states.</summary>
+    private static List<SiblingSet> History(Random random, Owners owners)
+    {
+        var (sent, usual) = (new List<(Owner By, SiblingSet Message, SiblingSet Whole)>(), Any(random, ObjectTypes.WithCells));
+        for (var step = 0; step < 50; step++)
+        {
+            var at = step > 0 && random.Next(3) > 0 ? sent[^1].By : Any(random, owners.All);
+            sent.Add((at, at.Run(AnyCommand(random, usual), AnyCommand(random, usual)), at.Whole));
+            at.AssertTidy();
+            foreach (var to in owners.All.Where(_ => random.Next(3) > 0))
+            {
+                var ((by, message, whole), before) = (random.Next(4) > 0 ? sent[^1] : Any(random, sent), to.Whole);
+                to.Merge(message);
+                var hasAsked = message.Cells.IsLarge && to.Effects.Exists(effect => effect is ReplicaEffect.Fetch);
+                Assert.Equal(Encode(SiblingSet.Sync(before, hasAsked ? by.Whole : whole)), Encode(to.Whole));
+            }
+        }
+        return [.. sent.Select(one => one.Whole)];
+    }
+
+    private static Func<KeyContent, KeyContent?> AnyCommand(Random random, ObjectType usual) => random.Next(80) switch
+    {
+        0 => Del,
+        1 => Set("7"),
+        < 10 => IncrBy(random.Next(-5, 5)),
+        10 => ExpireAt(9_000_000),
+        var kind => On(kind == 11 ? Any(random, ObjectTypes.WithCells) : usual, members =>
+        {
+            for (var left = random.Next(1, 20); left > 0; left--)
+                members = kind < 35 && members.Count > 0 ? members.Without(members.At(random.NextInt64(members.Count)).Name) : WithAny(random, members);
+            return members;
+        }),
+    };
+
+    /// <summary>Names that begin alike make long bounds, and so high trees of few cells.</summary>
+    private static Members WithAny(Random random, Members members)
+    {
+        var name = Bytes(random.Next(50) == 0 ? "" : new string('n', Any(random, [0, 0, 600])) + random.Next(100));
+        return members.Type switch
+        {
+            ObjectType.List => members.Insert(random.NextInt64(members.Count + 1), name, (ulong)random.NextInt64()),
+            ObjectType.SortedSet => members.With(name, Score.Write(Any(random, [0, -0.0, double.NegativeInfinity, random.Next(-9, 9) / 4.0]))),
+            _ => members.With(name, members.Type == ObjectType.Set ? [] : Bytes($"{random.Next()}")),
+        };
+    }
+
+    private static T Any<T>(Random random, IReadOnlyList<T> of) => of[random.Next(of.Count)];
+}

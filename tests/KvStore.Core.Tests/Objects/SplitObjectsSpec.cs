@@ -1,0 +1,183 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Objects;
+using static KvStore.Core.Tests.Objects.Orders;
+
+namespace KvStore.Core.Tests.Objects;
+
+/// <summary>The shortest ways to lose or revive a part of an object, each in one record and in pages.</summary>
+public sealed class SplitObjectsSpec
+{
+    [Fact]
+    public void A_write_with_a_context_changes_no_object() => InBothForms((owners, a, b) =>
+    {
+        b.Merge(a.Run(HSet("f", "1")));
+        a.Put("text", read: b.Run(HSet("g", "2")));
+        Assert.Equal(Refusal.WrongType, a.Refusal);
+        Assert.Equal("f=1 g=2", owners.Heal());
+    });
+
+    [Fact]
+    public void An_emptied_object_stays_empty() => InBothForms((owners, a, b) =>
+    {
+        a.Merge(b.Run(HSet(["f", "g"], "1")));
+        a.Run(HDel("f", "g"));
+        Assert.Null(owners.Heal());
+    });
+
+    [Fact]
+    public void Sides_that_each_remove_the_others_last_field_leave_no_key() => InBothForms((owners, a, b) =>
+    {
+        b.Merge(a.Run(HSet(["f", "g"], "1")));
+        a.Run(HDel("f"));
+        b.Run(HDel("g"));
+        Assert.Null(owners.Heal());
+        Assert.True(a.State.IsDeadAt(owners.Wall));
+    });
+
+    [Fact]
+    public void One_of_the_fields_of_one_write_can_be_removed() => InBothForms((owners, a, b) =>
+    {
+        b.Merge(a.Run(HSet(["f", "g"], "1")));
+        a.Run(HDel("f"));
+        b.Run(HSet("h", "2"));
+        Assert.Equal("g=1 h=2", owners.Heal());
+        Assert.Equal(2, a.Content.Members!.Count);
+    });
+
+    [Fact]
+    public void A_field_survives_a_delete_that_has_not_seen_it() => InBothForms((owners, a, b) =>
+    {
+        b.Merge(a.Run(HSet("f", "1")));
+        b.Run(HSet("g", "2"));
+        a.Run(Del);
+        Assert.Equal("g=2", owners.Heal());
+    });
+
+    [Fact]
+    public void The_later_type_is_shown_and_the_other_goes_with_the_next_change() => InBothForms((owners, a, b) =>
+    {
+        owners.All[2].Run(Set("text"));
+        b.Run(RPush("x", 1));
+        a.Run(HSet("f", "1"));
+        Assert.Equal("f=1", owners.Heal());
+        a.Run(HSet("g", "2"));
+        Assert.Equal(("f=1 g=2", 0L), (owners.Heal(), b.State.Cells.CountOf(ObjectType.List)));
+    });
+
+    [Fact]
+    public void A_replica_whose_clock_is_ahead_empties_nothing() => InBothForms((owners, a, b) =>
+    {
+        b.ClockAhead = 2000;
+        b.Merge(a.Run(HSet("f", "1"), ExpireAt(owners.Wall + 1000)));
+        Assert.Null(b.Shown);
+        b.Merge(a.Run(ExpireAt(0)));
+        Assert.Equal("f=1", b.Shown);
+    });
+
+    [Fact]
+    public void A_later_field_on_the_other_side_does_not_bring_an_expiry_back() => InBothForms((owners, a, b) =>
+    {
+        b.Merge(a.Run(HSet("f", "1"), ExpireAt(owners.Wall + 1000)));
+        a.Run(ExpireAt(0));
+        b.Run(HSet("g", "2"));
+        owners.Wall += 2000;
+        Assert.Equal("f=1 g=2", owners.Heal());
+    });
+
+    [Fact]
+    public void Elements_that_are_pushed_on_both_sides_are_all_there() => InBothForms((owners, a, b) =>
+    {
+        b.Merge(a.Run(RPush("w", 9)));
+        a.Run(RPush("x", 1));
+        b.Run(RPush("y", 2));
+        Assert.Equal("w x y", owners.Heal());
+    });
+
+    [Fact]
+    public void An_owner_that_has_missed_the_end_of_an_expired_object_shows_nothing_of_it_again() => InBothForms((owners, a, b) =>
+    {
+        b.Merge(a.Run(HSet("old", "1")));
+        b.Run(ExpireAt(owners.Wall + 1));
+        Assert.Null(owners.Heal());
+        b.Reap();
+        Assert.Empty(b.Pages);
+        a.Merge(b.Run(HSet("new", "2")));
+        Assert.Equal("new=2", a.Shown);
+    });
+
+    [Fact]
+    public void A_late_copy_of_a_reaped_object_stays_away() => InBothForms((owners, a, _) =>
+    {
+        owners.StandIn.Merge(a.Run(HSet(Fields(0, 50), "1")));
+        a.Run(Del);
+        a.Reap();
+        a.Merge(owners.StandIn.State);
+        Assert.True(a.State.IsEmpty);
+        Assert.Empty(a.Pages);
+    });
+
+    [Fact]
+    public void Increments_count_from_the_value_that_was_set() => InBothForms((owners, a, b) =>
+    {
+        b.Merge(a.Run(IncrBy(5)));
+        a.Run(Set("100"));
+        a.Run(IncrBy(1));
+        b.Run(IncrBy(-3));
+        owners.All[2].Run(IncrBy(10));
+        Assert.Equal("108", owners.Heal());
+    });
+
+    [Fact]
+    public void A_value_that_is_set_at_an_owner_that_was_away_replaces_the_increments_before_it() => InBothForms((owners, a, b) =>
+    {
+        b.Run(IncrBy(57));
+        a.Put("0");
+        Assert.Equal("0", owners.Heal());
+        b.Run(IncrBy(1));
+        Assert.Equal("1", owners.Heal());
+    });
+
+    [Fact]
+    public void A_count_that_a_writer_has_not_seen_stays_as_a_sibling() => InBothForms((owners, a, _) =>
+    {
+        var read = a.Run(IncrBy(5));
+        a.Run(IncrBy(1));
+        a.Put("50", read);
+        Assert.Equal(["50", "6"], SiblingView.Shown(a.State, ConflictPolicy.Siblings, owners.Wall).Select(sibling => Owner.Text(sibling.Value)));
+        Assert.Equal(SiblingSetCodec.Format, Owner.Encode(ObjectView.Flatten(a.State))[0]);
+    });
+
+    [Fact]
+    public void A_deleted_counter_begins_at_zero_while_it_is_reaped_and_after() => InBothForms((owners, a, b) =>
+    {
+        b.Merge(a.Run(IncrBy(3)));
+        b.Run(Del);
+        owners.Heal();
+        b.Reap();
+        a.Run(IncrBy(1));
+        b.Run(IncrBy(10));
+        Assert.Equal("11", owners.Heal());
+        a.Run(Del);
+        for (var round = 0; round < 2; round++)
+        {
+            owners.Heal();
+            foreach (var owner in owners.All) owner.Reap();
+        }
+        Assert.True(a.State.IsEmpty);
+        a.Run(IncrBy(1));
+        Assert.Equal("1", owners.Heal());
+    });
+
+    [Fact]
+    public void A_sum_beyond_64_bits_is_shown_as_it_is() => InBothForms((owners, a, b) =>
+    {
+        a.Run(Set($"{long.MinValue}"));
+        a.Run(IncrBy(long.MaxValue), IncrBy(long.MaxValue));
+        b.Run(IncrBy(10));
+        Assert.Equal("9223372036854775816", owners.Heal());
+    });
+
+    private static void InBothForms(Action<Owners, Owner, Owner> story) =>
+        Assert.All([new Owners(), new Owners(Owners.Paged)], owners => story(owners, owners.All[0], owners.All[1]));
+}
