@@ -28,6 +28,7 @@ public static class DataKeys
     private const byte StateArea = 0x10;
     private const byte RegisterArea = 0x11;
     private const byte PageArea = 0x12;
+    private const byte AsideArea = 0x13;
     private const byte FloorArea = 0x16;
     private const byte StateCountsArea = 0x1C;
     private const byte RegisterCountsArea = 0x1D;
@@ -182,6 +183,13 @@ public static class DataKeys
         BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(^sizeof(long)), page);
         return key;
     }
+
+    /// <summary>Says that a large object has <see cref="PagesAside"/>.</summary>
+    public static byte[] AsideMark(PartitionId partition, BucketKey name) => Under(partition, AsideArea, name);
+
+    public static byte[] AsideMarks(PartitionId partition) => InPartition(partition, AsideArea);
+
+    public static bool TryReadAsideMark(ReadOnlySpan<byte> key, out BucketKey name) => TryReadUnder(AsideArea, key, out _, out name);
 
     /// <summary>All pages of one bucket in a partition: from the first key to before the second.</summary>
     public static (byte[] Begin, byte[] End) PagesOf(PartitionId partition, BucketName bucket) =>

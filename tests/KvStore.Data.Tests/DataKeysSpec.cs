@@ -1,5 +1,7 @@
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
+using KvStore.Storage;
+using KvStore.Storage.Vfs;
 
 namespace KvStore.Data.Tests;
 
@@ -64,5 +66,18 @@ public sealed class DataKeysSpec
         Assert.False(DataKeys.TryReadHint(DataKeys.HintsFor(Owner), out _));
         Assert.True(DataKeys.TryReadPeer(DataKeys.PeerStart(Owner), out var peer));
         Assert.Equal(Owner, peer);
+    }
+
+    [Fact]
+    public void The_pages_that_a_fetch_has_left_are_those_of_no_other_key()
+    {
+        var partition = new PartitionId(3);
+        BucketKey[] names = [.. "user:1 user:10 user:1\0 user:".Split(' ').Select(key => new BucketKey(BucketName.Default, Key.Of(key)))];
+        using var store = LsmStore.Open("/data", new EngineOptions { FileSystem = new MemoryFileSystem(), ReserveBytes = 0 });
+        foreach (var name in names) store.Put(DataKeys.Page(partition, name, 300), "page"u8);
+        store.Put(DataKeys.AsideMark(partition, names[0]), []);
+        foreach (var (begin, end) in PagesAside.LeftIn(store, partition)) store.DeleteRange(begin, end);
+        Assert.Equal(names[1..], names.Where(name => new StoredPages(store, Owner, partition).Read(name, 300) is not null));
+        Assert.Empty(PagesAside.LeftIn(store, partition));
     }
 }

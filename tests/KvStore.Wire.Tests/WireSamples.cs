@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Handoff;
@@ -34,6 +35,7 @@ internal static class WireSamples
     private static readonly SiblingSet State = SiblingSet.Empty
         .Update(VersionVector.Empty, Sibling.OfValue(Dot, Data).With(Request, new HybridTimestamp(99), 1_700_000_000_000))
         .Update(VersionVector.Empty, Sibling.Tombstone(new Dot(Incarnation.Of(B, 1, 1), 5)));
+    private static readonly Cell Field = new(Data, Data, new CellWrite(Dot, new HybridTimestamp(99)));
     private static readonly RegisterValue Value = new(Data, 12, [new RecentRequest(Request, 12)]);
     private static readonly RegisterValue Remembering = new(
         Data, 12, [new RecentRequest(Request, 11) { Answer = Data }, new RecentRequest(new RequestId(5, 9), 12)])
@@ -104,6 +106,10 @@ internal static class WireSamples
         ("listed-last", new ReplicaProtocol.ReplicaListed(A, new KeyPage([], null))),
         ("count", new ReplicaProtocol.CountReplica(Epoch, Partition, Key.Bucket, IsEstimate: true)),
         ("counted", new ReplicaProtocol.ReplicaCounted(A, new KeyTally(300, 1L << 33, 7, ulong.MaxValue - 1))),
+        ("ask-cells", new ReplicaProtocol.AskCells(Partition, Key, 77, [new CellQuestion(new CellRange(ObjectType.Set, Data.AsMemory(0, 1), Data), 9)])),
+        ("cells", new ReplicaProtocol.CellsAre(
+            State.With(CellMap.None.Set(ObjectType.Hash, Data, Field)),
+            [new CellPiece(new CellRange(ObjectType.Hash, To: Data), 5, null), new CellPiece(new CellRange(ObjectType.Hash, Data), Field.Hash, [Field])])),
         ("commit-reap", new ReplicaProtocol.CommitReap(Epoch, Partition, [new KeyHash(Key, 1)])),
         ("ask-seen", new ReplicaProtocol.AskSeen(Epoch, Partition)),
         ("seen-is", new ReplicaProtocol.SeenIs(A, Partition, Incarnation.Of(A, 3, 4), VersionVector.Of(new Dot(Incarnation.Of(B, 1, 2), 300)))),

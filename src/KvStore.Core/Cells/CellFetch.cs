@@ -100,8 +100,7 @@ public sealed class CellFetch
 
     private FetchStep.Write PutAside()
     {
-        // A fetch that a crash has ended may have left some.
-        var pages = HasPagesAside ? new PageBatch() : PageBatch.DeletingBeyond(_merge.Held.Cells);
+        var pages = new PageBatch { BeginsAside = !HasPagesAside };
         (_cells, _unwritten, HasPagesAside) = (pages.PutAside(_merge.Held.Cells, _cells, _store.Holder).On(_store, Key), 0, true);
         return new FetchStep.Write(pages);
     }

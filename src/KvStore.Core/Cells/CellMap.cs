@@ -38,6 +38,9 @@ public sealed class CellMap
     /// <summary>The node that has the pages of a large one.</summary>
     public NodeId Holder => Book?.Holder ?? NodeId.None;
 
+    /// <summary>None of its pages has this number, or a higher one.</summary>
+    public long NextPage => Book?.Next ?? PageBook.First;
+
     /// <summary>Where an outline travels from a turn: what the turn has changed.</summary>
     public CellChange? Change { get; private init; }
 

@@ -21,8 +21,14 @@ public sealed class PageBatch
     /// <summary>Then these are written, in this order; null deletes.</summary>
     public IReadOnlyList<(long Page, byte[]? Bytes)> Pages => _pages;
 
+    /// <summary>From this batch on, the pages beyond the record's are a fetch's. After a crash they are to be deleted.</summary>
+    public bool BeginsAside { get; internal init; }
+
+    /// <summary>From this batch on, none are.</summary>
+    public bool EndsAside { get; internal set; }
+
     /// <summary>Deletes whatever lies aside, or is left of an object whose record could not be read.</summary>
-    internal static PageBatch DeletingBeyond(CellMap stored) => new() { DeletesFrom = stored.Book?.Next ?? PageBook.First };
+    internal static PageBatch DeletingBeyond(CellMap stored) => new() { DeletesFrom = stored.NextPage, EndsAside = true };
 
     /// <summary>The cells as the key's record is to have them. An object stays large down to half the limit, so that it does not go back and forth.</summary>
     /// <param name="stored">What the record has now.</param>
@@ -42,7 +48,7 @@ public sealed class PageBatch
     }
 
     /// <summary>Writes what is in memory of <paramref name="cells"/>, and touches no page of <paramref name="stored"/>.</summary>
-    internal CellMap PutAside(CellMap stored, CellMap cells, NodeId holder) => Write(cells, holder, stored.Book?.Next ?? PageBook.First);
+    internal CellMap PutAside(CellMap stored, CellMap cells, NodeId holder) => Write(cells, holder, stored.NextPage);
 
     private CellMap Write(CellMap cells, NodeId holder, long spareBelow)
     {

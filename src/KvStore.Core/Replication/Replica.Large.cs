@@ -30,8 +30,8 @@ public sealed partial class Replica
         _writes.Observe(pending.Held!, result, time);
         Enter(call);
         pending.InFlight.Add(call);
-        pending.Fetch = null;
         effects.Add(StoreOf(Issue(pending, _tenure.LastMinted, effects), pending, result, standsFor: []));
+        pending.Fetch = null;
         if (fetch.HasCause)
             pending.Waiting.Find(waiting => waiting.Brings(pending, fetch.Cause))?.OnFetched(fetch.Cause);
         else
@@ -138,6 +138,7 @@ public sealed partial class Replica
         if (Pages is null || !(wasDamaged || stored.IsLarge || cells.IsLarge || cells.Bytes > _options.SmallObjectBytes))
             return null;
         var pages = wasDamaged && !cells.IsLarge ? PageBatch.DeletingBeyond(CellMap.None) : new PageBatch();
+        pages.EndsAside |= pending.Fetch is { HasPagesAside: true };
         next = Opened(pending.Key, next.With(pages.Settle(stored, cells, _options.SmallObjectBytes, Pages.Holder)));
         return pages;
     }

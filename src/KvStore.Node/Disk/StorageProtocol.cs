@@ -65,6 +65,9 @@ public static class StorageProtocol
     {
         /// <summary>Of the partition's strong keys; null when it cannot be read.</summary>
         public RegisterFloor? Floor { get; init; } = RegisterFloor.None;
+
+        /// <summary>Deletes what the fetches of an earlier life have left.</summary>
+        public IReadOnlyList<DataWrite> Tidying { get; init; } = [];
     }
 
     /// <summary>Read all states of a partition as they are after everything sent before. Answered by some <see cref="Scanned"/>.</summary>

@@ -114,6 +114,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         _isOpening = false;
         var meta = opened.Meta ?? Absent();
         _disk.Generation = opened.Generation;
+        foreach (var write in opened.Tidying) _disk.Write(write);
         _counts.OnOpened(opened.Counts);
         if (_replica is null) Begin(meta, opened);
         else

@@ -111,7 +111,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     public long Write(BucketKey name, PageBatch pages)
     {
         // Storage answers no empty batch, and there is never a page 0.
-        Send(--_lastTag, [.. WritesOf(name, pages).DefaultIfEmpty(new StorageProtocol.DataWrite(DataKeys.Page(partition, name, 0), Value: null))], synced: false);
+        var nothing = new StorageProtocol.DataWrite(DataKeys.Page(partition, name, 0), Value: null);
+        Send(--_lastTag, [.. WritesOf(name, pages).DefaultIfEmpty(nothing)], synced: false);
         return _lastTag;
     }
 
@@ -197,7 +198,10 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     private IEnumerable<StorageProtocol.DataWrite> WritesOf(BucketKey name, PageBatch pages)
     {
         if (pages.DeletesFrom is { } first) yield return new(DataKeys.Page(partition, name, first), Value: null, DataKeys.Page(partition, name, long.MaxValue));
-        foreach (var (page, bytes) in pages.Pages) yield return new(DataKeys.Page(partition, name, page), bytes is null ? default(ReadOnlyMemory<byte>?) : bytes);
+        if (pages.BeginsAside) yield return new(DataKeys.AsideMark(partition, name), ReadOnlyMemory<byte>.Empty);
+        if (pages.EndsAside) yield return new(DataKeys.AsideMark(partition, name), Value: null);
+        foreach (var (page, bytes) in pages.Pages)
+            yield return new(DataKeys.Page(partition, name, page), bytes is null ? default(ReadOnlyMemory<byte>?) : bytes);
     }
 
     private static ReadOnlyMemory<byte> BytesOf(SiblingSet set)

@@ -48,6 +48,8 @@ public sealed record StorageSettings(
         Durability = Sync,
         SyncInterval = SyncInterval,
         MemtableBytes = MemtableBytes,
+        // A turn may write anew every page that it has read.
+        MaxBatchBytes = 1 << 30,
         MaxImmutableMemtables = Memtables,
         BlockCacheBytes = CacheBytes,
         MaxOpenTables = OpenTables,
