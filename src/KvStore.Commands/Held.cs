@@ -16,7 +16,7 @@ public readonly record struct Held(bool Exists, ReadOnlyMemory<byte> Bytes, long
     /// <summary>What it is. Only a string has <see cref="Bytes"/>.</summary>
     public ObjectType Type { get; init; }
 
-    /// <summary>Those of any other type, at least one. Only a command that says <see cref="KeyCommand.ReadsMembers"/>, or updates, is sure to get them.</summary>
+    /// <summary>Those of any other type, at least one. Only commands that update or say <see cref="KeyCommand.ReadsMembers"/> get them.</summary>
     public Members? Members { get; init; }
 
     /// <summary>How a string came about in this turn.</summary>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace KvStore.Core.Cells;
 
-/// <summary>The holder's side of a <see cref="CellFetch"/>: it sends the cells of a range where most of them are needed, and else the sums of its parts.</summary>
+/// <summary>The holder's side of a <see cref="CellFetch"/>: the cells of a range where most of them are needed, and else the sums of its parts.</summary>
 public static class CellSource
 {
     public const int MostQuestions = 64;

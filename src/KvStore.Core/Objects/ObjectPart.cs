@@ -3,7 +3,7 @@ using KvStore.Core.Causality;
 
 namespace KvStore.Core.Objects;
 
-/// <summary>What a <see cref="Sibling"/> says beyond a string: that it is the head of an object with cells, a counter's total, or a head after totals.</summary>
+/// <summary>What a <see cref="Sibling"/> says beyond a string: it is the head of an object with cells, a counter's total, or a head after totals.</summary>
 /// <param name="Type">Of a head.</param>
 /// <param name="DecidedAt">Of a head with cells: when its type or expiry was last chosen. Each change renews the head, and carries this on.</param>
 /// <param name="Tallies">Of a head: how much of each total does not count any more. Of a total: itself.</param>

@@ -18,7 +18,8 @@ public static class ObjectView
             var shown = Sibling.OfValue(latest.Dot, Counter.TextOf(value));
             return SiblingSet.Of(state.Context, [shown.With(default, SiblingView.Latest(state)!.Timestamp, counter.Head?.ExpiresAt ?? 0)]);
         }
-        Sibling[] strings = [.. state.Siblings.ToArray().Where(static one => one is { IsTotal: false, Type: ObjectType.Bytes }).Select(static one => one.With(null))];
+        Sibling[] strings =
+            [.. state.Siblings.ToArray().Where(static one => one is { IsTotal: false, Type: ObjectType.Bytes }).Select(static one => one.With(null))];
         return SiblingSet.Of(state.Context, strings.Length > 0 ? strings : [Sibling.Tombstone(state.Siblings[0].Dot)]);
     }
 

@@ -1,6 +1,6 @@
 namespace KvStore.Core.Objects;
 
-/// <summary>How the commands of a turn came from the stored string to theirs. Increments are stored as such, so that they add up with those of others.</summary>
+/// <summary>How the commands of a turn came from the stored string to theirs. Increments are stored as such, to add up with those of others.</summary>
 /// <param name="IsReplaced">Whether the value was set or deleted.</param>
 /// <param name="Added">What was added after that; null where nothing was.</param>
 public readonly record struct ValueHistory(bool IsReplaced, Int128? Added)

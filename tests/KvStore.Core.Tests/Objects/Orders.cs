@@ -24,7 +24,8 @@ internal static class Orders
     public static Order HSet(IEnumerable<string> fields, string value) =>
         On(ObjectType.Hash, hash => fields.Aggregate(hash, (all, field) => all.With(Bytes(field), Bytes(value))));
 
-    public static Order HDel(params IEnumerable<string> fields) => On(ObjectType.Hash, hash => fields.Aggregate(hash, (all, field) => all.Without(Bytes(field))));
+    public static Order HDel(params IEnumerable<string> fields) =>
+        On(ObjectType.Hash, hash => fields.Aggregate(hash, (all, field) => all.Without(Bytes(field))));
 
     public static Order RPush(string element, ulong random) => On(ObjectType.List, list => list.Insert(list.Count, Bytes(element), random));
 
