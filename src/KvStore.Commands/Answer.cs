@@ -35,7 +35,7 @@ public abstract record Answer
     /// <summary>Names and what they stand for, in this order.</summary>
     public sealed record Map(IReadOnlyList<KeyValuePair<string, Answer>> Entries) : Answer;
 
-    /// <summary>What a script answers in a type that not every client knows.</summary>
+    /// <summary>An answer in a type that not every client knows.</summary>
     /// <param name="Mark">The type.</param>
     /// <param name="Plain">What the other clients get.</param>
     public sealed record Marked(AnswerMark Mark, Answer Plain) : Answer;

@@ -20,4 +20,10 @@ public enum AnswerMark
 
     /// <summary>A list that is a set.</summary>
     Members = 5,
+
+    /// <summary>A list whose items belong together two by two.</summary>
+    Couples = 6,
+
+    /// <summary>Nothing, in the place of a list.</summary>
+    NoList = 7,
 }

@@ -12,6 +12,12 @@ public abstract record Change
 
     public static readonly Change Deletion = new Delete();
 
+    /// <summary>The longest value, or name of a member, that it writes; in bytes.</summary>
+    internal int Longest => this switch { Put put => put.Value.Length, PutMembers put => put.Members.Longest, _ => 0 };
+
+    /// <summary>Puts what another key holds, with its expiry.</summary>
+    internal static Change CopyOf(Held held) => held.Members is { } members ? new PutMembers(members, held.ExpiresAt) : new Put(held.Bytes, held.ExpiresAt);
+
     /// <summary>What the key holds after it.</summary>
     public Held After(Held before) => this switch
     {

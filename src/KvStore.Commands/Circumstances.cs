@@ -1,3 +1,4 @@
+using KvStore.Commands.Objects;
 using KvStore.Core.Placement;
 
 namespace KvStore.Commands;
@@ -11,4 +12,10 @@ public readonly record struct Circumstances(long Now, ulong Random, int MaxValue
 {
     /// <summary>The ring's: nothing is made that a node of this level could not read.</summary>
     public int Level { get; init; } = RingLevel.Highest;
+
+    /// <summary>The node's. Without them a scan of an object has one page.</summary>
+    public MemberCursors? Cursors { get; init; }
+
+    /// <summary>Shared by the commands of a transaction or a script; null for a command by itself.</summary>
+    internal Work? Work { get; init; }
 }

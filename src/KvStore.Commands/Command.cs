@@ -1,3 +1,5 @@
+using KvStore.Core.Placement;
+
 namespace KvStore.Commands;
 
 /// <summary>
@@ -12,6 +14,9 @@ public abstract record Command
 
     /// <summary>Whether it may store a value. Other commands go on when a disk is full.</summary>
     public abstract bool NeedsRoom { get; }
+
+    /// <summary>The ring's level from which every node knows it.</summary>
+    public int Level { get; internal init; } = RingLevel.First;
 
     /// <summary>The keys that it may touch, as often as it names them.</summary>
     /// <param name="invocation">What it was made of.</param>

@@ -16,9 +16,31 @@ public sealed class CommandDefinition
     /// <summary>Which arguments are keys.</summary>
     public KeyRange Keys { get; }
 
+    /// <summary>Where other arguments say which are keys.</summary>
+    public FindKeys? MovableKeys { get; internal init; }
+
+    /// <summary>Null where each port describes it in its own way.</summary>
+    public CommandAbout? About { get; internal init; }
+
     internal Parsed Parse(Invocation invocation)
     {
         var count = invocation.Arguments.Count + 1;
-        return count == Arity || count >= -Arity && Arity < 0 ? _parse(invocation) : CommandErrors.WrongNumber(Name);
+        try
+        {
+            return count == Arity || count >= -Arity && Arity < 0 ? _parse(invocation) : CommandErrors.WrongNumber(Name);
+        }
+        catch (RefusedException refused)
+        {
+            return refused.Error;
+        }
     }
 }
+
+/// <summary>All keys among a command's arguments, whose number is right. None where the arguments don't say.</summary>
+public delegate IReadOnlyList<ReadOnlyMemory<byte>> FindKeys(IReadOnlyList<ReadOnlyMemory<byte>> arguments);
+
+/// <summary>What a port says of a command.</summary>
+/// <param name="Group">As Redis's COMMAND DOCS names it.</param>
+/// <param name="Traits">How it behaves.</param>
+/// <param name="Summary">One line, for people.</param>
+public sealed record CommandAbout(string Group, Traits Traits, string Summary);

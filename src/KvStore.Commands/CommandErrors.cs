@@ -10,6 +10,10 @@ public static class CommandErrors
 
     public static readonly Answer.Error NotAnInteger = Wrong("value is not an integer or out of range");
 
+    public static readonly Answer.Error WrongType = new("WRONGTYPE", "Operation against a key holding the wrong kind of value");
+
+    public static readonly Answer.Error NotYet = Wrong("this works only after all nodes have been updated. Nothing was done. See kv status.");
+
     internal static readonly Answer.Error Overflow = Wrong("increment or decrement would overflow");
 
     internal static readonly Answer.Error DecrementOverflow = Wrong("decrement would overflow");

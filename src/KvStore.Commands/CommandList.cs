@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands.Expiries;
 using KvStore.Commands.Keys;
+using KvStore.Commands.Objects;
 using KvStore.Commands.Scripts;
 using KvStore.Commands.Strings;
 using KvStore.Commands.Transactions;
@@ -15,8 +16,11 @@ namespace KvStore.Commands;
 public static class CommandList
 {
     private static readonly FrozenDictionary<string, CommandDefinition> ByName =
-        new[] { KeyCommands.All, StringCommands.All, ExpiryCommands.All, Transaction.All, ScriptCommands.All }
-            .SelectMany(list => list).ToFrozenDictionary(command => command.Name);
+        new[]
+        {
+            KeyCommands.All, StringCommands.All, ExpiryCommands.All, Transaction.All, ScriptCommands.All,
+            HashCommands.All, ListCommands.All, SetCommands.All, SortedSetCommands.All, MemberPages.All,
+        }.SelectMany(list => list).ToFrozenDictionary(command => command.Name);
 
     /// <summary>All of them, by name.</summary>
     public static IEnumerable<CommandDefinition> All => ByName.Values.OrderBy(command => command.Name, StringComparer.Ordinal);

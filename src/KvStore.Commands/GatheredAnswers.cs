@@ -9,6 +9,8 @@ internal sealed class GatheredAnswers
     public static readonly Answer.Error TooLarge = new(
         "ERR", $"the answers together have more than {CommandLimits.MaxTogether} bytes; nothing was changed. Ask for less at a time.");
 
+    public const int MostItems = CommandLimits.MaxTogether / ItemSize;
+
     /// <summary>What an answer takes besides its bytes, at the most.</summary>
     private const int ItemSize = 16;
 

@@ -14,6 +14,9 @@ public sealed class HeldKeys
     /// <summary>Shared with all drafts.</summary>
     internal ScriptEffort Effort { get => field ??= new ScriptEffort(); private init; }
 
+    /// <summary>Shared with all drafts.</summary>
+    internal Work Work { get => field ??= new Work(); private init; }
+
     /// <summary>Bytes of all values that were put here, also of those that others have replaced since.</summary>
     internal long BytesPut { get; private set; }
 
@@ -28,6 +31,7 @@ public sealed class HeldKeys
     /// <summary>Runs a command of any kind. All of its keys are here.</summary>
     public Answer Run(Command command, Invocation invocation, Circumstances at) => command switch
     {
+        _ when command.Level > at.Level => CommandErrors.NotYet,
         KeyCommand one => Run(one, invocation.Arguments[0], at),
         JointCommand joint => joint.Run(this, at),
         SpreadCommand spread => Run(spread, at),
@@ -48,7 +52,7 @@ public sealed class HeldKeys
     /// <summary>Some of the keys, for work that may be given up: what it changes counts only after <see cref="Keep"/>.</summary>
     internal HeldKeys Draft(IEnumerable<ReadOnlyMemory<byte>> keys)
     {
-        var draft = new HeldKeys { Effort = Effort };
+        var draft = new HeldKeys { Effort = Effort, Work = Work };
         foreach (var key in keys) draft._keys[key] = _keys[key];
         return draft;
     }
@@ -60,7 +64,7 @@ public sealed class HeldKeys
 
     private Answer Run(KeyCommand command, ReadOnlyMemory<byte> key, Circumstances at)
     {
-        var decision = command.Run(_keys[key].Held, at);
+        var decision = command.Run(_keys[key].Held, at with { Work = Work });
         if (decision.Change is { } change) Apply(key, change);
         return decision.Answer;
     }
@@ -72,7 +76,7 @@ public sealed class HeldKeys
         foreach (var part in command.Parts)
         {
             var answer = CommandList.TryParse(part, out var one, out var wrong) ? draft.Run(one, part, at) : wrong;
-            if (answer is Answer.Error) return answer;
+            if (answer is Answer.Error && answer != CommandErrors.WrongType) return answer;
             if (!answers.TryAdd(answer)) return GatheredAnswers.TooLarge;
         }
         Keep(draft);

@@ -1,3 +1,5 @@
+using KvStore.Core.Objects;
+
 namespace KvStore.Commands;
 
 /// <summary>
@@ -29,11 +31,17 @@ public abstract record KeyCommand : Command
     /// </summary>
     public virtual Held? Expected => null;
 
+    /// <summary>What the key must hold, if it holds anything; null for any type.</summary>
+    private protected virtual ObjectType? WorksOn => null;
+
     /// <summary>Decides.</summary>
     public Decision Run(Held held, Circumstances at)
     {
-        var decision = Decide(held.IsPast(at.Now) ? held.Emptied() : held, at);
-        return decision.Change is Change.Put { Value.Length: var bytes } && bytes > at.MaxValueBytes
+        if (Level > at.Level) return Decision.Only(CommandErrors.NotYet);
+        if (held.IsPast(at.Now)) held = held.Emptied();
+        if (held.Exists && WorksOn is { } type && held.Type != type) return Decision.Only(CommandErrors.WrongType);
+        var decision = Decide(held, at);
+        return decision.Change is { Longest: var bytes } && bytes > at.MaxValueBytes
             ? Decision.Only(CommandErrors.TooLarge(bytes, at.MaxValueBytes))
             : decision;
     }

@@ -5,6 +5,8 @@ public sealed class SameBytes : IEqualityComparer<ReadOnlyMemory<byte>>
 {
     public static readonly SameBytes Instance = new();
 
+    internal static readonly Comparer<ReadOnlyMemory<byte>> Order = Comparer<ReadOnlyMemory<byte>>.Create(static (a, b) => a.Span.SequenceCompareTo(b.Span));
+
     public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);
 
     public int GetHashCode(ReadOnlyMemory<byte> obj)

@@ -5,7 +5,7 @@ namespace KvStore.Commands;
 /// command as Redis has it, also where a key is named twice.
 /// </summary>
 /// <param name="Parts">Each is a <see cref="KeyCommand"/>, and its first argument is the key. Made as they are asked for: there may be a million.</param>
-/// <param name="Gather">Makes the answer of those of all parts, in their order; none of them is an error.</param>
+/// <param name="Gather">Makes the answer of those of all parts, in their order; none of them is an error but WRONGTYPE.</param>
 public sealed record SpreadCommand(IEnumerable<Invocation> Parts, Func<IReadOnlyList<Answer>, Answer> Gather) : Command
 {
     public override bool NeedsRoom => CommandList.TryParse(Parts.First(), out var part, out _) && part.NeedsRoom;

@@ -149,7 +149,7 @@ public sealed class CasesSpec
 
     [Fact]
     public void A_command_that_is_not_on_the_list_is_refused() => Assert.Equal(
-        "-ERR this node knows no command HSET; nothing was done, it may run another version of KvStore\r\n", new TestKeys().Ask(Now, "HSET", "k", "f", "v"));
+        "-ERR this node knows no command XADD; nothing was done, it may run another version of KvStore\r\n", new TestKeys().Ask(Now, "XADD", "k", "f", "v"));
 
     [Fact]
     public void A_value_grows_to_the_limit_and_no_further()

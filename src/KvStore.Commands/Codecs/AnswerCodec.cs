@@ -94,7 +94,7 @@ public static class AnswerCodec
             Nothing => Answer.None,
             List => ReadList(source, ref rest, depth - 1),
             Map => ReadMap(source, ref rest, depth - 1),
-            Marked when ClockCodec.TryReadVarint(ref rest, out var mark) && mark <= (ulong)AnswerMark.Members
+            Marked when ClockCodec.TryReadVarint(ref rest, out var mark) && mark <= (ulong)AnswerMark.NoList
                 && TryRead(source, ref rest, depth - 1, out var plain) => new Answer.Marked((AnswerMark)mark, plain),
             _ => null,
         };

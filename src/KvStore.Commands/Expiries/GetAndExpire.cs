@@ -1,3 +1,5 @@
+using KvStore.Core.Objects;
+
 namespace KvStore.Commands.Expiries;
 
 /// <summary>GETEX: the value, which from now on goes at another time. Without an option it is GET.</summary>
@@ -24,6 +26,8 @@ internal sealed record GetAndExpire(ExpiryUnit? Unit, ReadOnlyMemory<byte> Numbe
         }
         return new GetAndExpire(unit, number);
     }
+
+    private protected override ObjectType? WorksOn => ObjectType.Bytes;
 
     private protected override Decision Decide(Held held, Circumstances at)
     {

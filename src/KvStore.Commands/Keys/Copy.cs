@@ -28,7 +28,7 @@ internal sealed record Copy(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To, 
     public override Answer Run(HeldKeys keys, Circumstances at)
     {
         if (keys.Find(From, at.Now) is not { Exists: true } held || (!Replaces && keys.Find(To, at.Now).Exists)) return Answer.Zero;
-        keys.Apply(To, new Change.Put(held.Bytes, held.ExpiresAt));
+        keys.Apply(To, Change.CopyOf(held));
         return Answer.One;
     }
 }

@@ -1,3 +1,5 @@
+using KvStore.Core.Placement;
+
 namespace KvStore.Commands.Keys;
 
 /// <summary>Commands on keys, whatever they hold, and those that go to several keys at a time.</summary>
@@ -9,8 +11,11 @@ internal static class KeyCommands
         new("DEL", -2, KeyRange.All, invocation => Each(invocation, new Delete())),
         new("UNLINK", -2, KeyRange.All, invocation => Each(invocation, new Delete())),
         new("EXISTS", -2, KeyRange.All, invocation => Each(invocation, new Exists())),
+        new("TOUCH", -2, KeyRange.All, invocation =>
+            new SpreadCommand(invocation.Arguments.Select(key => new Invocation("EXISTS", [key])), Sum) { Level = RingLevel.Objects }),
         new("MGET", -2, KeyRange.All, invocation => new SpreadCommand(
-            invocation.Arguments.Select(key => new Invocation("GET", [key])), answers => new Answer.List(answers))),
+            invocation.Arguments.Select(key => new Invocation("GET", [key])),
+            answers => new Answer.List([.. answers.Select(answer => answer == CommandErrors.WrongType ? Answer.None : answer)]))),
         new("MSET", -3, KeyRange.Pairs, invocation => invocation.Arguments.Count % 2 == 0
             ? new SpreadCommand(invocation.Arguments.Chunk(2).Select(pair => new Invocation("SET", pair)), _ => Answer.Ok)
             : CommandErrors.WrongNumber(invocation.Name)),

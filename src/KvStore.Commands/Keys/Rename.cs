@@ -16,7 +16,7 @@ internal sealed record Rename(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To
         if (IfNone && keys.Find(To, at.Now).Exists) return Answer.Zero;
         if (!From.Span.SequenceEqual(To.Span))
         {
-            keys.Apply(To, new Change.Put(held.Bytes, held.ExpiresAt));
+            keys.Apply(To, Change.CopyOf(held));
             keys.Apply(From, Change.Deletion);
         }
         return IfNone ? Answer.One : Answer.Ok;

@@ -14,14 +14,16 @@ internal sealed class ScriptCalls(HeldKeys keys, Circumstances at, bool onlyRead
 
     private static readonly Answer.Error WrongNumber = Wrong("Wrong number of args calling Redis command from script");
 
+    private readonly Dice _dice = new(at.Random);
+
     public static bool Knows(ReadOnlySpan<byte> word) =>
         NameOf(word) is var name && (name is "TIME" or "PING" or "ECHO" || Forbidden.Contains(name) || CommandList.Find(name) is not null);
 
     /// <param name="words">The command's name and its arguments.</param>
-    /// <param name="written">How many bytes the values have that it has made.</param>
-    public Answer Run(List<ReadOnlyMemory<byte>> words, out long written)
+    /// <param name="steps">What it has cost: its work on members, and the values that it has made.</param>
+    public Answer Run(List<ReadOnlyMemory<byte>> words, out long steps)
     {
-        written = 0;
+        steps = 0;
         var invocation = new Invocation(NameOf(words[0].Span), words[1..]);
         if (Forbidden.Contains(invocation.Name) || invocation.Name.StartsWith("KV.", StringComparison.Ordinal))
             return Wrong("This Redis command is not allowed from script");
@@ -36,8 +38,10 @@ internal sealed class ScriptCalls(HeldKeys keys, Circumstances at, bool onlyRead
                 return Wrong($"the key '{Encoding.UTF8.GetString(key.Span[..Math.Min(key.Length, 128)])}' is not in KEYS; this call did nothing, add it");
             before.Add((key, keys.Find(key, at.Now).Bytes));
         }
-        var answer = keys.Run(command, invocation, at);
-        foreach (var (key, value) in before) written += keys.Find(key, at.Now).Bytes is var after && after.Equals(value) ? 0 : after.Length;
+        var worked = keys.Work.Steps;
+        var answer = keys.Run(command, invocation, at with { Random = _dice.Next() });
+        steps = keys.Work.Steps - worked;
+        foreach (var (key, value) in before) steps += keys.Find(key, at.Now).Bytes is var after && after.Equals(value) ? 0 : after.Length / 16;
         return answer;
     }
 

@@ -1,3 +1,5 @@
+using KvStore.Core.Objects;
+
 namespace KvStore.Commands.Strings;
 
 /// <summary>INCR and its kin: adds to a number that is kept as text, and keeps its expiry. No value counts as 0.</summary>
@@ -5,6 +7,8 @@ namespace KvStore.Commands.Strings;
 internal sealed record Add(long Amount) : KeyCommand
 {
     public override Access Access => Access.Updates;
+
+    private protected override ObjectType? WorksOn => ObjectType.Bytes;
 
     private protected override Decision Decide(Held held, Circumstances at)
     {

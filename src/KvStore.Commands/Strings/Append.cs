@@ -1,3 +1,5 @@
+using KvStore.Core.Objects;
+
 namespace KvStore.Commands.Strings;
 
 /// <summary>APPEND: the value grows at its end, and keeps its expiry; the answer is its length.</summary>
@@ -5,6 +7,8 @@ namespace KvStore.Commands.Strings;
 internal sealed record Append(ReadOnlyMemory<byte> More) : KeyCommand
 {
     public override Access Access => Access.Updates;
+
+    private protected override ObjectType? WorksOn => ObjectType.Bytes;
 
     private protected override Decision Decide(Held held, Circumstances at)
     {

@@ -1,4 +1,5 @@
 using KvStore.Commands.Expiries;
+using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Strings;
 
@@ -26,6 +27,7 @@ internal sealed record Set(ReadOnlyMemory<byte> Value) : KeyCommand
     {
         long expiresAt = 0;
         if (Expiry is { } expiry && !expiry.TryAt(at.Now, out expiresAt)) return Decision.Only(CommandErrors.ExpireTime(Name));
+        if (AnswersOld && held.Type != ObjectType.Bytes) return Decision.Only(CommandErrors.WrongType);
         if (Condition == (held.Exists ? SetCondition.IfNone : SetCondition.IfSome)) return Decision.Only(AnswersOld ? Answer.Of(held) : Answer.None);
         return new Decision(new Change.Put(Value, KeepsExpiry ? held.ExpiresAt : expiresAt), AnswersOld ? Answer.Of(held) : Answer.Ok);
     }

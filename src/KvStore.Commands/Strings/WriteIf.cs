@@ -1,5 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Strings;
 
@@ -44,6 +45,8 @@ public sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulong?
         if (arguments[1].Span.SequenceEqual(Absent.Span)) return write;
         return Words.TryInteger(arguments[1], out var stamp) ? write with { Stamp = unchecked((ulong)stamp) } : CommandErrors.Syntax;
     }
+
+    private protected override ObjectType? WorksOn => ObjectType.Bytes;
 
     private protected override Decision Decide(Held held, Circumstances at) => (Stamp is { } stamp ? held.Stamp == stamp : !held.Exists)
         ? new Decision(Value is { } bytes ? new Change.Put(bytes, ExpiresAt) : Change.Deletion, Answer.One)

@@ -1,3 +1,5 @@
+using KvStore.Core.Objects;
+
 namespace KvStore.Commands.Strings;
 
 /// <summary>
@@ -22,6 +24,8 @@ internal sealed record WriteVersion(ReadOnlyMemory<byte>? Value, ulong Version) 
         Words.Option(option) != "VERSION" ? CommandErrors.Syntax
         : Words.TryInteger(number, out var version) && version >= 0 ? new WriteVersion(value, (ulong)version)
         : NoVersion;
+
+    private protected override ObjectType? WorksOn => ObjectType.Bytes;
 
     private protected override Decision Decide(Held held, Circumstances at)
     {

@@ -48,6 +48,7 @@ public sealed record Transaction : JointCommand
             at = at with { Random = at.Random + 1 };
             if (!answers.TryAdd(command is null ? wrong! : draft.Run(command, invocation, at))) return GatheredAnswers.TooLarge;
             if (draft.BytesPut > MostPut) return TooMuchWork;
+            if (draft.Work.IsOver) return Work.TooMuch;
         }
         keys.Keep(draft);
         return new Answer.List(answers.All);
@@ -69,6 +70,6 @@ public sealed record Transaction : JointCommand
             if (CommandList.TryParse(step, out var command, out var wrong)) transaction._keys.AddRange(command.KeysIn(step));
             transaction._steps.Add((step, new Parsed(command, wrong)));
         }
-        return transaction;
+        return transaction with { Level = transaction._steps.Max(step => step.Parsed.Command?.Level) ?? transaction.Level };
     }
 }

@@ -1,4 +1,5 @@
 using KvStore.Commands;
+using KvStore.Commands.Objects;
 using KvStore.Core.Homes;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
@@ -6,7 +7,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Node.Coordination;
 
 /// <summary>A command as the turn of its keys runs it.</summary>
-internal sealed class CommandFunction(SentCommand command, ulong random, int maxValueBytes, Func<TimeSpan> clock, int level) : IKeyFunction
+internal sealed class CommandFunction(SentCommand command, ulong random, int maxValueBytes, Func<TimeSpan> clock, int level, MemberCursors cursors) : IKeyFunction
 {
     public bool NeedsRoom => command.Command.NeedsRoom;
 
@@ -16,7 +17,7 @@ internal sealed class CommandFunction(SentCommand command, ulong random, int max
     {
         var keys = new Held?[found.Length];
         for (var i = 0; i < keys.Length; i++) keys[i] = HeldOf(found[i]);
-        var answer = command.Run(keys, new Circumstances(wallMilliseconds, random, maxValueBytes, clock) { Level = level });
+        var answer = command.Run(keys, new Circumstances(wallMilliseconds, random, maxValueBytes, clock) { Level = level, Cursors = cursors });
         for (var i = 0; i < keys.Length; i++)
         {
             if (keys[i] is { } after) made[i] = ContentOf(after);

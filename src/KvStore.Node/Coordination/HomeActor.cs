@@ -102,7 +102,7 @@ public sealed class HomeActor : UntypedActor
         }
         else
         {
-            Call(run, sent.Keys, new CommandFunction(sent, Draw(request.Request), _context.MaxValueBytes, () => Now, _context.Ring.Level));
+            Call(run, sent.Keys, new CommandFunction(sent, Draw(request.Request), _context.MaxValueBytes, () => Now, _context.Ring.Level, _context.Cursors));
         }
     }
 

@@ -1,13 +1,14 @@
 using System.Buffers;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
 using KvStore.Core.Registers;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>A command as a strong key's round runs it. Its answers are bytes.</summary>
-internal sealed class RegisterFunction(SentCommand command, int maxValueBytes, Func<TimeSpan> clock, int level) : IRegisterFunction
+internal sealed class RegisterFunction(SentCommand command, int maxValueBytes, Func<TimeSpan> clock, int level, MemberCursors cursors) : IRegisterFunction
 {
     public bool IsRead => command.Command is KeyCommand { Access: Access.Reads } or JointCommand { Access: Access.Reads };
 
@@ -21,7 +22,7 @@ internal sealed class RegisterFunction(SentCommand command, int maxValueBytes, F
             return Refuse($"the key's {content.Type.Name()} is damaged; nothing was changed. Restore the key from a backup, or replace it with SET.");
         var before = HeldOf(content);
         Span<Held?> key = [before];
-        var answer = command.Run(key, new Circumstances(at.Wall, at.Random, maxValueBytes, clock) { Level = level }).ToArray();
+        var answer = command.Run(key, new Circumstances(at.Wall, at.Random, maxValueBytes, clock) { Level = level, Cursors = cursors }).ToArray();
         if (key[0] is not { } after) return RegisterDecision.Only(answer, answer);
         if (after.Members is not { } members) return new RegisterDecision(Changes: true, after.BytesOrNull, after.ExpiresAt, answer, answer);
         // What was written under a higher limit can still shrink.

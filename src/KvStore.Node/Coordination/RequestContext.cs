@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Commands.Objects;
 using KvStore.Core;
 using KvStore.Core.Causality;
 using KvStore.Core.Homes;
@@ -49,6 +50,9 @@ public sealed record RequestContext(
 
     /// <summary>How many commands wait at homes, and may.</summary>
     public HomePlaces HomePlaces { get; init; } = new(int.MaxValue);
+
+    /// <summary>Where the scans of objects that are at home here go on.</summary>
+    internal MemberCursors Cursors { get; } = new();
 
     /// <summary>Books what this node keeps for owners that are away.</summary>
     public required IActorRef Hints { get; init; }

@@ -93,7 +93,7 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
         }
         else if (!SentCommand.TryRead(run, Now, out var sent, out var why)) Refuse(run, why);
         else if (sent.Keys.Length > 1) Refuse(run, "In a strong bucket a command has one key. Nothing was done.");
-        else Add(run, new RegisterFunction(sent, _context.MaxValueBytes, () => Now, _context.Ring.Level));
+        else Add(run, new RegisterFunction(sent, _context.MaxValueBytes, () => Now, _context.Ring.Level, _context.Cursors));
     }
 
     private void Add(ClientProtocol.RunCommand run, IRegisterFunction function) => Add(run.Key, new RegisterRequest(run.Request, function, Now + run.Budget)

@@ -21,7 +21,7 @@ internal sealed class JointKeys(KeyValueGateway gateway, Func<Ring> ring)
     public static readonly Problem TooLong = Problem.Wrong(
         $"what runs at one moment has at most {CommandLimits.MaxTogether} bytes; nothing was done. Send less at a time.");
 
-    public static readonly Problem NotYet = Problem.Wrong("this works only after all nodes have been updated. Nothing was done. See kv status.");
+    public static readonly Problem NotYet = Problem.Wrong(CommandErrors.NotYet.Text);
 
     /// <summary>A command without keys has no home, and runs here.</summary>
     public async Task<Outcome<Answer>> Run(BucketDefinition bucket, Command command, Invocation invocation, CancellationToken cancelled)
@@ -35,7 +35,7 @@ internal sealed class JointKeys(KeyValueGateway gateway, Func<Ring> ring)
     /// <summary>Why the command can't run at one moment; null when it can.</summary>
     private Problem? Refuses(BucketDefinition bucket, Command command, Invocation invocation)
     {
-        if (ring().Level < RingLevel.Commands) return NotYet;
+        if (ring().Level < Math.Max(RingLevel.Commands, command.Level)) return NotYet;
         var (first, count) = (default(Key), 0);
         foreach (var name in command.KeysIn(invocation).Distinct(SameBytes.Instance))
         {

@@ -16,6 +16,7 @@ internal static class Replies
         Answer.Nothing => RespReply.Null,
         Answer.List list => new RespReply.Array([.. list.Items.Select(Of)]),
         Answer.Map map => new RespReply.Map([.. map.Entries.Select(entry => KeyValuePair.Create(RespReply.OfText(entry.Key), Of(entry.Value)))]),
+        Answer.Marked { Mark: AnswerMark.NoList } => RespReply.NullArray,
         Answer.Marked marked => new RespReply.Marked(marked.Mark, Of(marked.Plain)),
         _ => throw new UnreachableException(),
     };

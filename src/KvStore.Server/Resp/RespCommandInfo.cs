@@ -22,11 +22,26 @@ public sealed record RespCommandInfo(
     /// <summary>Whether with these arguments it needs what an earlier command of the connection may bring, whatever their keys.</summary>
     public Func<IReadOnlyList<ReadOnlyMemory<byte>>, bool>? AwaitsEarlier { get; init; }
 
-    /// <summary>Which of these arguments are keys.</summary>
-    public KeyRange KeysAmong(IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
-        Has(CommandFlags.CountsKeys) && Words.TryInteger(arguments[1], out var count) && count > 0 && count <= arguments.Count - 2
-            ? new KeyRange(3, 2 + (int)count, 1)
-            : Keys;
+    /// <summary>What a command that describes itself says.</summary>
+    public CommandAbout? About { get; init; }
+
+    /// <summary>Where the keys are no range of the arguments.</summary>
+    public FindKeys? MovableKeys { get; init; }
+
+    public bool HasMovableKeys => MovableKeys is not null || Has(CommandFlags.CountsKeys);
+
+    /// <summary>The keys that these arguments name, as a range of a list. Most commands need no list but their arguments.</summary>
+    public (KeyRange Range, IReadOnlyList<ReadOnlyMemory<byte>> Among) LocateKeys(IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
+        MovableKeys is { } find ? (KeyRange.All, find(arguments))
+        : Has(CommandFlags.CountsKeys) && Words.TryInteger(arguments[1], out var count) && count > 0 && count <= arguments.Count - 2
+            ? (new KeyRange(3, 2 + (int)count, 1), arguments)
+            : (Keys, arguments);
+
+    public IEnumerable<ReadOnlyMemory<byte>> KeysAmong(IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+    {
+        var (range, among) = LocateKeys(arguments);
+        return range.Of(among);
+    }
 
     /// <summary>Whether the number of arguments, the name counted, is one that the command takes.</summary>
     public bool Takes(int count) => Arity >= 0 ? count == Arity : count >= -Arity;

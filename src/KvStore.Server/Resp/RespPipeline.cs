@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Threading.Channels;
 using KvStore.Commands;
+using KvStore.Commands.Codecs;
 using KvStore.Commands.Scripts;
 using Microsoft.AspNetCore.Connections;
 
@@ -146,12 +147,12 @@ internal sealed class RespPipeline(
 
     private UnderWay Start(RespCommandInfo info, RespRequest request, long bytes)
     {
-        var (range, arguments) = request.Transaction is { } ended ? (KeyRange.All, ended.Keys) : (info.KeysAmong(request.Arguments), request.Arguments);
+        var (range, arguments) = request.Transaction is { } ended ? (KeyRange.All, ended.Keys) : info.LocateKeys(request.Arguments);
         // One on more keys than there are lanes touches about all of them anyway.
         var keys = range.CountOf(arguments.Count);
         var awaitsEarlier = request.Transaction?.Commands.Any(queued => queued.Info.AwaitsEarlier?.Invoke(queued.Command.Arguments) == true)
             ?? info.AwaitsEarlier?.Invoke(arguments) == true;
-        if (awaitsEarlier || info.Has(CommandFlags.TouchesAnyKey) || keys > Lanes || (request.Transaction?.Bytes ?? BytesOf(arguments)) > LargeBytes)
+        if (awaitsEarlier || info.Has(CommandFlags.TouchesAnyKey) || keys > Lanes || (request.Transaction?.Bytes ?? BytesOf(request.Arguments)) > LargeBytes)
         {
             var alone = NewUnderWay(info.Name, After(Task.WhenAll(_lanes), info, request), bytes);
             Array.Fill(_lanes, alone.End);
@@ -224,7 +225,8 @@ internal sealed class RespPipeline(
 
     private RespReply.Error? TooLarge(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {
-        if (!info.Has(CommandFlags.Write)) return null;
+        // The payload of RESTORE holds many values.
+        if (!info.Has(CommandFlags.Write) || info.Name == "RESTORE") return null;
         for (var i = 0; i < arguments.Count; i++)
         {
             if (arguments[i].Length > limits.MaxValueBytes && !info.Keys.IsKey(i + 1, arguments.Count))
@@ -237,8 +239,10 @@ internal sealed class RespPipeline(
     private long MostOfReply(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
         info.Has(CommandFlags.TouchesAnyKey) ? RespLimits.MaxReplyBytes
         : info.Has(CommandFlags.CountsKeys) ? ScriptLimits.AnswerBytes
+        : info.About?.Traits is { } traits && (traits.HasFlag(Traits.Many) || (traits.HasFlag(Traits.ManyIfCounted) && arguments.Count > 1))
+            ? CommandLimits.MaxTogether
         : info.Keys == KeyRange.Pairs ? 0 // writes, and reads none
-        : Math.Min((long)info.KeysAmong(arguments).CountOf(arguments.Count) * limits.MaxValueBytes, RespLimits.MaxReplyBytes);
+        : Math.Min((long)info.Keys.CountOf(arguments.Count) * limits.MaxValueBytes, RespLimits.MaxReplyBytes);
 
     private long MostOf(RespTransaction transaction) =>
         transaction.Bytes + Math.Min(transaction.Commands.Sum(step => CommandSize + MostOfReply(step.Info, step.Command.Arguments)), RespLimits.MaxReplyBytes);

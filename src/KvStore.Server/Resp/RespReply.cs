@@ -55,6 +55,6 @@ public abstract record RespReply
     /// <summary>Text for a person; RESP2 writes it as a bulk string.</summary>
     public sealed record Verbatim(string Text) : RespReply;
 
-    /// <summary>A script's answer in a type of RESP3; RESP2 writes <paramref name="Plain"/>.</summary>
+    /// <summary>An answer in a type of RESP3; RESP2 writes <paramref name="Plain"/>.</summary>
     public sealed record Marked(AnswerMark Mark, RespReply Plain) : RespReply;
 }

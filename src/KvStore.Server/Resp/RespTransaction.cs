@@ -41,7 +41,7 @@ internal sealed class RespTransaction
     public IReadOnlyList<ReadOnlyMemory<byte>> Keys =>
     [
         .. Watched.Values.Select(watched => watched.Key),
-        .. Commands.SelectMany(step => step.Info.KeysAmong(step.Command.Arguments).Of(step.Command.Arguments)),
+        .. Commands.SelectMany(step => step.Info.KeysAmong(step.Command.Arguments)),
     ];
 
     /// <summary>Takes a command that came after MULTI, and says what to answer; null for one that is carried out now.</summary>

@@ -86,6 +86,10 @@ public static class RespWriter
                 else Number(output, (byte)'~', array.Items.Count);
                 foreach (var item in array.Items) Write(output, item, RespVersion.Resp3);
                 return true;
+            case (AnswerMark.Couples, RespReply.Array array):
+                Number(output, (byte)'*', array.Items.Count / 2);
+                foreach (var couple in array.Items.Chunk(2)) Write(output, new RespReply.Array(couple), RespVersion.Resp3);
+                return true;
             default:
                 return false;
         }

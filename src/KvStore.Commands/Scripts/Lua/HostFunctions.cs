@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
 using System.Text;
+using KvStore.Commands.Numbers;
 using static KvStore.Commands.Scripts.Lua.LuaApi;
 
 namespace KvStore.Commands.Scripts.Lua;
@@ -89,8 +90,8 @@ internal static unsafe class HostFunctions
             if (!meter->Spend(30 + word.Length / 3)) return 0;
             words.Add(word.ToArray());
         }
-        var answer = _calls!.Run(words, out var written);
-        meter->Spend(50 + written / 16);
+        var answer = _calls!.Run(words, out var steps);
+        meter->Spend(50 + steps);
         PushAnswer(lua, answer, isResp3: ToBoolean(lua, 2) != 0);
         return 1;
     }
@@ -120,6 +121,12 @@ internal static unsafe class HostFunctions
                     SetItem(lua, -2, i + 1);
                 }
                 break;
+            case Answer.Marked marked when isResp3:
+                PushMarked(lua, marked);
+                break;
+            case Answer.Marked marked:
+                PushAnswer(lua, marked.Plain, isResp3);
+                break;
             case Answer.Nothing when isResp3:
                 PushNil(lua);
                 break;
@@ -128,6 +135,38 @@ internal static unsafe class HostFunctions
                 break;
             default:
                 PushField(lua, "err"u8, "ERR the command was run, but a script can't read its kind of answer");
+                break;
+        }
+    }
+
+    private static void PushMarked(nint lua, Answer.Marked marked)
+    {
+        switch (marked)
+        {
+            case (AnswerMark.Fraction, Answer.Bytes digits):
+                PushTable(lua, 0, 1);
+                Push(lua, "double"u8);
+                PushNumber(lua, Fractions.Read(digits.Value.Span) ?? double.NaN);
+                Set(lua, -3);
+                break;
+            case (AnswerMark.Pairs or AnswerMark.Members, Answer.List { Items: var items }):
+                PushTable(lua, 0, 1);
+                Push(lua, marked.Mark == AnswerMark.Pairs ? "map"u8 : "set"u8);
+                PushTable(lua, 0, 0);
+                for (var i = 0; i < items.Count && Meter.Of(lua)->Spend(8); i++)
+                {
+                    PushAnswer(lua, items[i], isResp3: true);
+                    if (marked.Mark == AnswerMark.Pairs) PushAnswer(lua, items[++i], isResp3: true);
+                    else PushBoolean(lua, 1);
+                    Set(lua, -3);
+                }
+                Set(lua, -3);
+                break;
+            case (AnswerMark.Couples, Answer.List list):
+                PushAnswer(lua, new Answer.List([.. list.Items.Chunk(2).Select(couple => new Answer.List(couple))]), isResp3: true);
+                break;
+            default:
+                PushAnswer(lua, marked.Plain, isResp3: true);
                 break;
         }
     }

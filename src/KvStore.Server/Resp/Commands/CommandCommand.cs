@@ -44,8 +44,9 @@ internal static class CommandCommand
         if (command.Count == 0 || table.Find(Arguments.Word(command[0])) is not { } info)
             return new RespReply.Error("ERR", "Invalid command specified");
         if (!info.Takes(command.Count)) return new RespReply.Error("ERR", "Invalid number of arguments specified for command");
-        if (info.Keys.First == 0 && !info.Has(CommandFlags.CountsKeys)) return new RespReply.Error("ERR", "The command has no key arguments");
-        return new RespReply.Array([.. info.KeysAmong(command[1..]).Of(command[1..]).Select(key => new RespReply.Bulk(key))]);
+        if (info.Keys.First == 0 && !info.HasMovableKeys) return new RespReply.Error("ERR", "The command has no key arguments");
+        if (info.MovableKeys?.Invoke(command[1..]) is []) return new RespReply.Error("ERR", "Invalid arguments specified for command");
+        return new RespReply.Array([.. info.KeysAmong(command[1..]).Select(key => new RespReply.Bulk(key))]);
     }
 
     private static RespReply Entry(RespCommandInfo command) => new RespReply.Array(
@@ -65,7 +66,7 @@ internal static class CommandCommand
     private static RespReply.Map Docs(RespCommandInfo command) => new RespReply.Map(
     [
         KeyValuePair.Create(RespReply.OfText("summary"), RespReply.OfText(command.Summary)),
-        KeyValuePair.Create(RespReply.OfText("group"), RespReply.OfText(command.Keys.First > 0 ? "string" : "server")),
+        KeyValuePair.Create(RespReply.OfText("group"), RespReply.OfText(command.About?.Group ?? (command.Keys.First > 0 ? "string" : "server"))),
         KeyValuePair.Create(RespReply.OfText("fidelity"), RespReply.OfText($"{command.InEventual} ({command.InStrong} in strong buckets)")),
     ]);
 
@@ -75,7 +76,7 @@ internal static class CommandCommand
         if (command.Has(CommandFlags.Write)) yield return "write";
         if (command.Has(CommandFlags.Fast)) yield return "fast";
         if (command.Has(CommandFlags.BeforeAuthentication)) yield return "no_auth";
-        if (command.Has(CommandFlags.CountsKeys)) yield return "movablekeys";
+        if (command.HasMovableKeys) yield return "movablekeys";
     }
 
     private static string Lower(RespCommandInfo command) => command.Name.ToLowerInvariant();

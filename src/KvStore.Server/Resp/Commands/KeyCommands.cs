@@ -34,7 +34,7 @@ internal static class KeyCommands
         ("PTTL", Reads, Exact, Exact, "In how many milliseconds the key goes."),
         ("EXPIRETIME", Reads, Exact, Exact, "When the key goes, in seconds since 1970."),
         ("PEXPIRETIME", Reads, Exact, Exact, "When the key goes, in milliseconds since 1970."),
-        ("TYPE", Reads, Exact, Exact, "string or none."),
+        ("TYPE", Reads, Exact, Exact, "string, hash, list, set, zset or none."),
         ("MSETNX", CommandFlags.Write, Eventual, Exact, "Sets several values if none of the keys has one. The keys must live together."),
         ("RENAME", CommandFlags.Write, Eventual, Fidelity.Refused, "Moves the value and its expiry to another key. The keys must live together."),
         ("RENAMENX", Writes, Eventual, Fidelity.Refused, "As RENAME, if the other key has no value."),

@@ -33,6 +33,8 @@ internal static class ManyKeyCommands
             "As DEL.", (command, request) => Write(keys, command, request, "deleted")),
         Many(keys, "EXISTS", CommandFlags.ReadOnly | CommandFlags.Fast, Fidelity.Exact, Fidelity.Exact,
             "How many of them there are; one that is named twice counts twice.", (command, request) => Read(keys, command, request)),
+        Many(keys, "TOUCH", CommandFlags.ReadOnly | CommandFlags.Fast, Fidelity.Exact, Fidelity.Exact,
+            "As EXISTS.", (command, request) => Read(keys, command, request)),
     ];
 
     private static RespCommandInfo Many(

@@ -6,14 +6,15 @@ namespace KvStore.Server.Resp.Commands;
 /// <summary>Commands of Redis that this store will not do, each with the reason: better than "unknown command" to whoever looks for it.</summary>
 internal static class RefusedCommands
 {
-    private const string Types = "values are strings; there are no lists, sets, hashes, sorted sets or streams";
+    private const string Types = "there are no streams, bitmaps, geo indexes or HyperLogLogs";
+    private const string Blocking = "no command waits for a key; send it without the B and the timeout, and ask again";
     private const string Messages = "this is a store and no message broker";
     private const string OneByOne = "buckets are emptied one by one; KV.USE takes you to one, and FLUSHDB empties that";
 
     private static readonly (string Reason, string[] Names)[] Reasons =
     [
-        (Types, ["LPUSH", "RPUSH", "LPOP", "RPOP", "LRANGE", "SADD", "SREM", "SMEMBERS", "HSET", "HGET", "HGETALL", "HDEL",
-            "ZADD", "ZRANGE", "XADD", "XREAD"]),
+        (Types, ["XADD", "XREAD"]),
+        (Blocking, ["BLPOP", "BRPOP"]),
         (Messages, ["SUBSCRIBE", "PSUBSCRIBE", "PUBLISH"]),
         (OneByOne, ["FLUSHALL"]),
     ];
@@ -21,15 +22,10 @@ internal static class RefusedCommands
     /// <summary>The rest of each kind in redis-server 7.0, which the list of commands does not show one by one.</summary>
     private static readonly FrozenDictionary<string, string> Others = new (string Reason, string Names)[]
     {
-        (Types, "BLMOVE BLMPOP BLPOP BRPOP BRPOPLPUSH LINDEX LINSERT LLEN LMOVE LMPOP LPOS LPUSHX LREM LSET LTRIM RPOPLPUSH RPUSHX"),
-        (Types, "SCARD SDIFF SDIFFSTORE SINTER SINTERCARD SINTERSTORE SISMEMBER SMISMEMBER SMOVE SPOP SRANDMEMBER SSCAN SUNION SUNIONSTORE"),
-        (Types, "HEXISTS HINCRBY HINCRBYFLOAT HKEYS HLEN HMGET HMSET HRANDFIELD HSCAN HSETNX HSTRLEN HVALS"),
-        (Types, "BZMPOP BZPOPMAX BZPOPMIN ZCARD ZCOUNT ZDIFF ZDIFFSTORE ZINCRBY ZINTER ZINTERCARD ZINTERSTORE ZLEXCOUNT ZMPOP ZMSCORE ZPOPMAX ZPOPMIN"),
-        (Types, "ZRANDMEMBER ZRANGEBYLEX ZRANGEBYSCORE ZRANGESTORE ZRANK ZREM ZREMRANGEBYLEX ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREVRANGE ZREVRANGEBYLEX"),
-        (Types, "ZREVRANGEBYSCORE ZREVRANK ZSCAN ZSCORE ZUNION ZUNIONSTORE"),
+        (Blocking, "BLMOVE BLMPOP BRPOPLPUSH BZMPOP BZPOPMAX BZPOPMIN"),
         (Types, "XACK XAUTOCLAIM XCLAIM XDEL XGROUP XINFO XLEN XPENDING XRANGE XREADGROUP XREVRANGE XSETID XTRIM"),
         (Types, "GEOADD GEODIST GEOHASH GEOPOS GEORADIUS GEORADIUS_RO GEORADIUSBYMEMBER GEORADIUSBYMEMBER_RO GEOSEARCH GEOSEARCHSTORE"),
-        (Types, "PFADD PFCOUNT PFMERGE SORT SORT_RO"),
+        (Types, "PFADD PFCOUNT PFMERGE BITCOUNT BITFIELD BITFIELD_RO BITOP BITPOS GETBIT SETBIT"),
         (Messages, "PUBSUB PUNSUBSCRIBE SPUBLISH SSUBSCRIBE SUNSUBSCRIBE UNSUBSCRIBE"),
     }.SelectMany(kind => kind.Names.Split(' '), (kind, name) => KeyValuePair.Create(name, kind.Reason)).ToFrozenDictionary();
 

@@ -17,7 +17,7 @@ internal sealed class SlotClient(SlotDirectory directory)
         // A transaction stays whole: were its WATCH alone sent on, what is on its way behind that would run unguarded.
         var stays = isInTransaction || info.Name == "WATCH" || IsAsking || (ReadsHere && info.Has(CommandFlags.ReadOnly));
         IsAsking = false;
-        var first = info.KeysAmong(arguments).First;
-        return stays || first == 0 || first > arguments.Count ? null : directory.Redirect(arguments[first - 1].Span);
+        var ((first, _, _), among) = info.LocateKeys(arguments);
+        return stays || first == 0 || first > among.Count ? null : directory.Redirect(among[first - 1].Span);
     }
 }

@@ -88,9 +88,9 @@ public sealed class ConnectingSpec : IDisposable
         });
 
     [Theory]
-    [InlineData("HMGET cache:1 absexp sldexp data", "values are strings; there are no lists, sets, hashes, sorted sets or streams")]
-    [InlineData("hmset cache:1 data x", "values are strings; there are no lists, sets, hashes, sorted sets or streams")]
-    [InlineData("BRPOPLPUSH from to 1", "values are strings; there are no lists, sets, hashes, sorted sets or streams")]
+    [InlineData("XLEN events", "there are no streams, bitmaps, geo indexes or HyperLogLogs")]
+    [InlineData("pfadd visitors x", "there are no streams, bitmaps, geo indexes or HyperLogLogs")]
+    [InlineData("BRPOPLPUSH from to 1", "no command waits for a key; send it without the B and the timeout, and ask again")]
     [InlineData("UNSUBSCRIBE", "this is a store and no message broker")]
     public void A_command_of_a_kind_that_there_is_not_is_refused_with_the_reason_whether_the_list_has_it_or_not(string command, string reason)
     {

@@ -41,7 +41,7 @@ public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, I
     }
 
     [Theory]
-    [InlineData("HSET h f v")]
+    [InlineData("XADD s * f v")]
     [InlineData("FLUSHDB")]
     [InlineData("KEYS *")]
     [InlineData("SELECT 1")]

@@ -1,0 +1,70 @@
+using System.Globalization;
+using System.Numerics;
+using System.Text;
+
+namespace KvStore.Commands.Numbers;
+
+/// <summary>
+/// C's long double of x86-64, in which redis-server adds for INCRBYFLOAT: 0.1 and 0.2 make 0.3 there. .NET has no such type. Whole numbers give the same
+/// digits on every processor.
+/// </summary>
+/// <param name="Mantissa">Of 64 bits, and the sign.</param>
+/// <param name="Exponent">Of two.</param>
+internal readonly record struct LongDouble(BigInteger Mantissa, int Exponent)
+{
+    private const int Bits = 64, LowestExponent = -16445, InfiniteExponent = 16384, Decimals = 17;
+
+    /// <summary>Powers of ten beyond it are out of range, and are not worked out.</summary>
+    private const int MostDigits = 5000;
+
+    public bool IsInfinite => BigInteger.Abs(Mantissa).GetBitLength() + Exponent > InfiniteExponent;
+
+    /// <summary>Null for what is none, or is too large or too small for one.</summary>
+    public static LongDouble? Read(ReadOnlySpan<byte> text, Work work)
+    {
+        if (!Numeral.TryRead(text, out var numeral)) return null;
+        work.Spend(Work.Write + Work.Pass * (text.Length + Math.Abs(numeral.Exponent)));
+        return Of(numeral) is var value && value.IsInfinite == numeral.IsInfinite && value.Mantissa.IsZero == numeral.IsZero ? value : null;
+    }
+
+    public static LongDouble Of(Numeral numeral)
+    {
+        var sign = numeral.IsNegative ? -1 : 1;
+        if (numeral.IsInfinite) return new LongDouble(sign, InfiniteExponent);
+        if (numeral.IsZero) return default;
+        var text = (Encoding.ASCII.GetString(numeral.Whole) + Encoding.ASCII.GetString(numeral.Fraction)).TrimStart('0');
+        var digits = sign * BigInteger.Parse($"0{text}", numeral.IsHex ? NumberStyles.AllowHexSpecifier : NumberStyles.None, CultureInfo.InvariantCulture);
+        if (numeral.IsHex) return Nearest(digits, numeral.Exponent - 4 * numeral.Fraction.Length);
+        var tens = Math.Clamp(numeral.Exponent - numeral.Fraction.Length, -MostDigits - text.Length, MostDigits);
+        var power = BigInteger.Pow(10, Math.Abs(tens));
+        if (tens >= 0) return Nearest(digits * power, 0);
+        // The quotient has bits to spare, and one more says whether something was left: enough to round it as the exact one.
+        var shift = (int)power.GetBitLength() + Bits + 2;
+        var (quotient, rest) = BigInteger.DivRem(digits << shift, power);
+        return Nearest(2 * quotient + rest.Sign, -shift - 1);
+    }
+
+    /// <summary>The sum with 17 decimals, less the zeros at their end.</summary>
+    /// <exception cref="RefusedException">It is not finite.</exception>
+    public static byte[] WriteSum(LongDouble a, LongDouble b)
+    {
+        var lower = Math.Min(a.Exponent, b.Exponent);
+        var sum = Nearest((a.Mantissa << (a.Exponent - lower)) + (b.Mantissa << (b.Exponent - lower)), lower);
+        if (a.IsInfinite || b.IsInfinite || sum.IsInfinite) throw new RefusedException("increment would produce NaN or Infinity");
+        var scaled = Halve(sum.Mantissa * BigInteger.Pow(10, Decimals), -sum.Exponent);
+        var digits = BigInteger.Abs(scaled).ToString(CultureInfo.InvariantCulture).PadLeft(Decimals + 1, '0');
+        return Encoding.ASCII.GetBytes($"{(scaled.Sign < 0 ? "-" : "")}{digits[..^Decimals]}.{digits[^Decimals..]}".TrimEnd('0').TrimEnd('.'));
+    }
+
+    public double ToDouble() => Math.ScaleB((double)(Int128)Mantissa, Exponent);
+
+    private static LongDouble Nearest(BigInteger mantissa, int exponent)
+    {
+        var dropped = Math.Max((int)BigInteger.Abs(mantissa).GetBitLength() - Bits, LowestExponent - exponent);
+        return new LongDouble(Halve(mantissa, dropped), exponent + dropped);
+    }
+
+    /// <summary>Rounds to the nearest, and of two to the even one.</summary>
+    private static BigInteger Halve(BigInteger number, int times) =>
+        times <= 0 ? number << -times : (number + (BigInteger.One << (times - 1)) - ((number >> times).IsEven ? 1 : 0)) >> times;
+}

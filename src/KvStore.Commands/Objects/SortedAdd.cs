@@ -1,0 +1,73 @@
+using KvStore.Core.Objects;
+
+namespace KvStore.Commands.Objects;
+
+/// <summary>ZADD, and ZINCRBY, which is ZADD with INCR.</summary>
+internal static class SortedAdd
+{
+    [Flags]
+    private enum Options
+    {
+        None = 0,
+        IfNew = 1,
+        IfThere = 2,
+        IfGreater = 4,
+        IfLess = 8,
+        CountsChanged = 16,
+        Adds = 32,
+    }
+
+    public static OnObject Parse(Terms terms, bool adds)
+    {
+        var (options, first) = (adds ? Options.Adds : Options.None, 1);
+        for (; first < terms.Count && OptionOf(terms.Option(first)) is not Options.None and var option; first++) options |= option;
+        if (first == terms.Count || (terms.Count - first) % 2 != 0) throw RefusedException.Syntax();
+        if (options.HasFlag(Options.IfNew | Options.IfThere)) throw new RefusedException("XX and NX options at the same time are not compatible");
+        if (int.PopCount((int)(options & (Options.IfNew | Options.IfGreater | Options.IfLess))) > 1)
+            throw new RefusedException("GT, LT, and/or NX options at the same time are not compatible");
+        var given = new (double, ReadOnlyMemory<byte>)[(terms.Count - first) / 2];
+        if (options.HasFlag(Options.Adds) && given.Length > 1) throw new RefusedException("INCR option supports a single increment-element pair");
+        for (var i = 0; i < given.Length; i++) given[i] = (terms.Fraction(first + 2 * i), terms[first + 2 * i + 1]);
+        return set => Run(set, options, given);
+    }
+
+    private static Answer Run(Draft set, Options options, (double Score, ReadOnlyMemory<byte> Name)[] given)
+    {
+        var (count, changed, last, same) = (set.Count, 0, default(double?), new List<ReadOnlyMemory<byte>>());
+        foreach (var (number, name) in given)
+        {
+            var before = set.Find(name)?.Score;
+            if (options.HasFlag(before is null ? Options.IfThere : Options.IfNew)) continue;
+            var score = options.HasFlag(Options.Adds) ? before + number ?? number : number;
+            if (double.IsNaN(score)) throw new RefusedException("resulting score is not a number (NaN)");
+            if ((options.HasFlag(Options.IfGreater) && score <= before) || (options.HasFlag(Options.IfLess) && score >= before)) continue;
+            last = score;
+            if (score == before)
+            {
+                same.Add(name);
+                continue;
+            }
+            set.Put(name, Stored(score));
+            changed++;
+        }
+        // Written again, they outlive a removal on the other side of a split. Alone they are not: in Redis that is no change for WATCH.
+        for (var i = 0; changed > 0 && i < same.Count; i++) set.Put(same[i], set.Find(same[i])!.Value.Value);
+        return !options.HasFlag(Options.Adds) ? Answers.Of(options.HasFlag(Options.CountsChanged) ? changed : set.Count - count)
+            : last is { } sum ? Answers.Fraction(sum)
+            : Answer.None;
+    }
+
+    /// <summary>A zero loses its sign, as in Redis's small sorted sets.</summary>
+    public static byte[] Stored(double score) => Score.Write(score == 0 ? 0 : score);
+
+    private static Options OptionOf(string word) => word switch
+    {
+        "NX" => Options.IfNew,
+        "XX" => Options.IfThere,
+        "GT" => Options.IfGreater,
+        "LT" => Options.IfLess,
+        "CH" => Options.CountsChanged,
+        "INCR" => Options.Adds,
+        _ => Options.None,
+    };
+}

@@ -1,0 +1,102 @@
+using KvStore.Commands.Numbers;
+using KvStore.Core.Objects;
+
+namespace KvStore.Commands.Objects;
+
+/// <summary>Commands on a range of a sorted set. Its ends and its LIMIT become ranks, so nothing outside it is read.</summary>
+internal static class SortedRange
+{
+    public enum By
+    {
+        Rank,
+        Score,
+        Name,
+    }
+
+    public static OnObject Count(Terms terms, By by)
+    {
+        var find = Between(terms, 1, by, backwards: false);
+        return set => Answers.Of(find(set).Count);
+    }
+
+    public static OnObject Remove(Terms terms, By by)
+    {
+        var find = Between(terms, 1, by, backwards: false);
+        return set =>
+        {
+            var ranks = find(set);
+            set.Remove(ranks);
+            return Answers.Of(ranks.Count);
+        };
+    }
+
+    /// <summary>What is null here is left to the options.</summary>
+    public static OnObject Show(Terms terms, By? by, bool? backwards)
+    {
+        var query = Parse(terms, stores: false, by, backwards);
+        return set =>
+        {
+            var ranks = query.Find(set);
+            return Answers.Names(set.Walk(ranks, query.Backwards), query.WithScores ? Answers.Score : null, ranks.Count);
+        };
+    }
+
+    public static OnObjects Store(Terms terms)
+    {
+        var query = Parse(terms, stores: true, by: null, backwards: null);
+        return drafts =>
+        {
+            var set = drafts.Open(terms[1], ObjectType.SortedSet);
+            return drafts.Store(terms[0], ObjectType.SortedSet, set.Walk(query.Find(set)));
+        };
+    }
+
+    private static (Func<Draft, Ranks> Find, bool Backwards, bool WithScores) Parse(Terms terms, bool stores, By? by, bool? backwards)
+    {
+        var (first, withScores, offset, count) = (stores ? 2 : 1, false, 0L, -1L);
+        for (var i = first + 2; i < terms.Count; i++)
+        {
+            var word = terms.Option(i);
+            if (word == "WITHSCORES" && !stores) withScores = true;
+            else if (word == "LIMIT" && i + 2 < terms.Count) (offset, count) = (terms.Integer(++i), terms.Integer(++i));
+            else if (word == "REV" && backwards is null) backwards = true;
+            else if (word is "BYSCORE" or "BYLEX" && by is null) by = word == "BYLEX" ? By.Name : By.Score;
+            else throw RefusedException.Syntax();
+        }
+        var (order, isReversed) = (by ?? By.Rank, backwards ?? false);
+        if (count != -1 && order == By.Rank) throw new RefusedException("syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
+        if (withScores && order == By.Name) throw new RefusedException("syntax error, WITHSCORES not supported in combination with BYLEX");
+        var find = Between(terms, first, order, isReversed);
+        return (order == By.Rank ? find : set => find(set).Limit(offset, count, isReversed), isReversed, withScores);
+    }
+
+    private static Func<Draft, Ranks> Between(Terms terms, int first, By by, bool backwards)
+    {
+        if (by == By.Rank)
+        {
+            var (from, to) = (terms.Integer(first), terms.Integer(first + 1));
+            return set => (backwards ? Ranks.OfIndexes(~to, ~from, set.Count) : Ranks.OfIndexes(from, to, set.Count)) with { IsByScore = true };
+        }
+        var (low, high) = backwards ? (terms[first + 1], terms[first]) : (terms[first], terms[first + 1]);
+        var (start, end) = by == By.Score
+            ? (AtScore(low.Span, isEnd: false), AtScore(high.Span, isEnd: true))
+            : (AtName(low.Span, isEnd: false), AtName(high.Span, isEnd: true));
+        return set => new Ranks(start(set), end(set), by == By.Score);
+    }
+
+    private static Func<Draft, long> AtScore(ReadOnlySpan<byte> text, bool isEnd)
+    {
+        var isOpen = text.StartsWith((byte)'(');
+        var score = Fractions.ReadLoosely(isOpen ? text[1..] : text, out _) ?? throw new RefusedException("min or max is not a float");
+        return set => isOpen == isEnd ? set.RankByScore(score, []) : double.IsPositiveInfinity(score) ? set.Count : set.RankByScore(Math.BitIncrement(score), []);
+    }
+
+    private static Func<Draft, long> AtName(ReadOnlySpan<byte> text, bool isEnd)
+    {
+        if (Words.BeforeZero(text) is [(byte)'-']) return static _ => 0;
+        if (Words.BeforeZero(text) is [(byte)'+']) return static set => set.Count;
+        if (text is not [(byte)'(' or (byte)'[', ..]) throw new RefusedException("min or max not valid string range item");
+        byte[] name = (text[0] == '(') == isEnd ? [.. text[1..]] : [.. text[1..], 0];
+        return set => set.RankOf(name);
+    }
+}

@@ -1,0 +1,26 @@
+using KvStore.Commands;
+
+namespace KvStore.Server.Resp.Commands;
+
+/// <summary>The commands of <see cref="CommandList"/> that describe themselves: those on hashes, lists, sets and sorted sets, and their kin.</summary>
+internal static class TypeCommands
+{
+    public static IEnumerable<RespCommandInfo> All(KeyAccess keys) =>
+        from command in CommandList.All
+        where command is { About: not null, Name: not ("KV.MEMBERS" or "MEMORY") }
+        select Describe(command, command.About!, keys);
+
+    private static RespCommandInfo Describe(CommandDefinition command, CommandAbout about, KeyAccess keys)
+    {
+        var reads = about.Traits.HasFlag(Traits.Reads);
+        var flags = (reads ? CommandFlags.ReadOnly : CommandFlags.Write) | (about.Traits.HasFlag(Traits.Fast) ? CommandFlags.Fast : CommandFlags.None);
+        var hasSeveral = command.MovableKeys is not null || command.Keys.First != command.Keys.Last;
+        var summary = hasSeveral ? $"{about.Summary} The keys must live together; in a strong bucket that is one key." : about.Summary;
+        return new RespCommandInfo(command.Name, command.Arity, command.Keys, flags, reads ? Fidelity.Exact : Fidelity.Eventual, Fidelity.Exact, summary, keys.Run)
+        {
+            Resolve = KeyAccess.AsSent,
+            About = about,
+            MovableKeys = command.MovableKeys,
+        };
+    }
+}
