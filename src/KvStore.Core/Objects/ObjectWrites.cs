@@ -56,7 +56,9 @@ internal static class ObjectWrites
         var spent = goesOn ? counter.Spent : counter.All();
         var isCarried = !history.IsReplaced && counter.Head?.ExpiresAt == version.ExpiresAt;
         var after = held;
-        if (!isCarried || history.Added is null || held.HeadCount != 1 || !held.Cells.IsEmpty || !spent.SequenceEqual(counter.Head!.Part?.Tallies ?? []))
+        // A client's own write spends every total with an earlier stamp. This one has seen it, whatever the clocks say, so that head does not stay.
+        var headStays = isCarried && held is { HeadCount: 1, Cells.IsEmpty: true } && counter.Head!.Request.IsNone;
+        if (!headStays || history.Added is null || !spent.SequenceEqual(counter.Head!.Part?.Tallies ?? []))
         {
             // The zero that a count begins with was nobody's choice: it loses to any value that is set elsewhere.
             var start = value - (history.Added ?? 0) - (goesOn ? counter.Added : 0);

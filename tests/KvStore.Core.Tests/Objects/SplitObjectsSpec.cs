@@ -139,6 +139,16 @@ public sealed class SplitObjectsSpec
     });
 
     [Fact]
+    public void Increments_count_after_a_value_that_was_set_by_a_clock_far_ahead() => InBothForms((owners, a, b) =>
+    {
+        a.ClockAhead = 1_000_000_000;
+        a.Put("10");
+        b.Merge(a.State);
+        b.Run(IncrBy(1));
+        Assert.Equal("11", owners.Heal());
+    });
+
+    [Fact]
     public void A_count_that_a_writer_has_not_seen_stays_as_a_sibling() => InBothForms((owners, a, _) =>
     {
         var read = a.Run(IncrBy(5));
