@@ -4,9 +4,11 @@ using Akka.Actor;
 using KvStore.Client.Connection;
 using KvStore.Client.Requests;
 using KvStore.Commands;
+using KvStore.Commands.Calls;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Strings;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Transport;
 
 namespace KvStore.Client;
@@ -114,10 +116,11 @@ public sealed partial class KvClient
             {
                 var found = await ReadState(key, repairs: tries > 0, deadline, cancelled);
                 attempts += found.Attempts;
+                if (found.Status == ReadStatus.WrongType) return Ended(WriteStatus.WrongType, found.Problem);
                 if (found.State is null) return Ended(WriteStatus.NotDone, $"The key was not read, and so not changed. {found.Problem}");
                 if (found.Context != context)
                     return Ended(WriteStatus.Mismatch, "The key has been written or deleted since it was read. Nothing was changed; read it and decide again.");
-                write = write with { Stamp = found.State.Hash };
+                write = write with { Stamp = ObjectView.StampOf(found.State) };
             }
             var written = await Run(key, write.On(key.Key), deadline, cancelled);
             attempts += written.Attempts;
@@ -151,7 +154,7 @@ public sealed partial class KvClient
 
     private async Task<CommandOutcome> Run(BucketKey key, Invocation invocation, TimeSpan deadline, CancellationToken cancelled)
     {
-        var bytes = InvocationCodec.Encode(invocation);
+        var (bytes, isRead) = (InvocationCodec.Encode(invocation), ObjectCalls.OnlyReads(invocation));
         var outcome = await Sent();
         if (outcome != CommandOutcome.NotYet || deadline - Now is not { Ticks: > 0 } patience) return outcome;
         try
@@ -166,7 +169,7 @@ public sealed partial class KvClient
         return await Sent();
 
         async Task<CommandOutcome> Sent() => deadline - Now is { Ticks: > 0 } rest
-            ? await Ask<CommandOutcome>(new CommandCall(key, bytes, rest), cancelled)
+            ? await Ask<CommandOutcome>(new CommandCall(key, bytes, rest) { IsRead = isRead }, cancelled)
             : CommandOutcome.Of(last: null, mayBeApplied: false, attempts: 0);
     }
 }

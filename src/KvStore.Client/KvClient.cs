@@ -172,7 +172,8 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         OverwriteAsync(Key.Of(key), Encoding.UTF8.GetBytes(value), options, cancellationToken);
 
     /// <summary>
-    /// Deletes what the context covers; without a context whatever the coordinating replica holds at that moment. A concurrent write survives.
+    /// Deletes what the context covers; without a context whatever the coordinating replica holds at that moment, of any type. A concurrent write
+    /// survives.
     /// </summary>
     /// <param name="key">1 to 2,048 bytes.</param>
     /// <param name="context">The context of the read that it is based on.</param>

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Core.Coordination;
+using KvStore.Core.Objects;
 
 namespace KvStore.Client;
 
@@ -15,6 +16,9 @@ public sealed record ReadResult
     /// </summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Siblings { get; init; } = [];
 
+    /// <summary>With <see cref="ReadStatus.WrongType"/>: what the key holds.</summary>
+    public ObjectType Type { get; init; }
+
     /// <summary>What was seen, for a write that is based on it. Also there when the key is absent after a delete.</summary>
     public CausalToken Context { get; init; }
 
@@ -24,7 +28,7 @@ public sealed record ReadResult
     /// <summary>How many times nodes were asked, hedges included.</summary>
     public int Attempts { get; init; }
 
-    /// <summary>In words, what went wrong and what to do; empty when the quorum answered.</summary>
+    /// <summary>In words, what went wrong and what to do; empty when a value, or its absence, is known.</summary>
     public string Problem { get; init; } = "";
 
     /// <summary>Whether there is a value.</summary>

@@ -23,4 +23,7 @@ public enum ReadStatus
 
     /// <summary>The request makes no sense to the cluster; the result's text says why.</summary>
     Refused = 6,
+
+    /// <summary>The key holds a hash, list, set or sorted set: <see cref="ReadResult.Type"/> says which.</summary>
+    WrongType = 7,
 }

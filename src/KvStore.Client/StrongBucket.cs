@@ -87,13 +87,12 @@ public sealed class StrongBucket
 
     /// <summary>Deletes a key; its version counts on.</summary>
     /// <param name="key">1 to 2,048 bytes.</param>
-    /// <param name="expectedVersion">Only if it has this version; null for whatever there is.</param>
+    /// <param name="expectedVersion">Only if it has this version; null for whatever there is, of any type.</param>
     /// <param name="cancellationToken">Ends the wait; the change may take effect all the same.</param>
-    public Task<StrongResult> DeleteAsync(Key key, ulong? expectedVersion = null, CancellationToken cancellationToken = default)
-    {
-        RegisterCommand command = expectedVersion is { } version ? Swap(version, value: null) : new RegisterCommand.Delete();
-        return _client.Do(Name, key, command, cancellationToken);
-    }
+    public Task<StrongResult> DeleteAsync(Key key, ulong? expectedVersion = null, CancellationToken cancellationToken = default) =>
+        expectedVersion is { } version
+            ? _client.Do(Name, key, Swap(version, value: null), cancellationToken)
+            : _client.DeleteStrong(Name, key, cancellationToken);
 
     /// <summary>Deletes the key of that text.</summary>
     /// <inheritdoc cref="DeleteAsync(Key, ulong?, CancellationToken)"/>

@@ -17,4 +17,7 @@ public enum WriteStatus
 
     /// <summary>Only of a write on a condition: the key is not what was expected. Nothing was changed.</summary>
     Mismatch = 3,
+
+    /// <summary>The key holds a hash, list, set or sorted set. Nothing was changed.</summary>
+    WrongType = 4,
 }

@@ -37,10 +37,11 @@ public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings
         DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), (ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes,
         () => TimeSpan.FromMilliseconds(Environment.TickCount64));
 
-    public ClientProtocol.Get Get(BucketKey key) => new(NextRequest(), key, settings.Timeouts.Request);
+    public ClientProtocol.Get Get(BucketKey key) => new(NextRequest(), key, settings.Timeouts.Request) { KnowsObjects = true };
 
-    /// <summary>A write that takes the place of what is there. A null value deletes.</summary>
-    public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value) => new(NextRequest(), key, value, settings.Timeouts.Request);
+    /// <summary>A write that takes the place of what is there, of whatever type. A null value deletes.</summary>
+    public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value) =>
+        new(NextRequest(), key, value, settings.Timeouts.Request) { ReplacesObjects = true };
 
     public ClientProtocol.DoRegister Register(BucketKey key, RegisterCommand command) =>
         new(NextRequest(), key, command, settings.Timeouts.Request);

@@ -2,6 +2,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
@@ -35,6 +36,11 @@ public static class ClientProtocol
 
         /// <summary>Whether the answer is to bring the sealed context; sealing costs a hash, and most readers never write.</summary>
         public bool WantsContext { get; init; }
+
+        /// <summary>
+        /// Whether the asker can read a state with cells or totals. Any other gets a plain state, or <see cref="BadRequest.WrongType"/> where there is none.
+        /// </summary>
+        public bool KnowsObjects { get; init; }
     }
 
     /// <summary>
@@ -58,6 +64,9 @@ public static class ClientProtocol
 
         /// <summary>Whether the answer is to bring the sealed context of the state after the write.</summary>
         public bool WantsContext { get; init; }
+
+        /// <summary>Whether an overwrite replaces a hash, list, set or sorted set too. Else that answers <see cref="BadRequest.WrongType"/>.</summary>
+        public bool ReplacesObjects { get; init; }
 
         /// <summary>The ring by which another coordinator has passed it on to the receiver; none from a client.</summary>
         public RingEpoch PassedOn { get; init; }
@@ -90,8 +99,16 @@ public static class ClientProtocol
     /// <summary>The request makes no sense as it stands: nothing was done, and <paramref name="Text"/> says why and what would.</summary>
     public sealed record BadRequest(RequestId Request, string Text) : IWireMessage
     {
-        /// <summary>Where the request was for a string, and the key holds something else.</summary>
+        /// <summary>Begins the text, since that is all that programs of earlier releases can read and show.</summary>
+        private const string WrongTypeMark = "WRONGTYPE ";
+
+        public bool IsWrongType => Text.StartsWith(WrongTypeMark, StringComparison.Ordinal);
+
+        /// <summary>What the key holds, where the request was for a string of a strong bucket.</summary>
         public MetObject? Met { get; init; }
+
+        /// <summary>A request for a value has met an object, of this type if that is known.</summary>
+        public static BadRequest WrongType(RequestId request, ObjectType? type) => new(request, WrongTypeMark + ObjectTypes.NoValue(type));
     }
 
     /// <summary>Do this to a strong key. Answered by <see cref="RegisterDone"/>.</summary>

@@ -60,6 +60,24 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     }
 
     [Fact]
+    public async Task A_hash_and_a_leaderboard_are_kept()
+    {
+        await cluster.LevelRisen();
+        await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.Patient);
+        var user = client.Hash("user:1");
+        await user.SetManyAsync([("name", "Anna"), ("city", "Oslo")]);
+        var name = await user.GetAsync("name");                     // name.Value is null if there is no such field
+        await user.ExpireAsync(TimeSpan.FromHours(1));
+        await foreach (var (field, value) in user.ReadAllAsync()) Console.WriteLine($"{field}: {value}");
+
+        var board = client.SortedSet("scores");
+        await board.IncrementAsync("anna", 10);
+        var best = await board.RangeAsync(0, 9, descending: true);
+        Assert.Equal("Anna", name.Value?.Text);
+        Assert.Equal([("anna", 10)], best.Value);
+    }
+
+    [Fact]
     public async Task A_lock_is_taken_once()
     {
         await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)]);

@@ -29,6 +29,9 @@ public sealed class SmallCluster : IAsyncLifetime
 
     public string ContactPoint(int node) => $"127.0.0.1:{_ports[node]}";
 
+    /// <summary>As a program has it that embeds the node.</summary>
+    public IActorRef Coordinator(int node) => _nodes[node].Coordinator;
+
     public async Task InitializeAsync()
     {
         for (var i = 0; i < _ports.Count; i++) await Start(i, init: true);

@@ -13,10 +13,11 @@ public sealed partial class EarlierProgramsSpec : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
-    public async Task The_client_s_example_and_one_with_sessions_and_strong_keys()
+    public async Task The_client_s_example_and_one_with_sessions_and_strong_keys_and_what_they_make_of_objects()
     {
         await PrintsWhatItDid("QuickStart", $"127.0.0.1:{_cluster.RemotingPort(1)}");
         await PrintsWhatItDid("Sessions", $"127.0.0.1:{_cluster.RemotingPort(2)}", $"127.0.0.1:{_cluster.RemotingPort(3)}");
+        await MeetObjects();
     }
 
     [Fact]
@@ -43,6 +44,30 @@ public sealed partial class EarlierProgramsSpec : IAsyncLifetime
         Assert.Equal(1, (await Ask("stock", "-i", "plums")).ExitCode);
         Assert.Equal("apples\npears", (await Ask("list")).Output);
         Assert.Equal(0, await shop.Close());
+    }
+
+    private async Task MeetObjects()
+    {
+        await Waiting.Until(async () => await _cluster.Redis(1, "HSET", "fruit", "kind", "plum") == "1", "types work");
+        var ended = await Programs.Run("dotnet", [ProgramOf("QuickStart"), $"127.0.0.1:{_cluster.RemotingPort(1)}"]);
+        Assert.StartsWith("overwrite: WrongType: The key holds a hash", ended.Output, StringComparison.Ordinal);
+        Assert.Contains("The key holds a hash, not a single value. Nothing was changed.", ended.Errors, StringComparison.Ordinal);
+        if (TestLength.Of(0, 1) == 1) await MeetObjects(await NodeBuild.Earlier());
+        Assert.Equal("kind\nplum", await _cluster.Redis(2, "HGETALL", "fruit"));
+    }
+
+    /// <summary>The command of an earlier build, with its own client. Only the long form has the time to build it.</summary>
+    private async Task MeetObjects(NodeBuild build)
+    {
+        await Programs.Run("redis-cli", ["-p", $"{_cluster.RespPort(1)}"], "INCRBY sum 5\nINCR sum\nSADD gone a\nDEL gone\nSADD past a\nPEXPIRE past 1\n");
+        foreach (var line in (string[])["get fruit", "put fruit x", "put fruit x --sibling", "delete fruit"])
+        {
+            var refused = await _cluster.KvOf(build, line.Split(' '));
+            Assert.Equal((1, ""), (refused.ExitCode, refused.Output));
+            Assert.Contains("The key holds a hash", refused.Errors, StringComparison.Ordinal);
+        }
+        Assert.Equal(new Ended(0, "6", ""), await _cluster.KvOf(build, "get", "sum"));
+        foreach (var key in (string[])["gone", "past"]) Assert.Equal(5, (await _cluster.KvOf(build, "get", key)).ExitCode);
     }
 
     private static async Task PrintsWhatItDid(string program, params string[] arguments)

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>Increments and conditions of kv, as a script uses them.</summary>
+/// <summary>Increments, conditions and objects of kv, as a script uses them.</summary>
 [Collection(nameof(OneNode))]
 public sealed class KeyVerbsSpec(OneNode node)
 {
@@ -43,4 +43,34 @@ public sealed class KeyVerbsSpec(OneNode node)
         Assert.Equal(2, ended.ExitCode);
         Assert.Contains("cannot be used together; nothing was done.", ended.Errors, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Objects_are_printed_an_item_a_line_however_many_pages_they_have()
+    {
+        var numbers = Enumerable.Range(0, 2100).ToList();
+        await Redis($"""
+            HSET shown:hash name Anna "a\tb" "\x1b[2J\xff\n"
+            RPUSH shown:list {string.Join(' ', numbers)}
+            ZADD shown:zset {string.Join(' ', numbers.Select(number => $"{number}.5 m{number}"))}
+            """);
+        Assert.Equal("a\\tb\t\\x1b[2J\\xff\\n\nname\tAnna", (await node.Cluster.Kv("get", "shown:hash")).Output);
+        Assert.Equal(string.Join('\n', numbers), (await node.Cluster.Kv("get", "shown:list")).Output);
+        Assert.Equal(numbers.Select(number => $"m{number}\t{number}.5"), (await node.Cluster.Kv("get", "shown:zset")).Output.Split('\n'));
+        Assert.Contains("(list of 2100)", (await node.Cluster.Kv("explain", "shown:list")).Output, StringComparison.Ordinal);
+        await Redis("DEL shown:hash shown:list shown:zset");
+    }
+
+    [Fact]
+    public async Task An_object_of_a_strong_bucket_is_printed_as_JSON_and_deleted()
+    {
+        await node.Cluster.Door(1).Put("buckets/shown?policy=strong");
+        await Redis("KV.USE shown\nSADD colours red \"\\xff\"");
+        Assert.Equal(
+            """{"schema":1,"found":true,"type":"set","size":2,"items":[{"member":{"text":"red"}},{"member":{"base64":"/w=="}}],"known":true,"message":""}""",
+            (await node.Cluster.Kv("get", "colours", "--bucket", "shown", "--json")).Output);
+        Assert.Equal(new Ended(0, "OK", ""), await node.Cluster.Kv("delete", "colours", "--bucket", "shown"));
+        Assert.Equal("OK\n0", (await Redis("KV.USE shown\nEXISTS colours")).Output);
+    }
+
+    private Task<Ended> Redis(string lines) => Programs.Run("redis-cli", ["-p", $"{node.Cluster.RespPort(1)}"], $"{lines}\n");
 }

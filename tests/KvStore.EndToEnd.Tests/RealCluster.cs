@@ -49,6 +49,9 @@ internal sealed class RealCluster : IAsyncDisposable
 
     public Task<Ended> Kv(params string[] arguments) => Programs.Kv([.. arguments, "--data", _directory]);
 
+    /// <summary>As <see cref="Kv"/>, of another build.</summary>
+    public Task<Ended> KvOf(NodeBuild build, params string[] arguments) => Programs.Run("dotnet", [build.Cli, .. arguments, "--data", _directory]);
+
     /// <summary>As <see cref="Kv"/>, with somebody at the keyboard.</summary>
     public Task<Ended> KvTyped(string typed, params string[] arguments) => Programs.Kv(typed, [.. arguments, "--data", _directory]);
 

@@ -22,6 +22,9 @@ public sealed class TerminalSpec : IDisposable
             Assert.DoesNotContain(Colour, await AtTerminal("status", "NO_COLOR=1"), StringComparison.Ordinal);
             Assert.DoesNotContain('\e', (await Programs.Kv("status", "--data", _folder)).Output);
 
+            await Programs.Kv("put", "loud", "a\e[2Jb", "--data", _folder);
+            Assert.Contains(@"a\x1b[2Jb", await AtTerminal("get loud"), StringComparison.Ordinal);
+
             await Programs.Kv("down", "--data", _folder);
             Assert.DoesNotContain("kv put fruit apple", await AtTerminal("up --detach"), StringComparison.Ordinal);
         }

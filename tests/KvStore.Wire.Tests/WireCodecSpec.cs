@@ -157,6 +157,7 @@ public sealed class WireCodecSpec
         ReplicaProtocol.AcceptRegister accept => accept with { Next = default },
         ReplicaProtocol.RegisterAnswered { Reply: AcceptorReply<RegisterValue>.Accepted accepted } answered =>
             answered with { Reply = accepted with { Next = default } },
+        ClientProtocol.Get or ClientProtocol.Put => message,
         ClientProtocol.BadRequest bad => bad with { Met = null },
         ClientProtocol.DoRegister request => request with { Command = request.Command with { ExpiresAt = 0 } },
         _ => null,

@@ -132,6 +132,8 @@ internal static class WireSamples
             PassedOn = Epoch,
         }),
         ("delete", new ClientProtocol.Put(Request, Key, null, Budget)),
+        ("get-any-type", new ClientProtocol.Get(Request, Key, Budget) { KnowsObjects = true }),
+        ("delete-any-type", new ClientProtocol.Put(Request, Key, null, Budget) { ReplacesObjects = true }),
         ("get-done", new ClientProtocol.GetDone(Request, (GetResult)0, State, new OperationTally(2, 1, 0, 0, 0)) { Context = Data }),
         ("put-done", new ClientProtocol.PutDone(Request, 0, 0, Refusal.None, new OperationTally(2, 1, 2, 1, 0), Dot) { Context = Data }),
         ("put-not-done", new ClientProtocol.PutDone(

@@ -84,7 +84,7 @@ internal static class DataCommands
         var (name, request) = (new KeyNameArguments(), new RequestOptions(isRead: true));
         var raw = new Option<bool>("--raw") { Description = "print only the bytes of the value, without an end of line" };
         return NodeVerb.Create(
-            "get", "Read a key. Prints its value, or all siblings. Exit code 5: there is no value.",
+            "get", "Read a key. Prints its value, all siblings, or all items of its type. Exit code 5: there is no value.",
             async visit =>
             {
                 var parsed = visit.Parsed;
@@ -94,9 +94,12 @@ internal static class DataCommands
                 if (await StrongKeyVerbs.Find(client, options.Bucket) is { } strong)
                 {
                     StrongKeyVerbs.Refuse(strong, (Numbers, request.HasNumbers(parsed)));
-                    return await StrongKeyVerbs.Show(visit, await strong.GetAsync(key, visit.Cancelled), parsed.GetValue(raw));
+                    var held = await strong.GetAsync(key, visit.Cancelled);
+                    if (held.Status != StrongStatus.WrongType) return await StrongKeyVerbs.Show(visit, held, parsed.GetValue(raw));
                 }
-                return await Show(visit, await client.GetAsync(key, options, visit.Cancelled), parsed.GetValue(raw));
+                else if (await client.GetAsync(key, options, visit.Cancelled) is { Status: not ReadStatus.WrongType } found)
+                    return await Show(visit, found, parsed.GetValue(raw));
+                return await ObjectPrinter.Show(visit, client, new BucketKey(options.Bucket ?? BucketName.Default, key), parsed.GetValue(raw));
             },
             [.. name.All, raw, .. request.All]);
     }
@@ -166,7 +169,7 @@ internal static class DataCommands
         await using var output = Console.OpenStandardOutput();
         foreach (var value in result.Siblings)
         {
-            await output.WriteAsync(value, visit.Cancelled);
+            await output.WriteAsync(raw ? value : StoredText.ForOutput(value), visit.Cancelled);
             if (!raw) await output.WriteAsync("\n"u8.ToArray(), visit.Cancelled);
         }
         if (result.Siblings.Count == 0) NodeVerb.Remark("kv: there is no value.");

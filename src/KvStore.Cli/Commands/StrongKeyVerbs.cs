@@ -83,7 +83,7 @@ internal static class StrongKeyVerbs
             return code;
         }
         await using var output = Console.OpenStandardOutput();
-        await output.WriteAsync(bytes, visit.Cancelled);
+        await output.WriteAsync(raw ? bytes : StoredText.ForOutput(bytes), visit.Cancelled);
         if (!raw) await output.WriteAsync("\n"u8.ToArray(), visit.Cancelled);
         return code;
     }

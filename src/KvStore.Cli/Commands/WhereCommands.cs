@@ -54,9 +54,16 @@ internal static class WhereCommands
             if (versions.Count == 0) table.Add(node, role, said, "", "", "", "", "", "");
             foreach (var version in versions)
                 table.Add(
-                    node, role, said, version.Text("dot"), version.Text("bytes"), version.Is("deleted") ? "deleted" : version.Text("value"),
-                    version.Is("deleted") ? "" : version.Text("hash"), version.Text("written"), version.Text("expires"));
+                    node, role, said, version.Text("dot"), version.Text("bytes"), ValueOf(version),
+                    version.Is("deleted") || version.Text("type") == "total" ? "" : version.Text("hash"), version.Text("written"), version.Text("expires"));
         }
         table.Write(Console.Out);
     }
+
+    private static string ValueOf(JsonElement version) => version.Is("deleted") ? "deleted" : version.Text("type") switch
+    {
+        "" => version.Text("value"),
+        "total" => $"(total {version.Text("added")})",
+        var type => $"({type} of {version.Text("cells")})",
+    };
 }

@@ -6,7 +6,7 @@ namespace KvStore.Cli.Output;
 /// <summary>One JSON value a line on stdout.</summary>
 internal static class Json
 {
-    private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    public static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static void Write(object value) => Write(Console.Out, value);
 

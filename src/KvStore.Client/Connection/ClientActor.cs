@@ -148,7 +148,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         ReadCall => ReadAnswers.Of(last: null, pending.Attempts, ConflictPolicy.Siblings, wallMilliseconds: 0),
         WriteCall write => WriteAnswers.Of(last: null, mayBeApplied: true, write.IsRepeatable, pending.Attempts),
         StrongCall strong => StrongAnswers.Of(last: null, strong.Command is RegisterCommand.Get, mayBeApplied: true, pending.Attempts),
-        CommandCall => CommandOutcome.Of(last: null, mayBeApplied: true, pending.Attempts),
+        CommandCall command => CommandOutcome.Of(last: null, mayBeApplied: !command.IsRead, pending.Attempts),
         ListCall => ListResult.Of(last: null),
         _ => BucketAnswers.Of(last: null),
     };
@@ -228,7 +228,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             ReadCall read => ReadResultOf(pending, read, last),
             WriteCall write => WriteResultOf(pending, write, last),
             StrongCall strong => StrongAnswers.Of(last, strong.Command is RegisterCommand.Get, pending.Run.MayBeApplied, pending.Attempts),
-            CommandCall => CommandOutcome.Of(last, pending.Run.MayBeApplied, pending.Attempts),
+            CommandCall command => CommandOutcome.Of(last, pending.Run.MayBeApplied && !command.IsRead, pending.Attempts),
             ListCall => ListResult.Of(last),
             _ => BucketAnswers.Of(last),
         };

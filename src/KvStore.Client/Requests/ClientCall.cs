@@ -24,7 +24,7 @@ internal sealed record ReadCall(BucketKey Key, GetOptions Options, TimeSpan Time
     public bool WantsState { get; init; }
 
     public override ClientProtocol.Get RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
-        new(id, Key, budget) { Quorum = Options.Quorum, Monotonic = Options.Monotonic, WantsContext = true };
+        new(id, Key, budget) { Quorum = Options.Quorum, Monotonic = Options.Monotonic, WantsContext = true, KnowsObjects = true };
 }
 
 internal sealed record WriteCall(BucketKey Key, ReadOnlyMemory<byte>? Value, PutOptions Options, TimeSpan Timeout)
@@ -40,6 +40,9 @@ internal sealed record WriteCall(BucketKey Key, ReadOnlyMemory<byte>? Value, Put
     /// <summary>In milliseconds since 1970, which reach further than a calendar; 0 for the bucket's time to live.</summary>
     public long ExpiresAt { get; init; } = Options.ExpiresAt?.ToUnixTimeMilliseconds() ?? 0;
 
+    /// <summary>Whether an overwrite takes the place of an object too, as a delete does.</summary>
+    public bool ReplacesObjects { get; init; } = Value is null;
+
     /// <summary>Whether writing it twice comes to the same as writing it once. A value without a context is one sibling more each time.</summary>
     public bool IsRepeatable => Value is null || Mode == Core.Replication.WriteMode.Overwrite || !Context.IsNone;
 
@@ -50,6 +53,7 @@ internal sealed record WriteCall(BucketKey Key, ReadOnlyMemory<byte>? Value, Put
         Context = Context.Bytes,
         ExpiresAt = ExpiresAt,
         WantsContext = true,
+        ReplacesObjects = ReplacesObjects,
     };
 }
 
@@ -62,8 +66,11 @@ internal sealed record StrongCall(BucketKey Key, RegisterCommand Command, TimeSp
 /// <summary>A command that runs at its key's home.</summary>
 internal sealed record CommandCall(BucketKey Key, ReadOnlyMemory<byte> Invocation, TimeSpan Timeout) : KeyCall(Key, Session: null, Timeout)
 {
+    /// <summary>Whether it changes nothing, so that an attempt without an answer is of no account.</summary>
+    public bool IsRead { get; init; }
+
     public override ClientProtocol.RunCommand RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
-        new(id, Key, Invocation, budget) { IsRepeat = isRepeat };
+        new(id, Key, Invocation, budget) { IsRepeat = isRepeat && !IsRead };
 }
 
 /// <summary>A page of a bucket's keys, asked of one member: <paramref name="Turn"/> says of which.</summary>

@@ -1,22 +1,29 @@
 using KvStore.Commands;
+using KvStore.Commands.Calls;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
 using KvStore.Wire;
 
 namespace KvStore.Client.Requests;
 
-/// <summary>What became of a command that answers a number or a list. Pure.</summary>
-internal sealed record CommandOutcome(WriteStatus Status, string Problem, int Attempts = 0, long Number = 0) : ILocalMessage
+/// <summary>What became of a command. Pure.</summary>
+internal sealed record CommandOutcome(WriteStatus Status, string Problem, int Attempts = 0) : ILocalMessage
 {
     public static readonly CommandOutcome NotConnected = new(WriteStatus.NotDone, NotConnectedYet.Text);
 
     public static readonly CommandOutcome Busy = new(WriteStatus.NotDone, WriteAnswers.Busy().Problem);
 
     public static readonly CommandOutcome NotYet = new(
-        WriteStatus.NotDone, "Increments and conditions work only after all nodes have been updated and have met. Nothing was changed. See kv status.");
+        WriteStatus.NotDone, "Types, increments and conditions work only after all nodes have been updated and have met. Nothing was changed. See kv status.");
+
+    /// <summary>What it answered, when it is done.</summary>
+    public Answer Answer { get; init; } = Answer.None;
+
+    /// <summary>The answer, where it is a number.</summary>
+    public long Number => (Answer as Answer.Integer)?.Value ?? 0;
 
     /// <summary>The answer, where it is a list.</summary>
-    public IReadOnlyList<Answer> Items { get; init; } = [];
+    public IReadOnlyList<Answer> Items => (Answer as Answer.List)?.Items ?? [];
 
     /// <param name="last">The last answer; null when there was none.</param>
     /// <param name="mayBeApplied">Whether any attempt may have run.</param>
@@ -25,13 +32,15 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
     {
         ClientProtocol.CommandDone { Result: CommandResult.Done } done => (AnswerCodec.TryRead(done.Answer, out var said) ? said : null) switch
         {
-            Answer.Integer number => new(WriteStatus.Done, "", attempts, number.Value),
-            Answer.List list => new(WriteStatus.Done, "", attempts) { Items = list.Items },
+            Answer.Error { Code: ObjectCalls.WrongType } => new(WriteStatus.WrongType, ObjectCalls.OtherType, attempts),
             Answer.Error wrong => new(WriteStatus.NotDone, $"Nothing was changed: {wrong.Text}.", attempts),
+            { } answer => new(WriteStatus.Done, "", attempts) { Answer = answer },
             _ => new(WriteStatus.Unknown, "The command has run, and its answer got lost. Read the key to find out.", attempts),
         },
         var other when mayBeApplied => new(WriteStatus.Unknown, $"{Why(other)} The change may have been applied, or not. Read the key to find out.", attempts),
         ClientProtocol.BadRequest bad => new(WriteStatus.NotDone, bad.Text, attempts),
+        ClientProtocol.CommandDone { Failure: CommandFailure.TooMuch } =>
+            new(WriteStatus.NotDone, "The call reads or writes too many bytes. Nothing was changed. Take fewer items at a time.", attempts),
         var other => new(WriteStatus.NotDone, $"{Why(other)} Nothing was changed. Try again.", attempts),
     };
 

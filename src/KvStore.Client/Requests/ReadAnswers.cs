@@ -1,5 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Objects;
 using KvStore.Wire;
 
 namespace KvStore.Client.Requests;
@@ -57,6 +58,8 @@ internal static class ReadAnswers
     private static ReadResult Known(ClientProtocol.GetDone done, int attempts, ConflictPolicy policy, long wallMilliseconds)
     {
         var shown = SiblingView.Shown(done.State, policy, wallMilliseconds);
+        if (shown is [{ Type: not ObjectType.Bytes and var type }])
+            return new ReadResult { Status = ReadStatus.WrongType, Type = type, Tally = done.Tally, Attempts = attempts, Problem = ObjectTypes.NoValue(type) };
         return new ReadResult
         {
             Status = shown.Count == 0 ? ReadStatus.Absent : ReadStatus.Found,

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using KvStore.Core.Objects;
 using KvStore.Core.Registers;
 using KvStore.Wire;
 
@@ -28,6 +29,12 @@ internal static class StrongAnswers
             Version = mismatch.Value.Version,
             Attempts = attempts,
             Problem = $"The key has version {mismatch.Value.Version}. Nothing was changed; decide again.",
+        },
+        ClientProtocol.BadRequest { IsWrongType: true } wrong when isRead || !mayBeApplied => new StrongResult
+        {
+            Status = StrongStatus.WrongType,
+            Attempts = attempts,
+            Problem = ObjectTypes.NoValue(wrong.Met?.Type),
         },
         var answer => new StrongResult
         {
@@ -60,6 +67,7 @@ internal static class StrongAnswers
         ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Mismatch mismatch } =>
             $"The key has version {mismatch.Value.Version}, and an earlier attempt had no answer.",
         ClientProtocol.Busy => "The nodes have too many requests. Try again a little later.",
+        ClientProtocol.BadRequest { IsWrongType: true } => "The key holds another type, and an earlier attempt had no answer.",
         ClientProtocol.BadRequest bad => bad.Text,
         _ => "No node answered in time.",
     };

@@ -18,7 +18,8 @@ internal sealed record Verdict(IWireMessage Answer, bool IsFinal, bool MayBeAppl
         ClientProtocol.RegisterDone register => new Verdict(
             register, IsFinalChange(register.Outcome), register.Outcome is RegisterOutcome.Unknown),
         ClientProtocol.CommandDone command => new Verdict(
-            command, command is { Result: CommandResult.Done } or { Failure: CommandFailure.TooLarge }, command.Result == CommandResult.Unknown),
+            command, command is { Result: CommandResult.Done } or { Failure: CommandFailure.TooLarge or CommandFailure.TooMuch },
+            command.Result == CommandResult.Unknown),
         ClientProtocol.BucketChanged bucket => new Verdict(
             bucket, IsFinal: true, bucket.Outcome == ClientProtocol.BucketOutcome.Unknown),
         ClientProtocol.KeysListed listed => new Verdict(listed, IsFinal: true, MayBeApplied: false),

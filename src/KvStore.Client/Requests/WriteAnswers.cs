@@ -1,4 +1,5 @@
 using KvStore.Core.Coordination;
+using KvStore.Core.Objects;
 using KvStore.Wire;
 
 namespace KvStore.Client.Requests;
@@ -22,6 +23,8 @@ internal static class WriteAnswers
                 Attempts = attempts,
             };
         }
+        if (!mayBeApplied && last?.Answer is ClientProtocol.BadRequest { IsWrongType: true } wrong)
+            return new WriteResult { Status = WriteStatus.WrongType, Attempts = attempts, Problem = ObjectTypes.NoValue(wrong.Met?.Type) };
         var why = Why(last?.Answer);
         return new WriteResult
         {
@@ -58,6 +61,7 @@ internal static class WriteAnswers
         ClientProtocol.PutDone { Reason: PutReason.QuorumImpossible } put => $"Too few replicas can be reached ({put.Tally}).",
         ClientProtocol.PutDone put => $"Too few replicas answered in time ({put.Tally}).",
         ClientProtocol.Busy => "The nodes have too many requests. Try again a little later.",
+        ClientProtocol.BadRequest { IsWrongType: true } => "The key holds another type, and an earlier attempt had no answer.",
         ClientProtocol.BadRequest bad => bad.Text,
         _ => "No node answered in time.",
     };

@@ -12,7 +12,7 @@ internal static class MemberPages
 
     /// <summary>
     /// <c>KV.MEMBERS key count [after-name]</c> answers the type, the expiry, the number of all members, whether more follow, and names and values in turn, as
-    /// they are stored. HTTP, the .NET client and exports read by it.
+    /// they are stored. A string has its length, and no members. HTTP, the .NET client and exports read by it.
     /// </summary>
     public static readonly CommandDefinition[] All = [new Family("generic", type: null).Plain("KV.MEMBERS", -3, Traits.Reads, "A page of any object.", Raw)];
 
@@ -34,17 +34,19 @@ internal static class MemberPages
         var count = terms.Count > 3 ? throw terms.WrongNumber() : terms.AtLeast(1, 0, "the count is a number from 0 on; nothing was done");
         return (held, at) =>
         {
-            if (held.Type == ObjectType.Bytes) return Decision.Only(held.Exists ? CommandErrors.WrongType : Answer.None);
+            if (held.Type == ObjectType.Bytes) return Decision.Only(held.Exists ? Described(held, held.Bytes.Length, hasMore: false, []) : Answer.None);
             var draft = new Draft(held, held.Type, at);
             var start = terms.Count == 3 ? draft.RankOf([.. terms[2].Span, 0]) : 0;
             var page = Page(draft, start, count);
-            return Decision.Only(new Answer.List(
-            [
-                new Answer.Bytes(Encoding.ASCII.GetBytes(held.Type.Name())), Answers.Of(held.ExpiresAt), Answers.Of(draft.Count),
-                Answers.Of(start + page.Count < draft.Count), Answers.InTurn(page, Answers.Value),
-            ]));
+            return Decision.Only(Described(held, draft.Count, start + page.Count < draft.Count, page));
         };
     }
+
+    private static Answer.List Described(Held held, long size, bool hasMore, List<Member> page) => new(
+    [
+        new Answer.Bytes(Encoding.ASCII.GetBytes(held.Type.Name())), Answers.Of(held.ExpiresAt), Answers.Of(size), Answers.Of(hasMore),
+        Answers.InTurn(page, Answers.Value),
+    ]);
 
     private static (IEnumerable<Member> Members, long Next) Continue(Draft draft, MemberCursors cursors, long cursor, long count)
     {

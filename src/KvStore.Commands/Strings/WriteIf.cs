@@ -34,7 +34,8 @@ public sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulong?
     }
 
     /// <summary>Whether a state holds this value alone. The context of any other would let the writer replace what he has never seen.</summary>
-    public bool IsAllOf(SiblingSet state) => Value is { } bytes && state.Siblings is [{ IsTombstone: false } only]
+    public bool IsAllOf(SiblingSet state) => Value is { } bytes
+        && ObjectView.Flatten(state).Siblings is [{ IsTombstone: false, Type: ObjectType.Bytes } only]
         && only.Value.Span.SequenceEqual(bytes.Span) && (ExpiresAt == 0 || only.ExpiresAt == ExpiresAt);
 
     internal static Parsed Parse(Invocation invocation)

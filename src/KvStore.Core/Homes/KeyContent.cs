@@ -10,7 +10,7 @@ namespace KvStore.Core.Homes;
 /// <param name="ExpiresAt">When it goes, in milliseconds since 1970 (UTC); 0 for never.</param>
 public readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes, long ExpiresAt)
 {
-    /// <summary>Is another after each change: the hash of the stored state, until a command of the turn has changed the key.</summary>
+    /// <summary>Is another after each change: the stamp of the stored state, until a command of the turn has changed the key.</summary>
     public ulong Stamp { get; init; }
 
     /// <summary>Those of a hash, list, set or sorted set, at least one; null for a string.</summary>
@@ -29,12 +29,12 @@ public readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes
         SiblingView.LatestShown(state, policy, wallMilliseconds, out _) is { } shown
             ? new KeyContent(true, shown.Value, shown.ExpiresAt)
             {
-                Stamp = state.Hash,
+                Stamp = ObjectView.StampOf(state),
                 Stored = state,
                 Members = shown.Type == ObjectType.Bytes ? null : Members.Of(shown.Type, state.Cells),
                 History = default,
             }
-            : new KeyContent { Stamp = state.Hash, History = ValueHistory.Replaced };
+            : new KeyContent { Stamp = ObjectView.StampOf(state), History = ValueHistory.Replaced };
 }
 
 /// <summary>A command as a function of what its keys hold. Run once, and on nothing else than the turn's content.</summary>

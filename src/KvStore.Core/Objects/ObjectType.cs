@@ -25,4 +25,11 @@ public static class ObjectTypes
         ObjectType.SortedSet => "zset",
         _ => "string",
     };
+
+    /// <summary>As people say it.</summary>
+    public static string Noun(this ObjectType type) => type == ObjectType.SortedSet ? "sorted set" : type.Name();
+
+    /// <summary>What is told to whoever has asked for a value and met an object, of this type if that is known.</summary>
+    public static string NoValue(ObjectType? type) => $"The key holds a {type?.Noun() ?? "hash, list, set or sorted set"}, not a single value. "
+        + "Nothing was changed. Use a call for that type, or another key.";
 }

@@ -23,6 +23,17 @@ public static class ObjectView
         return SiblingSet.Of(state.Context, strings.Length > 0 ? strings : [Sibling.Tombstone(state.Siblings[0].Dot)]);
     }
 
+    /// <summary>For a reader who knows plain states alone: an object that is past its time is a delete. Null for one that lives.</summary>
+    public static SiblingSet? PlainAt(SiblingSet state, long wallMilliseconds) => Flatten(state) switch
+    {
+        { IsPlain: true } plain => plain,
+        { Siblings: [var head] } when head.IsDeadAt(wallMilliseconds) => SiblingSet.Of(state.Context, [Sibling.Tombstone(head.Dot)]),
+        _ => null,
+    };
+
+    /// <summary>What conditions compare: another number after each change, and the hash of what <see cref="PlainAt"/> shows.</summary>
+    public static ulong StampOf(SiblingSet state) => Flatten(state).Hash;
+
     /// <summary>
     /// The head that makes the state an object with cells; null where it is none. The latest decides. A delete hides nothing: it has removed what it saw.
     /// </summary>

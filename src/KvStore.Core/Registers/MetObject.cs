@@ -6,8 +6,4 @@ namespace KvStore.Core.Registers;
 /// <param name="Type">Never that of a string.</param>
 /// <param name="Version">The strong key's; 0 for any other.</param>
 /// <param name="ExpiresAt">When it goes, in milliseconds since 1970 (UTC); 0 for never.</param>
-public sealed record MetObject(ObjectType Type, ulong Version, long ExpiresAt)
-{
-    /// <summary>For people, and for programs that know no types.</summary>
-    public string Explain() => $"The key holds a {Type.Name()}, and this request is for strings. Use the commands of that type, or DEL at the Redis port.";
-}
+public sealed record MetObject(ObjectType Type, ulong Version, long ExpiresAt);

@@ -3,6 +3,7 @@ using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
 using KvStore.Wire;
@@ -136,9 +137,13 @@ public sealed class QuorumRead : UntypedActor
         }
     }
 
-    private ClientProtocol.GetDone AnswerOf(GetOutcome outcome) =>
-        new(_get.Request, outcome.Result, outcome.State, outcome.Tally)
+    private IWireMessage AnswerOf(GetOutcome outcome)
+    {
+        var state = _get.KnowsObjects ? outcome.State : ObjectView.PlainAt(outcome.State, Context.System.Scheduler.Now.ToUnixTimeMilliseconds());
+        if (state is null && outcome.Result == GetResult.Done) return ClientProtocol.BadRequest.WrongType(_get.Request, ObjectView.HeadOf(outcome.State)?.Type);
+        return new ClientProtocol.GetDone(_get.Request, outcome.Result, state ?? SiblingSet.Empty, outcome.Tally)
         {
             Context = _get.WantsContext ? _context.Contexts.Seal(_get.Key, CausalContext.Of(outcome.State)) : default,
         };
+    }
 }

@@ -148,14 +148,16 @@ public sealed class QuorumWrite : UntypedActor
         Value = _put.Value ?? default,
         IsDelete = _put.Value is null,
         Mode = _put.Mode,
+        SparesObjects = !_put.ReplacesObjects,
         Context = _write.Context,
         Policy = _write.Bucket.Conflicts,
         Until = _put.Until ?? _began + _put.Budget,
         ExpiresAt = _write.Bucket.ExpiryOf(_put.ExpiresAt, Context.System.Scheduler.Now.ToUnixTimeMilliseconds()),
     };
 
-    private ClientProtocol.PutDone AnswerOf(PutOutcome outcome) =>
-        new(_put.Request, outcome.Result, outcome.Reason, outcome.Refusal, outcome.Tally, outcome.Dot)
+    private IWireMessage AnswerOf(PutOutcome outcome) => outcome.Refusal == Refusal.WrongType
+        ? ClientProtocol.BadRequest.WrongType(_put.Request, type: null)
+        : new ClientProtocol.PutDone(_put.Request, outcome.Result, outcome.Reason, outcome.Refusal, outcome.Tally, outcome.Dot)
         {
             Context = _put.WantsContext && outcome.State is { } state
                 ? _context.Contexts.Seal(_put.Key, CausalContext.Of(state))

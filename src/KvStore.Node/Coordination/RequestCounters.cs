@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using KvStore.Core.Coordination;
+using KvStore.Core.Objects;
 using KvStore.Core.Registers;
 
 namespace KvStore.Node.Coordination;
@@ -57,7 +58,7 @@ public sealed class RequestCounters
             _ => "failed",
         }, took);
         if (outcome.Result != GetResult.Done || !Siblings.Enabled) return;
-        Siblings.Record(outcome.State.Count);
+        Siblings.Record(ObjectView.Flatten(outcome.State).Count);
         Size.Record(outcome.State.ValueBytes());
     }
 

@@ -235,7 +235,7 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
         if (!asker.IsCommand)
         {
             asker.Client.Tell(result is RegisterResult.Done { Answer: MetObject met }
-                ? new ClientProtocol.BadRequest(request.Id, $"WRONGTYPE {met.Explain()}") { Met = met }
+                ? ClientProtocol.BadRequest.WrongType(request.Id, met.Type) with { Met = met }
                 : new ClientProtocol.RegisterDone(request.Id, OutcomeOf(result)));
             return;
         }

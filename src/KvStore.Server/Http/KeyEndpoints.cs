@@ -5,6 +5,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.Coordination;
@@ -103,13 +104,17 @@ internal static class KeyEndpoints
         var versions = new List<object>();
         foreach (var version in answer.Set.Siblings)
         {
+            var (isHead, cells) = (version.Type != ObjectType.Bytes, answer.Set.Cells);
             versions.Add(new
             {
                 dot = version.Dot.ToString(),
                 deleted = version.IsTombstone,
-                bytes = version.Value.Length,
-                hash = StableHash.Of(version.Value.Span).ToString("x16", CultureInfo.InvariantCulture),
-                value = Shown(version),
+                type = version.IsTotal ? "total" : isHead ? version.Type.Name() : null,
+                cells = isHead ? cells.CountOf(version.Type) : default(long?),
+                added = version.IsTotal ? version.Added.ToString("+0;-0", CultureInfo.InvariantCulture) : null,
+                bytes = isHead ? cells.Bytes : version.Value.Length,
+                hash = (isHead ? cells.Sum : StableHash.Of(version.Value.Span)).ToString("x16", CultureInfo.InvariantCulture),
+                value = isHead || version.IsTotal ? null : Shown(version),
                 written = Instant(version.Timestamp.Milliseconds),
                 expires = Instant(version.ExpiresAt),
             });

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
+using KvStore.Commands.Calls;
+using KvStore.Core.Objects;
 using KvStore.Server.Keys;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
@@ -13,16 +15,14 @@ namespace KvStore.Server.Http;
 /// </summary>
 internal static class ValueAnswers
 {
-    private const string Bytes = "application/octet-stream", Json = "application/json; charset=utf-8";
+    public const string Bytes = "application/octet-stream", Json = "application/json; charset=utf-8";
 
     public static IResult Of(Versions found, HttpContext context)
     {
         var response = context.Response;
-        response.Headers.XContentTypeOptions = "nosniff";
-        response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
-        response.Headers.CacheControl = "no-cache"; // a cache asks each time whether it is still so
+        Guard(response);
         var tag = SetTag(response, found);
-        if (found.Values.Count == 0) return Answer(StatusCodes.Status404NotFound, "not found", "there is no value under this key");
+        if (found.Values.Count == 0) return NotFound("there is no value under this key");
         if (found.Values is [var value]) return Results.Bytes(value, Bytes, enableRangeProcessing: true, entityTag: tag);
 
         response.StatusCode = StatusCodes.Status300MultipleChoices;
@@ -31,6 +31,16 @@ internal static class ValueAnswers
             ? Multipart(found.Values, tag)
             : Results.Bytes(JsonOf(found.Values), Json, entityTag: tag);
     }
+
+    /// <summary>The headers of every answer that has what users stored.</summary>
+    public static void Guard(HttpResponse response)
+    {
+        response.Headers.XContentTypeOptions = "nosniff";
+        response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        response.Headers.CacheControl = "no-cache"; // a cache asks each time whether it is still so
+    }
+
+    public static IResult NotFound(string words) => Answer(StatusCodes.Status404NotFound, "not found", words);
 
     /// <summary>What a next write is to be based on. A key that was never written has none.</summary>
     public static EntityTagHeaderValue? SetTag(HttpResponse response, Versions found)
@@ -47,6 +57,9 @@ internal static class ValueAnswers
         "UNKNOWN" => Answer(StatusCodes.Status504GatewayTimeout, "unknown", problem.Text),
         "MISMATCH" => Answer(StatusCodes.Status412PreconditionFailed, "refused", problem.Text),
         KeyUpdates.Unfit => Answer(StatusCodes.Status409Conflict, "refused", problem.Text),
+        ObjectCalls.WrongType => Results.Json(
+            new { schema = 1, outcome = "refused", message = $"{problem.Text} /v1/objects reads and deletes keys of any type.", type = problem.Type?.Name() },
+            statusCode: StatusCodes.Status409Conflict),
         ValueBody.TooLarge => Answer(StatusCodes.Status413PayloadTooLarge, "refused", problem.Text),
         _ => Answer(StatusCodes.Status400BadRequest, "refused", problem.Text),
     };

@@ -22,6 +22,11 @@ internal static class ValueBody
     /// <param name="share">What this request holds.</param>
     public static async Task<Outcome<ReadOnlyMemory<byte>>> Read(HttpRequest request, int most, HeldBytes.Share share)
     {
+        if (request.Headers.ContentRange.Count > 0)
+            return Problem.Wrong("Content-Range is not supported: a value can only be written as a whole. Nothing was changed.");
+        if (request.Headers.ContentEncoding.ToString() is { Length: > 0 } coding && !coding.Equals("identity", StringComparison.OrdinalIgnoreCase))
+            return Problem.Wrong($"The value is in Content-Encoding {coding}, which no answer would say. Nothing was changed. "
+                + "Send it as it is, or leave the header out: the bytes are kept then, and who reads them has to know.");
         if (request.ContentLength > most) return Refuse($"the value has {request.ContentLength} bytes", most);
         // One more than there may be: by that byte a body that does not say its length shows that it is too large.
         var last = (int)(request.ContentLength ?? most) + 1;

@@ -19,7 +19,9 @@ internal sealed class ValueEndpoints(KeySpaces spaces, HeldBytes held)
 
     public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces)
     {
-        var values = new ValueEndpoints(spaces, new HeldBytes(MaxHeldBytes));
+        var held = new HeldBytes(MaxHeldBytes);
+        var values = new ValueEndpoints(spaces, held);
+        Objects.ObjectEndpoints.Map(routes, spaces, held);
         foreach (var pattern in (string[])["/v1/keys/{**key}", "/v1/buckets/{bucket}/keys/{**key}"])
         {
             routes.MapRead(pattern, (HttpContext context) => values.Read(context));
@@ -57,11 +59,6 @@ internal sealed class ValueEndpoints(KeySpaces spaces, HeldBytes held)
         ReadOnlyMemory<byte>? value = null;
         if (HttpMethods.IsPut(context.Request.Method))
         {
-            if (context.Request.Headers.ContentRange.Count > 0)
-                return ValueAnswers.Of(Problem.Wrong("Content-Range is not supported: a value can only be written as a whole. Nothing was changed."));
-            if (context.Request.Headers.ContentEncoding.ToString() is { Length: > 0 } coding && !coding.Equals("identity", StringComparison.OrdinalIgnoreCase))
-                return ValueAnswers.Of(Problem.Wrong($"The value is in Content-Encoding {coding}, which no answer would say. Nothing was changed. "
-                    + "Send it as it is, or leave the header out: the bytes are kept then, and who reads them has to know."));
             if (!(await ValueBody.Read(context.Request, spaces.Gateway.MaxValueBytes, share)).TryGet(out var bytes, out problem))
                 return ValueAnswers.Of(problem);
             value = bytes;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using KvStore.Commands.Expiries;
-using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Server.Keys;
 using Microsoft.AspNetCore.Http;
@@ -27,17 +26,32 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
     {
         var (query, isRead) = (request.Query, HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method));
         var known = isRead ? OfReads : HttpMethods.IsPut(request.Method) ? OfWrites : HttpMethods.IsPost(request.Method) ? OfIncrements : OfDeletes;
+        if (!Find(request, bucketName, spaces, known).TryGet(out var found, out var problem)) return problem;
+        if (!OptionsOf(query, found.Options).TryGet(out var options, out problem)) return problem;
+        if (known == OfIncrements && request.Headers.IfMatch.Count + request.Headers.IfNoneMatch.Count > 0)
+            return Problem.Wrong("An increment cannot have a condition. Nothing was changed. Leave out If-Match and If-None-Match.");
+        if (!isRead && !Preconditions.Read(request.Headers, options).TryGet(out options, out problem)) return problem;
+        return found with { Options = options };
+    }
+
+    /// <summary>The key, its bucket and the timeout, of a request that has no other parameters than the known ones.</summary>
+    public static Outcome<ValueRequest> Find(HttpRequest request, string? bucketName, KeySpaces spaces, string[] known)
+    {
+        var (query, longest) = (request.Query, spaces.Gateway.Longest);
         if (query.Keys.FirstOrDefault(name => !known.Contains(name, StringComparer.OrdinalIgnoreCase)) is { } unknown)
             return Problem.Wrong($"'{unknown}' is not a parameter of {request.Method} here. Those are {string.Join(", ", known)}. Nothing was done.");
         if (!BucketName.TryCreate(bucketName ?? BucketName.Default.Value, out var name, out var wrong)) return Problem.Wrong($"{wrong} Nothing was done.");
         if (!spaces.Bucket(name).TryGet(out var bucket, out var problem)) return problem;
         if (!KeyOf(request, bucketName is null ? 2 : 4).TryGet(out var bytes, out problem)) return problem;
         if (!Core.Identity.Key.TryCreate(bytes, out var key, out wrong)) return Problem.Wrong($"{wrong} Nothing was done.");
-        if (!OptionsOf(query, bucket, spaces.Gateway.Longest).TryGet(out var options, out problem)) return problem;
-        if (known == OfIncrements && request.Headers.IfMatch.Count + request.Headers.IfNoneMatch.Count > 0)
-            return Problem.Wrong("An increment cannot have a condition. Nothing was changed. Leave out If-Match and If-None-Match.");
-        if (!isRead && !Preconditions.Read(request.Headers, options).TryGet(out options, out problem)) return problem;
-        return new ValueRequest(new BucketKey(name, key), options);
+        TimeSpan? budget = null;
+        if (query.TryGetValue("timeout", out var timeout))
+        {
+            if (!TryNumber(timeout.ToString(), out var milliseconds) || milliseconds < 1 || milliseconds > longest.TotalMilliseconds)
+                return Problem.Wrong($"The timeout must be 1 to {longest.TotalMilliseconds:0} milliseconds (kv-store.timeouts.request). Nothing was done.");
+            budget = TimeSpan.FromMilliseconds(milliseconds);
+        }
+        return new ValueRequest(new BucketKey(name, key), new VersionOptions(bucket) { Budget = budget });
     }
 
     private static Outcome<byte[]> KeyOf(HttpRequest request, int segments)
@@ -52,8 +66,9 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
         return named is null && hex is null ? inPath : Problem.Wrong("The key is in the path and in a parameter. Nothing was done. Give it once.");
     }
 
-    private static Outcome<VersionOptions> OptionsOf(IQueryCollection query, BucketDefinition bucket, TimeSpan longest)
+    private static Outcome<VersionOptions> OptionsOf(IQueryCollection query, VersionOptions options)
     {
+        var bucket = options.Bucket;
         var given = query.Where(pair => RequestQuorum.Numbers.Contains(pair.Key.ToUpperInvariant()))
             .Select(pair => (pair.Key.ToUpperInvariant(), TryNumber(pair.Value.ToString(), out var value) ? value : default(long?))).ToList();
         if (!FlagOf(query, "sloppy").TryGet(out var sloppy, out var problem)) return problem;
@@ -68,20 +83,12 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
         if (query.TryGetValue("ttl", out var ttl)
             && !(TryNumber(ttl.ToString(), out var seconds) && seconds > 0 && new Expiry(ExpiryUnit.Seconds, seconds).TryAt(now, out expiresAt)))
             return Problem.Wrong($"The ttl must be in whole seconds, 1 or more, and '{ttl}' is not. Nothing was done.");
-        TimeSpan? budget = null;
-        if (query.TryGetValue("timeout", out var timeout))
-        {
-            if (!TryNumber(timeout.ToString(), out var milliseconds) || milliseconds < 1 || milliseconds > longest.TotalMilliseconds)
-                return Problem.Wrong($"The timeout must be 1 to {longest.TotalMilliseconds:0} milliseconds (kv-store.timeouts.request). Nothing was done.");
-            budget = TimeSpan.FromMilliseconds(milliseconds);
-        }
-        return new VersionOptions(bucket)
+        return options with
         {
             Quorum = given.Count > 0 || sloppy != Flag.None || strict != Flag.None ? quorum : null,
             Overwrites = overwrite != Flag.No,
             ExpiresAt = expiresAt,
             IsMonotonic = monotonic == Flag.Yes,
-            Budget = budget,
         };
     }
 

@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Wire;
@@ -43,7 +44,7 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
     {
         var answer = await gateway.Ask(get, cancelled);
         return answer is ClientProtocol.GetDone { Result: GetResult.Done } done
-            ? Show(done.State, gateway.CircumstancesNow().Now) with { Stamp = done.State.Hash }
+            ? Show(done.State, gateway.CircumstancesNow().Now) with { Stamp = ObjectView.StampOf(done.State) }
             : Problems.OfRead(answer);
     }
 

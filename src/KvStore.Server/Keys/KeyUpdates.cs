@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using KvStore.Commands;
+using KvStore.Commands.Calls;
 using KvStore.Commands.Strings;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Wire;
 
@@ -47,8 +49,10 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
             {
                 if (!(await Read(key, repairs: tries > 0, Rest(), cancelled)).TryGet(out var found, out var unread))
                     return unread with { Text = $"{unread.Text}; nothing was changed" };
+                if (Held.Of(found.State, options.Bucket.Conflicts, gateway.CircumstancesNow().Now, out _).Type is not ObjectType.Bytes and var type)
+                    return Problem.NoValue(type);
                 if (!found.Context.Span.SequenceEqual(options.Context.Span)) return Changed;
-                write = write with { Stamp = found.State.Hash };
+                write = write with { Stamp = ObjectView.StampOf(found.State) };
             }
             if (!(await Run(key, write.On(key.Key), Rest(), cancelled)).TryGet(out var written, out var problem)) return problem;
             if (written == 1) return new Versions([], await ContextAfter(key, write, Rest(), cancelled), Version: null, default);
@@ -90,6 +94,7 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
     {
         if (within <= TimeSpan.Zero) return Unsettled;
         if (!Problems.OfCommand(await gateway.Run(key, invocation, within, cancelled)).TryGet(out var answer, out var problem)) return problem;
+        if (answer is Answer.Error { Code: ObjectCalls.WrongType }) return Problem.NoValue(type: null);
         return answer is Answer.Error wrong ? new Problem(Unfit, $"{wrong.Text}. Nothing was changed. Read the key") : ((Answer.Integer)answer).Value;
     }
 }

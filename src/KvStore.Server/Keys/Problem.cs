@@ -1,3 +1,6 @@
+using KvStore.Commands.Calls;
+using KvStore.Core.Objects;
+
 namespace KvStore.Server.Keys;
 
 /// <summary>
@@ -6,7 +9,13 @@ namespace KvStore.Server.Keys;
 /// </summary>
 public sealed record Problem(string Code, string Text)
 {
+    /// <summary>What the key holds, where that is the problem and is known.</summary>
+    public ObjectType? Type { get; init; }
+
     public static Problem Wrong(string text) => new("ERR", text);
+
+    /// <summary>A request for a value has met an object.</summary>
+    public static Problem NoValue(ObjectType? type) => new(ObjectCalls.WrongType, ObjectTypes.NoValue(type)) { Type = type };
 
     public override string ToString() => $"{Code} {Text}";
 }

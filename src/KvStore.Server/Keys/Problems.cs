@@ -80,7 +80,7 @@ internal static class Problems
     private static Problem Common(IWireMessage answer) => answer switch
     {
         ClientProtocol.Busy => Busy,
-        ClientProtocol.BadRequest { Met: { } met } => new Problem("WRONGTYPE", $"{met.Explain()} Nothing was changed."),
+        ClientProtocol.BadRequest { IsWrongType: true } wrong => Problem.NoValue(wrong.Met?.Type),
         ClientProtocol.BadRequest bad => Problem.Wrong(bad.Text),
         _ => throw new UnreachableException($"{answer.GetType().Name} is no answer to a door."),
     };

@@ -1,6 +1,7 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 using KvStore.Wire;
@@ -22,6 +23,7 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
         var answer = await gateway.Ask(get with { Budget = options.Budget ?? get.Budget }, cancelled);
         if (answer is not ClientProtocol.GetDone { Result: GetResult.Done } done) return Problems.OfRead(answer);
         var shown = SiblingView.Shown(done.State, options.Bucket.Conflicts, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        if (shown is [{ Type: not ObjectType.Bytes } head]) return Problem.NoValue(head.Type);
         return new Versions([.. shown.Select(version => version.Value)], done.Context, Version: null, done.Tally);
     }
 
@@ -41,6 +43,7 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
             Context = options.Context,
             ExpiresAt = options.ExpiresAt,
             WantsContext = true,
+            ReplacesObjects = false,
         };
         var answer = await gateway.Ask(put with { Budget = options.Budget ?? put.Budget }, cancelled);
         // A value that takes the place of nothing is one sibling more each time.

@@ -18,12 +18,14 @@ internal static class ClientFormats
                 writer.QuorumOrNone(message.Quorum);
                 writer.Flag(message.Monotonic);
                 writer.Flag(message.WantsContext);
+                writer.Flag(message.KnowsObjects);
             },
             static (ref WireReader reader) => new(reader.Request(), reader.Key(), reader.Budget())
             {
                 Quorum = reader.QuorumOrNone(),
                 Monotonic = reader.Flag(),
                 WantsContext = reader.Flag(),
+                KnowsObjects = reader.HasMore && reader.Flag(),
             }),
         new MessageFormat<ClientProtocol.Put>(
             7,
@@ -39,6 +41,7 @@ internal static class ClientFormats
                 writer.Number((ulong)message.ExpiresAt);
                 writer.Flag(message.WantsContext);
                 writer.Epoch(message.PassedOn);
+                writer.Flag(message.ReplacesObjects);
             },
             static (ref WireReader reader) => new(reader.Request(), reader.Key(), reader.Data(), reader.Budget())
             {
@@ -48,6 +51,7 @@ internal static class ClientFormats
                 ExpiresAt = (long)reader.Number(long.MaxValue),
                 WantsContext = reader.Flag(),
                 PassedOn = reader.Epoch(),
+                ReplacesObjects = reader.HasMore && reader.Flag(),
             }),
         new MessageFormat<ClientProtocol.GetDone>(
             8,

@@ -17,6 +17,8 @@ public sealed partial class HttpDocumentSpec
     /// <summary>The package's that shows them, which NodeHost maps.</summary>
     private const string Metrics = "GET /metrics";
 
+    private const string AnyBucket = "[/buckets/{bucket}]";
+
     [Fact]
     public async Task The_manual_lists_every_request_that_a_node_takes()
     {
@@ -43,7 +45,10 @@ public sealed partial class HttpDocumentSpec
         from line in File.ReadLines(Document())
         where line.StartsWith("| `", StringComparison.Ordinal)
         from request in Request().Matches(line.Split('|')[1])
-        select request.Groups[1].Value;
+        from form in request.Groups[1].Value.Split(AnyBucket) is [var start, var end]
+            ? [start + end, start + AnyBucket[1..^1] + end]
+            : new[] { request.Groups[1].Value }
+        select form;
 
     private static string Document([CallerFilePath] string here = "") =>
         Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..", "docs", "reference", "http-api.md");

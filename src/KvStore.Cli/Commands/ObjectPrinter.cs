@@ -1,0 +1,97 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+using KvStore.Client;
+using KvStore.Commands.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>kv get of a hash, list, set or sorted set. Each page is printed before the next is read, so any size fits.</summary>
+internal static class ObjectPrinter
+{
+    public static async Task<int> Show(Visit visit, KvClient client, BucketKey key, bool raw)
+    {
+        var read = await client.ReadMembers(key, KvClient.PageSize, after: null, visit.Cancelled);
+        if (read is not { IsDone: true, Value: { Type: not ObjectType.Bytes } first })
+            throw new CliException(ExitCode.Failed, read.IsDone ? "the key was replaced while it was read; nothing was printed. Try again." : read.Problem);
+        if (raw && !visit.WantsJson)
+            throw new CliException(ExitCode.Failed, $"the key holds a {first.Type.Noun()}, and --raw prints one value; nothing was printed. Leave out --raw.");
+        var pages = first.Type == ObjectType.SortedSet
+            ? ByScore(client, key, first.Members.Count, visit.Cancelled)
+            : client.PagesOf(key, first.Type, first, visit.Cancelled);
+        await using var output = Console.OpenStandardOutput();
+        return await (visit.WantsJson ? WriteJson(output, first, pages) : WriteLines(output, first, pages));
+    }
+
+    private static async Task<int> WriteLines(Stream output, MemberPage first, IAsyncEnumerable<IReadOnlyList<Member>> pages)
+    {
+        var item = first.Type switch { ObjectType.Hash => "field", ObjectType.List => "element", _ => "member" };
+        NodeVerb.Remark($"{first.Type.Noun()} with {first.Size} {item}{(first.Size == 1 ? "" : "s")}");
+        await using var lines = new StreamWriter(output, leaveOpen: true);
+        var problem = await Print(pages, member => lines.WriteLine(LineOf(member, first.Type)), lines.Flush);
+        return problem.Length == 0 ? ExitCode.Done : throw new CliException(ExitCode.Failed, problem);
+    }
+
+    /// <summary>Whether all is known stands last: a read that breaks off still prints whole JSON.</summary>
+    private static async Task<int> WriteJson(Stream output, MemberPage first, IAsyncEnumerable<IReadOnlyList<Member>> pages)
+    {
+        await using var json = new Utf8JsonWriter(output, new JsonWriterOptions { Encoder = Json.Readable.Encoder });
+        json.WriteStartObject();
+        json.WriteNumber("schema", 1);
+        json.WriteBoolean("found", true);
+        json.WriteString("type", first.Type.Name());
+        json.WriteNumber("size", first.Size);
+        json.WriteStartArray("items");
+        var problem = await Print(
+            pages, member => json.WriteRawValue(JsonSerializer.SerializeToUtf8Bytes(member.Shown(first.Type, DataCommands.Shown), Json.Readable)), json.Flush);
+        json.WriteEndArray();
+        json.WriteBoolean("known", problem.Length == 0);
+        json.WriteString("message", problem);
+        json.WriteEndObject();
+        await json.FlushAsync();
+        output.WriteByte((byte)'\n');
+        return problem.Length == 0 ? ExitCode.Done : ExitCode.Failed;
+    }
+
+    /// <summary>Answers why it broke off; nothing where it did not.</summary>
+    private static async Task<string> Print(IAsyncEnumerable<IReadOnlyList<Member>> pages, Action<Member> write, Action flush)
+    {
+        try
+        {
+            await foreach (var page in pages)
+            {
+                if (OutputReader.IsGone) throw new NobodyReadsException();
+                foreach (var member in page) write(member);
+                flush();
+            }
+            return "";
+        }
+        catch (KvReadException problem)
+        {
+            return $"Only a part was printed. {problem.Message}";
+        }
+    }
+
+    private static string LineOf(Member member, ObjectType type) => type switch
+    {
+        ObjectType.Hash => $"{StoredText.Cell(member.Name)}\t{StoredText.Cell(member.Value)}",
+        ObjectType.List => StoredText.Cell(member.Value),
+        ObjectType.Set => StoredText.Cell(member.Name),
+        _ => $"{StoredText.Cell(member.Name)}\t{ObjectCalls.TextOf(member.Score)}",
+    };
+
+    /// <summary>A range has no bound in bytes, so it takes as many at a time as fitted into a page.</summary>
+    private static async IAsyncEnumerable<IReadOnlyList<Member>> ByScore(
+        KvClient client, BucketKey key, int count, [EnumeratorCancellation] CancellationToken cancelled)
+    {
+        for (long rank = 0; ; rank += count + 1)
+        {
+            var page = ObjectCalls.Scored((await client.Invoke(key, ObjectCalls.Ranks(key.Key, rank, rank + count, descending: false), cancelled)).Read());
+            yield return page;
+            if (page.Length <= count) yield break;
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using System.Runtime.CompilerServices;
+using KvStore.Commands;
+using KvStore.Commands.Calls;
+using KvStore.Commands.Codecs;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Registers;
+using KvStore.Transport;
+
+namespace KvStore.Client;
+
+/// <summary>Hashes, lists, sets and sorted sets. Each call is one of Redis's commands, run at the key's home.</summary>
+public sealed partial class KvClient
+{
+    /// <summary>The items that an enumeration asks for at a time.</summary>
+    internal const int PageSize = 1000;
+
+    /// <summary>The hash under a key, in any kind of bucket. Nothing is asked of the cluster until it is used.</summary>
+    /// <param name="key">1 to 2,048 bytes.</param>
+    /// <param name="bucket">Null for <see cref="KvClientOptions.Bucket"/>.</param>
+    public KvHash Hash(Key key, BucketName? bucket = null) => new(this, NameOf(key, bucket));
+
+    /// <inheritdoc cref="Hash(Key, BucketName?)"/>
+    public KvHash Hash(string key, BucketName? bucket = null) => Hash(Key.Of(key), bucket);
+
+    /// <summary>The list under a key, in any kind of bucket. Nothing is asked of the cluster until it is used.</summary>
+    /// <param name="key">1 to 2,048 bytes.</param>
+    /// <param name="bucket">Null for <see cref="KvClientOptions.Bucket"/>.</param>
+    public KvList List(Key key, BucketName? bucket = null) => new(this, NameOf(key, bucket));
+
+    /// <inheritdoc cref="List(Key, BucketName?)"/>
+    public KvList List(string key, BucketName? bucket = null) => List(Key.Of(key), bucket);
+
+    /// <summary>The set under a key, in any kind of bucket. Nothing is asked of the cluster until it is used.</summary>
+    /// <param name="key">1 to 2,048 bytes.</param>
+    /// <param name="bucket">Null for <see cref="KvClientOptions.Bucket"/>.</param>
+    public KvSet Set(Key key, BucketName? bucket = null) => new(this, NameOf(key, bucket));
+
+    /// <inheritdoc cref="Set(Key, BucketName?)"/>
+    public KvSet Set(string key, BucketName? bucket = null) => Set(Key.Of(key), bucket);
+
+    /// <summary>The sorted set under a key, in any kind of bucket. Nothing is asked of the cluster until it is used.</summary>
+    /// <param name="key">1 to 2,048 bytes.</param>
+    /// <param name="bucket">Null for <see cref="KvClientOptions.Bucket"/>.</param>
+    public KvSortedSet SortedSet(Key key, BucketName? bucket = null) => new(this, NameOf(key, bucket));
+
+    /// <inheritdoc cref="SortedSet(Key, BucketName?)"/>
+    public KvSortedSet SortedSet(string key, BucketName? bucket = null) => SortedSet(Key.Of(key), bucket);
+
+    /// <summary>Answers the type, size and expiry of a key; null where there is none.</summary>
+    /// <param name="key">1 to 2,048 bytes.</param>
+    /// <param name="bucket">Null for <see cref="KvClientOptions.Bucket"/>.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public Task<ObjectResult<KeyDescription?>> DescribeAsync(Key key, BucketName? bucket = null, CancellationToken cancellationToken = default) =>
+        Invoke(NameOf(key, bucket), MemberPage.Ask(key, count: 0, after: null), DescriptionOf, cancellationToken);
+
+    /// <inheritdoc cref="DescribeAsync(Key, BucketName?, CancellationToken)"/>
+    public Task<ObjectResult<KeyDescription?>> DescribeAsync(string key, BucketName? bucket = null, CancellationToken cancellationToken = default) =>
+        DescribeAsync(Key.Of(key), bucket, cancellationToken);
+
+    /// <summary>Null where there is no key.</summary>
+    internal Task<ObjectResult<MemberPage?>> ReadMembers(BucketKey key, int count, ReadOnlyMemory<byte>? after, CancellationToken cancelled) =>
+        Invoke(key, MemberPage.Ask(key.Key, count, after), MemberPage.Read, cancelled);
+
+    /// <inheritdoc cref="ObjectCalls.Add"/>
+    internal Task<ObjectResult<long>> AddMembers(BucketKey key, ObjectType type, IReadOnlyList<Member> members, CancellationToken cancelled) =>
+        Invoke(key, ObjectCalls.Add(key.Key, type, members), ObjectCalls.Number, cancelled);
+
+    /// <summary>All pages. The first may have been read already.</summary>
+    internal async IAsyncEnumerable<IReadOnlyList<Member>> PagesOf(
+        BucketKey key, ObjectType type, MemberPage? first, [EnumeratorCancellation] CancellationToken cancelled)
+    {
+        var page = first ?? (await ReadMembers(key, PageSize, after: null, cancelled)).Read();
+        while (page is not null)
+        {
+            yield return page.Type == type ? page.Members : throw new KvReadException(ObjectCalls.OtherType) { Status = ObjectStatus.WrongType };
+            page = page.Next is null ? null : (await ReadMembers(key, PageSize, page.Next, cancelled)).Read();
+        }
+    }
+
+    internal Task<ObjectResult<Answer>> Invoke(BucketKey key, Invocation invocation, CancellationToken cancelled) =>
+        Invoke(key, invocation, answer => answer, cancelled);
+
+    internal Task<ObjectResult<T>> Invoke<T>(BucketKey key, Invocation invocation, Func<Answer, T> read, CancellationToken cancelled)
+    {
+        if (invocation.Arguments.Count > CommandLimits.MaxArguments || invocation.Arguments.Sum(part => part.Length + 4L) > CommandLimits.MaxTogether)
+        {
+            throw new ArgumentException(
+                $"One call takes {CommandLimits.MaxTogether} bytes in {CommandLimits.MaxArguments} parts at most. Nothing was sent. Send fewer at a time.");
+        }
+        return CallersContext.Without(async () =>
+        {
+            var outcome = await Run(key, invocation, Now + _options.RequestTimeout, cancelled);
+            return new ObjectResult<T>
+            {
+                Status = outcome.Status switch
+                {
+                    WriteStatus.Done => ObjectStatus.Done,
+                    WriteStatus.Unknown => ObjectStatus.Unknown,
+                    WriteStatus.WrongType => ObjectStatus.WrongType,
+                    _ => ObjectStatus.NotDone,
+                },
+                Value = outcome.Status == WriteStatus.Done ? read(outcome.Answer) : default!,
+                Attempts = outcome.Attempts,
+                Problem = outcome.Problem,
+            };
+        });
+    }
+
+    /// <summary>A register's own delete spares an object, since programs of earlier releases send it too. DEL answers no version, so that is read.</summary>
+    internal Task<StrongResult> DeleteStrong(BucketName bucket, Key key, CancellationToken cancelled)
+    {
+        var plain = Do(bucket, key, new RegisterCommand.Delete(), cancelled);
+        return CallersContext.Without(async () =>
+        {
+            var first = await plain;
+            if (first.Status != StrongStatus.WrongType) return first;
+            var deleted = await Invoke(NameOf(key, bucket), ObjectCalls.Of("DEL", key), cancelled);
+            return new StrongResult
+            {
+                Status = deleted.IsDone ? StrongStatus.Done : deleted.Status == ObjectStatus.Unknown ? StrongStatus.Unknown : StrongStatus.NotDone,
+                Version = deleted.IsDone && await Do(bucket, key, new RegisterCommand.Get(), cancelled) is { Data: null } after ? after.Version : 0,
+                Attempts = first.Attempts + deleted.Attempts,
+                Problem = deleted.Problem,
+            };
+        });
+    }
+
+    /// <summary>An expiry may lie beyond the calendar.</summary>
+    private static KeyDescription? DescriptionOf(Answer answer) => MemberPage.Read(answer) is { } page
+        ? new KeyDescription(page.Type, page.Size, page.ExpiresAt == 0 ? null
+            : DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(page.ExpiresAt, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())))
+        : null;
+}

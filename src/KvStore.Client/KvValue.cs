@@ -1,0 +1,42 @@
+using System.Text;
+using KvStore.Commands;
+
+namespace KvStore.Client;
+
+/// <summary>A field, value, element or member: any bytes. A text converts to it as UTF-8. Two are equal if their bytes are.</summary>
+/// <param name="bytes">They are not copied.</param>
+public readonly struct KvValue(ReadOnlyMemory<byte> bytes) : IEquatable<KvValue>
+{
+    /// <summary>As it is stored.</summary>
+    public ReadOnlyMemory<byte> Bytes => bytes;
+
+    /// <summary>As UTF-8 text.</summary>
+    public string Text => Encoding.UTF8.GetString(bytes.Span);
+
+    /// <summary>The text as UTF-8.</summary>
+    public static implicit operator KvValue(string text) => new(Encoding.UTF8.GetBytes(text));
+
+    /// <summary>These bytes.</summary>
+    public static implicit operator KvValue(byte[] bytes) => new(bytes ?? throw new ArgumentNullException(nameof(bytes)));
+
+    /// <summary>These bytes.</summary>
+    public static implicit operator KvValue(ReadOnlyMemory<byte> bytes) => new(bytes);
+
+    /// <summary>Whether they have the same bytes.</summary>
+    public static bool operator ==(KvValue left, KvValue right) => left.Equals(right);
+
+    /// <summary>Whether they have different bytes.</summary>
+    public static bool operator !=(KvValue left, KvValue right) => !left.Equals(right);
+
+    /// <inheritdoc/>
+    public bool Equals(KvValue other) => bytes.Span.SequenceEqual(other.Bytes.Span);
+
+    /// <inheritdoc/>
+    public override bool Equals(object? obj) => obj is KvValue other && Equals(other);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => SameBytes.Instance.GetHashCode(bytes);
+
+    /// <summary>Its <see cref="Text"/>.</summary>
+    public override string ToString() => Text;
+}

@@ -1,0 +1,20 @@
+using KvStore.Transport;
+
+namespace KvStore.Client.Requests;
+
+/// <summary>An enumeration whose steps do not need the caller's thread (<see cref="CallersContext"/>).</summary>
+internal sealed class FreeEnumerable<T>(IAsyncEnumerable<T> items) : IAsyncEnumerable<T>
+{
+    public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) => new Steps(items.GetAsyncEnumerator(cancellationToken));
+
+    private sealed class Steps(IAsyncEnumerator<T> steps) : IAsyncEnumerator<T>
+    {
+        private readonly Func<ValueTask<bool>> _next = steps.MoveNextAsync;
+
+        public T Current => steps.Current;
+
+        public ValueTask<bool> MoveNextAsync() => CallersContext.Without(_next);
+
+        public ValueTask DisposeAsync() => steps.DisposeAsync();
+    }
+}

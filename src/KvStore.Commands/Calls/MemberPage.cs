@@ -1,0 +1,28 @@
+using System.Text;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
+namespace KvStore.Commands.Calls;
+
+/// <summary>What a key holds, and some of its members, at one moment: the answer of <c>KV.MEMBERS</c>.</summary>
+/// <param name="Type">A string has no members.</param>
+/// <param name="Size">How many members it has in all; of a string, how many bytes.</param>
+/// <param name="ExpiresAt">When it goes, in milliseconds since 1970 (UTC); 0 for never.</param>
+/// <param name="Members">Fewer than were asked for where they are large.</param>
+/// <param name="Next">The name after which the next page begins, which may be empty; null at the end.</param>
+public sealed record MemberPage(ObjectType Type, long Size, long ExpiresAt, IReadOnlyList<Member> Members, ReadOnlyMemory<byte>? Next)
+{
+    public static Invocation Ask(Key key, int count, ReadOnlyMemory<byte>? after) =>
+        ObjectCalls.Of("KV.MEMBERS", key, after is { } name ? [Words.OfInteger(count), name] : [Words.OfInteger(count)]);
+
+    /// <summary>Null where there is no key.</summary>
+    public static MemberPage? Read(Answer answer)
+    {
+        if (answer is not Answer.List { Items: [var type, var expiresAt, var size, var more, var pairs] }) return null;
+        var name = Encoding.ASCII.GetString(ObjectCalls.Bytes(type).Span);
+        Member[] members = [.. ObjectCalls.Leaves(pairs).Select(ObjectCalls.Bytes).Chunk(2).Select(pair => new Member(pair[0], pair[1]))];
+        return new MemberPage(
+            Enum.GetValues<ObjectType>().Single(known => known.Name() == name), ObjectCalls.Number(size), ObjectCalls.Number(expiresAt), members,
+            ObjectCalls.Number(more) != 0 && members is [.., var last] ? last.Name : default(ReadOnlyMemory<byte>?));
+    }
+}

@@ -1,0 +1,67 @@
+using System.Globalization;
+using System.Text;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
+namespace KvStore.Commands.Calls;
+
+/// <summary>The caller's side of commands on objects, for HTTP and the .NET client: how they are put, and how their answers are read.</summary>
+public static class ObjectCalls
+{
+    /// <summary>The code of the error.</summary>
+    public const string WrongType = "WRONGTYPE";
+
+    public const string OtherType = "The key holds another type. Nothing was changed. Use a call for that type, or another key.";
+
+    public static Invocation Of(string name, Key key, params IEnumerable<ReadOnlyMemory<byte>> arguments) => new(name, [key.Memory, .. arguments]);
+
+    /// <summary>Answers how many were new; of a list, its length. Elements go to a list's end, whatever their names.</summary>
+    public static Invocation Add(Key key, ObjectType type, IEnumerable<Member> members) => type switch
+    {
+        ObjectType.Hash => Of("HSET", key, members.SelectMany(member => new[] { member.Name, member.Value })),
+        ObjectType.List => Of("RPUSH", key, members.Select(member => member.Value)),
+        ObjectType.Set => Of("SADD", key, members.Select(member => member.Name)),
+        ObjectType.SortedSet => Of("ZADD", key, members.SelectMany(member => new[] { Word(member.Score), member.Name })),
+        _ => throw new ArgumentOutOfRangeException(nameof(type)),
+    };
+
+    public static Invocation Count(Key key, ObjectType type) => Of(
+        type switch { ObjectType.Hash => "HLEN", ObjectType.List => "LLEN", ObjectType.Set => "SCARD", ObjectType.SortedSet => "ZCARD", _ => "STRLEN" }, key);
+
+    /// <summary>Of a sorted set, both ranks included. <see cref="Scored"/> reads the answer.</summary>
+    public static Invocation Ranks(Key key, long first, long last, bool descending) =>
+        Of(descending ? "ZREVRANGE" : "ZRANGE", key, Words.OfInteger(first), Words.OfInteger(last), Word("WITHSCORES"));
+
+    /// <summary>Whether it surely changes nothing.</summary>
+    public static bool OnlyReads(Invocation invocation) =>
+        CommandList.TryParse(invocation, out var command, out _) && command is KeyCommand { Access: Access.Reads };
+
+    public static ReadOnlyMemory<byte> Word(string text) => Encoding.ASCII.GetBytes(text);
+
+    public static ReadOnlyMemory<byte> Word(double score) => Word(TextOf(score));
+
+    public static string TextOf(double score) => double.IsInfinity(score) ? score > 0 ? "inf" : "-inf" : score.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Null for what is no score.</summary>
+    public static double? ScoreOf(string text) => text.Trim() switch
+    {
+        "inf" or "+inf" => double.PositiveInfinity,
+        "-inf" => double.NegativeInfinity,
+        _ => double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var score) && double.IsFinite(score) ? score : null,
+    };
+
+    public static long Number(Answer answer) => ((Answer.Integer)Plain(answer)).Value;
+
+    public static ReadOnlyMemory<byte> Bytes(Answer answer) => ((Answer.Bytes)Plain(answer)).Value;
+
+    public static bool IsNothing(Answer answer) => Plain(answer) is Answer.Nothing;
+
+    public static double Fraction(Answer answer) => ScoreOf(Encoding.ASCII.GetString(Bytes(answer).Span))!.Value;
+
+    /// <summary>All that is no list, in its order: how pairs are grouped is a matter of Redis's protocols.</summary>
+    public static IEnumerable<Answer> Leaves(Answer answer) => Plain(answer) is Answer.List list ? list.Items.SelectMany(Leaves) : [answer];
+
+    public static Member[] Scored(Answer answer) => [.. Leaves(answer).Chunk(2).Select(pair => new Member(Bytes(pair[0]), Score.Write(Fraction(pair[1]))))];
+
+    private static Answer Plain(Answer answer) => answer is Answer.Marked marked ? Plain(marked.Plain) : answer;
+}
