@@ -72,5 +72,13 @@ public sealed class KeyVerbsSpec(OneNode node)
         Assert.Equal("OK\n0", (await Redis("KV.USE shown\nEXISTS colours")).Output);
     }
 
+    [Fact]
+    public async Task A_counter_is_explained_with_its_count_and_can_be_watched()
+    {
+        await Redis("INCRBY shown:sum 6\nSET shown:sum 10\nINCR shown:sum");
+        Assert.Contains("\t11 (total +7)\t", (await node.Cluster.Kv("explain", "shown:sum")).Output, StringComparison.Ordinal);
+        Assert.Equal("OK\nOK\nQUEUED\n1", (await Redis("WATCH shown:sum\nMULTI\nDEL shown:sum\nEXEC")).Output);
+    }
+
     private Task<Ended> Redis(string lines) => Programs.Run("redis-cli", ["-p", $"{node.Cluster.RespPort(1)}"], $"{lines}\n");
 }

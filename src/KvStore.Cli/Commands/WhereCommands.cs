@@ -63,7 +63,7 @@ internal static class WhereCommands
     private static string ValueOf(JsonElement version) => version.Is("deleted") ? "deleted" : version.Text("type") switch
     {
         "" => version.Text("value"),
-        "total" => $"(total {version.Text("added")})",
+        "total" => $"{version.Text("value")} (total {version.Text("added")})".TrimStart(),
         var type => $"({type} of {version.Text("cells")})",
     };
 }

@@ -114,13 +114,16 @@ internal static class KeyEndpoints
                 added = version.IsTotal ? version.Added.ToString("+0;-0", CultureInfo.InvariantCulture) : null,
                 bytes = isHead ? cells.Bytes : version.Value.Length,
                 hash = (isHead ? cells.Sum : StableHash.Of(version.Value.Span)).ToString("x16", CultureInfo.InvariantCulture),
-                value = isHead || version.IsTotal ? null : Shown(version),
+                value = isHead ? null : version.IsTotal ? CountAt(version, answer.Set) : Shown(version),
                 written = Instant(version.Timestamp.Milliseconds),
                 expires = Instant(version.ExpiresAt),
             });
         }
         return [.. versions];
     }
+
+    /// <summary>The latest total stands for the counter. Totals also hold what was added before a SET, so their sum does not tell the count.</summary>
+    private static string? CountAt(Sibling total, SiblingSet state) => ObjectView.Flatten(state).Find(total.Dot) is { } count ? Shown(count) : null;
 
     private static string? Shown(Sibling version) => version.IsTombstone || version.Value.Length > ShownBytes || !IsText(version.Value.Span)
         ? null
