@@ -9,12 +9,12 @@ internal static class RisenLevel
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>Waits until the node works with a ring in which commands run where their keys live.</summary>
+    /// <summary>Waits until the node works with a ring of the highest level.</summary>
     public static async Task Reached(ActorSystem system, KvNode node)
     {
         using var inbox = Inbox.Create(system);
         system.EventStream.Subscribe(inbox.Receiver, typeof(CurrentRing.RingChanged));
-        while (node.Ring.Level < RingLevel.Commands) await inbox.ReceiveAsync(Patience);
+        while (node.Ring.Level < RingLevel.Highest) await inbox.ReceiveAsync(Patience);
         system.EventStream.Unsubscribe(inbox.Receiver);
     }
 }
