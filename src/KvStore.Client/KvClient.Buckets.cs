@@ -16,7 +16,7 @@ public sealed partial class KvClient
     /// <summary>A change of a bucket needs a majority of all nodes, which is waited for longer than the owners of one key.</summary>
     private static readonly TimeSpan ChangePatience = TimeSpan.FromSeconds(15);
 
-    /// <summary>The buckets there are, as a node knows them now.</summary>
+    /// <summary>The buckets there are, as a node knows them now. Of the databases db1 to db15, only those that were created.</summary>
     /// <exception cref="AskTimeoutException">No node answered within <see cref="KvClientOptions.RequestTimeout"/>.</exception>
     public Task<IReadOnlyList<BucketDefinition>> GetBucketsAsync()
     {

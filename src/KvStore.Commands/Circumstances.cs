@@ -18,4 +18,7 @@ public readonly record struct Circumstances(long Now, ulong Random, int MaxValue
 
     /// <summary>Shared by the commands of a transaction or a script; null for a command by itself.</summary>
     internal Work? Work { get; init; }
+
+    /// <summary>The number of the database that the keys are in; 0 in any bucket that has none.</summary>
+    public int Database { get; init; }
 }

@@ -12,13 +12,14 @@ public static class StaticRing
 {
     /// <param name="settings">The node's.</param>
     /// <param name="buckets">What the cluster begins with; the default bucket, with the settings' numbers and placement, when null.</param>
-    public static Ring Of(NodeSettings settings, BucketCatalogue? buckets = null) => Of(settings, buckets, settings.Cluster.Placement, ClusterId.None);
+    public static Ring Of(NodeSettings settings, BucketCatalogue? buckets = null) =>
+        Of(settings, buckets, settings.Cluster.Placement, RingLevel.Highest, ClusterId.None);
 
-    /// <summary>The ring that a node's cluster began with. Once its data names a cluster, that says how keys were placed then, whatever is set now.</summary>
+    /// <summary>The ring that a node's cluster began with. Once its data names a cluster, that says its first placement and level, whatever is set now.</summary>
     internal static Ring Of(NodeSettings settings, NodeStartup startup, ClusterId joined) =>
-        Of(settings, startup.Buckets, startup.Highest < RingLevel.Commands ? KeyPlacement.Key : settings.Cluster.Placement, joined);
+        Of(settings, startup.Buckets, startup.Highest < RingLevel.Commands ? KeyPlacement.Key : settings.Cluster.Placement, startup.Highest, joined);
 
-    private static Ring Of(NodeSettings settings, BucketCatalogue? buckets, KeyPlacement placement, ClusterId joined)
+    private static Ring Of(NodeSettings settings, BucketCatalogue? buckets, KeyPlacement placement, int highest, ClusterId joined)
     {
         var members = settings.Cluster.Members
             .OrderBy(member => member.Id)
@@ -27,9 +28,13 @@ public static class StaticRing
         var quorum = Quorum.Create(settings.Quorum.N, settings.Quorum.R, settings.Quorum.W, sloppy: settings.Quorum.Sloppy);
         buckets ??= Placed(BucketCatalogue.New(quorum), placement);
         var wanted = buckets.Definitions.Max(bucket => bucket.Placement);
-        var founded = Enum.GetValues<KeyPlacement>().FirstOrDefault(earlier => ClusterOf(members, earlier) == joined, wanted);
-        return RingPlanner.Create(
-            ClusterOf(members, founded), members, settings.Cluster.Partitions, quorum.N, founded == wanted ? buckets : Placed(buckets, founded));
+        var founded = Enum.GetValues<KeyPlacement>()
+            .SelectMany(_ => Enumerable.Range(RingLevel.First, RingLevel.Highest), Founding.Of)
+            .FirstOrDefault(earlier => ClusterOf(members, earlier) == joined, Founding.Of(wanted, highest));
+        var ring = RingPlanner.Create(
+            ClusterOf(members, founded), members, settings.Cluster.Partitions, quorum.N,
+            founded.Placement == wanted ? buckets : Placed(buckets, founded.Placement));
+        return new Ring(ring.Cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners, buckets: ring.Buckets) { Level = founded.Level };
     }
 
     private static BucketCatalogue Placed(BucketCatalogue buckets, KeyPlacement placement) =>
@@ -37,11 +42,11 @@ public static class StaticRing
 
     /// <summary>
     /// A cluster whose members are configured is named by them: nodes with different lists are of different clusters. So are founders who would look for a
-    /// key in different places: nobody votes on the first ring, and nothing else would keep them apart.
+    /// key in different places, or begin at different levels: nobody votes on the first ring, and nothing else would keep them apart.
     /// </summary>
-    private static ClusterId ClusterOf(ImmutableArray<RingMember> members, KeyPlacement placement)
+    private static ClusterId ClusterOf(ImmutableArray<RingMember> members, Founding founding)
     {
-        ulong high = 0, low = (ulong)placement;
+        ulong high = 0, low = (ulong)founding.Placement + ((ulong)Math.Max(0, founding.Level - RingLevel.Commands) << 8);
         foreach (var member in members)
         {
             var bytes = new byte[2 * NodeId.Size];
@@ -51,5 +56,12 @@ public static class StaticRing
             low = high ^ StableHash.Of(bytes.AsSpan(0, NodeId.Size + sizeof(ulong)));
         }
         return new ClusterId(high, low);
+    }
+
+    private readonly record struct Founding(KeyPlacement Placement, int Level)
+    {
+        /// <summary>A cluster that is placed by key may have founders of the first release.</summary>
+        public static Founding Of(KeyPlacement placement, int highest) =>
+            new(placement, placement == KeyPlacement.Key ? RingLevel.First : Math.Clamp(highest, RingLevel.Commands, RingLevel.Highest));
     }
 }

@@ -155,6 +155,9 @@ public static class ClientProtocol
     /// </summary>
     public sealed record ListKeys(RequestId Request, BucketName Bucket, ScanPosition From, int Max, TimeSpan Budget) : IClientRequest
     {
+        /// <summary>Only keys that hold this; null for all. Nodes heed it from <see cref="RingLevel.Objects"/> on.</summary>
+        public ObjectType? Only { get; init; }
+
         /// <summary>No key, but its bucket.</summary>
         BucketKey IClientRequest.Key => new(Bucket, default);
     }

@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 
@@ -28,7 +30,11 @@ public static class ReplicaProtocol
     /// <see cref="ReplicaListed"/> or <see cref="ReplicaRefused"/>.
     /// </summary>
     public sealed record ListReplica(
-        RingEpoch Epoch, PartitionId Partition, BucketName Bucket, ScanPosition From, int Max, TimeSpan Budget) : IReplicaRequest;
+        RingEpoch Epoch, PartitionId Partition, BucketName Bucket, ScanPosition From, int Max, TimeSpan Budget) : IReplicaRequest
+    {
+        /// <summary>As in <see cref="ClientProtocol.ListKeys"/>.</summary>
+        public ObjectType? Only { get; init; }
+    }
 
     /// <summary>These.</summary>
     public sealed record ReplicaListed(NodeId Node, KeyPage Page) : IWireMessage;
@@ -41,7 +47,11 @@ public static class ReplicaProtocol
     public sealed record CountReplica(RingEpoch Epoch, PartitionId Partition, BucketName Bucket, bool IsEstimate) : IReplicaRequest;
 
     /// <summary>So many.</summary>
-    public sealed record ReplicaCounted(NodeId Node, KeyTally Tally) : IWireMessage;
+    public sealed record ReplicaCounted(NodeId Node, KeyTally Tally) : IWireMessage
+    {
+        /// <summary>The databases that are known to have no key in this partition: nobody needs to ask for them one by one.</summary>
+        public DatabaseSet Vacant { get; init; }
+    }
 
     /// <summary>Merge this state into what you hold of the key. Answered by <see cref="ReplicaStored"/> or <see cref="ReplicaRefused"/>.</summary>
     /// <param name="StandsFor">The owner for which the receiver, a fallback, keeps its copy; null when it is an owner.</param>

@@ -8,7 +8,7 @@ public sealed class StandardInputSpec
     [Fact]
     public async Task All_of_it_is_the_value()
     {
-        var bytes = new byte[4 * 1024 * 1024];
+        var bytes = new byte[8 * 1024 * 1024];
         bytes[^1] = 1;
         using var input = new MemoryStream(bytes);
         Assert.True((await DataCommands.Whole(input, default)).Span.SequenceEqual(bytes));

@@ -36,7 +36,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     }
 
     [Fact]
-    public async Task The_largest_value_that_a_node_can_be_set_to_take_is_written_and_read_whole()
+    public async Task The_largest_value_that_every_node_takes_is_written_and_read_whole()
     {
         await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.Patient with
         {

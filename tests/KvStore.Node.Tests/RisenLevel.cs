@@ -4,7 +4,7 @@ using KvStore.Node.Membership;
 
 namespace KvStore.Node.Tests;
 
-/// <summary>Clusters begin at the first level, and rise as soon as every member can do more.</summary>
+/// <summary>Clusters that are placed by key begin at the first level, and rise as soon as every member can do more.</summary>
 internal static class RisenLevel
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

@@ -36,12 +36,12 @@ public sealed class StaticRingSpec
     public void A_new_cluster_places_by_tag_from_its_first_ring_on()
     {
         var ring = StaticRing.Of(Settings(Members));
-        Assert.Equal((RingLevel.Commands, KeyPlacement.Tag), (ring.Level, ring.Buckets.Find(BucketName.Default)!.Placement));
+        Assert.Equal((RingLevel.Highest, KeyPlacement.Tag), (ring.Level, ring.Buckets.Find(BucketName.Default)!.Placement));
     }
 
     [Theory]
     [InlineData(KeyPlacement.Key, RingLevel.First)]
-    [InlineData(KeyPlacement.Together, RingLevel.Commands)]
+    [InlineData(KeyPlacement.Together, RingLevel.Highest)]
     public void Founders_that_place_keys_otherwise_are_another_cluster_and_stay_that_whatever_is_set_later(KeyPlacement placement, int level)
     {
         var settings = Settings(Members);
@@ -49,6 +49,16 @@ public sealed class StaticRingSpec
         Assert.Equal(level, founded.Level);
         Assert.NotEqual(StaticRing.Of(settings).Cluster, founded.Cluster);
         Assert.True(StaticRing.Of(settings, new NodeStartup(NodeId.None), founded.Cluster).IsSameAs(founded));
+    }
+
+    [Fact]
+    public void A_cluster_that_began_at_a_lower_level_keeps_its_first_ring_when_its_nodes_can_do_more()
+    {
+        var (settings, startup) = (Settings(Members), new NodeStartup(NodeId.None));
+        var founded = StaticRing.Of(settings, startup with { Highest = RingLevel.Commands }, ClusterId.None);
+        Assert.Equal(RingLevel.Commands, founded.Level);
+        Assert.NotEqual(StaticRing.Of(settings).Cluster, founded.Cluster);
+        Assert.True(StaticRing.Of(settings, startup, founded.Cluster).IsSameAs(founded));
     }
 
     private static NodeSettings Settings(string[] members) => NodeSettings.Read(ConfigurationFactory.ParseString(

@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Node.Replication;
+using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
 using Xunit.Abstractions;
@@ -73,6 +74,18 @@ public sealed class StrongKeysSpec(ITestOutputHelper output) : TestKit(TestNodes
         var nowhere = new BucketKey(BucketName.Create("nowhere"), Key.Of("door"));
         _node.Coordinator.Tell(new ClientProtocol.Get(Next(), nowhere, Budget), TestActor);
         Assert.Equal("There is no bucket 'nowhere'. Nothing was done.", ExpectMsg<ClientProtocol.BadRequest>().Text);
+    }
+
+    [Fact]
+    public async Task A_plain_write_of_too_large_a_value_is_refused_in_either_kind_of_bucket()
+    {
+        await Start();
+        var value = new byte[LimitSettings.LargestString + 1];
+        _node.Coordinator.Tell(new ClientProtocol.DoRegister(Next(), Lock, new RegisterCommand.Put(value), Budget), TestActor);
+        _node.Coordinator.Tell(new ClientProtocol.Put(Next(), Lock with { Bucket = BucketName.Default }, value, Budget), TestActor);
+        Assert.All(ReceiveN(2), answer => Assert.StartsWith(
+            "The value has 8388609 bytes, and this node takes", Assert.IsType<ClientProtocol.BadRequest>(answer).Text, StringComparison.Ordinal));
+        Assert.Equal(("(absent)", 0UL), Done(new RegisterCommand.Get()));
     }
 
     [Fact]

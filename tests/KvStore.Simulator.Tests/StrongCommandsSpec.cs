@@ -116,7 +116,7 @@ public sealed partial class StrongCommandsSpec
         world.Run(async () =>
         {
             await cluster.StartAll();
-            while (Enumerable.Range(0, cluster.Count).Any(node => cluster.Ring(node)?.Level != RingLevel.Commands)) await world.Delay(TimeSpan.FromSeconds(1));
+            while (Enumerable.Range(0, cluster.Count).Any(node => cluster.Ring(node)?.Level != RingLevel.Highest)) await world.Delay(TimeSpan.FromSeconds(1));
             await what(world, cluster);
         });
     }

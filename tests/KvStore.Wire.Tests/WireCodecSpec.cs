@@ -158,6 +158,9 @@ public sealed class WireCodecSpec
         ReplicaProtocol.RegisterAnswered { Reply: AcceptorReply<RegisterValue>.Accepted accepted } answered =>
             answered with { Reply = accepted with { Next = default } },
         ClientProtocol.Get or ClientProtocol.Put => message,
+        ClientProtocol.ListKeys list => list with { Only = null },
+        ReplicaProtocol.ListReplica list => list with { Only = null },
+        ReplicaProtocol.ReplicaCounted counted => counted with { Vacant = default },
         ClientProtocol.BadRequest bad => bad with { Met = null },
         ClientProtocol.DoRegister request => request with { Command = request.Command with { ExpiresAt = 0 } },
         _ => null,

@@ -102,6 +102,8 @@ internal static class WireSamples
         ("ask-reap", new ReplicaProtocol.AskReap(Epoch, Partition, [new KeyHash(Key, 0x0102030405060708)])),
         ("reap-agreed", new ReplicaProtocol.ReapAgreed(A, Partition, [Key])),
         ("list", new ReplicaProtocol.ListReplica(Epoch, Partition, Key.Bucket, new ScanPosition(1UL << 51), 500, Budget)),
+        ("list-sets", new ReplicaProtocol.ListReplica(Epoch, Partition, Key.Bucket, ScanPosition.Start, 500, Budget) { Only = ObjectType.Set }),
+        ("counted-vacant", new ReplicaProtocol.ReplicaCounted(A, default) { Vacant = DatabaseSet.All }),
         ("listed", new ReplicaProtocol.ReplicaListed(A, new KeyPage([Key.Key, Core.Identity.Key.Of("b")], new ScanPosition(77)))),
         ("listed-last", new ReplicaProtocol.ReplicaListed(A, new KeyPage([], null))),
         ("count", new ReplicaProtocol.CountReplica(Epoch, Partition, Key.Bucket, IsEstimate: true)),

@@ -52,7 +52,7 @@ internal static class BackupReport
             backups.Add(JsonOf(backup));
             table.Add(
                 name, Begun(backup), $"{backup.Ring.Members.Length - backup.Away.Count()} of {backup.Ring.Members.Length}",
-                $"{backup.Ring.Buckets.Definitions.Length}", KeysOf(backup) is { } keys ? $"{keys}" : NotCounted, ByteSize.Text(BytesOf(backup)),
+                $"{BucketsOf(backup).Count()}", KeysOf(backup) is { } keys ? $"{keys}" : NotCounted, ByteSize.Text(BytesOf(backup)),
                 backup.Doubts.Count == 0 ? "yes" : "no");
         }
         if (asJson) Json.Write(new { schema = 1, folder = folder.Path, backups, unreadable });
@@ -83,7 +83,8 @@ internal static class BackupReport
         select (member.Id, member.Address, copies.Any(), copies.Sum(copy => copy.WholePartitions.Count), files.Sum(file => file.Bytes));
 
     private static IEnumerable<(string Name, BucketCount? Count)> BucketsOf(BackupManifest backup) =>
-        backup.Ring.Buckets.Definitions.Select(bucket => (bucket.Name.Value, backup.Counts.FirstOrDefault(count => count.Bucket == bucket.Name)));
+        backup.Ring.Buckets.Definitions.Concat(backup.Ring.Buckets.Implicit.IntersectBy(backup.Counts.Select(count => count.Bucket), one => one.Name))
+            .Select(bucket => (bucket.Name.Value, backup.Counts.FirstOrDefault(count => count.Bucket == bucket.Name)));
 
     private static long? KeysOf(BackupManifest backup) => BucketsOf(backup).Aggregate((long?)0, (sum, bucket) => sum + bucket.Count?.Keys);
 

@@ -59,7 +59,8 @@ internal static class BucketCommands
         using (door)
         {
             var buckets = await door.Get("/v1/buckets?counts=false", visit.Cancelled);
-            if (buckets.Items("buckets").Any(bucket => bucket.Text("name") == name) != mustExist)
+            var isImplicit = buckets.Items("databases").Any(database => database.Text("name") == name);
+            if (!isImplicit && buckets.Items("buckets").Any(bucket => bucket.Text("name") == name) != mustExist)
                 throw new CliException(ExitCode.Failed, mustExist
                     ? $"there is no bucket '{name}'; nothing was changed. kv bucket list shows all buckets, kv bucket create makes a new one."
                     : $"bucket '{name}' exists already; nothing was changed. Use kv bucket change, or another name.");

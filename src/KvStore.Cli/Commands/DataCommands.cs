@@ -13,7 +13,7 @@ namespace KvStore.Cli.Commands;
 internal static class DataCommands
 {
     /// <summary>The most that nodes can be set to take.</summary>
-    private const int MostValueBytes = 4 * 1024 * 1024;
+    private const int MostValueBytes = 8 * 1024 * 1024;
 
     /// <summary>Of copies and answers; in strong buckets majorities decide.</summary>
     private const string Numbers = "a number of copies";

@@ -5,6 +5,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
 
 namespace KvStore.Cli.Commands;
 
@@ -45,7 +46,9 @@ internal sealed class ExportCommand
             if (bulk.Unfinished == Unfinished.Resume) NodeVerb.Remark($"going on after {ProgressLine.Count(output.Start.Keys, "key")}");
             using var progress = new ProgressLine();
             var cluster = new ClusterReader(client, new Retries(bulk.Patience, visit.Cancelled), visit.Cancelled);
-            end = await new Export(cluster, buckets, output, progress).Run(bulk.Filter, bulk.Rate, visit.Cancelled);
+            var empty = buckets.Exists(ring.Buckets.Implicit.Contains) ? await EmptyDatabases(visit) : [];
+            end = await new Export(cluster, buckets, output, progress) { PassedOver = empty }.Run(bulk.Filter, bulk.Rate, visit.Cancelled);
+            end = end with { Bucket = buckets.Count(bucket => !empty.Contains(bucket.Name)) };
         }
         catch (Exception problem) when (BrokenOffException.ReasonOf(problem) is { } reason)
         {
@@ -68,10 +71,17 @@ internal sealed class ExportCommand
 
     private static List<BucketDefinition> Chosen(BucketCatalogue catalogue, KeyFilter filter)
     {
-        var buckets = catalogue.Definitions.Where(bucket => !bucket.Name.IsReserved && filter.Takes(bucket.Name)).ToList();
+        var buckets = catalogue.Definitions.Concat(catalogue.Implicit).Where(bucket => !bucket.Name.IsReserved && filter.Takes(bucket.Name)).ToList();
         return filter.Buckets.Except(buckets.Select(bucket => bucket.Name.Value)).FirstOrDefault() is { } missing
             ? throw new CliException(ExitCode.Failed, $"there is no bucket '{missing}' to export; nothing was done. kv bucket list shows all buckets.")
             : buckets;
+    }
+
+    private static async Task<HashSet<BucketName>> EmptyDatabases(Visit visit)
+    {
+        using var door = (await visit.Cluster.AnyNode(visit.Cancelled)).Door;
+        var databases = (await door.Get("/v1/buckets", visit.Cancelled)).Items("databases");
+        return [.. databases.Where(database => database.Is("empty")).Select(database => BucketName.Create(database.Text("name")))];
     }
 
     private static void Report(Visit visit, string path, ExportPlace end, double seconds)

@@ -1,6 +1,7 @@
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Exports;
@@ -13,6 +14,9 @@ internal sealed class Export(ClusterReader cluster, IReadOnlyList<BucketDefiniti
     /// <summary>What the next key is thought to weigh: as the largest of the last ones.</summary>
     private long _expectedBytes;
 
+    /// <summary>Buckets without keys. They keep their place, for they may have some when the export is taken up again.</summary>
+    public IReadOnlySet<BucketName> PassedOver { get; init; } = new HashSet<BucketName>();
+
     public async Task<ExportPlace> Run(KeyFilter filter, int? rate, CancellationToken cancelled)
     {
         var reads = new InFlight<(ScanPosition Position, Row[] Rows)>(rate, read => Take(read.Position, read.Rows));
@@ -20,11 +24,12 @@ internal sealed class Export(ClusterReader cluster, IReadOnlyList<BucketDefiniti
         {
             var bucket = buckets[_place.Bucket];
             _expectedBytes = 1 << 20;
-            await foreach (var key in cluster.Keys(bucket.Name, new ScanPosition(_place.Position)))
+            var keys = PassedOver.Contains(bucket.Name) ? AsyncEnumerable.Empty<Key>() : cluster.Keys(bucket.Name, new ScanPosition(_place.Position));
+            await foreach (var key in keys)
             {
                 var position = ScanPosition.Of(bucket.TokenOf(key));
                 if (filter.Takes(key)) await reads.Start(_expectedBytes, async () => (position, await cluster.Rows(bucket, key)), cancelled);
-                if (progress.IsDue) progress.Show($"exporting: {_place.Keys:N0} keys, bucket {bucket.Name} ({_place.Bucket + 1} of {buckets.Count})");
+                if (progress.IsDue) progress.Show($"exporting: {_place.Keys:N0} keys, bucket {bucket.Name} ({Among(_place.Bucket + 1)} of {Among(buckets.Count)})");
             }
             await reads.Finish();
             _place = _place with { Bucket = _place.Bucket + 1, Position = 0 };
@@ -32,6 +37,8 @@ internal sealed class Export(ClusterReader cluster, IReadOnlyList<BucketDefiniti
         output.Finish(_place);
         return _place;
     }
+
+    private int Among(int first) => buckets.Take(first).Count(bucket => !PassedOver.Contains(bucket.Name));
 
     private void Take(ScanPosition position, Row[] rows)
     {

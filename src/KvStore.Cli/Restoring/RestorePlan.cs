@@ -11,14 +11,17 @@ namespace KvStore.Cli.Restoring;
 /// <param name="Warnings">What will not be as it was.</param>
 internal sealed record RestorePlan(IReadOnlyList<BucketDefinition> Buckets, IReadOnlyList<BucketChange> Changes, int From, IReadOnlyList<string> Warnings)
 {
+    /// <summary>Implicit buckets are a part of it where the survey has found keys in them.</summary>
     /// <exception cref="CliException">The cluster can't take it.</exception>
-    public static RestorePlan Of(BackupManifest manifest, Selection selection, TargetState target, bool syncsEveryWrite)
+    public static RestorePlan Of(BackupManifest manifest, Selection selection, TargetState target, bool syncsEveryWrite, Survey? survey)
     {
-        var (buckets, existing, hasKeys) = (selection.BucketsOf(manifest.Ring), target.Ring.Buckets, target.BucketWithKeys.Length > 0);
+        var (saved, existing, hasKeys) = (manifest.Ring.Buckets, target.Ring.Buckets, target.BucketWithKeys.Length > 0);
+        var buckets = selection.BucketsOf(manifest.Ring).Where(bucket => !saved.IsImplicit(bucket.Name) || survey?.SizeOf(bucket.Name).Keys > 0).ToList();
         var from = selection.IsWhole && hasKeys ? TakeUp(manifest, target, syncsEveryWrite) : 0;
         if (from == manifest.Ring.PartitionCount) return new RestorePlan([], [], from, []);
 
-        var plans = buckets.Select(bucket => BucketPlan.Of(bucket, target.Ring, isEmpty: selection.IsWhole && !hasKeys)).ToList();
+        var plans = buckets.Where(bucket => !saved.IsImplicit(bucket.Name) || !existing.IsImplicit(bucket.Name))
+            .Select(bucket => BucketPlan.Of(bucket, target.Ring, isEmpty: selection.IsWhole && !hasKeys)).ToList();
         if (plans.Find(plan => plan.Refusal is not null) is { } refused)
             throw new CliException(ExitCode.Failed, $"{refused.Refusal}; nothing was changed. Drop it first, or restore into another cluster.");
         var changes = plans.SelectMany(plan => plan.Changes).ToList();

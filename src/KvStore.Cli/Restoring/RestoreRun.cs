@@ -21,21 +21,23 @@ internal sealed class RestoreRun(BackupFolder folder, BackupManifest manifest, T
 
     public async Task<int> Run()
     {
-        var (state, plan) = await Plan();
+        var (state, plan) = await Plan(survey: null);
         using var backup = new MergedBackup(folder, manifest, Selection, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         var survey = new Survey(backup, Selection);
-        var report = new RestoreReport(manifest, plan, survey, visit.WantsJson);
-        if (plan.From == manifest.Ring.PartitionCount) return report.DoneBefore();
+        if (plan.From == manifest.Ring.PartitionCount) return new RestoreReport(manifest, plan, survey, visit.WantsJson).DoneBefore();
 
         var parts = Selection.PartsOf(manifest.Ring).Where(part => part.Partition.Value >= plan.From).ToList();
         Read(parts, survey);
+        plan = RestorePlan.Of(manifest, Selection, state, target.SyncsEveryWrite, survey);
+        parts.RemoveAll(part => !plan.Buckets.Contains(part.Bucket));
+        var report = new RestoreReport(manifest, plan, survey, visit.WantsJson);
         report.Warn();
         Check(survey, state);
         report.ShowPlan(state.Ring.Cluster, request);
         if (request.IsDryRun) return report.Planned();
         if (!Selection.IsWhole && !request.IsConfirmed) await Confirm();
         // Reading may have taken long, and a bucket gets another placement by being emptied.
-        if (plan.Changes.Count > 0 && !(await Plan()).Plan.Changes.SequenceEqual(plan.Changes))
+        if (plan.Changes.Count > 0 && !(await Plan(survey)).Plan.Changes.SequenceEqual(plan.Changes))
             throw new CliException(ExitCode.Failed, "the cluster's buckets have changed since the plan was made; nothing was changed. Run the command again.");
 
         var began = Stopwatch.GetTimestamp();
@@ -50,12 +52,12 @@ internal sealed class RestoreRun(BackupFolder folder, BackupManifest manifest, T
         }
     }
 
-    private async Task<(TargetState State, RestorePlan Plan)> Plan()
+    private async Task<(TargetState State, RestorePlan Plan)> Plan(Survey? survey)
     {
         try
         {
             var state = await target.Describe(Selection.IsWhole, visit.Cancelled);
-            return (state, RestorePlan.Of(manifest, Selection, state, target.SyncsEveryWrite));
+            return (state, RestorePlan.Of(manifest, Selection, state, target.SyncsEveryWrite, survey));
         }
         catch (CliException problem) when (problem.ExitCode == ExitCode.Unknown)
         {

@@ -20,9 +20,9 @@ internal sealed record Selection(IReadOnlyList<BucketName> Buckets, IReadOnlySet
     public IReadOnlyList<BucketDefinition> BucketsOf(Ring ring)
     {
         var all = ring.Buckets.Definitions.RemoveAll(bucket => bucket.Name == RestoreBucket.Name);
-        return IsWhole ? all : [.. Buckets.Distinct().Order().Select(Find)];
+        return IsWhole ? all.AddRange(ring.Buckets.Implicit) : [.. Buckets.Distinct().Order().Select(Find)];
 
-        BucketDefinition Find(BucketName name) => all.FirstOrDefault(bucket => bucket.Name == name) ?? throw new CliException(
+        BucketDefinition Find(BucketName name) => all.Concat(ring.Buckets.Implicit).FirstOrDefault(bucket => bucket.Name == name) ?? throw new CliException(
             ExitCode.Failed,
             $"the backup has no bucket '{name}'; nothing was changed. It has {string.Join(", ", all.Select(bucket => bucket.Name))}. "
             + "--backup NAME chooses an older one.");

@@ -1,32 +1,39 @@
+using KvStore.Core.Buckets;
+
 namespace KvStore.Commands.Keys;
 
 /// <summary>COPY: another key gets the same value and expiry. Answers whether it did.</summary>
 /// <param name="From">Who has them.</param>
 /// <param name="To">Who gets them.</param>
 /// <param name="Replaces">Whether also a key that has a value does.</param>
-internal sealed record Copy(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To, bool Replaces) : JointCommand
+/// <param name="Database">Of the other key, where one is named.</param>
+internal sealed record Copy(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To, bool Replaces, long? Database) : JointCommand
 {
     private static readonly Answer.Error NoDatabase = new("ERR", "DB index is out of range");
     private static readonly Answer.Error Same = new("ERR", "source and destination objects are the same");
+    private static readonly Answer.Error Apart = new("ERR", "keys of two databases do not live together; nothing was changed. Use DUMP and RESTORE.");
 
     public override IReadOnlyList<ReadOnlyMemory<byte>> Keys => [From, To];
 
     public static Parsed Parse(Invocation invocation)
     {
-        var (arguments, replaces) = (invocation.Arguments, false);
+        var (arguments, replaces, into) = (invocation.Arguments, false, default(long?));
         for (var i = 2; i < arguments.Count; i++)
         {
             var option = Words.Option(arguments[i]);
             if (option == "REPLACE") replaces = true;
             else if (option != "DB" || ++i == arguments.Count) return CommandErrors.Syntax;
             else if (!Words.TryInteger(arguments[i], out var database)) return CommandErrors.NotAnInteger;
-            else if (database != 0) return NoDatabase;
+            else if (database is < 0 or >= Databases.Count) return NoDatabase;
+            else into = database;
         }
-        return arguments[0].Span.SequenceEqual(arguments[1].Span) ? Same : new Copy(arguments[0], arguments[1], replaces);
+        return into is null && arguments[0].Span.SequenceEqual(arguments[1].Span) ? Same : new Copy(arguments[0], arguments[1], replaces, into);
     }
 
     public override Answer Run(HeldKeys keys, Circumstances at)
     {
+        if (Database is { } into && into != at.Database) return Apart;
+        if (From.Span.SequenceEqual(To.Span)) return Same;
         if (keys.Find(From, at.Now) is not { Exists: true } held || (!Replaces && keys.Find(To, at.Now).Exists)) return Answer.Zero;
         keys.Apply(To, Change.CopyOf(held));
         return Answer.One;

@@ -13,12 +13,12 @@ namespace KvStore.Core.Buckets;
 /// never change; (3) a bucket created again has a later <see cref="BucketDefinition.CreatedAt"/> than the one that was dropped, so that what
 /// was written for the old one is told from what is written for the new one by its epoch alone.
 /// </summary>
-public sealed class BucketCatalogue
+public sealed partial class BucketCatalogue
 {
     /// <summary>The most buckets, the default one among them.</summary>
     public const int MaxBuckets = 256;
 
-    /// <summary>How many dropped ones are remembered by name. <see cref="Admits"/> does not need them; messages to people do.</summary>
+    /// <summary>How many dropped ones are remembered by name.</summary>
     public const int MaxDropped = 256;
 
     private readonly Dictionary<BucketName, BucketDefinition> _byName;
@@ -44,7 +44,7 @@ public sealed class BucketCatalogue
     /// <summary>The catalogue of a new cluster whose default bucket has these numbers.</summary>
     public static BucketCatalogue New(Quorum quorum) => new([BucketDefinition.Default(quorum.N) with { Quorum = quorum }], []);
 
-    /// <summary>All there are, by name.</summary>
+    /// <summary>All that were created, and the default one, by name.</summary>
     public ImmutableArray<BucketDefinition> Definitions { get; }
 
     /// <summary>The ones dropped or emptied most recently, the latest last.</summary>
@@ -73,9 +73,11 @@ public sealed class BucketCatalogue
         if (gone.IsEmpty)
             return null;
         // Where the oldest one remembered has gone since, others may have gone since that nobody remembers.
-        return Dropped.Length == MaxDropped && Dropped[0].DroppedAt > servedAt
-            ? new GoneBuckets([.. Definitions.Where(bucket => Admits(bucket.Name, servedAt)).Select(bucket => bucket.Name)], AllButThese: true)
-            : new GoneBuckets(gone, AllButThese: false);
+        var areKnown = Dropped.Length < MaxDropped || Dropped[OldestOf(Dropped)].DroppedAt <= servedAt;
+        // Each name costs the engine ranges to delete in every partition. When all databases are emptied, fewer stay than go.
+        if (areKnown && !(_hasDatabases && 2 * gone.Length > _byName.Count))
+            return new GoneBuckets(gone, AllButThese: false);
+        return new GoneBuckets([.. _byName.Keys.Where(name => Admits(name, servedAt)).Order()], AllButThese: true);
     }
 
     /// <summary>The catalogue after a change, or why it is refused.</summary>
@@ -83,24 +85,27 @@ public sealed class BucketCatalogue
     /// <param name="epoch">The epoch that the change will take effect in.</param>
     /// <param name="replicas">The most copies that a bucket of the cluster may ask for.</param>
     /// <param name="after">The catalogue to propose; null when refused.</param>
-    public BucketRefusal? Apply(BucketChange change, RingEpoch epoch, int replicas, out BucketCatalogue? after)
+    public BucketRefusal? Apply(BucketChange change, RingEpoch epoch, int replicas, out BucketCatalogue? after) =>
+        Apply(change, epoch, replicas, vacant: default, out after);
+
+    /// <summary>The same, where some databases are known to have no keys.</summary>
+    internal BucketRefusal? Apply(BucketChange change, RingEpoch epoch, int replicas, DatabaseSet vacant, out BucketCatalogue? after)
     {
         after = null;
-        if (Refuse(change) is { } refusal)
+        if ((Refuse(change) ?? (IsImplicit(change.Name) ? RefuseForDatabase(change, vacant) : null)) is { } refusal)
             return refusal;
-        BucketDefinition? made = change switch
-        {
-            BucketChange.Create create => new(create.Name, epoch, create.Policy, create.Quorum, create.DefaultTtl) { Placement = create.Placement ?? default },
-            BucketChange.Alter alter => Find(alter.Name)! with { Quorum = alter.Quorum, DefaultTtl = alter.DefaultTtl },
-            BucketChange.Empty empty => Find(empty.Name)! with { CreatedAt = epoch, Placement = empty.Placement ?? Find(empty.Name)!.Placement },
-            _ => null,
-        };
+        var made = Made(change, epoch);
         if (made?.Problem(replicas) is { } problem)
             return new BucketRefusal(BucketProblem.Invalid, $"{problem} Nothing was changed.");
-        var others = Definitions.Where(bucket => bucket.Name != change.Name);
-        ImmutableArray<BucketDefinition> definitions = made is null ? [.. others] : [.. others.Append(made).OrderBy(bucket => bucket.Name)];
-        var goes = change is BucketChange.Drop or BucketChange.Empty;
-        after = new BucketCatalogue(definitions, goes ? Remember(Find(change.Name)!, epoch) : Dropped);
+        // A database that can't follow new rules begins anew if it has no keys, and else gets its old ones as its own.
+        var unsettled = UnsettledBy(change);
+        var gone = Emptied(change).Union(unsettled.Select(database => database.Name).Where(vacant.Contains)).ToList();
+        var definitions = Definitions.Concat(unsettled.Where(database => !gone.Contains(database.Name)))
+            .Where(bucket => bucket.Name != change.Name).Append(made).OfType<BucketDefinition>()
+            .Select(bucket => gone.Contains(bucket.Name) ? bucket with { CreatedAt = epoch } : bucket).OrderBy(bucket => bucket.Name).ToImmutableArray();
+        if (definitions.Length > MaxBuckets)
+            return Refusal(BucketProblem.TooMany, $"There are {MaxBuckets} buckets, which is the most.", "Drop one first.");
+        after = new BucketCatalogue(definitions, Remember(gone, epoch), _hasDatabases);
         return null;
     }
 
@@ -108,16 +113,34 @@ public sealed class BucketCatalogue
     public bool IsSameAs(BucketCatalogue other) =>
         ReferenceEquals(this, other) || (Definitions.SequenceEqual(other.Definitions) && Dropped.SequenceEqual(other.Dropped));
 
+    /// <summary>The definition that a change leaves under its name; null for none.</summary>
+    private BucketDefinition? Made(BucketChange change, RingEpoch epoch) => (change, Find(change.Name)) switch
+    {
+        (BucketChange.Create create, var database) => new(create.Name, database?.CreatedAt ?? epoch, create.Policy, create.Quorum, create.DefaultTtl)
+        {
+            Placement = create.Placement ?? database?.Placement ?? default,
+        },
+        (BucketChange.Alter alter, { } known) => known with { Quorum = alter.Quorum, DefaultTtl = alter.DefaultTtl },
+        (BucketChange.Empty { Placement: { } placement }, { } known) when placement != known.Placement => known with { Placement = placement },
+        (BucketChange.Empty, var known) when !IsImplicit(change.Name) => known,
+        _ => null,
+    };
+
+    private ImmutableArray<BucketName> Emptied(BucketChange change) => change switch
+    {
+        BucketChange.Empty { WithDatabases: true } when _hasDatabases => [change.Name, .. Databases.Names],
+        BucketChange.Empty or BucketChange.Drop => [change.Name],
+        _ => [],
+    };
+
     private BucketRefusal? Refuse(BucketChange change)
     {
         var name = change.Name;
         var known = Find(name);
         if (name.IsReserved && change != FunctionBucket.CreationIn(this) && change != RestoreBucket.CreationIn(this))
             return Refusal(BucketProblem.Reserved, $"'{name}' begins with 'kv.'. Such names are reserved.", "Choose another name.");
-        if (change is BucketChange.Create && known is not null)
+        if (change is BucketChange.Create && known is not null && !IsImplicit(name))
             return Refusal(BucketProblem.Exists, $"Bucket '{name}' exists already.", "Change it, or use another name.");
-        if (change is BucketChange.Create && Definitions.Length == MaxBuckets)
-            return Refusal(BucketProblem.TooMany, $"There are {MaxBuckets} buckets, which is the most.", "Drop one first.");
         if (change is not BucketChange.Create && known is null)
             return Refusal(BucketProblem.Unknown, Missing(name), "List the buckets to see their names.");
         if (change is BucketChange.Drop && name == BucketName.Default)
@@ -143,8 +166,13 @@ public sealed class BucketCatalogue
         return $"There is no bucket '{name}'.";
     }
 
-    private ImmutableArray<DroppedBucket> Remember(BucketDefinition gone, RingEpoch epoch) =>
-        [.. Dropped.Append(new DroppedBucket(gone.Name, gone.CreatedAt, epoch)).TakeLast(MaxDropped)];
+    private ImmutableArray<DroppedBucket> Remember(List<BucketName> gone, RingEpoch epoch)
+    {
+        var dropped = Dropped.AddRange(gone.Select(name => new DroppedBucket(name, Find(name)!.CreatedAt, epoch)));
+        while (dropped.Length > MaxDropped)
+            dropped = dropped.RemoveAt(OldestOf(dropped));
+        return dropped;
+    }
 
     private static BucketRefusal Refusal(BucketProblem problem, string what, string instead) =>
         new(problem, $"{what} Nothing was changed. {instead}");

@@ -33,6 +33,9 @@ public abstract record BucketChange(BucketName Name)
         /// <summary>How it spreads its keys from then on; null for as before.</summary>
         public KeyPlacement? Placement { get; init; }
 
+        /// <summary>Whether the databases 1 to 15 are emptied in the same epoch.</summary>
+        public bool WithDatabases { get; init; }
+
         public override string ToString() => $"empty {Name}";
     }
 }

@@ -9,11 +9,14 @@ namespace KvStore.Core.Placement;
 /// <param name="Unsure">Those that have one, but where the other nodes could have acknowledged a write by themselves.</param>
 public sealed record CopyCoverage(BucketName Bucket, IReadOnlyList<PartitionId> Missing, IReadOnlyList<PartitionId> Unsure)
 {
-    /// <summary>One for each bucket.</summary>
+    /// <summary>One for each bucket. The default bucket's holds for the implicit ones too, unless each lies in a partition of its own.</summary>
     /// <param name="ring">Under which the copies were taken.</param>
     /// <param name="copies">The nodes that were copied, with what they keep for others; and the partitions that each has whole.</param>
     public static IReadOnlyList<CopyCoverage> Of(Ring ring, IReadOnlyDictionary<NodeId, IReadOnlySet<int>> copies) =>
-        [.. ring.Buckets.Definitions.Select(bucket => Of(ring, bucket, copies))];
+    [
+        .. ring.Buckets.Definitions.Concat(ring.Buckets.Implicit.Where(database => database.Placement == KeyPlacement.Together))
+            .Select(bucket => Of(ring, bucket, copies)),
+    ];
 
     private static CopyCoverage Of(Ring ring, BucketDefinition bucket, IReadOnlyDictionary<NodeId, IReadOnlySet<int>> copies)
     {

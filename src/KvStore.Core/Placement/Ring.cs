@@ -54,7 +54,7 @@ public sealed class Ring
         NextOwners = nextOwners.IsDefault || nextOwners.SequenceEqual(owners) ? owners : nextOwners;
         Phases = phases.IsDefault ? [.. new MovePhase[owners.Length]] : phases;
         Removed = removed.IsDefault ? [] : removed;
-        Buckets = buckets ?? BucketCatalogue.New(replicas);
+        Buckets = buckets?.At(RingLevel.First) ?? BucketCatalogue.New(replicas);
         RingShape.Check(this);
         _byId = Members.ToDictionary(member => member.Id);
         _racks = Members.ToDictionary(member => member.Id, member => member.Rack);
@@ -86,14 +86,14 @@ public sealed class Ring
     public ImmutableArray<NodeId> Removed { get; }
 
     /// <summary>What is agreed about the buckets.</summary>
-    public BucketCatalogue Buckets { get; }
+    public BucketCatalogue Buckets { get; private init; }
 
     /// <summary>What all members can do, and so what they may write, send and offer (<see cref="RingLevel"/>). It never falls.</summary>
     /// <exception cref="ArgumentException">That is no level.</exception>
     public int Level
     {
         get => _level;
-        init => _level = RingShape.CheckLevel(value);
+        init => (_level, Buckets) = (RingShape.CheckLevel(value), Buckets.At(value));
     }
 
     /// <summary>Q.</summary>

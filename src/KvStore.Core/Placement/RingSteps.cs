@@ -91,16 +91,16 @@ public static class RingSteps
     /// <summary>
     /// A change to a bucket: the same ring with another catalogue. It may come while partitions move, too: who carries the move through
     /// proposes again what this epoch got in the way of. Not so one that makes keys go: a stream offers what its source held in an earlier
-    /// epoch, and would bring them back.
+    /// epoch, and would bring them back. <paramref name="vacant"/> are the databases that were just found to have no keys.
     /// </summary>
-    public static BucketRefusal? ChangeBucket(Ring ring, BucketChange change, out Ring? next)
+    public static BucketRefusal? ChangeBucket(Ring ring, BucketChange change, out Ring? next, DatabaseSet vacant = default)
     {
         next = null;
-        if (ring.IsChanging && (change is BucketChange.Drop or BucketChange.Empty))
+        if (ring.IsChanging && (change is BucketChange.Drop or BucketChange.Empty || !ring.Buckets.UnsettledBy(change).IsEmpty))
             return new BucketRefusal(BucketProblem.Moving, "Partitions are on the move. Nothing was changed. Wait until the change of the ring is done.");
-        if (change is BucketChange.Create { Placement: null } create && ring.Level >= RingLevel.Commands)
+        if (change is BucketChange.Create { Placement: null } create && ring.Level >= RingLevel.Commands && !ring.Buckets.IsImplicit(create.Name))
             change = create with { Placement = KeyPlacement.Tag };
-        if (ring.Buckets.Apply(change, ring.Epoch.Next(), ring.Replicas, out var buckets) is { } refusal)
+        if (ring.Buckets.Apply(change, ring.Epoch.Next(), ring.Replicas, vacant, out var buckets) is { } refusal)
             return refusal;
         if (buckets!.Level > ring.Level)
             return new BucketRefusal(BucketProblem.Invalid, "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.");

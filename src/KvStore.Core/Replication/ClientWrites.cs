@@ -104,16 +104,16 @@ internal sealed class ClientWrites(ReplicaOptions options)
             .With(write.Request, stamp, write.IsDelete ? 0 : write.ExpiresAt);
         after = (write.History == ValueHistory.Replaced ? null : ObjectWrites.Count(held, version, write.History, second))
             ?? ObjectWrites.Put(held, context, version, second);
-        return Limit(held, after);
+        return Limit(held, after, write.Value.Length);
     }
 
-    /// <summary>A write that makes an object smaller is never refused, however large it still is.</summary>
-    private Refusal Limit(SiblingSet held, SiblingSet after)
+    /// <summary>A write that makes an object smaller is never refused, however large it still is. One value alone has the limit of the doors.</summary>
+    private Refusal Limit(SiblingSet held, SiblingSet after, int written)
     {
         if (after.HeadCount > options.MaxSiblings && after.HeadCount > held.HeadCount)
             return Refusal.TooManySiblings;
         var isLarger = after.ValueBytes() > held.ValueBytes();
-        return isLarger && after.ValueBytes() > options.MaxObjectBytes ? Refusal.TooLarge : Refusal.None;
+        return isLarger && after.ValueBytes() > Math.Max(options.MaxObjectBytes, written) ? Refusal.TooLarge : Refusal.None;
     }
 
     /// <summary>

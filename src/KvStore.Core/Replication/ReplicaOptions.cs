@@ -8,7 +8,7 @@ public sealed record ReplicaOptions
 
     /// <summary>
     /// The most bytes of all siblings' values together that a client's write may leave. Coordinators that are cut off from each other may each
-    /// let a key grow so far: four times this can travel, clocks included.
+    /// let a key grow so far: four times this can travel, clocks included. A value without siblings may be larger.
     /// </summary>
     public long MaxObjectBytes { get; init; } = 6 << 20;
 

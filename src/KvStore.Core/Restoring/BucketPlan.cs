@@ -16,7 +16,7 @@ public sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? Wa
     /// <param name="isEmpty">Whether the cluster has no keys and takes the whole backup. Only then a bucket that exists gets the backup's settings.</param>
     public static BucketPlan Of(BucketDefinition saved, Ring ring, bool isEmpty)
     {
-        var (name, found) = (saved.Name, ring.Buckets.Find(saved.Name));
+        var (name, found) = (saved.Name, ring.Buckets.IsImplicit(saved.Name) ? null : ring.Buckets.Find(saved.Name));
         if (name == FunctionBucket.Name) return new BucketPlan(found is null ? [FunctionBucket.CreationIn(ring.Buckets)] : []);
         if (found is not null && found.Policy != saved.Policy)
             return new BucketPlan([], Refusal: $"bucket '{name}' has another policy in the cluster than in the backup");

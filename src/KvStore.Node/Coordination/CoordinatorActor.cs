@@ -81,7 +81,7 @@ public sealed class CoordinatorActor : ReceiveActor
 
     private void OnPut(ClientProtocol.Put put)
     {
-        if (!Admit(put, asRegister: false, put.Quorum, out var bucket, out var quorum)) return;
+        if (!Admit(put, asRegister: false, put.Quorum, out var bucket, out var quorum) || !AdmitValue(put, put.Value)) return;
         if (!_context.Contexts.TryOpen(put.Key, put.Context.Span, out var context, out var wrong))
         {
             Refuse(put, wrong);
@@ -97,7 +97,7 @@ public sealed class CoordinatorActor : ReceiveActor
 
     private void OnRegister(ClientProtocol.DoRegister request)
     {
-        if (!Admit(request, asRegister: true, asked: null, out _, out var quorum)) return;
+        if (!Admit(request, asRegister: true, asked: null, out _, out var quorum) || !AdmitValue(request, request.Command.Leaves)) return;
         if (request.Command.ExpiresAt != 0 && _context.Ring.Level < RingLevel.Commands)
         {
             Refuse(request, "Keys of a strong bucket can expire only after all nodes have been updated. Nothing was changed. See kv status.");
@@ -180,6 +180,16 @@ public sealed class CoordinatorActor : ReceiveActor
             bucket = found;
             return true;
         }
+        return false;
+    }
+
+    /// <summary>Programs may rely on <see cref="LimitSettings.LargestValue"/> with nodes that are set to less.</summary>
+    private bool AdmitValue(ClientProtocol.IClientRequest request, ReadOnlyMemory<byte>? value)
+    {
+        var (bytes, most) = (value?.Length ?? 0, Math.Max(_context.MaxValueBytes, LimitSettings.LargestValue));
+        if (bytes <= most) return true;
+        Refuse(request, $"The value has {bytes} bytes, and this node takes {most}. Nothing was done. "
+            + $"kv-store.limits.value-bytes can be set to {LimitSettings.LargestString} at most.");
         return false;
     }
 

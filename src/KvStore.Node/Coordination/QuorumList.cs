@@ -72,7 +72,7 @@ public sealed class QuorumList : ReceiveActor, IWithTimers
         {
             case ListEffect.Ask ask:
                 _context.ReplicasOf(ask.Node).Tell(new ReplicaProtocol.ListReplica(
-                    ask.Epoch, _plan.Partition, _request.Bucket, _request.From, _request.Max, _request.Budget));
+                    ask.Epoch, _plan.Partition, _request.Bucket, _request.From, _request.Max, _request.Budget) { Only = _request.Only });
                 break;
             case ListEffect.RefreshRing refresh:
                 _context.RingOwner.Tell(new RingCommands.AwaitEpoch(refresh.From, refresh.AtLeast));

@@ -46,7 +46,7 @@ public sealed record RequestContext(
     internal PlantedHomeBugs HomeBugs { get; init; }
 
     /// <summary>The largest value that a command may leave, in bytes.</summary>
-    public int MaxValueBytes { get; init; } = LimitSettings.LargestValue;
+    public int MaxValueBytes { get; init; } = LimitSettings.LargestString;
 
     /// <summary>How many commands wait at homes, and may.</summary>
     public HomePlaces HomePlaces { get; init; } = new(int.MaxValue);

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Core.Buckets;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
 using KvStore.Wire;
@@ -53,7 +54,7 @@ internal sealed class SentCommand(Command command, Invocation invocation, Bucket
         var isLate = at.Clock?.Invoke() >= deadline;
         var all = new HeldKeys();
         for (var i = 0; i < keys.Length; i++) all.Add(keys[i].Key.Memory, held[i]!.Value);
-        var answer = isLate ? TooLate : all.Run(command, invocation, at);
+        var answer = isLate ? TooLate : all.Run(command, invocation, at with { Database = Databases.NumberOf(keys[0].Bucket) });
         for (var i = 0; i < keys.Length; i++) held[i] = all.ChangeOf(keys[i].Key.Memory);
         return answer;
     }

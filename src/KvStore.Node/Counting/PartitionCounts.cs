@@ -172,7 +172,12 @@ internal sealed class PartitionCounts(
         _waiting.Clear();
     }
 
-    private void Answer(CountMessage.Asked asked, KeyTally tally) => asked.Asker.Tell(new ReplicaProtocol.ReplicaCounted(context.Self, tally));
+    private void Answer(CountMessage.Asked asked, KeyTally tally)
+    {
+        var vacant = _counts.Values.OfType<KeptCount>().Where(kept => kept is { IsComplete: true, Count.Total.Keys: 0 } && kept.IsOf(context.Ring.Buckets))
+            .Aggregate(default(DatabaseSet), (others, kept) => others.With(kept.Bucket.Name));
+        asked.Asker.Tell(new ReplicaProtocol.ReplicaCounted(context.Self, tally) { Vacant = vacant });
+    }
 
     private void Refuse(CountMessage.Asked asked, Refusal refusal) =>
         asked.Asker.Tell(new ReplicaProtocol.ReplicaRefused(context.Self, refusal, context.Ring.Epoch));

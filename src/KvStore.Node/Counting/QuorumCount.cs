@@ -20,6 +20,7 @@ public sealed class QuorumCount : ReceiveActor, IWithTimers
     private readonly IActorRef _client;
     private readonly CountOperation _operation;
     private readonly List<CountEffect> _effects = [];
+    private DatabaseSet _vacant = DatabaseSet.All;
     private KeysCounted? _answer;
 
     public QuorumCount(RequestContext context, BucketDefinition bucket, CountKeys request, IActorRef client)
@@ -51,7 +52,11 @@ public sealed class QuorumCount : ReceiveActor, IWithTimers
 
     private void OnAnswer(long poll, object answer)
     {
-        if (answer is ReplicaProtocol.ReplicaCounted counted) _operation.OnAnswer(poll, counted.Node, counted.Tally, _effects);
+        if (answer is ReplicaProtocol.ReplicaCounted counted)
+        {
+            _vacant = _vacant.Intersect(counted.Vacant);
+            _operation.OnAnswer(poll, counted.Node, counted.Tally, _effects);
+        }
         else if (answer is ReplicaProtocol.ReplicaRefused refused) _operation.OnAnswer(poll, refused.Node, tally: null, _effects);
     }
 
@@ -71,7 +76,7 @@ public sealed class QuorumCount : ReceiveActor, IWithTimers
                 _context.ReplicasOf(ask.Node).Tell(question, new TaggedRef(Self, ask.Poll));
                 break;
             case CountEffect.Reply reply:
-                _answer = new KeysCounted(reply.Sum, reply.Open);
+                _answer = new KeysCounted(reply.Sum, reply.Open) { Vacant = reply.Open.IsEmpty ? _vacant : default };
                 Context.Stop(Self);
                 break;
             default:
@@ -85,6 +90,9 @@ public sealed class QuorumCount : ReceiveActor, IWithTimers
     /// <summary>The sum of all partitions but the open ones, whose keys only a listing can count.</summary>
     public sealed record KeysCounted(KeyTally Sum, ImmutableArray<PartitionId> Open) : ILocalMessage
     {
+        /// <summary>The databases of which no owner that has answered has a key.</summary>
+        public DatabaseSet Vacant { get; init; }
+
         public static KeysCounted Nothing(int partitionCount) => new(default, [.. Enumerable.Range(0, partitionCount).Select(p => new PartitionId(p))]);
     }
 

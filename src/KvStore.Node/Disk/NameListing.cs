@@ -1,5 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Objects;
 using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Storage.Iterators;
@@ -54,13 +55,13 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
         if (!request.Bucket.IsStrong)
         {
             if (!SiblingSetCodec.TryRead(bytes, out var set)) return false;
-            isThere = SiblingView.Shown(set, request.Bucket.Conflicts, request.WallMilliseconds).Count > 0;
+            isThere = SiblingView.LatestShown(set, request.Bucket.Conflicts, request.WallMilliseconds, out _) is { } shown && IsWanted(shown.Type);
             return true;
         }
         try
         {
             var value = WireCodec.DecodeRegister(bytes).Since(request.Bucket.CreatedAt).Value;
-            isThere = value is { Data: not null } && (value.ExpiresAt == 0 || value.ExpiresAt > request.WallMilliseconds);
+            isThere = value is { Data: not null } && (value.ExpiresAt == 0 || value.ExpiresAt > request.WallMilliseconds) && IsWanted(value.Type);
             return true;
         }
         catch (WireFormatException)
@@ -68,6 +69,8 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
             return false;
         }
     }
+
+    private bool IsWanted(ObjectType type) => (request.Request.Only ?? type) == type;
 
     private ReplicaProtocol.ReplicaRefused Unreadable() => new(request.Self, Refusal.Unreadable, request.Request.Epoch);
 }

@@ -62,7 +62,11 @@ public static class RingCommands
     /// <summary>
     /// Creates, alters, empties or drops a bucket. Answered as <see cref="Commit"/>; when it is done, every node that can be reached follows.
     /// </summary>
-    public sealed record ChangeBucket(BucketChange Change) : ILocalMessage;
+    public sealed record ChangeBucket(BucketChange Change) : ILocalMessage
+    {
+        /// <summary>What a <see cref="VacancyCheck"/> has found; null before one.</summary>
+        internal DatabaseSet? Vacant { get; init; }
+    }
 
     /// <param name="Outcome">How it ended.</param>
     /// <param name="Words">For people; as a rule empty when it was done.</param>

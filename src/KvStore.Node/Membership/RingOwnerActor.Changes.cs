@@ -147,7 +147,9 @@ public sealed partial class RingOwnerActor
         if (_rings.Current is not { } ring) Answer(RingRefusal.NotMember);
         else if (ring.IsChanging && change.Change is BucketChange.Create { Policy: BucketPolicy.Strong } strong && strong.Quorum.N != ring.Replicas)
             RefuseToMove(ring, strong.Name, strong.Quorum.N);
-        else if (RingSteps.ChangeBucket(ring, change.Change, out var next) is { } refusal)
+        else if (change.Vacant is null && ring.Buckets.UnsettledBy(change.Change) is [_, ..] unsettled && _context.Coordinator() is { } coordinator)
+            Context.ActorOf(VacancyCheck.Props(coordinator, unsettled.Select(database => database.Name), change, Sender));
+        else if (RingSteps.ChangeBucket(ring, change.Change, out var next, change.Vacant ?? default) is { } refusal)
             Sender.Tell(new RingCommands.Answered(RingCommands.Outcome.Refused, refusal.Words, ring.Epoch));
         else ProposeFor(Sender, next!, isSpread: true);
     }

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -36,6 +37,9 @@ public sealed record RingOwnerContext(
 
     /// <summary>The highest level that a peer named when its line was opened; 0 while none is open.</summary>
     internal Func<NodeId, int> GreetedLevelOf { get; init; } = _ => RingLevel.Most;
+
+    /// <summary>Who counts keys; null until the node serves.</summary>
+    internal Func<IActorRef?> Coordinator { get; init; } = () => null;
 
     /// <summary>What the others can do, among other things.</summary>
     public CurrentDescriptions Descriptions { get; init; } = new();

@@ -171,13 +171,13 @@ public sealed record TimeoutSettings(TimeSpan Request, TimeSpan Replica, TimeSpa
 /// <summary>Section <c>kv-store.limits</c>.</summary>
 public sealed record LimitSettings(int ValueBytes, int RequestsInFlight)
 {
-    /// <summary>
-    /// What every door takes, in bytes: half of a Redis argument (8 MiB), so that a larger value still gets its own clear answer; within what a key with all
-    /// its siblings may hold (6 MiB); and within one remoting frame of a .NET client (26 MiB).
-    /// </summary>
+    /// <summary>The highest that <see cref="ValueBytes"/> can be. Three such values, from three sides of a split, travel as one state.</summary>
+    public const int LargestString = 8 * 1024 * 1024;
+
+    /// <summary>What nodes of every release take in a .NET client's plain write, whatever they are set to, in bytes.</summary>
     public const int LargestValue = 4 * 1024 * 1024;
 
     internal static LimitSettings Read(SettingsReader reader) => new(
-        (int)reader.Bytes("kv-store.limits.value-bytes", 1, LargestValue),
+        (int)reader.Bytes("kv-store.limits.value-bytes", 1, LargestString),
         reader.Int("kv-store.limits.requests-in-flight", 1, 1_000_000));
 }

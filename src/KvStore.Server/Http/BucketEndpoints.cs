@@ -41,6 +41,9 @@ internal static class BucketEndpoints
         var (began, counts) = (Stopwatch.GetTimestamp(), new Dictionary<BucketName, KeyTally?>());
         foreach (var bucket in ring.Buckets.Definitions)
             counts[bucket.Name] = await counting.Estimate(bucket.Name, CountPatience - Stopwatch.GetElapsedTime(began));
+        var left = CountPatience - Stopwatch.GetElapsedTime(began);
+        foreach (var (name, tally) in (await counting.WithDatabases(BucketName.Default, ring.Buckets.Implicit.Select(database => database.Name), left)).InUse)
+            counts[name] = tally;
         return List(ring, counts);
     }
 
@@ -48,7 +51,7 @@ internal static class BucketEndpoints
     {
         schema = 1,
         epoch = ring.Epoch.ToString(),
-        buckets = ring.Buckets.Definitions.Select(bucket => new
+        buckets = Shown(ring.Buckets, counts).Select(bucket => new
         {
             name = bucket.Name.Value,
             policy = BucketRequest.NameOf(bucket.Policy),
@@ -65,6 +68,7 @@ internal static class BucketEndpoints
             keys = counts?[bucket.Name]?.Keys,
             bytes = counts?[bucket.Name]?.Bytes,
         }),
+        databases = ring.Buckets.Implicit.Select(database => new { name = database.Name.Value, empty = counts?.ContainsKey(database.Name) == false }),
         dropped = ring.Buckets.Dropped.Select(bucket => new
         {
             name = bucket.Name.Value,
@@ -72,6 +76,9 @@ internal static class BucketEndpoints
             dropped = bucket.DroppedAt.ToString(),
         }),
     });
+
+    private static IEnumerable<BucketDefinition> Shown(BucketCatalogue buckets, Dictionary<BucketName, KeyTally?>? counts) =>
+        buckets.Definitions.Concat(buckets.Implicit.Where(database => counts?.GetValueOrDefault(database.Name)?.Keys > 0));
 
     private static Dictionary<string, string> QueryOf(HttpRequest request) => request.Query.ToDictionary(pair => pair.Key, pair => pair.Value.ToString());
 

@@ -33,7 +33,7 @@ internal static class BucketRequest
             return Problem.Wrong(
                 $"'{unknown}' is not a parameter of a bucket. Those are n, r, w, pr, pw, dw, sloppy, ttl, policy and placement. Nothing was changed.");
         }
-        var known = ring.Buckets.Find(bucket);
+        var known = Known(ring.Buckets, bucket, parameters);
         if (!PolicyOf(parameters, known).TryGet(out var policy, out var problem)) return problem;
         if (!QuorumOf(parameters, known?.Quorum ?? Default(parameters, policy, ring)).TryGet(out var quorum, out problem)) return problem;
         if (!TtlOf(parameters, known?.DefaultTtl).TryGet(out var ttl, out problem)) return problem;
@@ -52,6 +52,10 @@ internal static class BucketRequest
         if (ReadPlacement(parameters, out var placement) is { } problem) return problem;
         return Of(name, bucket => new BucketChange.Empty(bucket) { Placement = placement });
     }
+
+    /// <summary>A database that nobody has created can still be given what is fixed from then on.</summary>
+    private static BucketDefinition? Known(BucketCatalogue buckets, BucketName name, IReadOnlyDictionary<string, string> parameters) =>
+        buckets.IsImplicit(name) && parameters.Keys.Any(key => key is "policy" or "n" or "placement") ? null : buckets.Find(name);
 
     private static Problem? ReadPlacement(IReadOnlyDictionary<string, string> parameters, out KeyPlacement? placement)
     {

@@ -37,6 +37,11 @@ internal sealed class RestoreEndpoints(KeySpaces spaces)
             if (failed is not null) return Answer(failed);
             if (inUse is not null) break;
         }
+        foreach (var database in ring.Buckets.Implicit.TakeWhile(_ => whole && inUse is null))
+        {
+            if (!(await new KeyListing(spaces).Count(database.Name, cancelled)).TryGet(out var keys, out var problem)) return Answer(problem);
+            if (keys > 0) inUse = database.Name.Value;
+        }
         if (whole && spaces.Of(RestoreBucket.Name).TryGet(out var space, out _))
         {
             if (!(await space.Read(RestoreBucket.Note, cancelled)).TryGet(out var held, out var problem)) return Answer(problem);

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -28,12 +30,32 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring)
         Join(new CountKeys(bucket, IsEstimate: false, among)).WaitAsync(cancelled);
 
     /// <summary>What the owners say that can be reached; null where no owner of some partition has answered in time.</summary>
-    public async Task<KeyTally?> Estimate(BucketName bucket, TimeSpan patience, IReadOnlySet<PartitionId>? among = null)
+    public async Task<KeyTally?> Estimate(BucketName bucket, TimeSpan patience, IReadOnlySet<PartitionId>? among = null) =>
+        (await Within(patience, bucket, among))?.Sum;
+
+    /// <summary>Likewise of a bucket, and of those of the databases that may have keys. Mostly the one round tells that the others have none.</summary>
+    public async Task<(KeyTally? Own, List<(BucketName Name, KeyTally? Tally)> InUse)> WithDatabases(
+        BucketName bucket, IEnumerable<BucketName> databases, TimeSpan patience)
+    {
+        var (began, inUse) = (Stopwatch.GetTimestamp(), new List<(BucketName, KeyTally?)>());
+        var own = await Within(patience, bucket);
+        var latest = own;
+        foreach (var database in databases)
+        {
+            if (latest?.Vacant.Contains(database) == true) continue;
+            var counted = await Within(patience - Stopwatch.GetElapsedTime(began), database);
+            if (counted?.Vacant.Contains(database) != true) inUse.Add((database, counted?.Sum));
+            latest = counted ?? latest;
+        }
+        return (own?.Sum, inUse);
+    }
+
+    private async Task<KeysCounted?> Within(TimeSpan patience, BucketName bucket, IReadOnlySet<PartitionId>? among = null)
     {
         if (patience <= TimeSpan.Zero) return null;
         try
         {
-            return await Join(new CountKeys(bucket, IsEstimate: true, among)).WaitAsync(patience) is { Open.IsEmpty: true } counted ? counted.Sum : null;
+            return await Join(new CountKeys(bucket, IsEstimate: true, among)).WaitAsync(patience) is { Open.IsEmpty: true } counted ? counted : null;
         }
         catch (TimeoutException)
         {

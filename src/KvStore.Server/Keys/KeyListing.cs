@@ -1,5 +1,6 @@
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Wire;
 
@@ -21,17 +22,17 @@ public sealed class KeyListing(KeySpaces spaces)
 
     /// <summary>The keys from here on, some <paramref name="max"/> of them or somewhat more, and where the walk goes on; null at its end.</summary>
     public async Task<Outcome<(IReadOnlyList<Key> Keys, ScanPosition? Next)>> Page(
-        BucketName bucket, ScanPosition from, int max, CancellationToken cancelled)
+        BucketName bucket, ScanPosition from, int max, CancellationToken cancelled, ObjectType? only = null)
     {
         if (!spaces.Of(bucket).TryGet(out var space, out var problem)) return problem;
-        if (!(await Ask(bucket, from, max, cancelled)).TryGet(out var listed, out problem)) return problem;
+        if (!(await Ask(bucket, from, max, only, cancelled)).TryGet(out var listed, out problem)) return problem;
         var keys = new List<Key>(listed.Keys.Length);
         foreach (var entry in listed.Keys)
         {
             if (!entry.IsAgreed)
             {
                 if (!(await space.Read(new BucketKey(bucket, entry.Key), cancelled)).TryGet(out var held, out problem)) return problem;
-                if (!held.Exists) continue;
+                if (!held.Exists || (only ?? held.Type) != held.Type) continue;
             }
             keys.Add(entry.Key);
         }
@@ -69,6 +70,23 @@ public sealed class KeyListing(KeySpaces spaces)
         return problem is null ? count : problem;
     }
 
+    /// <summary>Some keys of a partition that is chosen by chance; none only if there is no key at all.</summary>
+    public async Task<Outcome<IReadOnlyList<Key>>> Some(BucketName bucket, CancellationToken cancelled, IReadOnlySet<PartitionId>? among = null)
+    {
+        var (ring, found) = (spaces.Ring, (IReadOnlyList<Key>)[]);
+        PartitionId[] partitions = [.. among ?? ring.Partitions];
+        Random.Shared.Shuffle(partitions);
+        // One is enough in a large bucket, where a page costs most.
+        var problem = await Walk(bucket, partitions.Take(1), keys => (found = keys).Count == 0, cancelled);
+        if (problem is null && found.Count == 0) problem = await Walk(bucket, partitions.Skip(1), keys => (found = keys).Count == 0, cancelled);
+        if (problem is not null) return problem;
+        if (found.Count == 0 || !spaces.Bucket(bucket).TryGet(out var rules, out _)) return new(found);
+        // That was a partition's first page. Its other keys lie anywhere in it, or in the same slot where one tag has them all.
+        var width = (ScanPosition.MaxValue + 1) / (ulong)(Random.Shared.Next(2) == 0 ? ring.PartitionCount : 1 << HashSlot.Bits);
+        var from = new ScanPosition(ScanPosition.Of(rules.TokenOf(found[^1])).Value / width * width + (ulong)Random.Shared.NextInt64((long)width));
+        return new((await Page(bucket, from, PageKeys, cancelled)).TryGet(out var page, out _) ? [.. found.Union(page.Keys)] : found);
+    }
+
     private async Task<Problem?> Walk(BucketName bucket, IEnumerable<PartitionId> partitions, Func<IReadOnlyList<Key>, bool> show, CancellationToken cancelled)
     {
         var count = spaces.Ring.PartitionCount;
@@ -91,11 +109,11 @@ public sealed class KeyListing(KeySpaces spaces)
     }
 
     /// <summary>Asked again where the ring may just have changed.</summary>
-    private async Task<Outcome<ListOutcome>> Ask(BucketName bucket, ScanPosition from, int max, CancellationToken cancelled)
+    private async Task<Outcome<ListOutcome>> Ask(BucketName bucket, ScanPosition from, int max, ObjectType? only, CancellationToken cancelled)
     {
         for (var i = 1; ; i++)
         {
-            var answer = await spaces.Gateway.Ask(spaces.Gateway.List(bucket, from, max), cancelled);
+            var answer = await spaces.Gateway.Ask(spaces.Gateway.List(bucket, from, max) with { Only = only }, cancelled);
             if (answer is ClientProtocol.KeysListed { Outcome: { Result: GetResult.Done } done }) return done;
             if (i == MaxTries || answer is null) return Problems.OfListing(answer);
         }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
+using KvStore.Node.Settings;
 
 namespace KvStore.Server.Resp;
 
@@ -18,6 +19,9 @@ namespace KvStore.Server.Resp;
 /// </summary>
 public sealed class RespCommandReader(RespLimits limits)
 {
+    /// <summary>Bytes of an argument that redis-server takes. A longer one is no mistake about this store's limits.</summary>
+    private const int MostInRedis = 512 * 1024 * 1024;
+
     /// <summary>The arguments of the array that is being taken, as far as they have arrived.</summary>
     private List<ReadOnlyMemory<byte>> _taken = [];
 
@@ -61,8 +65,8 @@ public sealed class RespCommandReader(RespLimits limits)
         while (_taken.Count < _announced)
         {
             var before = reader;
-            if (!TryReadLength(ref reader, (byte)'$', "invalid bulk length", limits.MaxArgumentBytes, out var length)) return false;
-            if (length < 0) throw new RespProtocolException("Protocol error: invalid bulk length");
+            if (!TryReadLength(ref reader, (byte)'$', "invalid bulk length", MostInRedis, out var length)) return false;
+            if (length < 0 || length > limits.MaxArgumentBytes) throw new RespProtocolException($"Protocol error: invalid bulk length{Why(length)}");
             if (_bytes + length > limits.MaxCommandBytes) throw new RespProtocolException("Protocol error: too big multibulk request");
             if (reader.Remaining < length + 2)
             {
@@ -78,6 +82,10 @@ public sealed class RespCommandReader(RespLimits limits)
         }
         return true;
     }
+
+    private static string Why(int length) => length > LimitSettings.LargestString
+        ? $". The argument has {length} bytes, and no value may have more than {LimitSettings.LargestString}; nothing was changed"
+        : "";
 
     private static bool TryReadLength(ref SequenceReader<byte> reader, byte marker, string what, int max, out int length)
     {

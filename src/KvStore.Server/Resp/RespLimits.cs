@@ -23,7 +23,7 @@ public sealed record RespLimits
     public int MaxArguments { get; init; } = 1024 * 1024;
 
     /// <summary>Bytes of one argument. Above the largest value, so that a value too large gets its own clear answer.</summary>
-    public int MaxArgumentBytes { get; init; } = 8 * 1024 * 1024;
+    public int MaxArgumentBytes { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>Bytes of a whole command: what one connection can make the server hold.</summary>
     public int MaxCommandBytes { get; init; } = 64 * 1024 * 1024;

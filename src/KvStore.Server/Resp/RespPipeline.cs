@@ -57,7 +57,7 @@ internal sealed class RespPipeline(
         // Whatever waits for room waits without a value that will be refused anyway.
         refused ??= TooLarge(info!, command.Arguments);
         var open = session.Transaction is { IsOpen: true } ? session.Transaction : null;
-        if ((open?.Take(command, info, refused) ?? refused) is { } reply)
+        if ((open?.Take(command, info, refused, session.Database) ?? refused) is { } reply)
         {
             var size = CommandSize + reply.Size;
             await Take(size, closed);
@@ -70,7 +70,7 @@ internal sealed class RespPipeline(
         var bytes = Math.Max(
             limits.MaxBytesUnderWay / limits.MaxUnderWay, ended is null ? BytesOf(command.Arguments) + MostOfReply(info!, command.Arguments) : MostOf(ended));
         await Take(bytes, closed);
-        var request = new RespRequest(session, session.Bucket, command.Name, command.Arguments, closed) { Transaction = ended };
+        var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed) { Transaction = ended };
         if (info!.Has(CommandFlags.ChangesSession))
         {
             await Task.WhenAll(_lanes);

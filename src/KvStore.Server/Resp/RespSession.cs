@@ -1,4 +1,6 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Server.Resp.Slots;
 
 namespace KvStore.Server.Resp;
@@ -28,11 +30,17 @@ public sealed class RespSession(long id, string peer, bool needsPassword, Bucket
 
     public string LibraryVersion { get; set; } = "";
 
-    /// <summary>Where this connection's keys live until it says otherwise (KV.USE).</summary>
+    /// <summary>Its database 0, until it says otherwise (KV.USE).</summary>
     public BucketName Bucket { get; set; } = firstBucket ?? BucketName.Default;
 
+    /// <summary>What it has chosen by SELECT.</summary>
+    public int Database { get; set; }
+
+    /// <summary>Where its keys live now.</summary>
+    public BucketName Selected => Database == 0 ? Bucket : Databases.NameOf(Database);
+
     /// <summary>
-    /// Whether it has selected the database there is; false when it has only asked for others, null when for none. Some libraries drop that answer, and go on
+    /// Whether it has selected a database there is; false when it has only asked for others, null when for none. Some libraries drop that answer, and go on
     /// as if they had what they asked for.
     /// </summary>
     public bool? HasSelected { get; set; }
@@ -49,6 +57,9 @@ public sealed class RespSession(long id, string peer, bool needsPassword, Bucket
     /// <summary>The partitions whose keys are listed and counted for it; null for all.</summary>
     internal IReadOnlySet<PartitionId>? Share() => Slots?.Directory.View()?.Share;
 
+    /// <summary>How many it can select. Redis Cluster has one.</summary>
+    internal int DatabasesIn(Ring ring) => Slots is null && ring.Level >= RingLevel.Objects ? Databases.Count : 1;
+
     /// <summary>RESET: as if it had just connected.</summary>
     public void Reset()
     {
@@ -57,6 +68,7 @@ public sealed class RespSession(long id, string peer, bool needsPassword, Bucket
         Name = "";
         if (Slots is not null) Slots = new SlotClient(Slots.Directory);
         Bucket = firstBucket ?? BucketName.Default;
+        Database = 0;
         HasSelected = null;
         IsAuthenticated = !needsPassword;
     }

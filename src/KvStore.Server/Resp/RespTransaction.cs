@@ -48,10 +48,11 @@ internal sealed class RespTransaction
     /// <param name="command">The next one.</param>
     /// <param name="info">What it is; null when it is refused.</param>
     /// <param name="refused">Why it is.</param>
-    public RespReply? Take(RespCommand command, RespCommandInfo? info, RespReply.Error? refused)
+    /// <param name="database">The connection's.</param>
+    public RespReply? Take(RespCommand command, RespCommandInfo? info, RespReply.Error? refused, int database)
     {
         if (refused is null && command.Name is "EXEC" or "DISCARD" or "MULTI" or "WATCH" or "QUIT" or "RESET") return null;
-        refused ??= Unfit(info!, command) ?? Keep(info!, command);
+        refused ??= Unfit(info!, command, database) ?? Keep(info!, command);
         if (refused is null) return Queued;
         (IsSpoiled, Bytes) = (true, 0);
         Commands.Clear();
@@ -67,11 +68,11 @@ internal sealed class RespTransaction
     }
 
     /// <summary>A command runs with the others at their keys' home, or touches neither keys nor what the connection has agreed on.</summary>
-    private static RespReply.Error? Unfit(RespCommandInfo info, RespCommand command)
+    private static RespReply.Error? Unfit(RespCommandInfo info, RespCommand command, int database)
     {
         if (info.InEventual == Fidelity.Refused) return Resp.Commands.RefusedCommands.Explain(info.Name);
         var isHarmless = (info.Keys == KeyRange.None && !info.Has(CommandFlags.ChangesSession | CommandFlags.TouchesAnyKey | CommandFlags.Write))
-            || command is { Name: "SELECT", Arguments: [{ Span: [(byte)'0'] }] };
+            || (command.Name == "SELECT" && Words.TryInteger(command.Arguments[0], out var wanted) && wanted == database);
         return info.Resolve is not null || isHarmless
             ? null
             : new RespReply.Error("ERR", $"Command not allowed inside a transaction. Nothing of this one will be done. Send {info.Name} by itself.");

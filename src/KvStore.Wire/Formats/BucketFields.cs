@@ -87,6 +87,8 @@ internal static class BucketFields
                 writer.Quorum(alter.Quorum);
                 writer.Number((ulong)(alter.DefaultTtl?.TotalMilliseconds ?? 0));
                 break;
+            case Core.Buckets.BucketChange.Empty { WithDatabases: true }:
+                throw new ArgumentException("Only a node's own Redis port empties all databases.", nameof(change));
             case Core.Buckets.BucketChange.Empty { Placement: { } placement }:
                 writer.Byte(6);
                 writer.Bucket(change.Name);

@@ -1,3 +1,4 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 
 namespace KvStore.Wire.Formats;
@@ -26,8 +27,12 @@ internal static class CountFormats
                 writer.Number((ulong)message.Tally.Bytes);
                 writer.Number((ulong)message.Tally.Expiring);
                 writer.Number(message.Tally.Names);
+                writer.Number(message.Vacant.Bits);
             },
-            static (ref WireReader reader) => new(reader.Node(), new KeyTally(Sum(ref reader), Sum(ref reader), Sum(ref reader), reader.Number()))),
+            static (ref WireReader reader) => new(reader.Node(), new KeyTally(Sum(ref reader), Sum(ref reader), Sum(ref reader), reader.Number()))
+            {
+                Vacant = new DatabaseSet((ushort)(reader.HasMore ? reader.Number(ushort.MaxValue) : 0)),
+            }),
     ];
 
     private static long Sum(ref WireReader reader) => (long)reader.Number(long.MaxValue);

@@ -1,5 +1,6 @@
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 
 namespace KvStore.Wire.Formats;
@@ -22,9 +23,13 @@ internal static class ListingFormats
                 writer.Number(message.From.Value);
                 writer.Count(message.Max);
                 writer.Budget(message.Budget);
+                WriteType(writer, message.Only);
             },
             static (ref WireReader reader) => new(
-                reader.Epoch(), reader.Partition(), reader.Bucket(), Position(ref reader), reader.Count(WireLimits.MaxPage), reader.Budget())),
+                reader.Epoch(), reader.Partition(), reader.Bucket(), Position(ref reader), reader.Count(WireLimits.MaxPage), reader.Budget())
+            {
+                Only = TypeOrNone(ref reader),
+            }),
         new MessageFormat<ReplicaProtocol.ReplicaListed>(
             29,
             static (writer, message) =>
@@ -46,9 +51,13 @@ internal static class ListingFormats
                 writer.Number(message.From.Value);
                 writer.Count(message.Max);
                 writer.Budget(message.Budget);
+                WriteType(writer, message.Only);
             },
             static (ref WireReader reader) => new(
-                reader.Request(), reader.Bucket(), Position(ref reader), reader.Count(WireLimits.MaxPage), reader.Budget())),
+                reader.Request(), reader.Bucket(), Position(ref reader), reader.Count(WireLimits.MaxPage), reader.Budget())
+            {
+                Only = TypeOrNone(ref reader),
+            }),
         new MessageFormat<ClientProtocol.KeysListed>(
             46,
             static (writer, message) =>
@@ -82,4 +91,13 @@ internal static class ListingFormats
     private static ScanPosition? NextOrNone(ref WireReader reader) => reader.Flag() ? Position(ref reader) : null;
 
     private static ScanPosition Position(ref WireReader reader) => new(reader.Number(ScanPosition.MaxValue));
+
+    private static void WriteType(WireWriter writer, ObjectType? only)
+    {
+        writer.Flag(only.HasValue);
+        if (only is { } type)
+            writer.Byte((byte)type);
+    }
+
+    private static ObjectType? TypeOrNone(ref WireReader reader) => reader.HasMore && reader.Flag() ? reader.Choice<ObjectType>() : null;
 }

@@ -54,10 +54,13 @@ public sealed class RoundTripProperties
     public void No_formula_begins_where_a_spreadsheet_splits_by_another_separator(string text) =>
         Assert.DoesNotContain("=1", Encoding.UTF8.GetString(Written([Of("k", text)], RowFormat.Csv)), StringComparison.Ordinal);
 
-    [Fact]
-    public void The_largest_value_comes_back()
+    [Theory]
+    [InlineData('"')]
+    [InlineData('\u0001')]
+    [InlineData('\u007f')]
+    public void The_largest_value_comes_back(char escaped)
     {
-        var row = Of("k", new string('"', 4 << 20));
+        var row = Of("k", new string(escaped, 8 << 20));
         Assert.All(Enum.GetValues<RowFormat>(), format => Assert.True(Taken(Written([row], format))[0].Value.Span.SequenceEqual(row.Value.Span)));
     }
 

@@ -17,11 +17,15 @@ public sealed class StackExchangeRedisSpec(RespNode node) : IClassFixture<RespNo
     public async Task DisposeAsync() => await _redis.DisposeAsync();
 
     [Fact]
-    public async Task It_finds_a_server_that_takes_writes_and_has_one_database()
+    public async Task It_finds_a_server_that_takes_writes_and_has_sixteen_databases()
     {
         var server = _redis.GetServers().Single();
-        Assert.Equal((ServerType.Standalone, false, 1), (server.ServerType, server.IsReplica, server.DatabaseCount));
-        await Assert.ThrowsAsync<RedisCommandException>(() => _redis.GetDatabase(1).StringSetAsync("key", "of another database"));
+        Assert.Equal((ServerType.Standalone, false, 16), (server.ServerType, server.IsReplica, server.DatabaseCount));
+        await Assert.ThrowsAsync<RedisCommandException>(() => _redis.GetDatabase(16).StringSetAsync("key", "of no database"));
+        var transaction = _redis.GetDatabase(1).CreateTransaction();
+        _ = transaction.ScriptEvaluateAsync("redis.call('set', KEYS[1], 1)", ["apart"]);
+        var counted = transaction.StringIncrementAsync("apart");
+        Assert.Equal((true, 2, false), (await transaction.ExecuteAsync(), await counted, await _redis.GetDatabase(0).KeyExistsAsync("apart")));
         Assert.Empty(await server.SlowlogGetAsync());
     }
 

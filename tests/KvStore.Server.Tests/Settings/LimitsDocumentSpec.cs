@@ -19,6 +19,7 @@ using KvStore.Server.Resp;
 using KvStore.Server.Resp.Commands;
 using KvStore.Server.Resp.Scripts;
 using KvStore.Server.Security;
+using KvStore.Wire;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace KvStore.Server.Tests.Settings;
@@ -35,7 +36,9 @@ public sealed class LimitsDocumentSpec
     public static TheoryData<string> Rows =>
     [
         $"a key | {Number(Key.MaxLength)} bytes",
-        $"a value | {Bytes(Default("limits.value-bytes"))}. Up to {Bytes(LimitSettings.LargestValue)} can be set",
+        $"a value | {Bytes(Default("limits.value-bytes"))}. Up to {Bytes(LimitSettings.LargestString)} can be set",
+        $"a value in a plain write of the .NET client | its `MaxValueBytes`. Nodes take {Bytes(LimitSettings.LargestValue)},",
+        $"siblings from the sides of a split, joined | {Bytes(WireLimits.MaxState)}:",
         $"siblings of a key | {Number(Replica.MaxSiblings)} |",
         $"all siblings of a key together | {Bytes(Replica.MaxObjectBytes)} |",
         $"a key that is restored from a backup | {Number(RestoreBatch.MostValues)} siblings, {Bytes(Private(typeof(RestoreBatch), "MostOfKey"))} together |",

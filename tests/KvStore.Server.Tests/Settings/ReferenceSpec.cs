@@ -89,8 +89,9 @@ public sealed class ReferenceSpec
     [Fact]
     public void A_value_of_the_largest_size_that_may_be_set_has_room_at_every_door()
     {
-        Assert.True(LimitSettings.LargestValue < new RespLimits().MaxArgumentBytes, "a Redis argument is too small");
+        Assert.True(LimitSettings.LargestString < new RespLimits().MaxArgumentBytes, "a Redis argument is too small");
         Assert.True(LimitSettings.LargestValue < new ReplicaOptions().MaxObjectBytes, "a key with its siblings is too small");
+        Assert.True(3 * LimitSettings.LargestString < WireLimits.MaxState, "three sides of a split cannot be joined");
         Assert.True(4 * new ReplicaOptions().MaxObjectBytes < WireLimits.MaxState, "a state on the wire is too small");
         Assert.True(WireLimits.MaxState < new EngineOptions().MaxValueBytes, "a record of the engine is too small");
         Assert.True(WireLimits.MaxState + WireLimits.MaxPart < new LinkOptions().MaxBytes, "a line is too small");
@@ -103,10 +104,10 @@ public sealed class ReferenceSpec
     {
         var config = ConfigurationFactory.ParseString("""
             kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
-            kv-store.limits.value-bytes = 5 MiB
+            kv-store.limits.value-bytes = 9 MiB
             """);
         var refused = Assert.Throws<SettingsException>(() => NodeSettings.Read(config.WithFallback(ConfigurationFiles.Reference)));
-        Assert.Contains("kv-store.limits.value-bytes: 5242880 is out of range. It must be from 1 to 4194304", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("kv-store.limits.value-bytes: 9437184 is out of range. It must be from 1 to 8388608", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -49,6 +49,6 @@ internal static class ClientCommand
     }
 
     private static string Line(RespSession session) => string.Create(CultureInfo.InvariantCulture,
-        $"id={session.Id} addr={session.Peer} name={session.Name} db=0 bucket={session.Bucket} resp={(int)session.Version} "
+        $"id={session.Id} addr={session.Peer} name={session.Name} db={session.Database} bucket={session.Selected} resp={(int)session.Version} "
         + $"lib-name={session.Library} lib-ver={session.LibraryVersion} user={RespDoor.User}\n");
 }

@@ -25,7 +25,7 @@ internal static class ConfigCommand
 
     private static IEnumerable<(string Name, string Value)> Parameters(RespDoor door, RespSession session) =>
     [
-        ("databases", "1"),
+        ("databases", session.DatabasesIn(door.Spaces.Ring).ToString(CultureInfo.InvariantCulture)),
         ("maxclients", door.Connections.Max.ToString(CultureInfo.InvariantCulture)),
         // Nothing is thrown out to make room, and nobody is for being idle.
         ("maxmemory", "0"), ("maxmemory-policy", "noeviction"), ("timeout", "0"),

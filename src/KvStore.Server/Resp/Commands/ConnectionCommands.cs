@@ -1,4 +1,5 @@
 using KvStore.Commands;
+using KvStore.Core.Buckets;
 using KvStore.Server.Keys;
 
 namespace KvStore.Server.Resp.Commands;
@@ -22,7 +23,7 @@ internal static class ConnectionCommands
             CommandFlags.ChangesSession | CommandFlags.BeforeAuthentication, request => Hello(door, request)),
         Plain("AUTH", -2, "Says the password.",
             CommandFlags.ChangesSession | CommandFlags.BeforeAuthentication, request => Authenticate(door, request)),
-        Plain("SELECT", 2, "There is one database, 0; buckets are what divides keys here (KV.USE).", CommandFlags.ChangesSession, Select),
+        Plain("SELECT", 2, "Chooses one of the databases 0 to 15.", CommandFlags.ChangesSession, request => Select(door, request)),
         Plain("RESET", 1, "As if it had just connected.", CommandFlags.ChangesSession | CommandFlags.BeforeAuthentication, request =>
         {
             request.Session.Reset();
@@ -93,11 +94,19 @@ internal static class ConnectionCommands
         return RespReply.Ok;
     }
 
-    private static RespReply Select(RespRequest request)
+    private static RespReply Select(RespDoor door, RespRequest request)
     {
         if (!Words.TryInteger(request.Arguments[0], out var index)) return Arguments.NotAnInteger;
-        request.Session.HasSelected = index == 0 || request.Session.HasSelected == true;
-        return index == 0 ? RespReply.Ok : new RespReply.Error("ERR", "DB index is out of range");
+        var session = request.Session;
+        if (index >= 0 && index < session.DatabasesIn(door.Spaces.Ring))
+        {
+            (session.Database, session.HasSelected) = ((int)index, true);
+            return RespReply.Ok;
+        }
+        session.HasSelected ??= false;
+        return new RespReply.Error("ERR", session.Slots is not null ? "SELECT is not allowed in cluster mode"
+            : index is < 0 or >= Databases.Count ? "DB index is out of range"
+            : "DB index is out of range until all nodes have been updated. The connection stays at database 0. See kv status.");
     }
 
     private static RespReply Use(RespDoor door, RespRequest request)
@@ -108,7 +117,7 @@ internal static class ConnectionCommands
         if (request.Session.Slots is not null && name != request.Bucket)
             return new RespReply.Error("ERR", $"the cluster port has one bucket, '{request.Bucket}'; nothing was changed. Use the Redis port for others.");
         if (!door.Spaces.Bucket(name).TryGet(out _, out var problem)) return Arguments.Error(problem);
-        (request.Session.Bucket, request.Session.HasSelected) = (name, true);
+        (request.Session.Bucket, request.Session.Database, request.Session.HasSelected) = (name, 0, true);
         return RespReply.Ok;
     }
 }

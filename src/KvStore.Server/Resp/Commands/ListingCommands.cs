@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Server.Keys;
 
@@ -22,9 +23,6 @@ internal static class ListingCommands
         $"more than {MaxKeys} keys or {RespLimits.MaxReplyBytes} bytes of them match, and so many are not answered at once; nothing was changed. "
         + "Use SCAN with MATCH.");
 
-    private static readonly RespReply.Error AnotherDatabase = new("ERR",
-        "this connection has selected a database that is not there, and FLUSHDB would empty database 0; nothing was done, SELECT 0 first if that is meant");
-
     public static IEnumerable<RespCommandInfo> All(KeySpaces spaces)
     {
         var listing = new KeyListing(spaces);
@@ -32,8 +30,11 @@ internal static class ListingCommands
         [
             Listing("KEYS", 2, $"The keys that match, in no order; at most {MaxKeys}, beyond it an error. Reads through the whole bucket.",
                 request => Keys(listing, request)),
-            Listing("SCAN", -2, "Some keys, and a cursor for the next. [MATCH pattern] [COUNT n] [TYPE t]", request => Scan(listing, request)),
+            Listing("SCAN", -2, "Some keys, and a cursor for the next. [MATCH pattern] [COUNT n] [TYPE t]", request => Scan(listing, spaces.Ring, request)),
             Listing("DBSIZE", 1, "How many keys the bucket has.", request => Count(listing, request)),
+            Listing("RANDOMKEY", 1, "Some key. Not all are equally likely.", request => RandomKey(listing, request)),
+            new("FLUSHALL", -1, KeyRange.None, CommandFlags.Write | CommandFlags.TouchesAnyKey, Fidelity.Exact, Fidelity.Exact,
+                "As FLUSHDB, for all 16 databases at once. Other buckets keep their keys.", request => Flush(spaces, request)),
             new("FLUSHDB", -1, KeyRange.None, CommandFlags.Write | CommandFlags.TouchesAnyKey, Fidelity.Exact, Fidelity.Exact,
                 "Empties the connection's bucket, at one epoch of the ring. Refused while partitions move.", request => Flush(spaces, request)),
         ];
@@ -64,17 +65,24 @@ internal static class ListingCommands
             ? Arguments.Integer(count)
             : Arguments.Error(problem);
 
-    private static async ValueTask<RespAnswer> Scan(KeyListing listing, RespRequest request)
+    private static async ValueTask<RespAnswer> RandomKey(KeyListing listing, RespRequest request) =>
+        !(await listing.Some(request.Bucket, request.Cancelled, request.Session.Share())).TryGet(out var keys, out var problem) ? Arguments.Error(problem)
+        : keys.Count == 0 ? RespReply.Null
+        : new RespReply.Bulk(keys[Random.Shared.Next(keys.Count)].Memory);
+
+    private static async ValueTask<RespAnswer> Scan(KeyListing listing, Ring ring, RespRequest request)
     {
         if (!ScanOptions.Parse(request.Arguments).TryGet(out var options, out var problem)) return Arguments.Error(problem);
         var found = new List<RespReply>();
         var share = request.Session.Share();
-        var next = listing.Within(share, options.From);
+        // Earlier releases pass over the type, and have only strings.
+        var isNone = options.IsOfOtherType || (options.Only is not (null or ObjectType.Bytes) && ring.Level < RingLevel.Objects);
+        var next = isNone ? null : listing.Within(share, options.From);
         for (var pages = 0; next is { } from && found.Count < options.Count && pages < PagesOfScan; pages++)
         {
-            if (!(await listing.Page(request.Bucket, from, options.Count, request.Cancelled)).TryGet(out var page, out problem))
+            if (!(await listing.Page(request.Bucket, from, options.Count, request.Cancelled, options.Only)).TryGet(out var page, out problem))
                 return Arguments.Error(problem);
-            if (options.IsOfStrings) Add(found, page.Keys, options.Pattern);
+            Add(found, page.Keys, options.Pattern);
             next = listing.Within(share, page.Next);
         }
         return new RespReply.Array([RespReply.OfText((next ?? ScanPosition.Start).ToString()), new RespReply.Array(found)]);
@@ -84,10 +92,15 @@ internal static class ListingCommands
     {
         var arguments = request.Arguments;
         if (arguments.Count > 1 || (arguments.Count == 1 && Arguments.Word(arguments[0]) is not ("SYNC" or "ASYNC"))) return Arguments.Syntax;
-        if (request.Session.HasSelected == false) return AnotherDatabase;
-        return await spaces.Changes.Make(new BucketChange.Empty(request.Bucket), request.Cancelled) is { } problem
-            ? Arguments.Error(problem)
-            : RespReply.Ok;
+        if (request.Session.HasSelected == false)
+        {
+            return new RespReply.Error("ERR", $"this connection has selected a database that is not there, and {request.Name} would empty database 0; "
+                + "nothing was done, SELECT 0 first if that is meant");
+        }
+        var change = request.Name == "FLUSHALL" && request.Session.DatabasesIn(spaces.Ring) > 1
+            ? new BucketChange.Empty(request.Session.Bucket) { WithDatabases = true }
+            : new BucketChange.Empty(request.Bucket);
+        return await spaces.Changes.Make(change, request.Cancelled) is { } problem ? Arguments.Error(problem) : RespReply.Ok;
     }
 
     private static void Add(List<RespReply> found, IReadOnlyList<Key> keys, ReadOnlyMemory<byte>? pattern)
@@ -102,8 +115,9 @@ internal static class ListingCommands
     /// <param name="From">The cursor.</param>
     /// <param name="Count">About how many keys.</param>
     /// <param name="Pattern">Which; null for all.</param>
-    /// <param name="IsOfStrings">Whether strings are wanted: there is nothing else.</param>
-    private readonly record struct ScanOptions(ScanPosition From, int Count, ReadOnlyMemory<byte>? Pattern, bool IsOfStrings)
+    /// <param name="Only">Of which type; null for all.</param>
+    /// <param name="IsOfOtherType">Whether a type is wanted that no key has.</param>
+    private readonly record struct ScanOptions(ScanPosition From, int Count, ReadOnlyMemory<byte>? Pattern, ObjectType? Only, bool IsOfOtherType)
     {
         private const int DefaultCount = 10;
 
@@ -115,7 +129,7 @@ internal static class ListingCommands
             var cursor = arguments[0].Span;
             if (!Utf8Parser.TryParse(cursor, out ulong from, out var used) || used != cursor.Length || from > ScanPosition.MaxValue)
                 return Problem.Wrong("invalid cursor");
-            var options = new ScanOptions(new ScanPosition(from), DefaultCount, Pattern: null, IsOfStrings: true);
+            var options = new ScanOptions(new ScanPosition(from), DefaultCount, Pattern: null, Only: null, IsOfOtherType: false);
             for (var i = 1; i < arguments.Count; i += 2)
             {
                 if (i + 1 == arguments.Count) return Problem.Wrong(Arguments.Syntax.Text);
@@ -131,7 +145,9 @@ internal static class ListingCommands
                         options = options with { Pattern = arguments[i + 1] };
                         break;
                     case "TYPE":
-                        options = options with { IsOfStrings = Arguments.Word(arguments[i + 1]) == "STRING" };
+                        var name = Arguments.Word(arguments[i + 1]).ToLowerInvariant();
+                        var only = Enum.GetValues<ObjectType>().Cast<ObjectType?>().FirstOrDefault(type => type?.Name() == name);
+                        options = options with { Only = only, IsOfOtherType = only is null };
                         break;
                     default:
                         return Problem.Wrong(Arguments.Syntax.Text);

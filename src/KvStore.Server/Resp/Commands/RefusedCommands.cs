@@ -9,14 +9,14 @@ internal static class RefusedCommands
     private const string Types = "there are no streams, bitmaps, geo indexes or HyperLogLogs";
     private const string Blocking = "no command waits for a key; send it without the B and the timeout, and ask again";
     private const string Messages = "this is a store and no message broker";
-    private const string OneByOne = "buckets are emptied one by one; KV.USE takes you to one, and FLUSHDB empties that";
+    private const string Apart = "each database lies on the nodes in its own way, so no key can go to another at one moment; use DUMP and RESTORE";
 
     private static readonly (string Reason, string[] Names)[] Reasons =
     [
         (Types, ["XADD", "XREAD"]),
         (Blocking, ["BLPOP", "BRPOP"]),
         (Messages, ["SUBSCRIBE", "PSUBSCRIBE", "PUBLISH"]),
-        (OneByOne, ["FLUSHALL"]),
+        (Apart, ["MOVE", "SWAPDB"]),
     ];
 
     /// <summary>The rest of each kind in redis-server 7.0, which the list of commands does not show one by one.</summary>

@@ -2,9 +2,11 @@ using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Core.Identity;
+using KvStore.Node;
 using KvStore.Node.Settings;
 using KvStore.Server.Keys;
 using KvStore.Server.Resp;
+using KvStore.Server.Resp.Slots;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 
@@ -15,9 +17,9 @@ public sealed class ConnectingSpec : IDisposable
     private readonly RespSession _session = new(1, "test", needsPassword: false);
 
     [Theory]
-    [InlineData("databases", "databases 1")]
-    [InlineData("DataBases", "databases 1")]
-    [InlineData("data*", "databases 1")]
+    [InlineData("databases", "databases 16")]
+    [InlineData("DataBases", "databases 16")]
+    [InlineData("data*", "databases 16")]
     [InlineData("timeout maxclients", "maxclients 7 timeout 0")]
     [InlineData("slave-read-only", "slave-read-only no")]
     [InlineData("slowlog-log-* latency-*", "slowlog-log-slower-than -1 latency-monitor-threshold 0")]
@@ -31,7 +33,7 @@ public sealed class ConnectingSpec : IDisposable
     [Theory]
     [InlineData("CONFIG SET databases 2", "settings are changed in the node's configuration file, not here; nothing was changed")]
     [InlineData("CONFIG GET", "wrong number of arguments for 'config|get' command")]
-    [InlineData("SELECT 1", "DB index is out of range")]
+    [InlineData("SELECT 16", "DB index is out of range")]
     [InlineData("CLUSTER INFO", "This instance has cluster support disabled")]
     [InlineData("CLUSTER NODES", "This instance has cluster support disabled")]
     [InlineData("READONLY", "This instance has cluster support disabled")]
@@ -39,13 +41,23 @@ public sealed class ConnectingSpec : IDisposable
         Assert.Equal(words, Assert.IsType<RespReply.Error>(await Ask(command)).Text);
 
     [Fact]
-    public async Task Whoever_has_only_selected_a_database_that_is_not_there_empties_none()
+    public async Task The_cluster_port_has_one_database()
     {
-        await Ask("SELECT 1");
-        var refused = Assert.IsType<RespReply.Error>(await Ask("FLUSHDB"));
+        _session.Slots = new SlotClient(new SlotDirectory(NodeId.None, BucketName.Default, () => Door().Spaces.Ring, _ => null, TimeProvider.System));
+        Assert.Equal("SELECT is not allowed in cluster mode", Assert.IsType<RespReply.Error>(await Ask("SELECT 1")).Text);
+        Assert.Equal("1", Text(Assert.IsType<RespReply.Map>(await Ask("CONFIG GET databases")).Entries[0].Value));
+    }
+
+    [Theory]
+    [InlineData("FLUSHDB")]
+    [InlineData("FLUSHALL")]
+    public async Task Whoever_has_only_selected_a_database_that_is_not_there_empties_none(string flush)
+    {
+        await Ask("SELECT 16");
+        var refused = Assert.IsType<RespReply.Error>(await Ask(flush));
         Assert.StartsWith("this connection has selected a database that is not there", refused.Text, StringComparison.Ordinal);
         await Ask("SELECT 0");
-        await Ask("SELECT 1");
+        await Ask("SELECT 16");
         Assert.True(_session.HasSelected);
     }
 
@@ -136,7 +148,7 @@ public sealed class ConnectingSpec : IDisposable
             """);
         var settings = NodeSettings.Read(config.WithFallback(ConfigurationFiles.Reference));
         var spaces = new KeySpaces(
-            new KeyValueGateway(ActorRefs.Nobody, settings), new BucketChanges(ActorRefs.Nobody), () => throw new InvalidOperationException(), _metrics);
+            new KeyValueGateway(ActorRefs.Nobody, settings), new BucketChanges(ActorRefs.Nobody), () => StaticRing.Of(settings), _metrics);
         return new RespDoor(spaces, new RespConnections(max: 7, needsPassword: false), password: "", () => []);
     }
 

@@ -1,0 +1,75 @@
+namespace KvStore.EndToEnd;
+
+/// <summary>Numbered databases and the largest string on three real nodes, as an operator meets them.</summary>
+public sealed class DatabasesSpec : IAsyncLifetime
+{
+    private static readonly string Largest = new('v', 8 << 20);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("kv-databases-").FullName;
+    private NodeGroup _group = null!;
+
+    public async Task InitializeAsync() => _group = await NodeGroup.Up(
+        nodes: 3, TestPorts.OffsetOf(nameof(DatabasesSpec)), "kv-store.cluster.partitions = 64\nkv-store.limits.value-bytes = 8 MiB");
+
+    public async Task DisposeAsync()
+    {
+        await _group.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task They_are_buckets_that_are_listed_saved_emptied_and_restored()
+    {
+        Assert.Equal("+OK", await Ask(1, 3, "SET", "k", "three"));
+        Assert.Equal("1.1", (await _group[1].Door.Get("buckets")).GetProperty("epoch").GetString());
+        Assert.Contains("'db3' is database 3. It has keys", await Kv(1, "bucket", "create", "db3", "--policy", "strong"), StringComparison.Ordinal);
+        await _group[1].Door.Put("buckets/db4?policy=strong");
+        await TakesLargest(database: 3);
+        await TakesLargest(database: 4);
+        Assert.Equal(["db4 tag", "default tag", "db3 tag"], await Buckets());
+
+        var backup = Path.Combine(_folder, "backup");
+        Assert.Matches(@"db3\s+2\s", await Kv(0, "backup", backup));
+        Assert.Contains("3 keys with 3 values from 3 buckets", await Kv(0, "export", Path.Combine(_folder, "all.jsonl")), StringComparison.Ordinal);
+        await Ask(1, 4, "FLUSHDB");
+        Assert.Contains("the cluster has keys, in bucket 'db3'", await Kv(1, "restore", backup), StringComparison.Ordinal);
+
+        await _group[3].Stop();
+        Assert.Equal("+OK", await Ask(1, 0, "FLUSHALL"));
+        await _group.Restart(3);
+        await _group.UntilAcquainted();
+        Assert.Equal(":0", await Ask(3, 3, "DBSIZE"));
+        Assert.Contains("3 restored", await Kv(0, "restore", backup), StringComparison.Ordinal);
+
+        await _group[1].Door.Post("buckets/default/empty?placement=together");
+        Assert.Equal(["db3 tag", "db4 tag", "default together", "kv.restore together"], await Buckets());
+        Assert.Equal("$three", await Ask(2, 3, "GET", "k"));
+        Assert.Equal(":1", await Ask(2, 5, "MSETNX", "a", "1", "b", "2"));
+    }
+
+    private async Task TakesLargest(int database)
+    {
+        Assert.Equal(":1", await Ask(1, database, "INCR", "large"));
+        Assert.Equal("+OK", await Ask(1, database, "SET", "large", Largest));
+        const string refused = "-ERR the value has 8388609 bytes, and the most is 8388608 (kv-store.limits.value-bytes); nothing was changed";
+        Assert.Equal(refused, await Ask(2, database, "SET", "large", Largest + "v"));
+        Assert.Equal(refused, await Ask(2, database, "APPEND", "large", "v"));
+        Assert.True($"${Largest}" == await Ask(3, database, "GET", "large"));
+    }
+
+    private async Task<IEnumerable<string>> Buckets() => (await _group[1].Door.Get("buckets")).GetProperty("buckets").EnumerateArray()
+        .Select(bucket => $"{bucket.GetProperty("name")} {bucket.GetProperty("placement")}");
+
+    private async Task<string> Ask(int node, int database, params string[] command)
+    {
+        using var redis = await RespClient.Connect(_group[node].Ports.Resp);
+        return $"{(await redis.AskAll([["SELECT", $"{database}"], command]))[1]}";
+    }
+
+    private async Task<string> Kv(int exitCode, params string[] arguments)
+    {
+        var ended = await Programs.Kv([.. arguments, "--node", $"127.0.0.1:{_group[1].Ports.Http}"]);
+        Assert.True(ended.ExitCode == exitCode, ended.Output + ended.Errors);
+        return ended.Output + ended.Errors;
+    }
+}
