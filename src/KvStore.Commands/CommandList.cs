@@ -19,7 +19,7 @@ public static class CommandList
         new[]
         {
             KeyCommands.All, StringCommands.All, ExpiryCommands.All, Transaction.All, ScriptCommands.All,
-            HashCommands.All, ListCommands.All, SetCommands.All, SortedSetCommands.All, MemberPages.All,
+            HashCommands.All, ListCommands.All, SetCommands.All, SortedSetCommands.All, MemberPages.All, PartCommands.All, AnyTypeCommands.All,
         }.SelectMany(list => list).ToFrozenDictionary(command => command.Name);
 
     /// <summary>All of them, by name.</summary>

@@ -8,9 +8,9 @@ internal sealed class GeneratedCommands(Random random)
 {
     public static readonly string[] Keys = ["a", "b", "c"];
 
-    /// <summary>The commands that redis-server has too, but for scripts.</summary>
+    /// <summary>The commands that redis-server has too, but for scripts and <see cref="Objects.GeneratedTypeCommands"/>.</summary>
     private static readonly string[] Names =
-        [.. CommandList.All.Where(command => command.Keys != KeyRange.None).Select(command => command.Name)
+        [.. CommandList.All.Where(command => command.Keys != KeyRange.None && command.About is null).Select(command => command.Name)
             .Where(name => !name.StartsWith("KV.", StringComparison.Ordinal))];
 
     private static readonly string[] Numbers =

@@ -23,6 +23,8 @@ internal sealed class RedisServer : IDisposable
             "redis-server", ["--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", folder.FullName])
         {
             RedirectStandardOutput = true,
+            // SORT ALPHA goes by the locale.
+            Environment = { ["LC_ALL"] = "C" },
         })!;
         // It says so when it listens; reading on keeps its output from filling up.
         while (await process.StandardOutput.ReadLineAsync() is { } line && !line.Contains("Ready to accept connections", StringComparison.Ordinal))

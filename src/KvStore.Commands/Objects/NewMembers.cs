@@ -7,7 +7,7 @@ namespace KvStore.Commands.Objects;
 /// <summary>Members that a command gathers in memory: never more than may be written at one moment.</summary>
 internal static class NewMembers
 {
-    private static readonly Answer.Error TooMany = new(
+    public static readonly Answer.Error TooMany = new(
         "ERR", $"the result has more than {CommandLimits.MaxTogether} bytes; nothing was changed. Work on it in parts, with LRANGE, HSCAN, SSCAN or ZSCAN.");
 
     /// <summary>An object of members in any order, each named once.</summary>

@@ -2,17 +2,16 @@ using KvStore.Commands;
 
 namespace KvStore.Server.Resp.Commands;
 
-/// <summary>MEMORY USAGE.</summary>
+/// <summary>MEMORY USAGE. While the ring's level keeps it from travelling, all keys are strings, and it runs here on what a read finds.</summary>
 internal static class MemoryCommand
 {
     public static RespCommandInfo Of(KeyAccess keys) =>
-        new("MEMORY", -2, new KeyRange(2, 2, 1), CommandFlags.ReadOnly, Fidelity.Exact, Fidelity.Exact,
-            "USAGE: how many bytes a key and its value have, in one copy.", request => Execute(keys, request));
+        TypeCommands.Describe(CommandList.Find("MEMORY")!, keys) with { Execute = request => Execute(keys, request) };
 
     private static async ValueTask<RespAnswer> Execute(KeyAccess keys, RespRequest request)
     {
-        if (Arguments.Word(request.Arguments[0]) != "USAGE" || request.Arguments.Count is not (2 or 4))
-            return new RespReply.Error("ERR", "MEMORY USAGE key is what there is of MEMORY; nothing was done, kv stats shows what the node takes");
+        var invocation = new Invocation(request.Name, request.Arguments);
+        if (!CommandList.TryParse(invocation, out var command, out _) || command.Level <= keys.Spaces.Ring.Level) return await keys.Run(request);
         var name = request.Arguments[1];
         if (!keys.Find(request, name).TryGet(out var target, out var problem)) return Arguments.Error(problem);
         if (!(await target.Space.Read(target.Key, request.Cancelled)).TryGet(out var held, out problem)) return Arguments.Error(problem);

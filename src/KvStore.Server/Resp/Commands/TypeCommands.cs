@@ -8,10 +8,11 @@ internal static class TypeCommands
     public static IEnumerable<RespCommandInfo> All(KeyAccess keys) =>
         from command in CommandList.All
         where command is { About: not null, Name: not ("KV.MEMBERS" or "MEMORY") }
-        select Describe(command, command.About!, keys);
+        select Describe(command, keys);
 
-    private static RespCommandInfo Describe(CommandDefinition command, CommandAbout about, KeyAccess keys)
+    public static RespCommandInfo Describe(CommandDefinition command, KeyAccess keys)
     {
+        var about = command.About!;
         var reads = about.Traits.HasFlag(Traits.Reads);
         var flags = (reads ? CommandFlags.ReadOnly : CommandFlags.Write) | (about.Traits.HasFlag(Traits.Fast) ? CommandFlags.Fast : CommandFlags.None);
         var hasSeveral = command.MovableKeys is not null || command.Keys.First != command.Keys.Last;

@@ -1,0 +1,78 @@
+using System.Collections;
+using KvStore.Commands.Objects;
+using KvStore.Core.Objects;
+
+namespace KvStore.Commands.Strings;
+
+/// <summary>LCS. Of several that are equally long it finds the one that redis-server does.</summary>
+internal static class CommonSubsequence
+{
+    private const int MostPairs = 100_000_000, PairsPerStep = 4;
+
+    public static OnObjects Parse(Terms terms) => drafts =>
+    {
+        var (a, b) = (drafts.Find(terms[0]), drafts.Find(terms[1]));
+        if (a.Type != ObjectType.Bytes || b.Type != ObjectType.Bytes) throw new RefusedException("The specified keys must contain string values");
+        var (options, shortest) = (new HashSet<string>(), 0L);
+        for (var i = 2; i < terms.Count; i++)
+        {
+            var word = terms.Option(i);
+            if (word == "MINMATCHLEN") shortest = terms.Integer(++i);
+            else options.Add(word is "LEN" or "IDX" or "WITHMATCHLEN" ? word : throw RefusedException.Syntax());
+        }
+        if (options.IsSupersetOf(["LEN", "IDX"])) throw new RefusedException("If you want both the length and indexes, please just use IDX.");
+        var matches = Find(a.Bytes.Span, b.Bytes.Span, drafts.Work);
+        var length = Answers.Of(matches.Sum(match => match.Length));
+        if (options.Contains("LEN")) return length;
+        if (!options.Contains("IDX"))
+            return new Answer.Bytes(Enumerable.Reverse(matches).SelectMany(match => a.Bytes.Slice(match.InA, match.Length).ToArray()).ToArray());
+        var shown = Answers.List(matches.Where(match => match.Length >= shortest).Select(match => match.Show(options.Contains("WITHMATCHLEN"))));
+        return new Answer.Marked(
+            AnswerMark.Pairs, new Answer.List([new Answer.Bytes("matches"u8.ToArray()), shown, new Answer.Bytes("len"u8.ToArray()), length]));
+    };
+
+    /// <summary>The last one first.</summary>
+    private static List<Match> Find(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b, Work work)
+    {
+        var pairs = (long)a.Length * b.Length;
+        if (pairs == 0) return [];
+        if (pairs > MostPairs)
+            throw new RefusedException($"the two lengths multiplied are {pairs}, and the most for LCS is {MostPairs}; nothing was done. Use shorter strings.");
+        work.Spend(pairs / PairsPerStep);
+        var (skipsA, matches) = (Compare(a, b), new List<Match>());
+        while (!a.IsEmpty && !b.IsEmpty)
+        {
+            var same = 0;
+            while (same < Math.Min(a.Length, b.Length) && a[^(same + 1)] == b[^(same + 1)]) same++;
+            if (same > 0) matches.Add(new Match(a.Length - same, b.Length - same, same));
+            var (ofA, ofB) = same > 0 ? (same, same) : skipsA(a.Length - 1, b.Length - 1) ? (1, 0) : (0, 1);
+            a = a[..^ofA];
+            b = b[..^ofB];
+        }
+        return matches;
+    }
+
+    /// <summary>For two last bytes that differ: whether more is common without that of a than without that of b. One bit for each pair.</summary>
+    private static Func<int, int, bool> Compare(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b)
+    {
+        var (bits, lengths) = (new BitArray(a.Length * b.Length), new ushort[b.Length]);
+        for (var i = 0; i < a.Length; i++)
+        {
+            for (int j = 0, withoutBoth = 0, withoutB = 0; j < b.Length; j++)
+            {
+                int withoutA = lengths[j];
+                if (withoutA > withoutB) bits[i * b.Length + j] = true;
+                withoutB = lengths[j] = (ushort)(a[i] == b[j] ? withoutBoth + 1 : Math.Max(withoutA, withoutB));
+                withoutBoth = withoutA;
+            }
+        }
+        return (i, j) => bits[i * lengths.Length + j];
+    }
+
+    private readonly record struct Match(int InA, int InB, int Length)
+    {
+        public Answer.List Show(bool withLength) => new(withLength ? [From(InA), From(InB), Answers.Of(Length)] : [From(InA), From(InB)]);
+
+        private Answer.List From(int start) => new([Answers.Of(start), Answers.Of(start + Length - 1)]);
+    }
+}

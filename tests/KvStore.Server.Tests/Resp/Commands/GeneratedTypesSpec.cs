@@ -1,0 +1,99 @@
+using KvStore.Commands;
+using KvStore.Commands.Tests.Objects;
+using KvStore.EndToEnd;
+
+namespace KvStore.Server.Tests.Resp.Commands;
+
+/// <summary>The same generated commands on every type to a real redis-server and to a node: alone, in transactions and in scripts.</summary>
+public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
+{
+    private const int CommandsOfSeed = 100;
+
+    private const string Script = "redis.setresp(tonumber(ARGV[1])) return redis.pcall(unpack(ARGV, 2))";
+
+    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 10 : 400;
+
+    [Fact]
+    public void Every_command_on_types_is_generated_unless_its_answer_depends_on_how_a_server_stores() => Assert.Equal(
+        ["DUMP", "KV.MEMBERS", "MEMORY", "OBJECT"],
+        CommandList.All.Where(command => command.About is not null).Select(command => command.Name)
+            .Except(GeneratedTypeCommands.Forms.SelectMany(form => form.Split(' ')[0].Split('|'))));
+
+    [Theory]
+    [InlineData("default", "2", 0)]
+    [InlineData("default", "3", 1000)]
+    [InlineData(RespNode.Strong, "2", 2000)]
+    [InlineData(RespNode.Strong, "3", 3000)]
+    public async Task They_are_answered_as_by_redis_server_and_leave_the_same(string bucket, string protocol, int firstSeed)
+    {
+        using var server = await RedisServer.Start();
+        using RawRedis theirs = new(server.Port), ours = new(node.Port.Port);
+        theirs.Ask("HELLO", protocol);
+        ours.Ask("HELLO", protocol);
+        Assert.Equal("+OK\r\n", ours.Ask("KV.USE", bucket));
+        var differences = Enumerable.Range(firstSeed, Seeds).SelectMany(seed => Differences(seed).Take(1)).Take(10).ToList();
+        Assert.True(differences.Count == 0, string.Join('\n', differences));
+
+        IEnumerable<string> Differences(int seed)
+        {
+            var random = new Random(seed);
+            var generated = new GeneratedTypeCommands(random, $"{seed}", hasOneKey: bucket == RespNode.Strong);
+            return
+                from command in generated.Fill(isLarge: seed % 5 == 0).Concat(Enumerable.Range(0, CommandsOfSeed).Select(_ => generated.Next()))
+                    .Concat(generated.Keys.SelectMany(key => new[] { ReadAll(theirs, key), ["PEXPIRETIME", key] }))
+                let way = random.Next(8)
+                let expected = Ask(theirs, command, way, protocol)
+                let found = Ask(ours, command, way, protocol)
+                where expected != found
+                select $"seed {seed}, way {way}: {string.Join(' ', command)}\n  redis-server: {expected}\n  here:         {found}";
+        }
+    }
+
+    [Fact]
+    public async Task Their_arities_and_keys_are_told_as_by_redis_server()
+    {
+        using var server = await RedisServer.Start();
+        using RawRedis theirs = new(server.Port), ours = new(node.Port.Port);
+        var generated = new GeneratedTypeCommands(new Random(1), "keys");
+        foreach (var command in Enumerable.Range(0, 1500).Select(_ => generated.Next()).Where(command => theirs.Ask(command)[0] != '-'))
+            Assert.Equal(Told(theirs, command), Told(ours, command));
+
+        static string Told(RawRedis redis, string[] command)
+        {
+            var info = ReplyTree.Of(redis.Ask("COMMAND", "INFO", command[0])).Items[0].Items;
+            var access = info[2].Items.Single(flag => flag.Text is "readonly" or "write");
+            return $"{info[0]} {info[1]} {access} {info[3]} {info[4]} {info[5]} {redis.Ask(["COMMAND", "GETKEYS", .. command])}";
+        }
+    }
+
+    private static string[] ReadAll(RawRedis redis, string key) => ReplyTree.Of(redis.Ask("TYPE", key)).Text switch
+    {
+        "hash" => ["HGETALL", key],
+        "list" => ["LRANGE", key, "0", "-1"],
+        "set" => ["SMEMBERS", key],
+        "zset" => ["ZRANGE", key, "0", "-1", "WITHSCORES"],
+        _ => ["GET", key],
+    };
+
+    private static string Ask(RawRedis redis, string[] command, int way, string protocol)
+    {
+        string[] keys = [.. command.Where(word => word.StartsWith('{'))];
+        switch (way)
+        {
+            case 0:
+                var queued = redis.Ask("MULTI") + redis.Ask(command);
+                var done = ReplyTree.Of(redis.Ask("EXEC"));
+                return $"{queued.ReplaceLineEndings(" ")}{done.Items.SingleOrDefault(done).AsPromised(command[0])}";
+            // Lua has no numbers of 64 bits.
+            case 1 when command[0] is not ("HINCRBY" or "INCR"):
+                return Answer(["EVAL", Script, $"{keys.Length}", .. keys, protocol, .. command]);
+            // An LTRIM that removes nothing is a change only in Redis.
+            case 2 when keys.Length > 0 && command[0] != "LTRIM":
+                return $"{redis.Ask(["WATCH", .. keys])}{Answer(command)} {redis.Ask("MULTI")}{redis.Ask("EXEC")}".ReplaceLineEndings(" ");
+            default:
+                return Answer(command);
+        }
+
+        string Answer(string[] sent) => $"{ReplyTree.Of(redis.Ask(sent)).AsPromised(command[0])}";
+    }
+}

@@ -1,0 +1,48 @@
+using System.Globalization;
+
+namespace KvStore.Server.Tests.Resp.Commands;
+
+/// <summary>A reply of either version of RESP, taken apart.</summary>
+/// <param name="Type">Its first byte.</param>
+/// <param name="Text">A string's content; of anything else the rest of its first line.</param>
+/// <param name="Items">What is in it.</param>
+internal sealed record ReplyTree(char Type, string Text, ReplyTree[] Items)
+{
+    public static ReplyTree Of(string reply)
+    {
+        var at = 0;
+        return Next();
+
+        ReplyTree Next()
+        {
+            var (type, line) = (reply[at++], Take(reply.IndexOf("\r\n", at, StringComparison.Ordinal) - at));
+            if (type is not ('$' or '*' or '~' or '%')) return new ReplyTree(type, line, []);
+            var count = int.Parse(line, CultureInfo.InvariantCulture);
+            return count < 0 ? new ReplyTree('_', $"{type}", [])
+                : type == '$' ? new ReplyTree(type, Take(count), [])
+                : new ReplyTree(type, line, [.. Enumerable.Range(0, type == '%' ? 2 * count : count).Select(_ => Next())]);
+        }
+
+        string Take(int length) => reply.Substring((at += length + 2) - length - 2, length);
+    }
+
+    /// <summary>The answer to a command, without what Redis does not promise: some orders, random choices, and the sign of a score of zero.</summary>
+    public ReplyTree AsPromised(string command) => Type == '-' ? this : command switch
+    {
+        "HGETALL" => Sorted(2),
+        "HKEYS" or "HVALS" or "SMEMBERS" or "SINTER" or "SUNION" or "SDIFF" or "SPOP" => Sorted(1),
+        "HSCAN" or "ZSCAN" or "SSCAN" => this with { Items = [Items[0], Items[1].Unsigned().Sorted(command == "SSCAN" ? 1 : 2)] },
+        "HRANDFIELD" or "SRANDMEMBER" or "ZRANDMEMBER" => Shape(),
+        ['Z', ..] => Unsigned(),
+        _ => this,
+    };
+
+    public override string ToString() => Items.Length == 0 ? $"{Type}{Text}" : $"{Type}[{string.Join<ReplyTree>(' ', Items)}]";
+
+    private ReplyTree Sorted(int together) =>
+        this with { Items = [.. Items.Chunk(together).OrderBy(chunk => chunk[0].Text, StringComparer.Ordinal).SelectMany(chunk => chunk)] };
+
+    private ReplyTree Shape() => new(Type, Type is '$' or ',' ? "" : Text, Array.ConvertAll(Items, item => item.Shape()));
+
+    private ReplyTree Unsigned() => new(Type, Text == "-0" ? "0" : Text, Array.ConvertAll(Items, item => item.Unsigned()));
+}
