@@ -9,6 +9,8 @@ using KvStore.Node;
 using KvStore.Node.Settings;
 using KvStore.Server.Http;
 using KvStore.Server.Keys;
+using KvStore.Server.Page;
+using KvStore.Server.Page.Playing;
 using KvStore.Server.Palettes;
 using KvStore.Server.Resp;
 using KvStore.Server.Resp.Slots;
@@ -53,10 +55,12 @@ internal static class NodeHost
     /// <param name="doors">Its doors'.</param>
     /// <param name="tls">Who it is to others; null: nobody is asked.</param>
     /// <param name="startup">What only this start is told.</param>
+    /// <param name="play">Where kv up has its cluster; null for any other node.</param>
     /// <param name="stop">Done when the process is asked to stop.</param>
     /// <param name="created">Called when the actor system has read what it reads of files.</param>
     public static async Task<int> Run(
-        NodeConfiguration configuration, NodeSettings settings, DoorSettings doors, TlsSettings? tls, NodeStartup startup, Task stop, Action created)
+        NodeConfiguration configuration, NodeSettings settings, DoorSettings doors, TlsSettings? tls, NodeStartup startup, PlayFolder? play, Task stop,
+        Action created)
     {
         using var system = NewSystem(configuration, settings.Cluster.Name, ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(ConsoleDoor.WithPassword(configuration.Settings, doors)),
@@ -77,7 +81,11 @@ internal static class NodeHost
         var node = await starting;
         var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
+        using var playground = play is not null && IPAddress.IsLoopback(doors.Http.Endpoint.Address)
+            ? new Playground(node, play, tls is not null, doors.Http.Password)
+            : null;
         await using var app = BuildDoors(node, address, doors, tls);
+        PageEndpoints.Map(app, node, app.Services.GetRequiredService<KeySpaces>(), playground);
         await app.StartAsync();
         Announce(node, address, doors, app.Urls);
         if (doors.Console is not null) ConsoleDoor.Open(system, node, address);

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using KvStore.Core.Identity;
 using KvStore.Node;
 using KvStore.Node.Settings;
+using KvStore.Server.Page.Playing;
 using KvStore.Server.Security;
 using KvStore.Server.Settings;
 using KvStore.Server.Timing;
@@ -40,7 +41,8 @@ public static class Program
             if (arguments.Recover) return await RecoverMode.Run(configuration, node, startup, arguments);
             DoorPorts.EnsureFree(doors);
             if (tls is not null) keys?.Write(tls);
-            return await NodeHost.Run(configuration, node, doors, tls, startup, stop!.Made, created: () => keys?.Dispose());
+            var play = PlayFolder.Of(arguments.ConfigFile, System.Environment.GetEnvironmentVariable(PlayFolder.Variable));
+            return await NodeHost.Run(configuration, node, doors, tls, startup, play, stop!.Made, created: () => keys?.Dispose());
         }
         catch (Exception problem)
         {

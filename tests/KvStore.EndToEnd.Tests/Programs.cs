@@ -44,7 +44,8 @@ internal static class Programs
         Run("redis-cli", ["-h", "127.0.0.1", "-p", $"{port}", .. arguments]);
 
     /// <param name="input">What it reads, in the same encoding as what it prints.</param>
-    public static async Task<Ended> Run(string program, IReadOnlyList<string> arguments, string? input = null, Encoding? encoding = null)
+    public static async Task<Ended> Run(
+        string program, IReadOnlyList<string> arguments, string? input = null, Encoding? encoding = null, TimeSpan? patience = null)
     {
         encoding ??= new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
         using var process = Process.Start(new ProcessStartInfo(program, arguments)
@@ -59,7 +60,7 @@ internal static class Programs
         var errors = process.StandardError.ReadToEndAsync();
         if (input is not null) await process.StandardInput.WriteAsync(input);
         process.StandardInput.Close();
-        using var tooLong = new CancellationTokenSource(Patience);
+        using var tooLong = new CancellationTokenSource(patience ?? Patience);
         try
         {
             await process.WaitForExitAsync(tooLong.Token);
@@ -67,7 +68,7 @@ internal static class Programs
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            throw new TimeoutException($"{program} {string.Join(' ', arguments)} did not end in {Patience.TotalSeconds} s.");
+            throw new TimeoutException($"{program} {string.Join(' ', arguments)} did not end in {(patience ?? Patience).TotalSeconds} s.");
         }
         return new Ended(process.ExitCode, (await output).TrimEnd('\n'), (await errors).TrimEnd('\n'));
     }

@@ -33,6 +33,8 @@ internal sealed class RealCluster : IAsyncDisposable
         return cluster;
     }
 
+    public string Folder => _directory;
+
     public int RespPort(int node) => 6379 + _portOffset + node;
 
     public int HttpPort(int node) => 8079 + _portOffset + node;

@@ -20,7 +20,7 @@ internal static class TestPorts
         nameof(CommandsSpec), nameof(BucketsSpec), nameof(RecoverSpec), nameof(RealClientsSpec), nameof(HostileClientsSpec), nameof(SiblingsSpec),
         nameof(HealingSpec), nameof(OldestNodeSpec), nameof(StrongBucketSpec), nameof(TravellingSpec), nameof(StoppedNodeSpec), nameof(DatabasesSpec),
         nameof(TlsSpec), nameof(GuardedDoorsSpec), nameof(ConsoleSpec), nameof(LateGreetingSpec), nameof(GrowingClusterSpec), nameof(StartingAgainSpec),
-        nameof(StrangeServerSpec), nameof(EarlierProgramsSpec), nameof(TerminalSpec), nameof(HttpValuesSpec), nameof(SilentUnderLoadSpec),
+        nameof(StrangeServerSpec), nameof(EarlierProgramsSpec), nameof(TerminalSpec), nameof(HttpValuesSpec), nameof(SilentUnderLoadSpec), nameof(PageSpec),
         nameof(LocksAndCountersSpec), nameof(BackupSpec), nameof(RestoreSpec), nameof(ExportAndImportSpec), nameof(RollingUpgradeSpec),
     ];
 

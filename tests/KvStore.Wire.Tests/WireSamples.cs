@@ -112,6 +112,10 @@ internal static class WireSamples
         ("cells", new ReplicaProtocol.CellsAre(
             State.With(CellMap.None.Set(ObjectType.Hash, Data, Field)),
             [new CellPiece(new CellRange(ObjectType.Hash, To: Data), 5, null), new CellPiece(new CellRange(ObjectType.Hash, Data), Field.Hash, [Field])])),
+        ("ask-report", new ReportProtocol.AskReport(A)),
+        ("reported-nothing", new ReportProtocol.Reported(null)),
+        ("reported", new ReportProtocol.Reported(new(
+            3, 60_000, Epoch, 1, new(2, [0, 300, 4]), new(5, 6, 1L << 33, 1L << 34, true, 7, 8), new([new(B, 9)], 10, 11, 12), [B], [new(B, 13, 850)]))),
         ("commit-reap", new ReplicaProtocol.CommitReap(Epoch, Partition, [new KeyHash(Key, 1)])),
         ("ask-seen", new ReplicaProtocol.AskSeen(Epoch, Partition)),
         ("seen-is", new ReplicaProtocol.SeenIs(A, Partition, Incarnation.Of(A, 3, 4), VersionVector.Of(new Dot(Incarnation.Of(B, 1, 2), 300)))),

@@ -86,8 +86,7 @@ internal static class MembershipCommands
         }
     }
 
-    /// <summary>Starts a node that asks the given one to be let in, and returns when that has staged it. A start that fails leaves nothing behind.</summary>
-    private static async Task<LocalNode> StartNewcomer(Visit visit, NodeDoor door, JsonElement status)
+    private static Task<LocalNode> StartNewcomer(Visit visit, NodeDoor door, JsonElement status)
     {
         var directory = visit.Cluster.Directory;
         var layout = visit.Cluster.Layout is null ? null : directory.Load();
@@ -96,6 +95,13 @@ internal static class MembershipCommands
                 ExitCode.Usage,
                 "kv starts new nodes only for a cluster that kv up made on this machine; nothing was done. For other clusters, start the node with "
                 + "kv node --config FILE, with the HOST:PORT of a member in kv-store.cluster.seeds. Then go on with kv plan.");
+        return StartNewcomer(directory, layout, door, status, visit.Cancelled);
+    }
+
+    /// <summary>Starts a node that asks the given one to be let in, and returns when that has staged it. A start that fails leaves nothing behind.</summary>
+    public static async Task<LocalNode> StartNewcomer(
+        ClusterDirectory directory, ClusterLayout layout, NodeDoor door, JsonElement status, CancellationToken cancelled)
+    {
         var address = status.GetProperty("address").GetString()!;
         layout = layout.WithNewcomer(address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..], out var newcomer);
         directory.WriteNodeFiles(layout);
@@ -103,7 +109,7 @@ internal static class MembershipCommands
         directory.Save(layout.With(newcomer));
         try
         {
-            await WaitUntilStaged(directory, newcomer, door, visit.Cancelled);
+            await WaitUntilStaged(directory, newcomer, door, cancelled);
             return newcomer;
         }
         catch

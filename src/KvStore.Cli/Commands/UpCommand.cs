@@ -11,6 +11,7 @@ namespace KvStore.Cli.Commands;
 internal static class UpCommand
 {
     public const string Name = "up";
+    public const int MaxNodes = 20;
 
     private const int DefaultNodes = 3;
     private static readonly TimeSpan AcquaintedWithin = TimeSpan.FromSeconds(10);
@@ -20,7 +21,7 @@ internal static class UpCommand
         var nodes = new Option<int?>("--nodes") { Description = "number of nodes of a new cluster (default: 3)" };
         nodes.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<int?>() is < 1 or > 20) result.AddError("--nodes must be 1 to 20.");
+            if (result.GetValueOrDefault<int?>() is < 1 or > MaxNodes) result.AddError($"--nodes must be 1 to {MaxNodes}.");
         });
         var offset = new Option<int>("--port-offset") { Description = "added to every port, for a second cluster on this machine" };
         offset.Validators.Add(result =>
@@ -66,6 +67,7 @@ internal static class UpCommand
         try
         {
             directory.WriteNodeFiles(cluster);
+            if (missing.Count == has) directory.EndSplit();
             foreach (var node in missing)
             {
                 var running = NodeProcess.Start(directory, node, init: !cluster.IsFounded);
@@ -104,7 +106,7 @@ internal static class UpCommand
             signal.Cancel = true;
             stop.Cancel();
         });
-        await StaysUntilCancelled(cluster, stop.Token);
+        await StaysUntilCancelled(directory, cluster, stop.Token);
         // Others may have joined meanwhile.
         DownCommand.StopAll(directory, directory.Load() ?? cluster);
         return ExitCode.Done;
@@ -180,7 +182,7 @@ internal static class UpCommand
         table.Write(Console.Out);
     }
 
-    private static async Task StaysUntilCancelled(ClusterLayout cluster, CancellationToken cancelled)
+    private static async Task StaysUntilCancelled(ClusterDirectory directory, ClusterLayout cluster, CancellationToken cancelled)
     {
         var dead = new HashSet<int>();
         while (!cancelled.IsCancellationRequested)
@@ -188,7 +190,9 @@ internal static class UpCommand
             foreach (var node in cluster.Active.Where(node => !NodeProcess.IsRunning(node) && dead.Add(node.Index)))
                 await Console.Error.WriteLineAsync(
                     $"kv: node {node.Index} has stopped. The reason is in its log: {node.Index}/log. {Installation.Kv} up --detach starts it again.");
-            if (dead.Count == cluster.Active.Count()) throw new CliException(ExitCode.Failed, "all nodes have stopped; the reasons are in their logs.");
+            // Nodes may have been started again meanwhile, in other processes.
+            if (dead.Count == cluster.Active.Count() && !(directory.Load() ?? cluster).Active.Any(NodeProcess.IsRunning))
+                throw new CliException(ExitCode.Failed, "all nodes have stopped; the reasons are in their logs.");
             await Task.WhenAny(Task.Delay(TimeSpan.FromSeconds(1), cancelled));
         }
     }

@@ -19,6 +19,7 @@ internal static class Examples
         ["cancel"] = ["cancel"],
         ["clear"] = ["clear"],
         ["join"] = ["join"],
+        ["play"] = ["play stop 2", "play start 2"],
         ["leave"] = ["leave 2"],
         ["remove"] = ["remove 2"],
         ["replace"] = ["replace 2", "replace 2 --by 80f2"],

@@ -59,6 +59,9 @@ public sealed class ClusterDirectory
         }
     }
 
+    /// <summary>The page's playground keeps its split of the network in this file.</summary>
+    public void EndSplit() => File.Delete(System.IO.Path.Combine(Path, "split.json"));
+
     public string NodeFolder(LocalNode node) => System.IO.Path.Combine(Path, $"{node.Index}");
 
     public string LogFile(LocalNode node) => System.IO.Path.Combine(NodeFolder(node), "log");

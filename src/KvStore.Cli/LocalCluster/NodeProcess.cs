@@ -8,8 +8,7 @@ namespace KvStore.Cli.LocalCluster;
 /// <summary>Starts, watches and stops the process of one local node.</summary>
 internal static partial class NodeProcess
 {
-    public const int SigTerm = 15;
-    private const int SigKill = 9;
+    public const int SigKill = 9, SigTerm = 15, SigCont = 18, SigStop = 19;
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(60);
 
     /// <summary>Those that this command has started: only who started a process hears how it ended.</summary>
@@ -27,7 +26,11 @@ internal static partial class NodeProcess
         [
             "-c", "exec setsid \"$0\" \"$1\" --config \"$2\" $4 >>\"$3\" 2>&1 </dev/null",
             ServerProgram.Host, ServerProgram.Path, directory.ConfigFile(node), directory.LogFile(node), init ? "--init" : "",
-        ]))!;
+        ])
+        {
+            // The playground of the node's page runs this program.
+            Environment = { ["KV_UP_PROGRAM"] = typeof(NodeProcess).Assembly.Location },
+        })!;
         Started[process.Id] = process;
         var stat = ProcessStat.Of(process.Id)
             ?? throw new CliException(ExitCode.Failed, $"node {node.Index} stopped at once. Its log:\n{LogTail(directory, node)}");
@@ -36,6 +39,10 @@ internal static partial class NodeProcess
 
     public static bool IsRunning(LocalNode node) =>
         node.Pid != 0 && ProcessStat.Of(node.Pid) is { IsZombie: false } stat && stat.Started == node.ProcessStarted;
+
+    /// <summary>Whether it runs with the settings in this folder. A copy of a folder names the processes of the original.</summary>
+    public static bool RunsFrom(ClusterDirectory directory, LocalNode node) =>
+        IsRunning(node) && File.ReadAllText($"/proc/{node.Pid}/cmdline").Contains($"\0--config\0{directory.ConfigFile(node)}\0", StringComparison.Ordinal);
 
     /// <summary>Whether a node that this command has started has ended as one that was asked to, or that the ring does without.</summary>
     public static bool HasEndedInOrder(LocalNode node) =>
@@ -59,7 +66,11 @@ internal static partial class NodeProcess
             $"node {node.Index} was not ready in {ReadyWithin.TotalSeconds} s and was stopped. Its log:\n{LogTail(directory, node)}");
     }
 
-    public static void AskToStop(LocalNode node) => Signal(node.Pid, SigTerm);
+    public static void AskToStop(LocalNode node)
+    {
+        Signal(node.Pid, SigTerm);
+        Signal(node.Pid, SigCont); // a frozen node would never hear it
+    }
 
     /// <summary>False when the node had to be killed.</summary>
     public static bool Stop(LocalNode node, TimeSpan patience)

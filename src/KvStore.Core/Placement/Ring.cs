@@ -140,6 +140,9 @@ public sealed class Ring
     /// </summary>
     public Quorum InForce(Quorum quorum) => quorum.Among(Math.Min(_distinctOwners, _distinctNextOwners));
 
+    /// <summary>Who has the copies of a partition when the change under way is over.</summary>
+    public IEnumerable<NodeId> NextPrimaries(PartitionId partition) => NewOrder(partition).Take(Replicas);
+
     /// <summary>The partitions of which the node is a primary, old or new, with <paramref name="n"/> copies.</summary>
     public IEnumerable<PartitionId> PartitionsOf(NodeId node, int n) =>
         Partitions.Where(partition => PreferenceList(partition, n).IsPrimary(node));

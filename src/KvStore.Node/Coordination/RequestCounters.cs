@@ -6,7 +6,7 @@ using KvStore.Core.Registers;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// What one node has coordinated; by kind to the meter "KvStore.Requests". Any thread. Without a listener each costs a comparison.
+/// What one node has coordinated; by kind to the meter "KvStore.Requests". Any thread.
 /// </summary>
 public sealed class RequestCounters
 {
@@ -38,6 +38,9 @@ public sealed class RequestCounters
 
     private long _started;
 
+    /// <summary>Of the whole process, as the meter is.</summary>
+    internal static RequestTimes Times { get; } = new();
+
     /// <summary>Children started.</summary>
     public long Started => Interlocked.Read(ref _started);
 
@@ -47,7 +50,11 @@ public sealed class RequestCounters
         StartedRequests.Add(1, new KeyValuePair<string, object?>("kind", kind));
     }
 
-    internal static void OnRefused(string reason) => RefusedRequests.Add(1, new KeyValuePair<string, object?>("reason", reason));
+    internal static void OnRefused(string reason)
+    {
+        if (reason == "busy") Times.OnFailed();
+        RefusedRequests.Add(1, new KeyValuePair<string, object?>("reason", reason));
+    }
 
     internal static void OnRead(GetOutcome outcome, TimeSpan took)
     {
@@ -97,6 +104,8 @@ public sealed class RequestCounters
 
     private static void OnAnswered(string kind, string outcome, TimeSpan took)
     {
+        Times.OnAnswered(took);
+        if (outcome is not ("done" or "mismatch")) Times.OnFailed();
         if (Duration.Enabled)
             Duration.Record(took.TotalSeconds, new KeyValuePair<string, object?>("kind", kind), new KeyValuePair<string, object?>("outcome", outcome));
     }

@@ -20,6 +20,8 @@ public sealed class LinkRoutes
     private volatile IActorRef? _storage;
     private volatile ReplicaTable? _table;
 
+    public IActorRef? Supervisor { get; init; }
+
     public IActorRef? Replicas
     {
         get => _replicas;
@@ -87,6 +89,7 @@ public sealed class LinkRoutes
         ClientProtocol.IClientRequest => Coordinator,
         GossipProtocol.Gossip => Gossip,
         NodeProtocol.AskHintRoom or NodeProtocol.RangeDirty => Hints,
+        ReportProtocol.AskReport => Supervisor,
         NodeProtocol.AskFounding => Seat,
         NodeProtocol.RingLogSays or NodeProtocol.AskEpoch or ReplicaProtocol.ReplicaFilled or ReplicaProtocol.KeysReaffirmed => Ring,
         _ => null,

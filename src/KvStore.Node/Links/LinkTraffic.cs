@@ -47,6 +47,7 @@ internal static class LinkTraffic
         ClientProtocol.RunCommand command => new ClientProtocol.CommandDone(
             command.Request, wasSent ? CommandResult.Unknown : CommandResult.NotDone, CommandFailure.Unreachable, default),
         ClientProtocol.DoRegister register => new ClientProtocol.RegisterDone(register.Request, Undone(wasSent)),
+        ReportProtocol.AskReport => new ReportProtocol.Reported(null),
         _ => null,
     };
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
@@ -44,6 +45,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
             _table.OnTick(Now, NextRandom(), _effects);
         }));
         Receive<GossipProtocol.Gossip>(m => Do(() => _table.OnMessage(m.From, m.Message, Now, _effects)));
+        Receive<GetHeard>(_ => Sender.Tell(_table.Heartbeats.Select(Heard).ToImmutableArray()));
         Receive<Connected>(m => Do(() => _table.OnConnected(m.Peer, Now, _effects)));
         Receive<ConnectionLost>(m => Do(() => _table.OnConnectionLost(m.Peer, Now, _effects)));
     }
@@ -67,6 +69,9 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+
+    /// <summary>Phi has no upper bound, and far beyond the threshold it says nothing more.</summary>
+    private ReportProtocol.Heard Heard(Heartbeat beat) => new(beat.Node, beat.Count, (long)(100 * Math.Clamp(_table.Phi(beat.Node, Now), 0, 99)));
 
     private void Do(Action step)
     {
@@ -121,6 +126,12 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
 
     /// <summary>From the link to a peer: the connection broke, or none can be made.</summary>
     public sealed record ConnectionLost(NodeId Peer) : ILocalMessage;
+
+    /// <summary>Answered with an array of <see cref="ReportProtocol.Heard"/>.</summary>
+    public sealed class GetHeard : ILocalMessage
+    {
+        public static readonly GetHeard Instance = new();
+    }
 
     private sealed class Beat : ILocalMessage
     {

@@ -15,7 +15,7 @@ public sealed class LinkRoutesSpec(ITestOutputHelper output) : TestKit(TestNodes
     /// </summary>
     private static readonly Type[] WithoutRoute =
     [
-        typeof(ClientProtocol.GetDone), typeof(ClientProtocol.PutDone), typeof(ClientProtocol.Busy),
+        typeof(ClientProtocol.GetDone), typeof(ClientProtocol.PutDone), typeof(ClientProtocol.Busy), typeof(ReportProtocol.Reported),
         typeof(ClientProtocol.BadRequest), typeof(ClientProtocol.RegisterDone), typeof(ClientProtocol.KeysListed),
         typeof(ClientProtocol.ChangeBucket), typeof(ClientProtocol.BucketChanged), typeof(ClientProtocol.GetRing),
         typeof(ClientProtocol.Addressed), typeof(ClientProtocol.OtherCluster), typeof(ReplicaProtocol.ReplicaCounted),
@@ -26,7 +26,7 @@ public sealed class LinkRoutesSpec(ITestOutputHelper output) : TestKit(TestNodes
         typeof(ReplicaProtocol.ReplicaStored), typeof(ReplicaProtocol.ReplicaRead), typeof(ReplicaProtocol.ReplicaRefused),
         typeof(ReplicaProtocol.ReplicaFenced), typeof(ReplicaProtocol.SeenIs), typeof(ReplicaProtocol.OriginsAdopted),
         typeof(ReplicaProtocol.RegisterAnswered), typeof(ReplicaProtocol.ReapAgreed), typeof(ReplicaProtocol.HomeYielded),
-        typeof(ClientProtocol.CommandDone), typeof(ReplicaProtocol.AcceptorsDone),
+        typeof(ClientProtocol.CommandDone), typeof(ReplicaProtocol.AcceptorsDone), typeof(ReplicaProtocol.CellsAre),
     ];
 
     [Fact]
@@ -35,6 +35,7 @@ public sealed class LinkRoutesSpec(ITestOutputHelper output) : TestKit(TestNodes
         var routes = new LinkRoutes
         {
             Replicas = TestActor, Coordinator = TestActor, Gossip = TestActor, Ring = TestActor, Handoff = TestActor, Hints = TestActor, Seat = TestActor,
+            Supervisor = TestActor,
         };
         var messages = typeof(IWireMessage).Assembly.GetTypes().Where(type => typeof(IWireMessage).IsAssignableFrom(type) && type is { IsAbstract: false });
         var unrouted = messages.Where(type => routes.For((IWireMessage)RuntimeHelpers.GetUninitializedObject(type)) is null);

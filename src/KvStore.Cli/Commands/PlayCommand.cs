@@ -1,0 +1,83 @@
+using System.CommandLine;
+using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>
+/// kv play: what the page's playground does to processes. A node runs this command rather than signal anybody itself, so the files and the processes of a
+/// local cluster have one owner.
+/// </summary>
+internal static class PlayCommand
+{
+    private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
+
+    public static Command Create()
+    {
+        var action = new Argument<string>("action")
+        {
+            Description = "stop kills the node, freeze halts its process, start and thaw undo that. join starts a new node that asks this one",
+        };
+        action.AcceptOnlyFromAmong("stop", "start", "freeze", "thaw", "join");
+        var number = new Argument<int>("node") { Description = "its number in kv status" };
+        var data = DataOption.Create();
+        var json = new Option<bool>("--json") { Description = "print the result as a JSON object" };
+        var command = new Command("play", "Stop, start or freeze one node of the cluster on this machine, as the page's playground does.")
+        {
+            action, number, data, json,
+        };
+        command.SetAction(async (parsed, cancelled) =>
+        {
+            var directory = ClusterDirectory.At(parsed.GetValue(data));
+            var cluster = directory.Load() ?? throw new CliException(
+                ExitCode.NothingThere, $"there is no cluster in {directory.Path}; nothing was done. {Installation.Kv} up starts one.");
+            var node = cluster.Active.FirstOrDefault(node => node.Index == parsed.GetValue(number)) ?? throw new CliException(
+                ExitCode.Usage, $"there is no node {parsed.GetValue(number)}; nothing was done. {Installation.Kv} status shows the nodes.");
+            var message = parsed.GetValue(action) switch
+            {
+                "start" => Start(directory, cluster, node),
+                "join" => await Join(directory, cluster, node, cancelled),
+                "freeze" => Signal(directory, node, NodeProcess.SigStop, "is frozen"),
+                "thaw" => Signal(directory, node, NodeProcess.SigCont, "runs again"),
+                _ => Stop(directory, node),
+            };
+            if (parsed.GetValue(json)) Json.Write(new { schema = 1, outcome = "done", message });
+            else Console.WriteLine(message);
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    private static string Start(ClusterDirectory directory, ClusterLayout cluster, LocalNode node)
+    {
+        if (NodeProcess.IsRunning(node))
+            throw new CliException(ExitCode.Failed, $"node {node.Index} runs already; nothing was started. If it is frozen, thaw it.");
+        directory.Save(cluster.With(NodeProcess.Start(directory, node, init: false)));
+        return $"node {node.Index} is starting; its log is {node.Index}/log";
+    }
+
+    private static string Stop(ClusterDirectory directory, LocalNode node)
+    {
+        var message = Signal(directory, node, NodeProcess.SigKill, "was killed; its data stays");
+        SpinWait.SpinUntil(() => !NodeProcess.IsRunning(node), EndsWithin);
+        return message;
+    }
+
+    private static string Signal(ClusterDirectory directory, LocalNode node, int signal, string result)
+    {
+        if (!NodeProcess.RunsFrom(directory, node))
+            throw new CliException(ExitCode.Failed, $"node {node.Index} does not run from {directory.Path}; nothing was done. Start it first.");
+        NodeProcess.Signal(node.Pid, signal);
+        return $"node {node.Index} {result}";
+    }
+
+    private static async Task<string> Join(ClusterDirectory directory, ClusterLayout cluster, LocalNode seed, CancellationToken cancelled)
+    {
+        if (cluster.Nodes.Count(NodeProcess.IsRunning) >= UpCommand.MaxNodes)
+            throw new CliException(ExitCode.Failed, $"{UpCommand.MaxNodes} nodes run already; nothing was started. Let one leave first.");
+        using var door = new NodeDoor($"127.0.0.1:{seed.HttpPort}", directory.KeysOf(cluster));
+        var newcomer = await MembershipCommands.StartNewcomer(directory, cluster, door, await door.Get("/v1/status", cancelled), cancelled);
+        return $"node {newcomer.Index} runs and waits; nothing moves before the plan is committed on node {seed.Index}";
+    }
+}

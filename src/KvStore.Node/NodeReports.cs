@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.Coordination;
+using KvStore.Node.Hints;
+using KvStore.Node.Membership;
+using static KvStore.Wire.ReportProtocol;
+
+namespace KvStore.Node;
+
+/// <summary>Gathers a node's report from its parts. It costs nothing while nobody asks. Any thread.</summary>
+internal static class NodeReports
+{
+    public static async Task<Reported> Gather(NodeContext node, NodeSupervisorActor.Started parts, IActorRef gossip, TimeSpan running)
+    {
+        var patience = node.Settings.Timeouts.Request;
+        var heard = await gossip.Ask<ImmutableArray<Heard>>(GossipActor.GetHeard.Instance, patience);
+        var status = await parts.RingOwner.Ask<RingCommands.RingStatus>(RingCommands.GetStatus.Instance, patience);
+        var hints = await parts.Hints.Ask<HintStatus>(HintActor.GetStatus.Instance, patience);
+        var compared = await parts.AntiEntropy.Ask<AntiEntropyStatus>(AntiEntropyActor.GetStatus.Instance, patience);
+        var ring = node.Ring.Value!;
+        var healing = new HealingFigures(
+            [.. hints.Owners.Select(owner => new HintsFor(owner.Owner, owner.Hints))], hints.Delivered, compared.Done, compared.KeysReceived);
+        return new Reported(new Report(
+            node.Start.Number, (long)running.TotalMilliseconds, ring.Epoch, status.Staged.Length, RequestCounters.Times.Read(), DiskOf(node), healing,
+            [.. ring.Members.Select(member => member.Id).Where(member => !node.IsReachable(member))], heard));
+    }
+
+    private static DiskFigures DiskOf(NodeContext node)
+    {
+        var store = node.Disk.Store.Statistics();
+        var (free, total) = node.Settings.Storage.InMemory ? default : SpaceAt(node.Settings.Storage.Directory);
+        return new DiskFigures(
+            node.Disk.Keys.Sum(), store.Levels.Sum(level => level.Bytes) + store.MemtableBytes, free, total, store.DiskIsFull, store.Damage.Count,
+            node.IncompletePartitions);
+    }
+
+    private static (long Free, long Total) SpaceAt(string directory)
+    {
+        try
+        {
+            var drive = new DriveInfo(directory);
+            return (drive.AvailableFreeSpace, drive.TotalSize);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return default; // the node's files are not this machine's
+        }
+    }
+}

@@ -1,0 +1,66 @@
+// Changes: the question before one, and the sentence after it. One runs at a time, so that a double click does nothing twice.
+
+import { messageOf } from './api.js';
+import { h, redraw } from './dom.js';
+import { button, form, row } from './parts.js';
+
+/** @typedef {Record<string, string>} Values */
+/** @typedef {{ title: string, verb: string, content: Child, isRisky?: boolean }} Question */
+
+/** @type {Question & { answer: (values: Values | null) => void } | null} */
+let question = null;
+/** @type {{ tone: Tone, text: string } | null} */
+let notice = null;
+let isBusy = false;
+
+/** @param {() => Promise<string | undefined>} step Returns what to say; nothing if it was called off. */
+export async function act(step) {
+  if (isBusy) return;
+  isBusy = true;
+  notice = { tone: 'note', text: 'Working…' };
+  try {
+    const text = await step();
+    const said = notice = text ? { tone: 'good', text } : null;
+    setTimeout(() => notice === said && dismiss(), 8000);
+  } catch (problem) {
+    notice = { tone: 'bad', text: messageOf(problem) };
+  }
+  isBusy = false;
+  redraw();
+}
+
+/** Returns what was entered; null if the answer is no. @param {Question} asked @returns {Promise<Values | null>} */
+export function ask(asked) {
+  return new Promise(resolve => {
+    question = { ...asked, answer: values => {
+      // Closing gives the focus back to where it was.
+      document.querySelector('dialog')?.close();
+      question = null;
+      resolve(values);
+    } };
+    redraw();
+  });
+}
+
+function dismiss() {
+  notice = null;
+  redraw();
+}
+
+export function overlays() {
+  const asked = question;
+  return [
+    h('div.notices', { role: 'status', 'aria-label': 'Result' },
+      notice && !asked && h(`div.notice.${notice.tone}`, {}, h('p', {}, notice.text), !isBusy && button('Close', dismiss))),
+    asked && h('dialog', { key: asked.title, 'aria-labelledby': 'question', oncancel: () => asked.answer(null) },
+      form(asked.answer, { class: 'stack' },
+        h('h2', { id: 'question' }, asked.title),
+        asked.content,
+        row(button('Cancel', () => asked.answer(null)), h(asked.isRisky ? 'button.danger' : 'button.primary', {}, asked.verb)))),
+  ];
+}
+
+export function showQuestion() {
+  const dialog = document.querySelector('dialog');
+  if (dialog && !dialog.open) dialog.showModal();
+}

@@ -1,0 +1,42 @@
+// Every request of the page. All go to the node that served it.
+
+/** @typedef {{ body?: BodyInit, headers?: Record<string, string>, seconds?: number, accept?: number[] }} Terms */
+
+const MAX_ADDRESS = 8000;
+
+/** @param {string | number | boolean | Bytes} value */
+const encoded = value => Array.from(value instanceof Uint8Array ? value : new TextEncoder().encode(String(value)),
+  byte => /[\w.-]/.test(String.fromCharCode(byte)) ? String.fromCharCode(byte) : `%${byte.toString(16).padStart(2, '0')}`).join('');
+
+/**
+ * Throws the node's own sentence, unless the request succeeded or its status is in `accept`.
+ * @param {string} method @param {string} path @param {Query} query @param {Terms} terms
+ */
+export async function send(method, path, query = {}, { body, headers, seconds = 20, accept = [] } = {}) {
+  // The origin has no password in it, even if the page's address has: fetch would refuse that.
+  const url = new URL(path, location.origin);
+  url.search = Object.entries(query).flatMap(([name, values]) => [values ?? []].flat().map(value => `${name}=${encoded(value)}`)).join('&');
+  if (url.href.length > MAX_ADDRESS) throw new Error('This is too long to be named in an address. Nothing was changed. Use a Redis client for it.');
+  const answer = await fetch(url, { method, body, headers, cache: 'no-store', signal: AbortSignal.timeout(seconds * 1000) }).catch(() => {
+    throw new Error(`The node did not answer. ${method === 'GET' ? 'Try again.' : 'The change may have been made. Look before you try again.'}`);
+  });
+  if (answer.ok || accept.includes(answer.status)) return answer;
+  const said = await answer.json().catch(() => ({}));
+  throw new Error(said.message ?? `The node answered with status ${answer.status}. Its log may say why.`);
+}
+
+/** @template T @param {string} path @param {Query} [query] @param {Terms} [terms] @returns {Promise<T>} */
+export async function get(path, query, terms) {
+  return (await send('GET', path, query, terms)).json();
+}
+
+/** Returns what the node has to say of the change, often nothing. @param {string} method @param {string} path @param {Query} [query] */
+export async function change(method, path, query) {
+  return String((await (await send(method, path, query, { seconds: 90 })).json()).message ?? '');
+}
+
+/** @param {string} bucket */
+export const bucketPath = bucket => `/v1/buckets/${encodeURIComponent(bucket)}`;
+
+/** @param {unknown} problem */
+export const messageOf = problem => problem instanceof Error ? problem.message : String(problem);

@@ -1,0 +1,122 @@
+// Buckets: listed, created, changed, emptied and dropped, each after its plan.
+
+import { act, ask } from './actions.js';
+import { bucketPath, change, get, messageOf } from './api.js';
+import { h, redraw } from './dom.js';
+import { addressOf } from './keys.js';
+import { button, callout, card, heading, input, quiet, row, select, table } from './parts.js';
+import { count, duration, number, size } from './words.js';
+
+/** @type {Record<string, string>} */
+const POLICIES = {
+  siblings: 'Writes at the same time are all kept, as siblings.',
+  lww: 'Of writes at the same time the last one wins. The others are lost.',
+  strong: 'Each request needs a majority of the copies, and fails without one.',
+};
+
+/** @type {Bucket[]} */
+let all = [];
+let [epoch, problem, loads] = ['', '', 0];
+
+/** @type {View} */
+export const buckets = {
+  title: 'Buckets',
+  enter() {
+    epoch = '';
+  },
+  // Counting asks every partition, so it is not done each second, nor for each step of a move.
+  refresh({ ring }) {
+    const now = ring.changing ? ring.buckets.map(bucket => bucket.name).join() : ring.epoch;
+    if (now !== epoch) load();
+    epoch = now;
+  },
+  render: cluster => [
+    heading('Buckets', 'A bucket is a space of keys with its own policy and numbers: N copies, of which R answer a read and W confirm a write.'),
+    card('All buckets',
+      problem && callout('bad', problem),
+      table('Buckets and their numbers', ['Bucket', 'Policy', '>N', '>R', '>W', '>Time to live', '>Keys', '>Data', '>Change'], all.map(bucket => [
+        h('a', { href: addressOf({ bucket: bucket.name, hex: '' }) }, bucket.name), bucket.policy, bucket.n, bucket.r, bucket.w,
+        duration((bucket.ttl_seconds ?? 0) * 1e6), bucket.keys === null ? '–' : number(bucket.keys), bucket.bytes === null ? '–' : size(bucket.bytes),
+        [offer('Change', bucket, alter, bucket.policy === 'strong'), ' ', offer('Empty', bucket, destroy), ' ',
+          offer('Drop', bucket, destroy, bucket.name === 'default')],
+      ])),
+      row(button('New bucket', () => act(() => create(cluster)), { class: 'primary' }), button('Count again', load), quiet('Keys and data are estimates.'))),
+  ],
+};
+
+/** The list comes at once, and its counts up to two seconds later. */
+async function load() {
+  const mine = ++loads;
+  try {
+    for (const counts of [false, true]) {
+      const answer = /** @type {{ buckets: Bucket[] }} */ (await get('/v1/buckets', { counts }));
+      if (mine !== loads) return;
+      [all, problem] = [answer.buckets, ''];
+      redraw();
+    }
+  } catch (failure) {
+    problem = messageOf(failure);
+  }
+}
+
+/** @param {string} verb @param {Bucket} bucket @param {(bucket: Bucket, verb: string) => Promise<string | undefined>} step */
+const offer = (verb, bucket, step, disabled = false) =>
+  button(verb, () => act(() => step(bucket, verb)), { 'aria-label': `${verb} ${bucket.name}`, disabled });
+
+/** @param {string} name @param {number} value */
+const copies = (name, value, max = 16) => input(name.toUpperCase(), name, { type: 'number', min: 1, max, required: true, value });
+
+/** @param {number} value */
+const lifetime = value => input('Seconds that a key lives (0: for ever)', 'ttl', { type: 'number', min: 0, required: true, value });
+
+/** @param {Cluster} cluster */
+async function create({ ring }) {
+  const majority = Math.floor(ring.replicas / 2) + 1;
+  const typed = await ask({ title: 'New bucket', verb: 'Show the plan', content: [
+    row(input('Name', 'name', { required: true }), select('Policy', 'policy', Object.keys(POLICIES).map(policy => [policy]))),
+    row(copies('n', ring.replicas, ring.replicas), copies('r', majority), copies('w', majority)),
+    lifetime(0),
+  ] });
+  if (!typed) return;
+  const { name, ...terms } = typed;
+  if (ring.buckets.some(bucket => bucket.name === name)) throw new Error(`There is a bucket ${name} already. Nothing was changed. Choose another name.`);
+  return put(name, terms, 'Create', terms.policy === 'strong' && Number(terms.n) !== ring.replicas
+    && callout('warn', `No node can join or leave while a strong bucket has another N than ${ring.replicas}.`));
+}
+
+/** @param {Bucket} bucket */
+async function alter({ name, policy, n, r, w, ttl_seconds }) {
+  const content = [row(copies('r', r, n), copies('w', w, n)), lifetime(ttl_seconds ?? 0)];
+  const typed = await ask({ title: `Change ${name}`, verb: 'Show the plan', content });
+  if (typed) return put(name, { ...typed, policy, n: String(n) }, 'Change');
+}
+
+/** @param {string} name @param {Record<string, string>} terms @param {string} verb @param {Child} [warning] */
+async function put(name, { policy, n, r, w, ttl }, verb, warning) {
+  const isStrong = policy === 'strong';
+  const content = [
+    h('p', {}, h('b', {}, `${verb} the bucket ${name}. `), `Each key has ${count(Number(n), 'copy', 'copies')}. ${POLICIES[policy]} `,
+      !isStrong && `A read waits for ${r}, a write for ${w}.`),
+    !isStrong && Number(r) + Number(w) <= Number(n) && callout('warn', 'R + W is not more than N: a read may miss a confirmed write.'),
+    Number(isStrong ? n : w) === 1 && callout('warn', 'One copy confirms a write. If its disk is lost, the write may be lost too.'),
+    Number(ttl) > 0 && callout('warn', `Keys that are written from now on are deleted after ${count(Number(ttl), 'second')}.`),
+    warning,
+    quiet('No data moves. N and the policy cannot be changed later.'),
+  ];
+  if (!await ask({ title: 'The plan', verb, content })) return;
+  return await change('PUT', bucketPath(name), { policy, n, ttl, ...isStrong ? {} : { r, w } }) || `The bucket ${name} is ready.`;
+}
+
+/** @param {Bucket} bucket @param {string} verb */
+async function destroy({ name, keys }, verb) {
+  const isDrop = verb === 'Drop';
+  const typed = await ask({ title: `${verb} ${name}?`, verb, isRisky: true, content: [
+    h('p', {}, `All its keys are deleted on all nodes. The bucket ${isDrop ? 'goes too' : 'stays'}. `, keys !== null && `The last count was ${number(keys)}.`),
+    callout('bad', 'This cannot be undone. Only a backup brings the keys back.'),
+    input('Type the name of the bucket', 'name', { required: true }),
+  ] });
+  if (!typed) return;
+  if (typed.name !== name) throw new Error(`That is not the name of the bucket. Nothing was changed. Type ${name}.`);
+  const said = await (isDrop ? change('DELETE', bucketPath(name)) : change('POST', `${bucketPath(name)}/empty`));
+  return said || `The bucket ${name} is ${isDrop ? 'gone' : 'empty'}.`;
+}

@@ -1,0 +1,69 @@
+// The cluster as the views need it, made from the node's answer.
+
+import { get } from './api.js';
+import { sum } from './words.js';
+
+const COLOURS = ['#6c9bf5', '#35c4a9', '#f3b54f', '#e986b4', '#a78cf2', '#9bcb5c', '#58c5e8', '#f3906a'];
+
+/** A node keeps its colour when others come and go. @type {Map<string, number>} */
+const seen = new Map();
+
+/** The node whose heartbeats are asked for; empty for the one that serves the page. */
+export const focus = { id: '' };
+
+/** @param {Cluster | null} last @returns {Promise<Cluster>} */
+export async function readCluster(last) {
+  /** @type {Snapshot} */
+  const snapshot = await get('/page/api/cluster', { epoch: last ? `${last.ring.cluster}/${last.ring.epoch}` : '', focus: focus.id }, { seconds: 10 });
+  const ring = /** @type {Ring} */ (snapshot.ring ?? last?.ring);
+  const shares = ring.members.map(() => 0);
+  for (const owners of ring.owners) for (const place of owners) shares[place]++;
+  const hints = snapshot.nodes.flatMap(node => node.report?.healing.hints ?? []);
+  const own = snapshot.playground?.find(node => node.id === snapshot.self);
+  const members = ring.members.map((member, place) => {
+    const play = snapshot.playground?.find(node => node.id === member.id);
+    const label = play ? String(play.number) : member.id.slice(0, 8);
+    if (!seen.has(member.id)) seen.set(member.id, play ? play.number - 1 : seen.size);
+    return {
+      ...member, ...snapshot.nodes[place], place, play, label,
+      name: `node ${label}`,
+      colour: colourOf(seen.get(member.id) ?? 0),
+      state: stateOf(snapshot.nodes[place], play, own),
+      share: shares[place],
+      owed: sum(hints.filter(kept => kept.node === member.id).map(kept => kept.count)),
+    };
+  }).sort((a, b) => a.rack.localeCompare(b.rack) || (a.play?.number ?? Infinity) - (b.play?.number ?? Infinity) || a.place - b.place);
+  const self = members.find(member => member.id === snapshot.self);
+  if (!self) throw new Error('This node has left the ring.');
+  return { self, ring, members, version: snapshot.version, playground: snapshot.playground };
+}
+
+/** @param {Cluster} cluster @param {string} id An id, or its beginning. */
+export const memberOf = (cluster, id) => cluster.members.find(member => member.id.startsWith(id));
+
+/** Also of a node that is no member yet, or no more. @param {Cluster} cluster @param {string} id */
+export const nameOf = (cluster, id) => `node ${cluster.playground?.find(node => node.id.startsWith(id))?.number ?? id.slice(0, 8)}`;
+
+/** How many partitions lack a copy that can be reached, lack a quorum of them, and lack all. @param {Cluster} cluster */
+export function coverage({ ring, members }) {
+  const up = new Set(members.filter(member => member.state === 'up' || member.state === 'not answering').map(member => member.place));
+  const found = { short: 0, few: 0, none: 0 };
+  for (const owners of ring.owners) {
+    const there = owners.filter(place => up.has(place)).length;
+    if (there < owners.length) found.short++;
+    if (there < Math.max(ring.quorum.r, ring.quorum.w)) found.few++;
+    if (there === 0) found.none++;
+  }
+  return found;
+}
+
+/** Steps of the golden angle keep neighbours apart, however many there are. @param {number} index */
+const colourOf = index => COLOURS[index] ?? `oklch(0.75 0.12 ${Math.round(index * 137.5) % 360})`;
+
+/** @param {Contact} contact @param {PlayNode | undefined} play @param {PlayNode | undefined} own @returns {NodeState} */
+function stateOf(contact, play, own) {
+  if (play && play.process !== 'running') return play.process;
+  if (play && play.apart !== own?.apart) return 'split off';
+  if (!contact.reachable) return 'out of reach';
+  return contact.silent ? 'not answering' : 'up';
+}

@@ -1,0 +1,71 @@
+// What has happened since the page was opened. Nodes report sums; rates and events are the differences between two reports.
+
+import { h } from './dom.js';
+import { card, quiet } from './parts.js';
+import { capital, count, sum, timeOfDay } from './words.js';
+
+export const CHART_SECONDS = 120;
+const MAX_EVENTS = 8;
+
+/** For each node, by the second. @type {Map<string, NodeReport['requests']>} */
+const rates = new Map();
+/** @type {{ at: number, tone: Tone, text: string }[]} */
+const events = [];
+/** Of the whole cluster, oldest first. @type {(Traffic & { at: number })[]} */
+export const samples = [];
+
+/** @param {Cluster} before @param {Cluster} now */
+export function record(before, now) {
+  for (const member of now.members) {
+    const was = before.members.find(other => other.id === member.id);
+    const name = capital(member.name);
+    if (!was) note('note', `${name} has entered the ring.`);
+    else if (was.state !== member.state) note(member.state === 'up' ? 'good' : 'warn', `${name} is ${member.state}.`);
+    if (was?.owed === 0 && member.owed > 0) note('note', `Other nodes keep hints for ${member.name}.`);
+    if (was?.report && member.report?.start === was.report.start && !member.silent) compare(member, was.report, member.report);
+    else rates.delete(member.id);
+  }
+  for (const gone of before.members.filter(was => !now.members.some(member => member.id === was.id))) note('note', `${capital(gone.name)} has left the ring.`);
+  if (before.ring.changing && !now.ring.changing) note('good', 'The change of the ring is over.');
+  samples.push({ ...trafficOf(now.members), at: Date.now() });
+  while (samples[0].at < Date.now() - CHART_SECONDS * 1000) samples.shift();
+}
+
+/** @param {Member[]} members @returns {Traffic} */
+export function trafficOf(members) {
+  const known = members.flatMap(member => rates.get(member.id) ?? []);
+  const times = (known[0]?.times ?? []).map((_, step) => sum(known.map(node => node.times[step] ?? 0)));
+  return { rate: sum(times), failed: sum(known.map(node => node.failed)), median: percentile(times, 0.5), slow: percentile(times, 0.99) };
+}
+
+export const eventsCard = () => card('What happened', events.length === 0 ? quiet('Nothing since this page was opened.') :
+  h('ol.events', {}, events.map(event => h(`li.${event.tone}`, {}, h('time', {}, timeOfDay(event.at)), event.text))));
+
+/** @param {Member} member @param {NodeReport} last @param {NodeReport} next */
+function compare(member, last, next) {
+  const seconds = (next.milliseconds - last.milliseconds) / 1000;
+  if (seconds <= 0) return;
+  rates.set(member.id, {
+    failed: (next.requests.failed - last.requests.failed) / seconds,
+    times: next.requests.times.map((answered, step) => (answered - last.requests.times[step]) / seconds),
+  });
+  const [delivered, repaired] = [next.healing.delivered - last.healing.delivered, next.healing.repaired - last.healing.repaired];
+  if (delivered > 0) note('good', `${capital(member.name)} has handed over ${count(delivered, 'hint')}.`);
+  if (repaired > 0) note('good', `${capital(member.name)} has compared its copies and fetched ${count(repaired, 'key')}.`);
+}
+
+/** @param {Tone} tone @param {string} text */
+function note(tone, text) {
+  events.unshift({ at: Date.now(), tone, text });
+  events.splice(MAX_EVENTS);
+}
+
+/** Step i begins at 2^(i/2) microseconds. 0 without requests. @param {number[]} times @param {number} part */
+function percentile(times, part) {
+  let left = part * sum(times);
+  for (const [step, answered] of times.entries()) {
+    if (answered > 0 && left <= answered) return 2 ** ((step + left / answered) / 2);
+    left -= answered;
+  }
+  return 0;
+}

@@ -1,0 +1,138 @@
+// The items of a hash, list, set or sorted set, a page at a time.
+
+import { act, ask } from './actions.js';
+import { bucketPath, send } from './api.js';
+import { h } from './dom.js';
+import { badge, button, input, quiet, row, select, table } from './parts.js';
+import { block, editable, formats, fromBase64, fromText, fromTyped, inline, textField, toBase64, toHex } from './stored.js';
+import { capital, count, instant } from './words.js';
+
+/** @typedef {'field' | 'member' | 'value'} Part */
+/** @typedef {Partial<Record<Part, string | { base64: string }>> & { score?: number | string }} SentItem */
+/** @typedef {{ parts: Bytes[], score?: number | string }} Item */
+
+/** An item is removed by its first part. @type {Record<string, { name: string, route: string, item: string, parts: Part[] }>} */
+export const KINDS = {
+  hash: { name: 'hash', route: 'hashes', item: 'field', parts: ['field', 'value'] },
+  list: { name: 'list', route: 'lists', item: 'element', parts: ['value'] },
+  set: { name: 'set', route: 'sets', item: 'member', parts: ['member'] },
+  zset: { name: 'sorted set', route: 'sorted-sets', item: 'member', parts: ['member'] },
+};
+const PAGE = 20, SHORT = 100;
+
+export class Items {
+  /** @type {{ size: number, expires: string | null, items: Item[], next: string | null }} */
+  #page = { size: 0, expires: null, items: [], next: null };
+  /** Where each page up to this one begins, and after how many items. @type {{ after?: string, skipped: number }[]} */
+  #trail = [{ skipped: 0 }];
+
+  /** @param {KeyName} key @param {string} type @param {() => Promise<unknown>} changed */
+  constructor(key, type, changed) {
+    this.key = key;
+    this.type = type;
+    this.kind = KINDS[type];
+    this.changed = changed;
+  }
+
+  /** Lists go by index, which is also how their elements are written. @returns {Promise<undefined>} */
+  async read(trail = this.#trail) {
+    const [{ after, skipped }, shown] = [trail[trail.length - 1], this.#trail];
+    const page = await (await this.#send('GET', { limit: PAGE, ...this.type === 'list' ? { from: skipped } : { after } })).json();
+    if (shown !== this.#trail) return;
+    if (page.items.length === 0 && trail.length > 1) return this.read(trail.slice(0, 1));
+    const items = /** @type {SentItem[]} */ (page.items).map(item => ({ score: item.score, parts: this.kind.parts.map(part => bytesOf(item[part] ?? '')) }));
+    [this.#page, this.#trail] = [{ ...page, items }, trail];
+  }
+
+  /** @param {Child} more Further buttons. */
+  render(more) {
+    const [{ size, expires, items, next }, { kind, type }, trail] = [this.#page, this, this.#trail];
+    const { skipped } = trail[trail.length - 1];
+    const columns = [...type === 'list' ? ['Index'] : [], ...kind.parts.map(capital), ...type === 'zset' ? ['>Score'] : [], '>Change'];
+    return [
+      row(badge('note', kind.name), quiet(count(size, kind.item), expires && `, expires ${instant(expires)}`)),
+      h('div.items', {}, table('Items', columns, items.map((item, place) => [
+        ...type === 'list' ? [skipped + place] : [],
+        ...item.parts.map(bytes => bytes.length > SHORT ? block(bytes, 'A long text') : inline(bytes)),
+        ...type === 'zset' ? [item.score] : [],
+        [type !== 'set' && button('Edit', () => act(() => this.#edit(item, skipped + place))), ' ', button('Remove', () => act(() => this.#remove(item)))],
+      ]))),
+      (next !== null || trail.length > 1) && row(
+        button('Previous', () => act(() => this.read(trail.slice(0, -1))), { disabled: trail.length === 1 }),
+        button('Next', () => act(() => this.read([...trail, { after: next ?? '', skipped: skipped + items.length }])), { disabled: next === null })),
+      row(button(`Add ${kind.item}`, () => act(() => this.add()), { class: 'primary' }), button('Time to live', () => act(() => this.#expire())), more),
+    ];
+  }
+
+  async add() {
+    const { kind, type } = this;
+    const typed = await ask({ title: `Add to the ${kind.name}`, verb: 'Add', content: [
+      kind.parts.map(part => part === 'value' ? textField('Value', part, '') : input(capital(part), part, { dir: 'auto' })),
+      row(formats('text'), type === 'zset' && scoreField(0), type === 'list' && select('As', 'push', [['last', 'the last'], ['first', 'the first']])),
+      type === 'hash' && quiet('A field of the same name is replaced.'),
+    ] });
+    if (!typed) return;
+    const parts = kind.parts.map(part => fromTyped(typed[part], typed.format));
+    await (type === 'list' ? this.#send('POST', { push: typed.push }, { body: parts[0] }) : this.#put({ parts, score: typed.score }));
+    return this.#done('added');
+  }
+
+  /** @param {Item} item @param {number} index */
+  async #edit({ parts, score }, index) {
+    const value = parts[parts.length - 1];
+    const text = editable(value);
+    const typed = await ask({ title: `Edit the ${this.kind.item}`, verb: 'Save', content: [
+      h('p', {}, this.type === 'list' ? `At index ${index}` : inline(parts[0])),
+      score !== undefined ? scoreField(score) : [textField('Value', 'value', text ?? toHex(value, ' ')), formats(text === null ? 'hex' : 'text')],
+    ] });
+    if (!typed) return;
+    if (this.type === 'list') {
+      const now = new Uint8Array(await (await this.#send('GET', { index })).arrayBuffer());
+      if (toHex(now) !== toHex(value)) throw new Error('Another element is at this index now. Nothing was changed. Look at the list again.');
+      await this.#send('PUT', { index }, { body: fromTyped(typed.value, typed.format) });
+    } else await this.#put(score !== undefined ? { parts, score: typed.score } : { parts: [parts[0], fromTyped(typed.value, typed.format)] });
+    return this.#done('written');
+  }
+
+  /** @param {Item} item */
+  async #remove({ parts: [name] }) {
+    const isList = this.type === 'list';
+    const content = [h('p', {}, inline(name)), isList && quiet('Of equal elements the first one is removed.')];
+    if (!await ask({ title: `Remove this ${this.kind.item}?`, verb: 'Remove', isRisky: true, content })) return;
+    await this.#send('DELETE', { [this.kind.parts[0]]: name, count: isList ? 1 : undefined });
+    return this.#done('removed');
+  }
+
+  async #expire() {
+    const content = input('Seconds until the key is deleted', 'ttl', { type: 'number', min: 1, placeholder: 'never' });
+    const typed = await ask({ title: 'Time to live', verb: 'Save', content });
+    if (!typed) return;
+    await send('PATCH', `${bucketPath(this.key.bucket)}/objects`, { hex: this.key.hex, ttl: typed.ttl || 'none' });
+    await this.changed();
+    return 'The time to live was set.';
+  }
+
+  /** The node judges a score that is no finite number. @param {Item} item */
+  #put({ parts, score }) {
+    const item = Object.fromEntries(this.kind.parts.map((part, place) => [part, { base64: toBase64(parts[place]) }]));
+    const body = JSON.stringify({ items: [{ ...item, score: Number.isFinite(Number(score)) ? Number(score) : score }] });
+    return this.#send('POST', {}, { body, headers: { 'Content-Type': 'application/json' } });
+  }
+
+  /** @param {string} method @param {Query} query @param {import('./api.js').Terms} [terms] */
+  #send(method, query, terms) {
+    return send(method, `${bucketPath(this.key.bucket)}/${this.kind.route}`, { hex: this.key.hex, ...query }, terms);
+  }
+
+  /** @param {string} what */
+  async #done(what) {
+    await this.changed();
+    return `The ${this.kind.item} was ${what}.`;
+  }
+}
+
+/** @param {string | { base64: string }} sent */
+const bytesOf = sent => typeof sent === 'string' ? fromText(sent) : fromBase64(sent.base64);
+
+/** @param {number | string} value */
+const scoreField = value => input('Score', 'score', { required: true, pattern: '\\S+', value });

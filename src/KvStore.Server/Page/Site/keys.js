@@ -1,0 +1,91 @@
+// The browser for buckets and keys, and the life of the key that is open.
+
+import { get, messageOf } from './api.js';
+import { CopyWatch } from './copies.js';
+import { h, redraw } from './dom.js';
+import { button, callout, card, form, heading, input, quiet, select } from './parts.js';
+import { ringPicture } from './ring-picture.js';
+import { fromHex, fromText, inline, toHex } from './stored.js';
+import { ValuePanel } from './value.js';
+import { count, percent } from './words.js';
+
+/** A search that finds little pauses after so many requests, and a list that is full begins anew. */
+const MAX_REQUESTS = 10, ENOUGH = 50, MAX_LISTED = 1000;
+
+/** @typedef {{ bucket: string, match: string, found: Set<string>, next: string | null, searched: number, isRunning: boolean, problem: string }} Search */
+
+/** @param {string} bucket @param {string} match @returns {Search} */
+const newSearch = (bucket, match) => ({ bucket, match, found: new Set(), next: '0', searched: 0, isRunning: false, problem: '' });
+
+let search = newSearch('', '');
+/** @type {ValuePanel | null} */
+let open = null;
+
+/** @type {View} */
+export const keys = {
+  title: 'Keys',
+  enter(cluster, address) {
+    const [bucket, hex] = [address.get('bucket') ?? 'default', address.get('hex') ?? ''];
+    if (bucket !== search.bucket || !hex) find(newSearch(bucket, ''));
+    open = null;
+    if (!/^([0-9a-f]{2})+$/.test(hex)) return;
+    const copies = new CopyWatch({ bucket, hex });
+    open = new ValuePanel(copies, exists => {
+      if (search.bucket === bucket && !(exists && search.match)) search.found[exists ? 'add' : 'delete'](hex);
+      return copies.refresh(cluster, true);
+    });
+  },
+  refresh: cluster => open?.refresh(cluster),
+  render: cluster => [
+    heading('Keys', 'Read and write a key, and see what each of its owners holds.'),
+    h('div.browser', {},
+      finder(cluster),
+      h('div.stack', { key: open ? addressOf(open.key) : '' }, !open ? h('p.card.empty', {}, 'Choose a key from the list, or open one by its name.') : [
+        h('div.life', {}, open.render(), card('Its place on the ring', ringPicture(cluster, { key: open.copies.found }))),
+        open.copies.render(cluster),
+      ])),
+  ],
+};
+
+/** @param {KeyName} key */
+export const addressOf = key => `#keys?${new URLSearchParams({ ...key })}`;
+
+/** @param {Search} mine */
+async function find(mine) {
+  if (mine.isRunning) return;
+  search = Object.assign(mine, { isRunning: true, problem: '' });
+  if (mine.found.size >= MAX_LISTED) mine.found.clear();
+  const wanted = mine.found.size + ENOUGH;
+  const match = !mine.match || /[*?[]/.test(mine.match) ? mine.match : `*${mine.match.replaceAll('\\', '\\\\')}*`;
+  try {
+    for (let asked = 0; mine === search && mine.next !== null && mine.found.size < wanted && asked < MAX_REQUESTS; asked++) {
+      /** @type {{ keys: string[], next: string | null, searched: number }} */
+      const page = await get('/page/api/keys', { bucket: mine.bucket, match, from: mine.next });
+      for (const hex of page.keys) mine.found.add(hex);
+      [mine.next, mine.searched] = [page.next, page.searched];
+      redraw();
+    }
+  } catch (problem) {
+    mine.problem = messageOf(problem);
+  }
+  mine.isRunning = false;
+  redraw();
+}
+
+/** @param {Cluster} cluster */
+function finder(cluster) {
+  const { bucket, found, next } = search;
+  /** @param {Event} event */
+  const onchange = event => location.hash = addressOf({ bucket: /** @type {HTMLSelectElement} */ (event.target).value, hex: '' });
+  return card('Find a key',
+    select('Bucket', 'bucket', [...cluster.ring.buckets.map(known => known.name), ...cluster.ring.databases].map(name => [name]), bucket, { onchange }),
+    form(typed => location.hash = addressOf({ bucket, hex: toHex(fromText(typed.key)) }), {},
+      input('Open or create', 'key', { required: true, placeholder: 'name of a key' }), h('button', {}, 'Open')),
+    form(typed => find(newSearch(bucket, typed.match)), { key: bucket },
+      input('Search', 'match', { placeholder: 'text, or cart:*', value: search.match }), h('button', {}, 'Find')),
+    search.problem && callout('bad', search.problem),
+    h('ul.keys', {}, [...found].sort().map(hex =>
+      h('li', {}, h('a', { href: addressOf({ bucket, hex }), 'aria-current': hex === open?.key.hex && 'true' }, inline(fromHex(hex), 80))))),
+    quiet(next === null ? `${count(found.size, 'key')}. The search is complete.` : `${count(found.size, 'key')}. Searched ${percent(search.searched)}.`),
+    next !== null && button(search.isRunning ? 'Searching…' : 'Find more', () => find(search)));
+}

@@ -1,0 +1,90 @@
+// The frame around the views, and the beat that keeps them true.
+
+import { overlays, showQuestion } from './actions.js';
+import { buckets } from './buckets.js';
+import { readCluster } from './cluster.js';
+import { h, mount, redraw } from './dom.js';
+import { record } from './history.js';
+import { keys } from './keys.js';
+import { operations } from './operations.js';
+import { overview } from './overview.js';
+import { badge, heading, pageOf, row } from './parts.js';
+import { playground } from './playground.js';
+import { problemsOf, verdictOf } from './problems.js';
+import { ring } from './ring.js';
+import { capital, timeOfDay } from './words.js';
+
+const BEAT = 1000;
+const views = new Map(Object.entries({ overview, ring, keys, buckets, operations, playground }));
+
+/** @type {Cluster | null} */
+let cluster = null;
+let view = overview;
+let [heardAt, isLost, isAsking] = [0, false, false];
+
+async function beat() {
+  // A page that nobody sees asks nothing.
+  if (document.hidden) return redraw();
+  if (isAsking) {
+    isLost = true;
+    return redraw();
+  }
+  isAsking = true;
+  const [last, next] = [cluster, await readCluster(cluster).catch(() => null)];
+  [isAsking, isLost] = [false, !next];
+  redraw();
+  if (!next) return;
+  [cluster, heardAt] = [next, Date.now()];
+  if (!last) return enter();
+  record(last, next);
+  view.refresh?.(next);
+}
+
+function enter() {
+  const [name, query] = location.hash.slice(1).split('?');
+  view = views.get(name) ?? overview;
+  if (cluster) {
+    view.enter?.(cluster, new URLSearchParams(query));
+    view.refresh?.(cluster);
+  }
+  redraw();
+}
+
+function render() {
+  /** @type {{ tone: Tone, text: string }} */
+  const verdict = isLost ? { tone: 'bad', text: 'No contact' } : cluster ? verdictOf(problemsOf(cluster)) : { tone: 'note', text: 'Connecting' };
+  // A tab in the background asks nothing, so its verdict would grow old.
+  const title = `${document.hidden ? '' : `${verdict.text} · `}${view.title} · KvStore`;
+  if (document.title !== title) document.title = title;
+  return [
+    h('header', {}, h('div', {},
+      h('a.brand', { href: '#overview' }, h('img', { src: '/page/icon.svg', alt: '' }), 'KvStore'),
+      h('nav', { 'aria-label': 'Views' }, [...views].filter(([, other]) => other !== playground || cluster?.playground).map(([name, other]) =>
+        h('a', { href: `#${name}`, 'aria-current': other === view && 'page' }, other.title))),
+      h('p', { role: 'status', 'aria-label': 'Cluster' }, badge(verdict.tone, verdict.text)))),
+    h('main', {},
+      isLost && cluster && lost(cluster),
+      h('div.stack', { key: view.title, class: isLost && 'stale' }, cluster ? view.render(cluster) : heading('Waiting for the node', 'The page keeps asking.')),
+      overlays()),
+    h('footer', {}, cluster && `As ${cluster.self.name} sees it · cluster ${cluster.ring.cluster.slice(0, 8)} · epoch ${cluster.ring.epoch} · `
+      + `KvStore ${cluster.version}`),
+  ];
+}
+
+/** @param {Cluster} last */
+function lost({ self, members }) {
+  return h('div.callout.bad.lost', { role: 'alert' },
+    h('p', {}, h('b', {}, `${capital(self.name)} does not answer. `), `What you see is from ${timeOfDay(heardAt)}. The page keeps asking.`),
+    row(members.filter(member => member !== self && member.reachable).slice(0, 3).map(pageOf)));
+}
+
+mount(/** @type {Element} */ (document.getElementById('page')), render, showQuestion);
+addEventListener('hashchange', () => {
+  const left = view;
+  enter();
+  // Screen readers and phones are taken to what has been opened.
+  queueMicrotask(() => /** @type {HTMLElement | null} */ (document.querySelector(view === left ? 'h3.key' : 'h1'))?.focus());
+});
+document.addEventListener('visibilitychange', () => isAsking || beat());
+setInterval(beat, BEAT);
+beat();

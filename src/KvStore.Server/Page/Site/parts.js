@@ -1,0 +1,75 @@
+// The pieces that all views are made of.
+
+import { h } from './dom.js';
+
+/** @type {Record<NodeState, Tone>} */
+const TONES = { 'up': 'good', 'not answering': 'warn', 'out of reach': 'bad', 'stopped': 'bad', 'frozen': 'note', 'split off': 'warn' };
+
+/** @param {string} title @param {string} lead */
+export const heading = (title, lead) => h('div.heading', {}, h('h1', { tabindex: -1 }, title), quiet(lead));
+
+/** @param {string} title @param {...Child} content */
+export const card = (title, ...content) => h('section.card', { 'aria-label': title, tabindex: -1 }, h('h2', {}, title), content);
+
+/** @param {...Child} content */
+export const quiet = (...content) => h('p.quiet', {}, content);
+
+/** @param {...Child} content */
+export const row = (...content) => h('div.row', {}, content);
+
+/** @param {Tone} tone @param {string} text */
+export const badge = (tone, text) => h(`span.badge.${tone}`, {}, text);
+
+/** @param {Tone} tone @param {...Child} content */
+export const callout = (tone, ...content) => h(`p.callout.${tone}`, {}, content);
+
+/** @param {Member} member */
+export const nodeName = member => h('span.node', { '--colour': member.colour }, member.name);
+
+/** @param {Member} member */
+export const nodeState = member => badge(TONES[member.state], member.status === 'valid' ? member.state : `${member.state}, ${member.status}`);
+
+/** Its number stands beside it in words. @param {number} part @param {string} [colour] */
+export const bar = (part, colour) => h('span.bar', { '--part': part.toFixed(3), '--colour': colour });
+
+/** @param {string} text @param {Handler} onclick @param {Attributes} [more] */
+export const button = (text, onclick, more) => h('button', { type: 'button', onclick, ...more }, text);
+
+/** @param {string} label @param {Child} control */
+export const field = (label, control) => h('label.field', {}, h('span', {}, label), control);
+
+/** @param {string} label @param {string} name @param {Attributes} [more] */
+export const input = (label, name, more) => field(label, h('input', { name, autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', ...more }));
+
+/** @param {Child} label @param {string} name @param {Attributes} [more] */
+export const checkbox = (label, name, more) => h('label.check', {}, h('input', { type: 'checkbox', name, ...more }), label);
+
+/** @param {string} label @param {string} name @param {string[][]} choices Value and text of each. @param {string} [chosen] @param {Attributes} [more] */
+export const select = (label, name, choices, chosen, more) =>
+  field(label, h('select', { name, ...more }, choices.map(([value, text]) => h('option', { key: value, value, selected: value === chosen }, text ?? value))));
+
+/** @param {[string, Child][]} pairs */
+export const facts = pairs => h('dl.facts', {}, pairs.map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, value))));
+
+/** @param {(values: Record<string, string>) => unknown} submit @param {Attributes} attributes @param {...Child} content */
+export function form(submit, attributes, ...content) {
+  /** @type {Handler} */
+  const onsubmit = event => {
+    event.preventDefault();
+    const data = new FormData(/** @type {HTMLFormElement} */ (event.target), /** @type {SubmitEvent} */ (event).submitter);
+    submit(Object.fromEntries([...data].map(([name, value]) => [name, String(value)])));
+  };
+  return h('form', { class: 'row', ...attributes, onsubmit }, content);
+}
+
+/** @param {string} label @param {string[]} columns One that begins with > is set to the right. @param {Child[][]} rows */
+export function table(label, columns, rows) {
+  const sides = columns.map(column => column.startsWith('>') && 'right');
+  return h('div.scroll', { tabindex: 0, role: 'group', 'aria-label': label }, h('table', {},
+    h('thead', {}, h('tr', {}, columns.map((column, place) => h('th', { scope: 'col', class: sides[place] }, column.replace('>', ''))))),
+    h('tbody', {}, rows.map(([first, ...cells]) =>
+      h('tr', {}, h('th', { scope: 'row' }, first), cells.map((cell, place) => h('td', { class: sides[place + 1] }, cell)))))));
+}
+
+/** @param {Member} member */
+export const pageOf = member => member.http && h('a', { href: `${location.protocol}//${member.http}/page/` }, `Page of ${member.name}`);

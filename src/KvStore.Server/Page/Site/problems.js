@@ -1,0 +1,95 @@
+// Whether all is well: each problem as a sentence, with what to do.
+
+import { coverage } from './cluster.js';
+import { samples } from './history.js';
+import { capital, count, duration, names, number, sum } from './words.js';
+
+/** @type {Tone[]} */
+const WORST_FIRST = ['bad', 'warn', 'note'];
+const SLOW_MICROSECONDS = 500_000;
+
+/** @type {[Tone, (member: Member, cluster: Cluster) => unknown, string, string][]} "is/are" is chosen by the number of nodes. */
+const OF_NODES = [
+  ['warn', node => node.state === 'out of reach', 'is/are out of reach.',
+    'Start the process, or check the network. If a disk is lost, replace the node under Operations.'],
+  ['warn', node => node.state === 'not answering', 'is/are connected, but not answering in time.', 'Check the load of the machine, and the network.'],
+  ['warn', node => node.state === 'stopped', 'is/are stopped.', 'Press Start in the playground, or run kv up --detach.'],
+  ['warn', node => node.state === 'frozen', 'is/are frozen.', 'Press Thaw in the playground.'],
+  ['warn', node => node.state === 'split off', 'is/are on the other side of a split.', 'Heal the split in the playground.'],
+  ['warn', missesOthers, 'cannot reach all nodes that this one reaches.', 'Check the network between them. Ring shows whom each node misses.'],
+  ['bad', node => node.report?.disk.isFull, 'has/have a full disk, and cannot take writes.', 'Free some space there, or add a node.'],
+  ['warn', lacksSpace, 'has/have less than 10 % of the disk free.', 'Free some space there, or add a node.'],
+  ['bad', node => node.report?.disk.damaged, 'has/have found damaged data.', 'Other nodes repair it. Check the disk: it may be failing.'],
+  ['warn', (node, { ring }) => !ring.changing && node.report?.disk.incomplete, 'may lack keys of some partitions.',
+    'Other nodes fill them. Stop no other node until this is over.'],
+  ['note', (node, { ring }) => !ring.changing && node.state === 'up' && node.report && node.report.epoch !== ring.epoch,
+    'has/have reported another epoch of the ring.', 'This passes in seconds. If it stays, check the network.'],
+  ['note', node => node.report?.staged, 'has/have a staged change of the ring.', 'Commit or forget it under Operations, on the page of that node.'],
+];
+
+/** @param {Cluster} cluster @returns {Problem[]} */
+export function problemsOf(cluster) {
+  return [...ofNodes(cluster), ...ofCopies(cluster), ...ofRequests()].sort((a, b) => WORST_FIRST.indexOf(a.tone) - WORST_FIRST.indexOf(b.tone));
+}
+
+/** @param {Problem[]} problems @returns {{ tone: Tone, text: string }} */
+export function verdictOf([worst]) {
+  if (worst?.tone === 'bad') return { tone: 'bad', text: 'Act now' };
+  return worst?.tone === 'warn' ? { tone: 'warn', text: 'Needs attention' } : { tone: 'good', text: 'All is well' };
+}
+
+/** A tenth of a large disk can still be plenty for a node with little data. @param {Member} node */
+function lacksSpace({ report }) {
+  return report && !report.disk.isFull && report.disk.free < Math.min(report.disk.total / 10, Math.max(2 ** 30, report.disk.bytes));
+}
+
+/** @param {Member} node @param {Cluster} cluster */
+function missesOthers(node, { members }) {
+  return node.state === 'up' && node.report?.unreachable.some(id => members.some(other => other.id === id && other.state === 'up'));
+}
+
+/** @param {Cluster} cluster @returns {Generator<Problem>} */
+function* ofNodes(cluster) {
+  for (const [tone, applies, what, advice] of OF_NODES) {
+    const nodes = cluster.members.filter(member => member.status !== 'removing' && applies(member, cluster));
+    if (nodes.length > 0) yield { tone, what: `${capital(names(nodes))} ${what.replace(/^(\w+)\/(\w+)/, nodes.length === 1 ? '$1' : '$2')}`, advice };
+  }
+}
+
+/** @param {Cluster} cluster @returns {Generator<Problem>} */
+function* ofCopies(cluster) {
+  const { ring, members } = cluster;
+  const { short, few, none } = coverage(cluster);
+  const some = (/** @type {number} */ part) => `${number(part)} of ${number(ring.owners.length)} partitions`;
+  if (none > 0) yield { tone: 'bad', what: `No copy of ${some(none)} can be reached.`, advice: 'Their keys cannot be read. Bring the missing nodes back.' };
+  else if (few > 0) {
+    yield { tone: 'bad', what: `Too few copies of ${some(few)} can be reached.`, advice: 'Requests may fail or miss writes. Bring the missing nodes back.' };
+  } else if (short > 0) yield { tone: 'warn', what: `A copy is missing for ${some(short)}.`, advice: 'Reads and writes go on. Stop no other node.' };
+  const thin = ring.buckets.filter(bucket => bucket.n < ring.quorum.n).map(bucket => bucket.name);
+  if (short > 0 && thin.length > 0) {
+    yield { tone: 'warn', what: `Buckets with fewer copies may fail already: ${thin.slice(0, 5).join(', ')}.`, advice: 'Bring the missing nodes back.' };
+  }
+  if (ring.quorum.n < ring.replicas) {
+    yield { tone: 'note', what: `Each key has ${count(ring.quorum.n, 'copy', 'copies')}, not ${ring.replicas}.`, advice: 'Add nodes under Operations.' };
+  }
+  const owed = members.filter(member => member.owed > 0);
+  if (owed.length > 0) {
+    const what = `${count(sum(owed.map(member => member.owed)), 'hint waits', 'hints wait')} for ${names(owed)}.`;
+    yield { tone: 'note', what, advice: 'These are missed writes. They are handed over without your help.' };
+  }
+  if (ring.changing) {
+    const what = `The ring is changing: ${count(ring.moves.length, 'partition')} to go.`;
+    yield { tone: 'note', what, advice: 'Requests go on. Keep all nodes running until it is over.' };
+  }
+}
+
+/** Over some seconds, so that a sentence stays long enough to be read. @returns {Generator<Problem>} */
+function* ofRequests() {
+  const recent = samples.slice(-5);
+  if (sum(recent.map(sample => sample.failed)) > sum(recent.map(sample => sample.rate)) / 100) {
+    yield { tone: 'warn', what: 'More than 1 % of the requests failed in the last seconds.', advice: 'Bring missing nodes back, or send less at a time.' };
+  }
+  if (recent.filter(sample => sample.slow > SLOW_MICROSECONDS).length >= 3) {
+    yield { tone: 'warn', what: `The slowest requests take more than ${duration(SLOW_MICROSECONDS)}.`, advice: 'Check the load and the disks of slow nodes.' };
+  }
+}

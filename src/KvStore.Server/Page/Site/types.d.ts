@@ -1,0 +1,91 @@
+// The types that the modules share. No browser loads this file.
+
+type Bytes = Uint8Array<ArrayBuffer>;
+type Tone = 'good' | 'note' | 'warn' | 'bad';
+type Query = Record<string, string | number | boolean | Bytes | string[] | undefined>;
+
+type Handler = (event: Event) => void;
+type Attributes = Record<string, string | number | boolean | undefined | Handler>;
+interface Sketch { tag: string; attributes: Attributes; children: (Sketch | string)[] }
+type Child = Sketch | string | number | false | null | undefined | Child[];
+
+interface View {
+  title: string;
+  render(cluster: Cluster): Child;
+  /** Called when the address has changed to this view. */
+  enter?(cluster: Cluster, address: URLSearchParams): void;
+  /** Called each second while the view is shown. */
+  refresh?(cluster: Cluster): unknown;
+}
+
+// What the node sends: ClusterView.cs, ReportProtocol.cs and the HTTP API.
+
+interface NodeReport {
+  start: number;
+  milliseconds: number;
+  epoch: string;
+  staged: number;
+  requests: { failed: number; times: number[] };
+  disk: { keys: number; bytes: number; free: number; total: number; isFull: boolean; damaged: number; incomplete: number };
+  healing: { hints: { node: string; count: number }[]; delivered: number; compared: number; repaired: number };
+  unreachable: string[];
+  heartbeats: { node: string; count: number; suspicion: number }[];
+}
+interface RingMember { id: string; address: string; rack: string; status: 'joining' | 'valid' | 'leaving' | 'removing' }
+/** Owners are places in `members`. */
+interface Ring {
+  cluster: string;
+  epoch: string;
+  replicas: number;
+  changing: boolean;
+  quorum: { n: number; r: number; w: number };
+  members: RingMember[];
+  buckets: { name: string; strong: boolean; n: number }[];
+  databases: string[];
+  owners: number[][];
+  moves: { partition: number; begun: boolean; from: number[]; to: number[] }[];
+  moved: number;
+}
+interface Contact { reachable: boolean; silent: boolean; http: string; report: NodeReport | null }
+interface PlayNode { id: string; number: number; process: 'running' | 'frozen' | 'stopped'; apart: boolean }
+interface Snapshot { self: string; version: string; ring: Ring | null; nodes: Contact[]; playground: PlayNode[] | null }
+
+interface Version {
+  dot: string;
+  deleted: boolean;
+  bytes: number;
+  hash?: string;
+  value?: string | null;
+  type?: string | null;
+  cells?: number | null;
+  added?: string | null;
+  written?: string | null;
+  expires?: string | null;
+  ballot?: string;
+}
+interface Copy { node_id: string; role: string; answer: string; clock: string; versions: Version[] }
+interface Copies { partition: number; copies: Copy[] }
+interface Staged { staged: string[]; newcomers: { node_id: string; address: string; replaces: string }[] }
+interface Plan { changes: string[]; at_risk: boolean; warnings: string[]; moves: { from: string[]; to: string[] }[] }
+interface Bucket { name: string; policy: string; n: number; r: number; w: number; ttl_seconds: number | null; keys: number | null; bytes: number | null }
+
+// What the page makes of it.
+
+type NodeState = 'up' | 'not answering' | 'out of reach' | 'stopped' | 'frozen' | 'split off';
+/** Requests a second, and their times in microseconds. */
+interface Traffic { rate: number; failed: number; median: number; slow: number }
+interface Member extends RingMember, Contact {
+  place: number;
+  label: string;
+  name: string;
+  colour: string;
+  state: NodeState;
+  /** Of how many partitions it has a copy. */
+  share: number;
+  /** How many writes the others keep for it. */
+  owed: number;
+  play?: PlayNode;
+}
+interface Cluster { self: Member; version: string; ring: Ring; members: Member[]; playground: PlayNode[] | null }
+interface Problem { tone: Tone; what: string; advice: string }
+interface KeyName { bucket: string; hex: string }

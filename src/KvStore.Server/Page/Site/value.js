@@ -1,0 +1,177 @@
+// Reads and writes the value of one key. A write of a string names what was shown, so it never replaces something that nobody has seen here.
+
+import { act, ask } from './actions.js';
+import { bucketPath, messageOf, send } from './api.js';
+import { h, redraw } from './dom.js';
+import { Items, KINDS } from './items.js';
+import { button, callout, card, form, input, quiet, row } from './parts.js';
+import { block, editable, formats, fromBase64, fromHex, fromText, fromTyped, inline, textField, toHex, toText } from './stored.js';
+import { size } from './words.js';
+
+/** @typedef {{ values: Bytes[], tag: string | null, items?: Items }} Held */
+
+export class ValuePanel {
+  /** @type {Held | null} */
+  #held = null;
+  /** What is being typed, and what it is based on. @type {{ text: string, format: string, ttl?: number, base: Held, isOvertaken?: boolean } | null} */
+  #draft = null;
+  #problem = '';
+  /** Reads run one after the other, so that an old answer never replaces a newer one. @type {Promise<void> | null} */
+  #reading = null;
+  /** The signature of the copies when the last read began. @type {string | null} */
+  #readAt = null;
+
+  /** @param {import('./copies.js').CopyWatch} copies @param {(exists: boolean) => unknown} changed */
+  constructor(copies, changed) {
+    this.copies = copies;
+    this.key = copies.key;
+    this.changed = changed;
+    this.path = `${bucketPath(this.key.bucket)}/keys`;
+  }
+
+  /** The copies come first, because a read repairs them. The value is read only when they have changed. @param {Cluster} cluster */
+  async refresh(cluster) {
+    if (await this.copies.refresh(cluster) && !this.#reading && this.copies.signature !== this.#readAt) await this.read();
+  }
+
+  async read() {
+    while (this.#reading) await this.#reading;
+    await (this.#reading = this.#readNow().finally(() => this.#reading = null));
+  }
+
+  async #readNow() {
+    this.#readAt = this.copies.signature;
+    try {
+      const held = await this.#fetch();
+      if (held.tag !== this.#held?.tag || held.values.length !== this.#held.values.length || held.items !== this.#held.items) this.#held = held;
+      this.#problem = '';
+    } catch (problem) {
+      [this.#held, this.#problem] = [null, messageOf(problem)];
+    }
+    redraw();
+  }
+
+  render() {
+    return card('Value', h('h3.key', { tabindex: -1 }, inline(fromHex(this.key.hex), 4100)), h('div.stack', {}, this.#content()));
+  }
+
+  /** @returns {Promise<Held>} */
+  async #fetch() {
+    const answer = await send('GET', this.path, { hex: this.key.hex }, { accept: [300, 404, 409] });
+    if (answer.status !== 409) return { values: await valuesOf(answer), tag: answer.headers.get('ETag') };
+    /** @type {{ type: string, message: string }} */
+    const { type, message } = await answer.json();
+    if (!KINDS[type]) throw new Error(message);
+    const items = this.#held?.items?.type === type ? this.#held.items : this.#items(type);
+    await items.read();
+    return { values: [], tag: null, items };
+  }
+
+  /** @param {string} type */
+  #items(type) {
+    return new Items(this.key, type, () => this.#afterChange());
+  }
+
+  async #afterChange() {
+    await this.read();
+    await this.changed(Boolean(this.#held?.items ?? this.#held?.values.length));
+  }
+
+  /** @returns {Child} */
+  #content() {
+    const held = this.#held;
+    if (this.#draft) return this.#editor(this.#draft);
+    if (!held) return this.#problem ? [callout('bad', this.#problem), row(button('Try again', () => this.read()))] : quiet('Reading…');
+    const [value] = held.values;
+    if (held.items) return held.items.render(button('Delete', () => this.#delete(held)));
+    if (!value) {
+      return [quiet('This key has no value.'), row(button('New string', () => this.#edit(held, fromText('')), { class: 'primary' }),
+        Object.entries(KINDS).map(([type, kind]) => button(`New ${kind.name}`, () => act(() => this.#items(type).add()))))];
+    }
+    if (held.values.length > 1) return this.#siblings(held);
+    return [
+      block(value, 'The value'),
+      row(button('Edit', () => this.#edit(held, value)), button('Delete', () => this.#delete(held)),
+        h('a', { href: `${this.path}?hex=${this.key.hex}`, download: 'value' }, `Download ${size(value.length)}`)),
+    ];
+  }
+
+  /** @param {Held} held */
+  #siblings(held) {
+    const keep = (/** @type {Bytes} */ value) => act(() => this.#write(held, value, this.#secondsLeft()));
+    return [
+      callout('warn', `This key has ${held.values.length} siblings. None of these writes knew of the others, so all were kept.`),
+      h('ul.abreast', {}, held.values.map((value, place) => h('li.stack.tight', {},
+        block(value, `Sibling ${place + 1}`), row(button(`Keep only sibling ${place + 1}`, () => keep(value)))))),
+      row(button('Merge: keep all lines', () => act(() => this.#write(held, allLines(held.values), this.#secondsLeft())), { class: 'primary' }),
+        button('Merge by hand', () => this.#edit(held, held.values.every(value => toText(value) !== null) ? allLines(held.values) : held.values[0])),
+        button('Delete', () => this.#delete(held))),
+    ];
+  }
+
+  /** @param {Held} base @param {Bytes} value */
+  #edit(base, value) {
+    const text = editable(value);
+    this.#draft = { base, text: text ?? toHex(value, ' '), format: text === null ? 'hex' : 'text', ttl: this.#secondsLeft() };
+    requestAnimationFrame(() => document.querySelector('textarea')?.focus());
+  }
+
+  /** @param {{ text: string, format: string, ttl?: number, base: Held, isOvertaken?: boolean }} draft */
+  #editor({ text, format, ttl, base, isOvertaken }) {
+    return form(typed => act(() => this.#write(base, fromTyped(typed.value, typed.format), Number(typed.ttl) || undefined)),
+      { class: 'stack' },
+      isOvertaken && h('div.stack.tight', {}, callout('warn', base.values.length > 0 ? 'Saving again replaces this newer value:' : 'The value is gone.'),
+        base.values.map(value => block(value, 'The newer value'))),
+      textField('New value', 'value', text),
+      row(formats(format), input('Seconds to live', 'ttl', { type: 'number', min: 1, value: ttl, placeholder: 'as the bucket says' })),
+      row(h('button.primary', {}, 'Save'), button('Cancel', () => this.#draft = null)));
+  }
+
+  /** A write would end the key's time to live, unless it names it again. */
+  #secondsLeft() {
+    const versions = this.copies.found?.copies.flatMap(copy => copy.versions).filter(version => !version.deleted) ?? [];
+    const left = Math.max(...versions.map(version => version.expires ? Date.parse(version.expires) : Infinity)) - Date.now();
+    return left > 0 && left < Infinity ? Math.ceil(left / 1000) : undefined;
+  }
+
+  /** @param {Held} held */
+  #delete(held) {
+    return act(async () => {
+      const content = h('p', {}, inline(fromHex(this.key.hex)), ' is deleted on all nodes. This cannot be undone.');
+      if (!await ask({ title: 'Delete this key?', verb: 'Delete', isRisky: true, content })) return;
+      if (!held.items) return this.#write(held);
+      await send('DELETE', `${bucketPath(this.key.bucket)}/objects`, { hex: this.key.hex });
+      await this.#afterChange();
+      return 'The key was deleted.';
+    });
+  }
+
+  /** @param {Held} base @param {Bytes} [body] None deletes the key. @param {number} [ttl] */
+  async #write(base, body, ttl) {
+    /** @type {Record<string, string>} */
+    const headers = base.values.length > 0 && base.tag ? { 'If-Match': base.tag } : { 'If-None-Match': '*' };
+    const answer = await send(body ? 'PUT' : 'DELETE', this.path, { hex: this.key.hex, ttl }, { body, headers, accept: [412] });
+    await this.#afterChange();
+    if (!answer.ok && this.#draft && this.#held) this.#draft = { ...this.#draft, base: this.#held, isOvertaken: true };
+    if (!answer.ok) throw new Error('Somebody else has written this key meanwhile. Nothing was changed. Look at its new value first.');
+    this.#draft = null;
+    return body ? 'The value was written.' : 'The key was deleted.';
+  }
+}
+
+/** @param {Response} answer To a read. @returns {Promise<Bytes[]>} */
+export async function valuesOf(answer) {
+  if (answer.ok) return [new Uint8Array(await answer.arrayBuffer())];
+  /** @type {{ siblings?: { base64: string }[] }} */
+  const { siblings = [] } = await answer.json();
+  return siblings.map(sibling => fromBase64(sibling.base64));
+}
+
+/** The lines of the first, and then those of the others that are new. @param {Bytes[]} values */
+function allLines(values) {
+  return fromText(values.reduce((/** @type {string[]} */ lines, value) => {
+    const [text, known] = [toText(value), new Set(lines)];
+    if (text === null) throw new Error('A sibling is not text, so it has no lines. Nothing was changed. Keep one, or merge by hand.');
+    return lines.concat(text.split('\n').filter(line => !known.has(line)));
+  }, []).join('\n'));
+}

@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using System.Net;
+using System.Text;
+using Xunit.Abstractions;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>The page in Chromium, and who may use its playground. With KV_REWRITE=1 the first test makes the manual's pictures.</summary>
+public sealed class PageSpec(ITestOutputHelper output)
+{
+    private static readonly string Clients = Path.Combine(Programs.Root, "artifacts", "real-clients");
+    private static readonly int Offset = TestPorts.OffsetOf(nameof(PageSpec));
+
+    [Fact]
+    public async Task Every_view_follows_a_cluster_whose_nodes_die_come_back_and_join()
+    {
+        await using var cluster = await RealCluster.Up(nodes: 3, Offset);
+        var ended = await Programs.Run("node", [Path.Combine(Clients, "page.mjs"), cluster.Folder], patience: TimeSpan.FromMinutes(TestLength.Of(10, 30)));
+        Assert.True(ended.ExitCode == 0, $"{ended.Output}\n{ended.Errors}");
+        output.WriteLine(ended.Output);
+    }
+
+    [Fact]
+    public async Task The_modules_have_the_types_that_they_say()
+    {
+        var site = Path.Combine(Programs.Root, "src", "KvStore.Server", "Page", "Site");
+        var ended = await Programs.Run("node", [Path.Combine(Clients, "node_modules", "typescript", "bin", "tsc"), "-p", site]);
+        Assert.True(ended.ExitCode == 0, $"{ended.Output}\n{ended.Errors}");
+    }
+
+    [Fact]
+    public async Task Only_the_processes_that_kv_up_has_started_are_played_with()
+    {
+        await using var cluster = await RealCluster.Up(nodes: 1, Offset);
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{cluster.HttpPort(1)}/page/") };
+        Assert.Equal(HttpStatusCode.OK, await Ask(http, "POST", "api/playground/heal"));
+        foreach (var own in (string[])["stop?node=1", "freeze?node=1", "split?node=1", "start?node=1"])
+            Assert.Equal(HttpStatusCode.Conflict, await Ask(http, "POST", $"api/playground/{own}"));
+        foreach (var wrong in (string[])["stop", "stop?node=2", "thaw?node=--help", "split?node=x", $"freeze?node={cluster.Pid(1)}"])
+            Assert.Equal(HttpStatusCode.BadRequest, await Ask(http, "POST", $"api/playground/{wrong}"));
+        Assert.Equal(HttpStatusCode.NotFound, await Ask(http, "GET", "api/through/1/v1/status"));
+
+        var copy = Directory.CreateDirectory(Path.Combine(cluster.Folder, "copy")).FullName;
+        File.Copy(Path.Combine(cluster.Folder, "cluster.json"), Path.Combine(copy, "cluster.json"));
+        Assert.Contains("does not run from", (await Programs.Kv("play", "stop", "1", "--data", copy)).Errors, StringComparison.Ordinal);
+        Assert.Equal("node 1 is frozen", (await cluster.Kv("play", "freeze", "1")).Output);
+        Assert.Equal(new Ended(0, "1 nodes stopped", ""), await cluster.Kv("down"));
+
+        // The same files and the same variable, but a start by hand.
+        var config = Path.Combine(cluster.Folder, "1", "node.conf");
+        using var byHand = Process.Start(
+            new ProcessStartInfo("dotnet", [Programs.Server, "--config", config, "--set", "kv-store.doors.http.password=secret"])
+            {
+                Environment = { ["KV_UP_PROGRAM"] = Programs.Cli },
+                RedirectStandardOutput = true,
+            })!;
+        try
+        {
+            await Waiting.Until(async () => (await Programs.Run("curl", ["-s", $"127.0.0.1:{cluster.HttpPort(1)}"])).Output == "ok", "the node is ready");
+            foreach (var path in (string[])["", "main.js", "api/cluster"]) Assert.Equal(HttpStatusCode.Unauthorized, await Ask(http, "GET", path));
+            http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes("default:secret")));
+            Assert.EndsWith("\"playground\":null}", await http.GetStringAsync(new Uri("api/cluster", UriKind.Relative)), StringComparison.Ordinal);
+            Assert.Equal(HttpStatusCode.Forbidden, await Ask(http, "POST", "api/playground/heal"));
+            Assert.Equal(HttpStatusCode.Forbidden, await Ask(http, "GET", "api/through/1/v1/explain?key=a"));
+        }
+        finally
+        {
+            byHand.Kill();
+            await byHand.WaitForExitAsync();
+        }
+    }
+
+    private static async Task<HttpStatusCode> Ask(HttpClient http, string method, string path)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), path);
+        using var answer = await http.SendAsync(request);
+        return answer.StatusCode;
+    }
+}

@@ -1,0 +1,154 @@
+// The page's buckets and its key browser, on a real cluster.
+import assert from 'node:assert/strict';
+import { card, dialog, isAccessible, page, picture, press, sees, step, told, type, view } from './page-browser.mjs';
+
+const MARKUP = '<img src=x onerror="window.ran=1">', SCRIPT = '</pre><script>window.ran=1</script>';
+
+/** What is stored, and how it is shown. @type {[string | Buffer, string][]} */
+const ODD = [
+  [MARKUP, MARKUP], [SCRIPT, SCRIPT], ['שלום مرحبا', 'שלום مرحبا'], ['a\0\x1b[2J\rb\u202etxt.exe', 'a‹00›‹1B›[2J‹0D›b‹U+202E›txt.exe'],
+  ['../?#%', '../?#%'],
+];
+
+/** @param {string} key */
+async function open(key) {
+  await type('Open or create', key);
+  await page.keyboard.press('Enter');
+  await sees(key, page.locator('h3.key'));
+}
+
+/** Presses the first such button, and answers its question. @param {string} name @param {Record<string, string>} typed @param {string} verb */
+async function change(name, typed, verb) {
+  await page.getByRole('button', { name, exact: true }).first().click();
+  for (const [label, text] of Object.entries(typed)) await dialog.getByLabel(label).fill(text);
+  await press(verb, dialog);
+  await told(/^The [a-z ]+ was (added|written|removed|deleted|set)\.$/);
+}
+
+/** @param {string} site */
+export async function storedValues(site) {
+  /** @param {string | Buffer} key */
+  const url = (key, bucket = 'default') => `${site}/v1/buckets/${bucket}/keys?hex=${Buffer.from(key).toString('hex')}`;
+  /** @param {string | Buffer} key @param {string | Buffer} body */
+  const put = async (key, body, more = '') => assert.equal((await fetch(url(key) + more, { method: 'PUT', body })).status, 204);
+  const value = page.getByRole('group', { name: 'The value' });
+
+  await step('markup, control characters, right-to-left text and a megabyte are shown as text', async () => {
+    const large = MARKUP.repeat(40_000).slice(0, 1 << 20);
+    for (const [text] of ODD) await put(text, text);
+    await put('k'.repeat(2048), large);
+    await view('Keys');
+    for (const [, shown] of ODD) {
+      await page.getByRole('link', { name: shown, exact: true }).click();
+      await sees(shown, page.locator('h3.key'));
+      assert.equal(await value.textContent(), shown);
+      assert.equal(await page.locator('main img, main script').count(), 0);
+    }
+    await page.getByRole('link', { name: 'kkkk' }).click();
+    await press('Show all 1 MiB');
+    assert.ok(await value.textContent() === large);
+    assert.deepEqual(await page.evaluate(() => ['ran' in window, document.documentElement.scrollWidth - innerWidth]), [false, 0]);
+  });
+
+  await step('an edit keeps bytes and the time to live, and replaces nothing unseen', async () => {
+    const bytes = Buffer.from([0xff, 0, 13, 10]);
+    await put('bytes', bytes, '&ttl=5000');
+    await open('bytes');
+    await press('Edit');
+    await press('Save');
+    await told(/was written/);
+    assert.deepEqual(Buffer.from(await (await fetch(url('bytes'))).arrayBuffer()), bytes);
+    assert.doesNotMatch(await (await fetch(`${site}/v1/explain?key=bytes`)).text(), /"expires":null/);
+    await press('Edit');
+    await put('bytes', 'theirs');
+    await press('Save');
+    await told(/Somebody else has written/);
+    await sees('Saving again replaces this newer value');
+    await press('Cancel');
+    await sees('theirs', value);
+    await press('Delete');
+    await press('Delete', dialog);
+    await told(/was deleted/);
+    assert.equal((await fetch(url('bytes'))).status, 404);
+  });
+
+  await step('hashes, lists, sets and sorted sets are read and written', async () => {
+    /** @param {string} key */
+    const items = async key => (await (await fetch(`${site}/v1/objects/${key}`)).json()).items;
+    /** @param {string} path @param {object[]} items */
+    const add = async (path, items) =>
+      assert.ok((await fetch(`${site}/v1/${path}`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ items }) })).ok);
+    await open('profile');
+    await change('New hash', { Field: MARKUP, Value: 'old' }, 'Add');
+    await change('Edit', { Value: SCRIPT }, 'Save');
+    await page.getByRole('row', { name: `${MARKUP} ${SCRIPT}` }).waitFor();
+    assert.deepEqual(await items('profile'), [{ field: MARKUP, value: SCRIPT }]);
+    await change('Delete', {}, 'Delete');
+    await sees('This key has no value');
+
+    await add('lists/jobs', Array.from({ length: 22 }, (_, index) => ({ value: `job ${index}` })));
+    await open('jobs');
+    await press('Next');
+    await sees('job 20');
+    await change('Remove', {}, 'Remove');
+    await change('Edit', { Value: 'edited' }, 'Save');
+    await change('Add element', { Value: 'last' }, 'Add');
+    assert.deepEqual((await items('jobs')).slice(19), ['job 19', 'edited', 'last'].map(value => ({ value })));
+
+    await add('sets/tags', [{ member: { base64: 'ACv/' } }, { member: 'red' }]);
+    await open('tags');
+    await change('Remove', {}, 'Remove');
+    assert.deepEqual(await items('tags'), [{ member: 'red' }]);
+
+    await open('scores');
+    await change('New sorted set', { Member: 'ada', Score: '-inf' }, 'Add');
+    await change('Edit', { Score: '18.5' }, 'Save');
+    assert.deepEqual(await items('scores'), [{ member: 'ada', score: 18.5 }]);
+    await change('Time to live', { Seconds: '5000' }, 'Save');
+    await add('sorted-sets/scores', [{ member: 'grace', score: 42 }, { member: 'alan', score: 7 }]);
+    await sees('3 members, expires');
+    await isAccessible();
+    await picture('items');
+    await type('Search', 'user:a');
+    await press('Find');
+    await sees(/^2 keys. The search is complete/);
+    await fetch(url('elsewhere', 'db3'), { method: 'PUT', body: 'x' });
+    await page.getByRole('combobox', { name: 'Bucket' }).selectOption('db3');
+    await sees('elsewhere');
+  });
+
+  await step('buckets are created, written to, changed and dropped', async () => {
+    await view('Buckets');
+    await press('New bucket');
+    await type('Name', 'locks');
+    await page.getByLabel('Policy').selectOption('strong');
+    await press('Show the plan');
+    await sees('needs a majority', dialog);
+    await press('Create');
+    await told(/is ready|is done/);
+    await isAccessible();
+    await page.getByRole('link', { name: 'locks' }).click();
+    await open('door');
+    await press('New string');
+    await type('New value', 'mine');
+    await press('Save');
+    await told(/was written/);
+    await sees(/version \d+, ballot/, card('Copies'));
+    assert.equal(await (await fetch(url('door', 'locks'))).text(), 'mine');
+    await open('keyring');
+    await change('New set', { Member: 'brass' }, 'Add');
+    await sees(/^set, /, card('Copies'));
+    await view('Buckets');
+    await press('Change default');
+    await page.getByLabel('Seconds that a key lives').fill('3600');
+    await press('Show the plan');
+    await press('Change', dialog);
+    await told(/is ready|is done/);
+    await page.getByRole('row', { name: /^default.*60 min/ }).waitFor();
+    await press('Drop locks');
+    await type('Type the name of the bucket', 'locks');
+    await press('Drop', dialog);
+    await told(/is gone|is done/);
+    assert.equal((await fetch(url('door', 'locks'))).status, 400);
+  });
+}

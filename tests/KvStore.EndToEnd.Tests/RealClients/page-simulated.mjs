@@ -1,0 +1,107 @@
+// The page with answers that are made up: a cluster too large to start here, and troubles that are hard to cause.
+import assert from 'node:assert/strict';
+import { card, context, dialog, isLong, page, picture, press, sees, step, told, view } from './page-browser.mjs';
+
+const NODES = 100, PARTITIONS = 4096;
+let isChanging = true;
+const ids = Array.from({ length: NODES }, (_, place) => ((place + 1) * 0x28f_5c27).toString(16).padStart(8, '0').repeat(4));
+const owners = Array.from({ length: PARTITIONS }, (_, partition) => [0, 1, 2].map(copy => (partition + copy) % NODES));
+
+/** The hardest case: every answer has a new ring. @param {number} beat @param {string} focus @returns {Snapshot} */
+const snapshot = (beat, focus) => ({
+  self: ids[0], version: '0.0.0', playground: null,
+  ring: {
+    cluster: ids[7], epoch: `1.${beat}`, replicas: 3, changing: isChanging, quorum: { n: 3, r: 2, w: 2 }, buckets: [], databases: [], owners, moved: 37,
+    members: ids.map((id, place) => ({ id, address: `192.0.2.${place + 1}:4053`, rack: `rack ${place % 5 + 1}`, status: 'valid' })),
+    moves: [11, 727, 1443, 2160, 2872].map(partition => ({ partition, begun: true, from: owners[partition], to: [...owners[partition].slice(1), 2] })),
+  },
+  nodes: ids.map(id => ({ reachable: true, silent: false, http: '', report: {
+    start: 1, milliseconds: 1000 * beat, epoch: `1.${beat}`, staged: 0, unreachable: [],
+    requests: { failed: 0, times: Array.from({ length: 48 }, (_, step) => step === 20 ? 50 * beat : 0) },
+    disk: { keys: 1e6, bytes: 1e9, free: 5e10, total: 1e11, isFull: false, damaged: 0, incomplete: 0 },
+    healing: { hints: [], delivered: 0, compared: 0, repaired: 0 },
+    heartbeats: id === focus ? ids.map(node => ({ node, count: beat, suspicion: 10 })) : [],
+  } })),
+});
+
+/** @param {string} site */
+export async function simulatedClusters(site) {
+  let beat = 0;
+  /** @type {(nodes: Contact[]) => void} */
+  let trouble = () => {};
+  await page.goto('about:blank');
+  await page.clock.install();
+  await page.route('**/page/api/cluster?*', route => {
+    const json = snapshot(++beat, new URL(route.request().url()).searchParams.get('focus') || ids[0]);
+    trouble(json.nodes);
+    return route.fulfill({ json });
+  });
+  await page.goto(`${site}/page/`);
+
+  await step('a hundred nodes and 4,096 partitions are drawn with few elements', async () => {
+    await sees('5,000 answered');
+    await sees('1.2 ms median');
+    await cost('an update of the overview', () => page.waitForResponse(/cluster/));
+    assert.equal(await page.getByRole('link', { name: 'Playground' }).count(), 0);
+    await view('Ring');
+    await sees('rack 5', page.locator('.picture'));
+    await picture('hundred');
+    await cost('an update of the ring', () => page.waitForResponse(/cluster/));
+    await cost('pointing at a node', round => page.evaluate(round => {
+      document.querySelectorAll('.seat')[round].dispatchEvent(new Event('pointerenter'));
+      return new Promise(requestAnimationFrame);
+    }, round));
+    await press(`node ${ids[5].slice(0, 8)}`);
+    await sees('123 partitions, 3 %', card(`Node ${ids[5].slice(0, 8)}`));
+    assert.ok(await page.locator('.picture *').count() < 6 * NODES);
+  });
+
+  await step('a plan that may lose writes is committed only when that is accepted', async () => {
+    const plan = { changes: [`remove ${ids[1].slice(0, 8)}`], at_risk: true, warnings: ['Confirmed writes may be lost.'], moves: [] };
+    /** @type {string[]} */
+    const commits = [];
+    await page.route('**/v1/ring/**', route => {
+      if (route.request().url().includes('commit')) commits.push(new URL(route.request().url()).search);
+      return route.fulfill({ json: plan });
+    });
+    trouble = nodes => nodes[1].reachable = false;
+    isChanging = false;
+    await view('Operations');
+    await page.getByLabel(/^Remove: /).click();
+    await press('Commit', dialog);
+    await dialog.getByRole('checkbox').check();
+    assert.deepEqual(commits, []);
+    await press('Commit', dialog);
+    await told(/Committed/);
+    assert.deepEqual(commits, ['?acceptRisk=true']);
+  });
+
+  await step('each trouble is a sentence after one second of the clock', async () => {
+    await view('Overview');
+    await page.clock.pauseAt(Date.now() + 3_600_000);
+    await page.reload();
+    await sees('99 of 100');
+    trouble = nodes => {
+      for (const place of [1, 2, 3]) Object.assign(nodes[place], { reachable: false, report: null });
+      nodes[10].silent = true;
+      [{ isFull: true }, { free: 1 }, { damaged: 1 }, { incomplete: 1 }].forEach((disk, place) => Object.assign(nodes[20 + place].report?.disk ?? {}, disk));
+      nodes[30].report?.unreachable.push(ids[31]);
+    };
+    await page.clock.runFor(1000);
+    await sees('Act now', card('Verdict'));
+    const said = await card('Verdict').innerText();
+    for (const words of ['are out of reach', 'No copy of 41 of 4,096', 'not answering', 'has a full disk', 'less than 10 %', 'damaged data', 'may lack keys',
+      'cannot reach all']) assert.ok(said.includes(words), words);
+  });
+}
+
+/** Prints the processor time of the page's thread, in the long form. @param {string} what @param {(round: number) => Promise<unknown>} once */
+async function cost(what, once) {
+  if (!isLong) return;
+  const tools = await context.newCDPSession(page);
+  await tools.send('Performance.enable');
+  const used = async () => (await tools.send('Performance.getMetrics')).metrics.filter(metric => metric.name === 'ThreadTime')[0].value;
+  const [before, rounds] = [await used(), 20];
+  for (let round = 0; round < rounds; round++) await once(round);
+  console.log(`  ${what}: ${(1000 * (await used() - before) / rounds).toFixed(1)} ms`);
+}
