@@ -18,6 +18,9 @@ internal sealed class ReadView(MemTable active, MemTable[] immutables, TableSet 
 
     internal TableSet Tables { get; } = tables;
 
+    /// <summary>All its range tombstones, as an iterator has sorted them last. Only the active memtable can get more.</summary>
+    internal SortedRanges? Ranges { get; set; }
+
     internal bool MayHaveRangeTombstones
     {
         get
@@ -54,4 +57,6 @@ internal sealed class ReadView(MemTable active, MemTable[] immutables, TableSet 
         if (Interlocked.Decrement(ref _holders) == 0)
             released(this);
     }
+
+    internal sealed record SortedRanges(int OfActive, RangeTombstoneSet All);
 }

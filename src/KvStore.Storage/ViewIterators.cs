@@ -29,7 +29,10 @@ internal static class ViewIterators
     {
         if (!view.MayHaveRangeTombstones)
             return RangeTombstoneSet.Empty;
+        if (view.Ranges is { } known && known.OfActive == view.Active.RangeCount)
+            return known.All;
         var all = new List<RangeTombstone>(view.Active.RangeList());
+        int ofActive = all.Count;
         foreach (MemTable memtable in view.Immutables)
             all.AddRange(memtable.RangeList());
         foreach (TableInfo table in view.Tables.All.Where(table => table.RangeTombstones > 0))
@@ -38,6 +41,6 @@ internal static class ViewIterators
             all.AddRange(lease.Reader.RangeTombstones);
         }
 
-        return RangeTombstoneSet.Of(all);
+        return (view.Ranges = new ReadView.SortedRanges(ofActive, RangeTombstoneSet.Of(all))).All;
     }
 }

@@ -9,7 +9,7 @@ public sealed class DatabasesSpec : IAsyncLifetime
     private NodeGroup _group = null!;
 
     public async Task InitializeAsync() => _group = await NodeGroup.Up(
-        nodes: 3, TestPorts.OffsetOf(nameof(DatabasesSpec)), "kv-store.cluster.partitions = 64\nkv-store.limits.value-bytes = 8 MiB");
+        nodes: 3, TestPorts.OffsetOf(nameof(DatabasesSpec)), "kv-store { cluster.partitions = 64, limits.value-bytes = 8 MiB, timeouts.request = 30s }");
 
     public async Task DisposeAsync()
     {

@@ -35,6 +35,7 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
     private Ballot _highest;
     private ulong _floor;
     private TimeSpan _due = TimeSpan.MaxValue;
+    private TimeSpan _carrying;
     private int _losses;
     private bool _isPausing;
     private bool _isStale;
@@ -70,6 +71,8 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
     /// <summary>An acceptor's answer to what was asked last; answers to anything earlier are the driver's to drop, or do no harm.</summary>
     public void OnReply(NodeId from, AcceptorReply<RegisterValue> reply, in HomeMoment at, List<RegisterHomeEffect> effects)
     {
+        if (((reply as AcceptorReply<RegisterValue>.Holds)?.Value ?? (reply as AcceptorReply<RegisterValue>.Promised)?.Value) is { } carried)
+            AllowFor(carried);
         if (reply is AcceptorReply<RegisterValue>.Holds holds)
         {
             if (_reading is not { } reading)
@@ -205,7 +208,7 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
             return;
         }
 
-        _due = at.Now + options.RoundTimeout;
+        _due = at.Now + options.RoundTimeout + _carrying;
         if (_next.IsNone)
         {
             if (!_hasOpenProposal && _turn.TrueForAll(request => request.Function.IsRead))
@@ -225,6 +228,17 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
         {
             Read(at, effects);
         }
+    }
+
+    /// <summary>The rounds of this turn get the time that its largest value needs.</summary>
+    private void AllowFor(RegisterValue value)
+    {
+        var more = options.TimeToCarry(value) - _carrying;
+        if (more <= TimeSpan.Zero)
+            return;
+        _carrying += more;
+        if (_round is not null)
+            _due += more;
     }
 
     private void TakeWaiting()
@@ -253,7 +267,7 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
     private void AskRest(in HomeMoment at, List<RegisterHomeEffect> effects)
     {
         effects.Add(new RegisterHomeEffect.Read(_unasked, _knownAt, IsMore: true));
-        (_unasked, _due) = ([], at.Now + options.RoundTimeout);
+        (_unasked, _due) = ([], at.Now + options.RoundTimeout + _carrying);
     }
 
     /// <summary>This node and as many others as make a majority, or everybody while the partition moves and where too few can be reached.</summary>
@@ -298,7 +312,7 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
     private void EndReading(RegisterReading reading, in HomeMoment at, List<RegisterHomeEffect> effects)
     {
         Stop();
-        _due = at.Now + options.RoundTimeout;
+        _due = at.Now + options.RoundTimeout + _carrying;
         _highest = reading.ValueAt > _highest ? reading.ValueAt : _highest;
         if (reading.HasMajority)
             Prepare(effects);
@@ -316,7 +330,7 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
         var turn = Run(reading.Value, at, out _);
         if (turn.IsChanged)
         {
-            _due = at.Now + options.RoundTimeout;
+            _due = at.Now + options.RoundTimeout + _carrying;
             if (_next.IsNone)
             {
                 Prepare(effects);
@@ -376,6 +390,7 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
         }
 
         _proposed = turn.End();
+        AllowFor(_proposed);
         var next = Bugs.HasFlag(PlantedRingBugs.BallotUsedTwice) ? Ballot.None : ballots.Next(_list.Epoch, round.Ballot);
         round.BeginAccept(next);
         (_next, _hasOpenProposal) = (Ballot.None, true);
@@ -396,7 +411,7 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
     /// <summary>The turn is done: all of it is answered, and the next one begins.</summary>
     private void End(in HomeMoment at, List<RegisterHomeEffect> effects)
     {
-        _losses = 0;
+        (_losses, _carrying) = (0, TimeSpan.Zero);
         foreach (var request in _turn)
             effects.Add(new RegisterHomeEffect.Reply(request, request.Result));
         _turn.Clear();

@@ -28,6 +28,7 @@ public sealed class RegisterOperation(
     private RegisterValue _proposed = RegisterValue.Absent;
     private Ballot _highest;
     private ulong? _firstProposedVersion;
+    private TimeSpan _carrying;
     private int _attempt;
     private int _losses;
     private bool _hasRivals;
@@ -75,6 +76,8 @@ public sealed class RegisterOperation(
     /// <summary>An acceptor's answer.</summary>
     public void OnReply(NodeId from, AcceptorReply<RegisterValue> reply, ulong random, List<RegisterEffect> effects)
     {
+        if (reply is AcceptorReply<RegisterValue>.Promised { Value: { } carried } && options.TimeToCarry(carried) > _carrying)
+            _carrying = options.TimeToCarry(carried);
         if (_replied || _round is null || reply.Ballot != _round.Ballot)
             return;
         var before = _round.Stage;
@@ -167,7 +170,7 @@ public sealed class RegisterOperation(
         _round = new PaxosRound<RegisterValue>(ballots.Next(_list.Epoch, _highest), Voting) { Bugs = Bugs };
         foreach (var acceptor in Voting.Voters)
             effects.Add(new RegisterEffect.SendPrepare(acceptor, _round.Ballot));
-        effects.Add(new RegisterEffect.StartTimer(_attempt, options.RoundTimeout));
+        effects.Add(new RegisterEffect.StartTimer(_attempt, options.RoundTimeout + _carrying));
     }
 
     private void OnPromised(PaxosRound<RegisterValue> round, List<RegisterEffect> effects)

@@ -15,6 +15,9 @@ public sealed record RegisterOptions
     /// <summary>The longest pause between rounds.</summary>
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>How much longer a round may take that carries this value. One that is given up too early sends it all again, and none ever ends.</summary>
+    public TimeSpan TimeToCarry(RegisterValue value) => RoundTimeout / 2 * ((value.Data?.Length ?? 0) >> 20);
+
     /// <summary>The pause before attempt number <paramref name="attempt"/>: between half and all of the doubled minimum.</summary>
     public TimeSpan Backoff(int attempt, ulong random)
     {
