@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Wire;
@@ -19,5 +20,5 @@ internal abstract record CountMessage : ILocalMessage
     public sealed record Changed(BucketName Bucket) : CountMessage;
 
     /// <summary>What was stored when that count began; null where something cannot be read.</summary>
-    public sealed record Recounted(KeptCount For, KeyCount? Count) : CountMessage;
+    public sealed record Recounted(KeptCount For, KeyCount? Count, DatabaseSet Unused = default) : CountMessage;
 }

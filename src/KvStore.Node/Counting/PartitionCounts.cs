@@ -104,6 +104,9 @@ internal sealed class PartitionCounts(
                 if (context.Ring.Buckets.Find(changed.Bucket) is { } bucket) Recount(bucket);
                 break;
             case CountMessage.Recounted done when _counts.GetValueOrDefault(done.For.Bucket.Name) == done.For:
+                // One that has changed since the recount began has its entry already.
+                foreach (var database in context.Ring.Buckets.Implicit.Where(database => !database.IsStrong && done.Unused.Contains(database.Name)))
+                    _counts.TryAdd(database.Name, new KeptCount(database, new KeyCount(Now), isComplete: true));
                 OnRecounted(done.For, done.Count);
                 break;
         }

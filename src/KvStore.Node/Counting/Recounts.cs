@@ -18,6 +18,8 @@ internal sealed class Recounts(NodeDisk disk, IActorRef reader)
 {
     private const int PieceKeys = 2048, PieceBytes = 1 << 20;
 
+    private static readonly BucketName[] DatabasesByName = [.. Databases.Names.Order()];
+
     private readonly Queue<(AtSnapshot Job, KeyCount Count)> _jobs = new();
     private StoreIterator? _iterator;
 
@@ -33,7 +35,7 @@ internal sealed class Recounts(NodeDisk disk, IActorRef reader)
         try
         {
             if (!TryReadPiece(first.Job, first.Count)) End(count: null);
-            else if (!_iterator!.Valid) End(first.Count);
+            else if (!_iterator!.Valid) End(first.Count, first.Job.Wanted.For.Bucket.IsStrong ? default : Unused(first.Job));
         }
         catch (Exception e) when (e is StorageException or WireFormatException)
         {
@@ -74,13 +76,35 @@ internal sealed class Recounts(NodeDisk disk, IActorRef reader)
         return SiblingSetCodec.TryRead(at.Value.ToArray(), out var set) ? CountedKey.Of(name.Key, set, bucket.Conflicts) : null;
     }
 
-    private void End(KeyCount? count)
+    /// <summary>The databases without a state in the partition. Mostly one seek tells, and saves each of them a recount.</summary>
+    private DatabaseSet Unused(AtSnapshot job)
+    {
+        var (partition, unused) = (job.Wanted.Partition, default(DatabaseSet));
+        try
+        {
+            using var states = disk.Store.NewIterator(new IterateOptions { Prefix = DataKeys.States(partition), Snapshot = job.Snapshot, FillCache = false });
+            states.Seek(DataKeys.States(partition, DatabasesByName[0]));
+            foreach (var database in DatabasesByName)
+            {
+                var prefix = DataKeys.States(partition, database);
+                if (states.Valid && states.Key.SequenceCompareTo(prefix) < 0) states.Seek(prefix);
+                if (!states.Valid || !states.Key.StartsWith(prefix)) unused = unused.With(database);
+            }
+        }
+        catch (StorageException)
+        {
+            // Damage in another bucket takes nothing from this one's count.
+        }
+        return unused;
+    }
+
+    private void End(KeyCount? count, DatabaseSet unused = default)
     {
         var (job, _) = _jobs.Dequeue();
         _iterator?.Dispose();
         _iterator = null;
         job.Snapshot.Dispose();
-        job.Wanted.ReplyTo.Tell(new CountMessage.Recounted(job.Wanted.For, count));
+        job.Wanted.ReplyTo.Tell(new CountMessage.Recounted(job.Wanted.For, count, unused));
     }
 
     /// <summary>

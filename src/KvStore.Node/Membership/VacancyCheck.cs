@@ -14,15 +14,17 @@ internal sealed class VacancyCheck : ReceiveActor, IWithTimers
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
 
     private readonly IActorRef _coordinator;
-    private readonly Queue<BucketName> _left;
+    private readonly List<BucketName> _left;
     private DatabaseSet _vacant;
 
     public VacancyCheck(IActorRef coordinator, IEnumerable<BucketName> databases, RingCommands.ChangeBucket change, IActorRef asker)
     {
-        (_coordinator, _left) = (coordinator, new Queue<BucketName>(databases));
+        (_coordinator, _left) = (coordinator, [.. databases]);
         Receive<QuorumCount.KeysCounted>(counted =>
         {
-            if (_left.Dequeue() is var database && counted.Vacant.Contains(database)) _vacant = _vacant.With(database);
+            _vacant = _left.Where(counted.Vacant.Contains).Aggregate(_vacant, (others, database) => others.With(database));
+            _left.RemoveAt(0);
+            _left.RemoveAll(counted.Vacant.Contains);
             if (_left.Count == 0) End();
             else CountNext();
         });
@@ -46,5 +48,5 @@ internal sealed class VacancyCheck : ReceiveActor, IWithTimers
         CountNext();
     }
 
-    private void CountNext() => _coordinator.Tell(new QuorumCount.CountKeys(_left.Peek(), IsEstimate: false));
+    private void CountNext() => _coordinator.Tell(new QuorumCount.CountKeys(_left[0], IsEstimate: false));
 }

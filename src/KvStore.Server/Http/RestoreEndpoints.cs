@@ -37,10 +37,11 @@ internal sealed class RestoreEndpoints(KeySpaces spaces)
             if (failed is not null) return Answer(failed);
             if (inUse is not null) break;
         }
-        foreach (var database in ring.Buckets.Implicit.TakeWhile(_ => whole && inUse is null))
+        var vacant = whole && inUse is null ? (await spaces.Counting.Agreed(BucketName.Default, cancelled)).Vacant : DatabaseSet.All;
+        foreach (var database in ring.Buckets.Implicit.Where(database => !vacant.Contains(database.Name)))
         {
             if (!(await new KeyListing(spaces).Count(database.Name, cancelled)).TryGet(out var keys, out var problem)) return Answer(problem);
-            if (keys > 0) inUse = database.Name.Value;
+            if (keys > 0) inUse ??= database.Name.Value;
         }
         if (whole && spaces.Of(RestoreBucket.Name).TryGet(out var space, out _))
         {

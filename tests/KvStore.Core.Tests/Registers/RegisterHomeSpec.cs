@@ -38,6 +38,19 @@ public sealed class RegisterHomeSpec
             .Distinct().Count() + 1);
     }
 
+    [Theory]
+    [InlineData(8, true)]
+    [InlineData(8 << 20, false)]
+    public void A_round_that_takes_two_seconds_is_begun_again_unless_its_value_is_large(int bytes, bool isBegunAgain)
+    {
+        var effects = new List<RegisterHomeEffect>();
+        Answers(Begin(Add()));
+        _home.Add(new RegisterRequest(new RequestId(9, 1), new RegisterCommand.Put(new byte[bytes]), TimeSpan.MaxValue), _home.List, At(), effects);
+        _now += TimeSpan.FromSeconds(2);
+        _home.OnTick(At(), effects);
+        Assert.Equal(isBegunAgain, effects.Exists(effect => effect is RegisterHomeEffect.Prepare));
+    }
+
     [Fact]
     public void In_another_epoch_or_after_another_home_it_prepares()
     {
