@@ -16,7 +16,8 @@ internal readonly struct Terms(Invocation invocation)
     public string Option(int index) => Words.Option(this[index]);
 
     /// <summary>True for the one word, false for the other.</summary>
-    public bool Either(int index, string yes, string no) => Option(index) is var word && (word == yes || word == no) ? word == yes : throw RefusedException.Syntax();
+    public bool Either(int index, string yes, string no) =>
+        Option(index) is var word && (word == yes || word == no) ? word == yes : throw RefusedException.Syntax();
 
     public long Integer(int index) => Words.TryInteger(this[index], out var value) ? value : throw new RefusedException(CommandErrors.NotAnInteger);
 

@@ -21,6 +21,7 @@ public sealed class CasesSpec
         v          | TYPE k                     | +string                | v
         -          | EXISTS k                   | :0                     | -
         v          | EXISTS k k other k         | :3                     | v
+        v          | TOUCH k k other k          | :3                     | v
         v          | MGET k other               | *2 $1 v $-1            | v
         v@90000    | SET k w                    | +OK                    | w
         v@90000    | SET k w KEEPTTL            | +OK                    | w@90000
@@ -143,8 +144,8 @@ public sealed class CasesSpec
     }
 
     [Fact]
-    public void Every_command_but_scripts_is_in_the_table() => Assert.All(
-        CommandList.All.Where(command => command.Name is not ("EVAL" or "EVAL_RO" or "FCALL" or "FCALL_RO")),
+    public void Every_command_but_scripts_and_those_of_the_generated_types_is_in_the_table() => Assert.All(
+        CommandList.All.Where(command => command.About is null && command.Name is not ("EVAL" or "EVAL_RO" or "FCALL" or "FCALL_RO")),
         command => Assert.Contains($"| {command.Name} k", Cases, StringComparison.Ordinal));
 
     [Fact]

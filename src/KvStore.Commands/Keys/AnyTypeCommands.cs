@@ -51,7 +51,8 @@ internal static class AnyTypeCommands
     {
         if (terms.Option(0) != "USAGE" || terms.Count is not (2 or 4))
             throw new RefusedException("MEMORY USAGE key is what there is of MEMORY; nothing was done, kv stats shows what the node takes");
-        return drafts => drafts.Find(terms[1]) is { Exists: true } held ? Answers.Of(terms[1].Length + (held.Members?.Bytes ?? held.Bytes.Length)) : Answer.None;
+        return drafts =>
+            drafts.Find(terms[1]) is { Exists: true } held ? Answers.Of(terms[1].Length + (held.Members?.Bytes ?? held.Bytes.Length)) : Answer.None;
     }
 
     private static OnObjects Describe(Terms terms)

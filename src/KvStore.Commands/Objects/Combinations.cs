@@ -23,7 +23,8 @@ internal static class Combinations
         foreach (var member in sources[0].Set.All())
         {
             var (score, next) = (OrZero(sources[0].ScoreOf(member)), 1);
-            for (; next < sources.Length && sources[next].Set.Find(member.Name) is { } same; next++) score = OrZero(aggregate(score, sources[next].ScoreOf(same)));
+            for (; next < sources.Length && sources[next].Set.Find(member.Name) is { } same; next++)
+                score = OrZero(aggregate(score, sources[next].ScoreOf(same)));
             if (next == sources.Length) yield return (member.Name, score);
         }
     }
@@ -56,7 +57,8 @@ internal static class Combinations
         select (member.Name, sources[0].ScoreOf(member));
 
     /// <summary>How many they are, up to a limit; 0 for none.</summary>
-    public static Answer Count(IEnumerable<Member> members, long limit) => Answers.Of((limit == 0 ? members : members.Take(int.CreateSaturating(limit))).Count());
+    public static Answer Count(IEnumerable<Member> members, long limit) =>
+        Answers.Of((limit == 0 ? members : members.Take(int.CreateSaturating(limit))).Count());
 
     private static double OrZero(double score) => double.IsNaN(score) ? 0 : score;
 }

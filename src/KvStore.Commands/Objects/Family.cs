@@ -17,16 +17,8 @@ internal delegate Answer OnObjects(Drafts drafts);
 /// <param name="type">What their key must hold; null for anything.</param>
 internal sealed class Family(string group, ObjectType? type)
 {
-    public CommandDefinition One(string name, int arity, Traits traits, string summary, Func<Terms, OnObject> parse) => Plain(name, arity, traits, summary, terms =>
-    {
-        var run = parse(terms);
-        return (held, at) =>
-        {
-            var draft = new Draft(held, type ?? held.Type, at);
-            var answer = run(draft);
-            return new Decision(draft.Change, answer);
-        };
-    });
+    public CommandDefinition One(string name, int arity, Traits traits, string summary, Func<Terms, OnObject> parse) =>
+        Plain(name, arity, traits, summary, terms => OnDraft(parse(terms)));
 
     public CommandDefinition Plain(string name, int arity, Traits traits, string summary, Func<Terms, OnKey> parse) =>
         new(name, arity, KeyRange.One, invocation => new OfOneKey(type, traits, parse(new Terms(invocation))) { Level = RingLevel.Objects })
@@ -39,7 +31,10 @@ internal sealed class Family(string group, ObjectType? type)
         return new CommandDefinition(name, arity, keys, Parse) { About = new CommandAbout(group, traits, summary), MovableKeys = find };
 
         Parsed Parse(Invocation invocation) =>
-            new OfKeys(traits, parse(new Terms(invocation)), find?.Invoke(invocation.Arguments) ?? [.. keys.Of(invocation.Arguments)]) { Level = RingLevel.Objects };
+            new OfKeys(traits, parse(new Terms(invocation)), find?.Invoke(invocation.Arguments) ?? [.. keys.Of(invocation.Arguments)])
+            {
+                Level = RingLevel.Objects,
+            };
     }
 
     /// <summary>A command with so many keys first, and then a number that says how many more follow.</summary>
@@ -48,6 +43,13 @@ internal sealed class Family(string group, ObjectType? type)
             Words.TryInteger(arguments[before], out var count) && count > 0 && count < arguments.Count - before
                 ? [.. arguments.Take(before), .. arguments.Skip(before + 1).Take((int)count)]
                 : []);
+
+    private OnKey OnDraft(OnObject run) => (held, at) =>
+    {
+        var draft = new Draft(held, type ?? held.Type, at);
+        var answer = run(draft);
+        return new Decision(draft.Change, answer);
+    };
 
     private sealed record OfOneKey(ObjectType? Type, Traits Traits, OnKey Function) : KeyCommand
     {

@@ -13,9 +13,11 @@ internal static class HashCommands
     [
         Hashes.One("HSET", -4, Stores | Fast, "Sets fields; answers how many are new.", terms => Set(terms, Answers.Of)),
         Hashes.One("HMSET", -4, Stores | Fast, "Sets fields.", terms => Set(terms, _ => Answer.Ok)),
-        Hashes.One("HSETNX", 4, Stores | Fast, "Sets a field that is not there.", terms => hash => Answers.Of(!hash.Has(terms[1]) && hash.Put(terms[1], terms[2]))),
+        Hashes.One("HSETNX", 4, Stores | Fast, "Sets a field that is not there.",
+            terms => hash => Answers.Of(!hash.Has(terms[1]) && hash.Put(terms[1], terms[2]))),
         Hashes.One("HGET", 3, Reads | Fast, "A field's value.", terms => hash => Get(hash, terms[1])),
-        Hashes.One("HMGET", -3, Reads | Fast | Many, "The values of some fields.", terms => hash => Answers.List(terms.From(1).Select(name => Get(hash, name)))),
+        Hashes.One("HMGET", -3, Reads | Fast | Many, "The values of some fields.",
+            terms => hash => Answers.List(terms.From(1).Select(name => Get(hash, name)))),
         Hashes.One("HDEL", -3, Removes | Fast, "Removes fields; answers how many there were.", SharedCommands.Remove),
         Hashes.One("HLEN", 2, Reads | Fast, "How many fields a hash has.", SharedCommands.Count),
         Hashes.One("HEXISTS", 3, Reads | Fast, "Whether a field is there.", SharedCommands.Has),

@@ -35,7 +35,8 @@ internal static class ListCommands
             terms => SharedCommands.PopFirst(terms, ObjectType.List, "LEFT", "RIGHT", PopMany)),
     ];
 
-    private static Member? At(Draft list, long index) => index >= -list.Count && index < list.Count ? list.MemberAt(index < 0 ? index + list.Count : index) : null;
+    private static Member? At(Draft list, long index) =>
+        index >= -list.Count && index < list.Count ? list.MemberAt(index < 0 ? index + list.Count : index) : null;
 
     private static Answer.List Show(IEnumerable<Member> elements, long count) => Answers.List(elements.Select(Answers.Value), count);
 

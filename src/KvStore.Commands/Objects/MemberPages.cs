@@ -66,7 +66,8 @@ internal static class MemberPages
     }
 
     private static long CursorOf(ReadOnlySpan<byte> text) => text.IsEmpty ? 0
-        : Int128.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var cursor) && cursor >> 64 is var high && (high == 0 || high == -1)
+        : Int128.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var cursor)
+            && cursor >> 64 is var high && (high == 0 || high == -1)
             ? long.CreateTruncating(cursor)
             : throw new RefusedException("invalid cursor");
 

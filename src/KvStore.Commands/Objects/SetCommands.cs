@@ -14,7 +14,8 @@ internal static class SetCommands
         Sets.One("SREM", -3, Removes | Fast, "Removes members; answers how many there were.", SharedCommands.Remove),
         Sets.One("SCARD", 2, Reads | Fast, "How many members a set has.", SharedCommands.Count),
         Sets.One("SISMEMBER", 3, Reads | Fast, "Whether it is a member.", SharedCommands.Has),
-        Sets.One("SMISMEMBER", -3, Reads | Fast, "Whether each is a member.", terms => set => Answers.List(terms.From(1).Select(name => Answers.Of(set.Has(name))))),
+        Sets.One("SMISMEMBER", -3, Reads | Fast, "Whether each is a member.",
+            terms => set => Answers.List(terms.From(1).Select(name => Answers.Of(set.Has(name))))),
         Sets.One("SMEMBERS", 2, Reads | Many, "All members.", _ => set => Answers.Set(set.All(), set.Count)),
         Sets.One("SPOP", -2, Removes | Fast | ManyIfCounted, "Takes random members. [count]", Pop),
         Sets.One("SRANDMEMBER", -2, Reads | ManyIfCounted, "Random members. [count]", terms => SharedCommands.Random(terms)),
@@ -38,8 +39,8 @@ internal static class SetCommands
         return set =>
         {
             var count = Math.Min(wanted ?? 1, set.Count);
-            var names = Answers.List(SharedCommands.Choose(set, count, repeats: false).OrderBy(member => member.Name, SameBytes.Order).Select(Answers.Name), count);
-            foreach (var name in names.Items) set.Remove(((Answer.Bytes)name).Value);
+            var names = Answers.List(SharedCommands.Choose(set, count, repeats: false).Select(Answers.Name), count);
+            foreach (var name in names.Items.Select(name => ((Answer.Bytes)name).Value).Order(SameBytes.Order)) set.Remove(name);
             return wanted is not null ? new Answer.Marked(AnswerMark.Members, names) : count == 0 ? Answer.None : names.Items[0];
         };
     }
@@ -56,7 +57,8 @@ internal static class SetCommands
 
     private static OnObjects Show(Terms terms, Combination combine) => drafts => Answers.Set(Combine(drafts, terms.From(0), combine));
 
-    private static OnObjects Store(Terms terms, Combination combine) => drafts => drafts.Store(terms[0], ObjectType.Set, Combine(drafts, terms.From(1), combine));
+    private static OnObjects Store(Terms terms, Combination combine) =>
+        drafts => drafts.Store(terms[0], ObjectType.Set, Combine(drafts, terms.From(1), combine));
 
     private static OnObjects CountCommon(Terms terms)
     {

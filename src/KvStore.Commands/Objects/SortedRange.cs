@@ -88,7 +88,8 @@ internal static class SortedRange
     {
         var isOpen = text.StartsWith((byte)'(');
         var score = Fractions.ReadLoosely(isOpen ? text[1..] : text, out _) ?? throw new RefusedException("min or max is not a float");
-        return set => isOpen == isEnd ? set.RankByScore(score, []) : double.IsPositiveInfinity(score) ? set.Count : set.RankByScore(Math.BitIncrement(score), []);
+        return set =>
+            isOpen == isEnd ? set.RankByScore(score, []) : double.IsPositiveInfinity(score) ? set.Count : set.RankByScore(Math.BitIncrement(score), []);
     }
 
     private static Func<Draft, long> AtName(ReadOnlySpan<byte> text, bool isEnd)

@@ -7,7 +7,8 @@ using KvStore.Core.Placement;
 namespace KvStore.Node.Coordination;
 
 /// <summary>A command as the turn of its keys runs it.</summary>
-internal sealed class CommandFunction(SentCommand command, ulong random, int maxValueBytes, Func<TimeSpan> clock, int level, MemberCursors cursors) : IKeyFunction
+internal sealed class CommandFunction(SentCommand command, ulong random, int maxValueBytes, Func<TimeSpan> clock, int level, MemberCursors cursors)
+    : IKeyFunction
 {
     public bool NeedsRoom => command.Command.NeedsRoom;
 

@@ -53,7 +53,7 @@ public sealed class StackExchangeRedisSpec(RespNode node) : IClassFixture<RespNo
         var keys = _redis.GetDatabase();
         foreach (var call in (Func<Task>[])
                  [
-                     () => keys.HashGetAsync("cache", ["absexp", "sldexp", "data"]), () => keys.SortedSetScoreAsync("scores", "one"),
+                     () => keys.StreamLengthAsync("events"), () => keys.HyperLogLogAddAsync("visitors", "one"),
                      () => keys.PublishAsync(RedisChannel.Literal("news"), "none"),
                  ])
             Assert.Matches("is not offered: .* Nothing was done.", (await Assert.ThrowsAsync<RedisServerException>(call)).Message);

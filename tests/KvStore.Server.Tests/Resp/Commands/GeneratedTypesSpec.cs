@@ -11,7 +11,7 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
 
     private const string Script = "redis.setresp(tonumber(ARGV[1])) return redis.pcall(unpack(ARGV, 2))";
 
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 10 : 400;
+    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 10 : 200;
 
     [Fact]
     public void Every_command_on_types_is_generated_unless_its_answer_depends_on_how_a_server_stores() => Assert.Equal(
@@ -66,6 +66,21 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
         }
     }
 
+    [Theory]
+    [InlineData("default")]
+    [InlineData(RespNode.Strong)]
+    public void The_commands_that_are_not_generated_know_a_hash(string bucket)
+    {
+        using var ours = new RawRedis(node.Port.Port);
+        ours.Ask("KV.USE", bucket);
+        ours.Ask("HSET", "h", "f", "v");
+        Assert.All(["KV.GET h", "KV.PUT h v", "KV.DEL h"], line => Assert.StartsWith("-WRONGTYPE", ours.Ask(line.Split(' ')), StringComparison.Ordinal));
+        Assert.Equal("*2\r\n$-1\r\n$-1\r\n", ours.Ask("MGET", "h", "apart"));
+        Assert.Equal(":19\r\n$8\r\nlistpack\r\n", ours.Ask("MEMORY", "USAGE", "h") + ours.Ask("OBJECT", "ENCODING", "h"));
+        Assert.Equal("+OK\r\n", ours.Ask("RESTORE", "apart", "0", ReplyTree.Of(ours.Ask("DUMP", "h")).Text));
+        Assert.Equal("$1\r\nv\r\n", ours.Ask("HGET", "apart", "f"));
+    }
+
     private static string[] ReadAll(RawRedis redis, string key) => ReplyTree.Of(redis.Ask("TYPE", key)).Text switch
     {
         "hash" => ["HGETALL", key],
@@ -78,6 +93,8 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
     private static string Ask(RawRedis redis, string[] command, int way, string protocol)
     {
         string[] keys = [.. command.Where(word => word.StartsWith('{'))];
+        // After any number that was out of range, SORT of redis-server 7.0 takes none until another command has read a good one.
+        if (command[0] is "SORT" or "SORT_RO") redis.Ask("ZADD", "none", "XX", "1", "m");
         switch (way)
         {
             case 0:

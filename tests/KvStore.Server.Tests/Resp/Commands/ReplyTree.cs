@@ -26,14 +26,14 @@ internal sealed record ReplyTree(char Type, string Text, ReplyTree[] Items)
         string Take(int length) => reply.Substring((at += length + 2) - length - 2, length);
     }
 
-    /// <summary>The answer to a command, without what Redis does not promise: some orders, random choices, and the sign of a score of zero.</summary>
+    /// <summary>The answer to a command, without what Redis does not promise: some orders, random choices, and how two scores are spelled.</summary>
     public ReplyTree AsPromised(string command) => Type == '-' ? this : command switch
     {
         "HGETALL" => Sorted(2),
         "HKEYS" or "HVALS" or "SMEMBERS" or "SINTER" or "SUNION" or "SDIFF" or "SPOP" => Sorted(1),
-        "HSCAN" or "ZSCAN" or "SSCAN" => this with { Items = [Items[0], Items[1].Unsigned().Sorted(command == "SSCAN" ? 1 : 2)] },
+        "HSCAN" or "ZSCAN" or "SSCAN" => this with { Items = [Items[0], Items[1].Respelled().Sorted(command == "SSCAN" ? 1 : 2)] },
         "HRANDFIELD" or "SRANDMEMBER" or "ZRANDMEMBER" => Shape(),
-        ['Z', ..] => Unsigned(),
+        ['Z', ..] => Respelled(),
         _ => this,
     };
 
@@ -44,5 +44,6 @@ internal sealed record ReplyTree(char Type, string Text, ReplyTree[] Items)
 
     private ReplyTree Shape() => new(Type, Type is '$' or ',' ? "" : Text, Array.ConvertAll(Items, item => item.Shape()));
 
-    private ReplyTree Unsigned() => new(Type, Text == "-0" ? "0" : Text, Array.ConvertAll(Items, item => item.Unsigned()));
+    private ReplyTree Respelled() =>
+        new(Type, Text switch { "-0" => "0", "100000000000000000" => "1e+17", _ => Text }, Array.ConvertAll(Items, item => item.Respelled()));
 }

@@ -15,7 +15,10 @@ public sealed class ClusterPortSpec
     private static readonly NodeId A = new(1, 1), B = new(2, 2), C = new(3, 3);
     private static readonly string[] Keys = [.. Enumerable.Range(0, 500).Select(i => $"k{i}")];
     private static readonly RespCommandTable Table = new(
-        [.. TopologyCommands.All(), OfKey("WATCH", CommandFlags.Fast), OfKey("GET", CommandFlags.ReadOnly), OfKey("DEL", CommandFlags.Write)]);
+    [
+        .. TopologyCommands.All(), OfKey("WATCH", CommandFlags.Fast), OfKey("GET", CommandFlags.ReadOnly), OfKey("DEL", CommandFlags.Write),
+        OfKey("LMPOP", CommandFlags.Write) with { Arity = -4, Keys = KeyRange.None, MovableKeys = CommandList.Find("LMPOP")!.MovableKeys },
+    ]);
 
     private readonly Dictionary<NodeId, string> _there = new() { [A] = "a:1", [B] = "[::1]:2", [C] = "c:3" };
     private readonly Clock _clock = new();
@@ -62,6 +65,7 @@ public sealed class ClusterPortSpec
 
     [Theory]
     [InlineData("DEL k,WATCH k", "MOVED OK")]
+    [InlineData("LMPOP 1 k LEFT,LMPOP 9 k LEFT,ASKING,LMPOP 1 k LEFT", "MOVED OK OK OK")]
     [InlineData("ASKING,DEL k,DEL k", "OK OK MOVED")]
     [InlineData("READONLY,GET k,DEL k,GET k,READWRITE,GET k", "OK OK MOVED OK OK MOVED")]
     public async Task A_client_can_ask_to_stay(string commands, string answers)

@@ -1,0 +1,82 @@
+using KvStore.Commands.Objects;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
+namespace KvStore.Commands.Tests.Objects;
+
+/// <summary>Commands on objects of some hundred pages, which are counted as they are read.</summary>
+public sealed class LargeObjectsSpec
+{
+    private const int Count = 20_000;
+
+    [Theory]
+    [InlineData(ObjectType.Hash, "HSET k 10000 v; HGET k 10000; HDEL k 10000; HLEN k; HRANDFIELD k 2; HSCAN k 0; KV.MEMBERS k 9 10000; OBJECT ENCODING k")]
+    [InlineData(ObjectType.List, "LPUSH k x; RPOP k 3; LINDEX k 9000; LSET k 9000 x; LRANGE k 9000 9005; LTRIM k 1 -2; LTRIM k 9000 9005; LREM k -1 19999")]
+    [InlineData(ObjectType.List, "LMOVE k k LEFT RIGHT; LPOS k x MAXLEN 9; SORT k BY nosort LIMIT 9000 2; MEMORY USAGE k; DEL k")]
+    [InlineData(ObjectType.Set, "SADD k x; SPOP k 2; SRANDMEMBER k -2; SINTER k few; SDIFF few k; SINTERCARD 2 k k LIMIT 5; SMOVE k few 10000")]
+    [InlineData(ObjectType.SortedSet, "ZINCRBY k 1 10000; ZRANK k 10000; ZCOUNT k 9 19000; ZRANGE k 0 inf BYSCORE LIMIT 9000 2; ZPOPMAX k; ZINTER 2 k few")]
+    [InlineData(ObjectType.SortedSet, "ZLEXCOUNT k [1 +; ZREMRANGEBYSCORE k 9 inf; ZRANGESTORE few k 9000 9002")]
+    public void A_command_on_few_members_reads_few_pages(ObjectType type, string commands)
+    {
+        var disk = new Disk(type);
+        Assert.True(disk.Pages.Count > 200);
+        Assert.All(commands.Split("; "), command =>
+        {
+            Assert.IsNotType<Answer.Error>(disk.Run(command.Split(' ')));
+            Assert.InRange(disk.Reads, 0, 10);
+        });
+    }
+
+    [Theory]
+    [InlineData("SCARD", "k")]
+    [InlineData("EVAL", "return redis.call('scard', KEYS[1])", "1", "k")]
+    public void A_page_that_is_lost_ends_a_command_whatever_its_script_catches_and_the_next_one_runs(params string[] next)
+    {
+        var disk = new Disk(ObjectType.Set);
+        disk.Pages.Clear();
+        Assert.Throws<CellsException>(() => disk.Run("SMEMBERS", "k"));
+        Assert.Throws<CellsException>(() => disk.Run("SINTER", "k", "few"));
+        Assert.Throws<CellsException>(() => disk.Run("EVAL", "pcall(redis.pcall, 'smembers', KEYS[1]) return 1", "1", "k"));
+        Assert.Equal(new Answer.Integer(Count), disk.Run(next));
+    }
+
+    private sealed class Disk : IPageStore
+    {
+        private readonly ObjectType _type;
+        private readonly CellMap _outline;
+
+        public Disk(ObjectType type)
+        {
+            var write = new CellWrite(new Dot(new Incarnation(Holder, 1), 1), new HybridTimestamp(1));
+            Cell[] cells = [.. Enumerable.Range(0, Count).Select(i => type == ObjectType.List
+                ? new Cell(ListPosition.Of(i, 0), TestKeys.Bytes($"{i}"), write)
+                : new Cell(TestKeys.Bytes($"{i:D5}"), type == ObjectType.Set ? default : Score.Write(i), write))];
+            var batch = new PageBatch();
+            (_type, _outline) = (type, batch.Settle(CellMap.None, CellMap.Of(of => of == type ? cells : []), smallBytes: 0, Holder));
+            Pages = batch.Pages.ToDictionary();
+        }
+
+        public NodeId Holder => new(1, 1);
+
+        public Dictionary<long, byte[]?> Pages { get; }
+
+        /// <summary>By the last command.</summary>
+        public int Reads { get; private set; }
+
+        public byte[]? Read(BucketKey key, long page)
+        {
+            Reads++;
+            return Pages.GetValueOrDefault(page);
+        }
+
+        public Answer Run(params string[] command)
+        {
+            var keys = new TestKeys { ["k"] = Held.Of(Members.Of(_type, _outline.On(this, new BucketKey(BucketName.Default, Key.Of("k"))))) };
+            keys.Ask(now: 0, "SADD", "few", "10000", "x");
+            Reads = 0;
+            return keys.Run(TestKeys.Read(command), TestKeys.At(now: 0) with { Cursors = new MemberCursors() });
+        }
+    }
+}
