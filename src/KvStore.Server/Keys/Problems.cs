@@ -61,7 +61,7 @@ internal static class Problems
         ClientProtocol.CommandDone { Failure: CommandFailure.TooLarge } => Problem.Wrong(
             "the key with all its siblings would be too large; nothing was changed. Read it (KV.GET), merge, and write with that context."),
         ClientProtocol.CommandDone { Result: CommandResult.NotDone, Failure: CommandFailure.TooMuch } => Problem.Wrong(
-            $"{Why(CommandFailure.TooMuch)}; nothing was changed. Name fewer keys at a time."),
+            $"{Why(CommandFailure.TooMuch)}; nothing was changed. Name fewer keys or members at a time."),
         ClientProtocol.CommandDone { Result: CommandResult.NotDone } not => new Problem("TRYAGAIN", $"{Why(not.Failure)}; nothing was changed, try again"),
         ClientProtocol.CommandDone unknown => new Problem(
             "UNKNOWN", $"{Why(unknown.Failure)}; the command may or may not have been done: read the key to find out"),
