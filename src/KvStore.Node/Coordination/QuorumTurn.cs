@@ -126,6 +126,12 @@ public sealed class QuorumTurn : UntypedActor
 
     private void Write()
     {
+        // The reading may have met a ring in which this node, which is leaving, has no part in the keys.
+        if (!_plan.IsPrimary(_context.Self) && !_plan.Fallbacks.Contains(_context.Self))
+        {
+            Fail(CommandResult.NotDone, CommandFailure.StaleRing);
+            return;
+        }
         _sentAt = Now;
         _put = new PutOperation(_context.Self, _plan, _quorum, _context.IsReachable, Rest, _context.Timeouts.Replica)
         {
