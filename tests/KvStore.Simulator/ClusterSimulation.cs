@@ -1,6 +1,9 @@
 using KvStore.Core;
 using KvStore.Core.Homes;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
 using KvStore.Simulator.Histories;
+using KvStore.Simulator.Objects;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 
@@ -14,6 +17,9 @@ public static class ClusterSimulation
     private const int OperationsPerClient = 40;
     private const long MostSteps = 5_000_000;
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(20);
+
+    /// <summary>Mostly so few that objects go into pages and back all the time, and a fetch takes several steps.</summary>
+    private static readonly int[] SmallObjectBytes = [32, 128, 512, 2048, new ReplicaOptions().SmallObjectBytes];
 
     /// <summary>Far above what a run takes that ends, which is a minute or two.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
@@ -34,19 +40,27 @@ public static class ClusterSimulation
             Trace = trace,
         };
         using var world = new World(options);
-        var cluster = new SimulatedCluster(world, scenario.Nodes, bugs, scenario.Settings, scenario.Buckets) { HomeBugs = homeBugs };
+        var cluster = new SimulatedCluster(world, scenario.Nodes, bugs, scenario.Settings, scenario.Buckets)
+        {
+            HomeBugs = homeBugs,
+            ReplicaOptions = new ReplicaOptions { SmallObjectBytes = SmallObjectBytes[world.Fork("objects").Next(SmallObjectBytes.Length)] },
+        };
+        for (var node = 0; node < cluster.Count; node++) cluster.Install(node, scenario.Level);
+        var objects = scenario.HasObjects ? new ObjectClients(world, cluster, scenario) : null;
         var clients = new Clients(world, cluster, Clients, Keys, scenario.HasDeletes);
-        var strong = scenario.Buckets is null ? null : new RegisterClients(world, cluster, Clients, Keys);
+        var strong = scenario.HasStrongKeys ? new RegisterClients(world, cluster, Clients, Keys) : null;
         var commands = scenario.HasCommands ? new CommandClients(world, cluster, Clients, keys: 4) : null;
         var (healed, violations) = (TimeSpan.Zero, new List<string>());
-        world.Run(() => Bounded(world, cluster, longest ?? Longest, async () =>
+        world.Run(() => Bounded(world, cluster, longest ?? Longest, isSound: bugs == PlantedBugs.None && homeBugs == PlantedHomeBugs.None, async () =>
         {
             await cluster.StartAll();
             // Nodes that have not met yet are split, and with stand-ins each side counts for itself. And homes count none in their first seconds.
             if (scenario is { HasCommands: true, IsSloppy: true }) await Task.WhenAll(cluster.Connected(), world.Delay(TimeSpan.FromSeconds(5)));
+            // Some faults are over in seconds, and are to meet objects that have grown.
+            if (objects is not null && scenario.Level >= RingLevel.Objects) await objects.Fill();
             var faults = scenario.Faults(world, cluster);
             await Task.WhenAll(clients.Run(OperationsPerClient), strong?.Run(OperationsPerClient) ?? Task.CompletedTask,
-                commands?.Run(2 * OperationsPerClient) ?? Task.CompletedTask);
+                commands?.Run(2 * OperationsPerClient) ?? Task.CompletedTask, objects?.Run(faults) ?? Task.CompletedTask);
             await faults;
             cluster.HealAll();
             await world.Delay(Settle);
@@ -55,6 +69,7 @@ public static class ClusterSimulation
             if (strong is not null) await strong.ReadEverything();
             if (commands is not null) violations.AddRange(CommandChecker.Check(commands.History, await commands.ReadEverything()));
             if (scenario.Heals) violations.AddRange(await Convergence.Check(world, cluster, clients.AllKeys));
+            if (objects is not null) violations.AddRange([.. await StoredObjects.Check(world, cluster), .. await objects.Check()]);
             violations.AddRange(await CountCheck.Check(world, cluster, [.. clients.AllKeys], scenario.Heals));
         }));
         violations.AddRange(HistoryChecker.Check(clients.History, scenario.IsSloppy ? healed : TimeSpan.Zero));
@@ -63,12 +78,14 @@ public static class ClusterSimulation
         return new SimulationResult(options, clients.History, violations, world.Now, world.Steps, world.TraceHash);
     }
 
-    /// <summary>A run that does not end is a failure that says what it waited for.</summary>
-    private static async Task Bounded(World world, SimulatedCluster cluster, TimeSpan longest, Func<Task> scenario)
+    /// <summary>A run that does not end is a failure that says what it waited for. So is one without planted bugs in which a bug throws.</summary>
+    private static async Task Bounded(World world, SimulatedCluster cluster, TimeSpan longest, bool isSound, Func<Task> scenario)
     {
+        using var thrown = new ThrownBugs();
         var run = scenario();
-        if (await Task.WhenAny(run, world.Delay(longest)) != run)
-            throw world.Failed($"the run has not ended after {longest}: it waits for {cluster.Waits}");
+        await Task.WhenAny(run, world.Delay(longest));
+        if (isSound && thrown.First is { } bug) throw world.Failed(bug);
+        if (!run.IsCompleted) throw world.Failed($"the run has not ended after {longest}: it waits for {cluster.Waits}");
         await run;
     }
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node;
@@ -30,7 +31,7 @@ public static class CountCheck
             for (var node = 0; node < cluster.Count; node++)
             {
                 if (cluster.Ring(node) is not { Level: >= RingLevel.Commands } ring) continue;
-                foreach (var ((partition, bucket), held) in Recount(cluster.Node(node)!, keys))
+                foreach (var ((partition, bucket), held) in Recount(cluster.Node(node)!, keys, cluster.Machine(node).Process.UtcNow))
                 {
                     if (!ring.PreferenceList(partition, ring.Replicas).IsPrimary(cluster.Node(node)!.Settings.Id)) continue;
                     var asked = cluster.Replicas(node).Ask<IWireMessage>(
@@ -46,8 +47,8 @@ public static class CountCheck
         }
     }
 
-    /// <summary>For runs in which nothing expires, and all siblings are shown.</summary>
-    private static Dictionary<(PartitionId, BucketName), (long Keys, long Bytes)> Recount(KvNode node, IReadOnlyList<BucketKey> keys)
+    /// <summary>For runs in which no strong key expires, and all siblings are shown.</summary>
+    private static Dictionary<(PartitionId, BucketName), (long Keys, long Bytes)> Recount(KvNode node, IReadOnlyList<BucketKey> keys, DateTimeOffset now)
     {
         var counts = new Dictionary<(PartitionId, BucketName), (long Keys, long Bytes)>();
         foreach (var key in keys) counts[(node.Ring.PreferenceList(key, 1).Partition, key.Bucket)] = default;
@@ -56,7 +57,7 @@ public static class CountCheck
         {
             int[] values;
             if (DataKeys.TryReadState(at.Key, out var partition, out var name) && SiblingSetCodec.TryRead(at.Value.ToArray(), out var set))
-                values = [.. set.Siblings.ToArray().Where(sibling => !sibling.IsTombstone).Select(sibling => sibling.Value.Length)];
+                values = set.IsDeadAt(now.ToUnixTimeMilliseconds()) ? [] : BytesOf(set);
             else if (DataKeys.TryReadRegister(at.Key, out partition, out name))
                 values = WireCodec.DecodeRegister(at.Value.ToArray()).Value?.Data is { } data ? [data.Length] : [];
             else continue;
@@ -65,4 +66,8 @@ public static class CountCheck
         }
         return counts;
     }
+
+    private static int[] BytesOf(SiblingSet set) => ObjectView.HeadOf(set) is null
+        ? [.. ObjectView.Flatten(set).Siblings.ToArray().Where(sibling => !sibling.IsTombstone).Select(sibling => sibling.Value.Length)]
+        : [(int)set.Cells.Bytes];
 }

@@ -12,7 +12,7 @@ public static class Program
         usage: kv sim [--seed S] [--count N] [--scenario NAME] [--trace]
           --seed S         the first seed (default 1; 0x... for hexadecimal)
           --count N        how many seeds (default 1)
-          --scenario NAME  one scenario (default: each in turn)
+          --scenario NAME  one scenario, or objects for all that begin so (default: each of the others in turn)
           --trace          print every step
         """;
 
@@ -28,6 +28,7 @@ public static class Program
                 case "--seed" when TrySeed(value, out seed): i++; break;
                 case "--count" when int.TryParse(value, out count) && count > 0: i++; break;
                 case "--scenario" when Scenario.Named(value) is { } named: scenarios = [named]; i++; break;
+                case "--scenario" when value == ObjectScenarios.Name: scenarios = ObjectScenarios.All; i++; break;
                 case "--trace": trace = true; break;
                 case "--help" or "-h": return Help();
                 default: return WrongUsage(args[i], value);
@@ -56,6 +57,7 @@ public static class Program
                 catch (SimulationException problem)
                 {
                     Console.WriteLine(problem.Message);
+                    if (problem.InnerException is { } cause) Console.WriteLine(cause.StackTrace);
                 }
                 failures++;
             }
@@ -75,7 +77,7 @@ public static class Program
     {
         Console.WriteLine(Usage);
         Console.WriteLine("scenarios:");
-        foreach (var scenario in Scenario.All) Console.WriteLine($"  {scenario.Name,-16} {scenario.Description}");
+        foreach (var scenario in Scenario.All.Concat(ObjectScenarios.All)) Console.WriteLine($"  {scenario.Name,-21} {scenario.Description}");
         return 0;
     }
 

@@ -5,6 +5,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node;
 using KvStore.Node.Disk;
@@ -48,6 +49,14 @@ public sealed class SimulatedCluster
 
     /// <summary>Defects in how commands run.</summary>
     internal PlantedHomeBugs HomeBugs { get; init; }
+
+    public ReplicaOptions ReplicaOptions { get; init; } = new();
+
+    /// <summary>The node whose pages the scenario damages.</summary>
+    public NodeId Damaged { get; set; }
+
+    /// <summary>Each <see cref="Flush"/>, until all nodes knew of it.</summary>
+    public List<(TimeSpan Began, TimeSpan Ended)> Flushes { get; } = [];
 
     public int Count => _nodes.Count;
 
@@ -103,6 +112,19 @@ public sealed class SimulatedCluster
 
     public Task StageLeave(int via, int leaver) => _nodes[via].Node!.RingOwner.Ask<RingCommands.Answered>(
         new RingCommands.Stage(new RingChange.Leave(_nodes[leaver].Node!.Settings.Id)), Timeout.InfiniteTimeSpan);
+
+    /// <summary>Empties a bucket; again when that was not decided.</summary>
+    public async Task Flush(int via, BucketName bucket)
+    {
+        var (began, before) = (_world.Now, Ring(via)!.Buckets.Find(bucket)!.CreatedAt);
+        while (Ring(via)!.Buckets.Find(bucket)!.CreatedAt == before)
+        {
+            await Node(via)!.RingOwner.Ask(new RingCommands.ChangeBucket(new BucketChange.Empty(bucket)), Timeout.InfiniteTimeSpan);
+            await _world.Delay(TimeSpan.FromMilliseconds(200));
+        }
+        await Settled();
+        Flushes.Add((began, _world.Now));
+    }
 
     /// <summary>Waits until every node that is up serves one and the same ring, with nothing on the move.</summary>
     public Task Settled() => Waiting("one ring, with nothing on the move", async () =>
@@ -221,6 +243,7 @@ public sealed class SimulatedCluster
             Init = init,
             Buckets = _buckets,
             Highest = node.Highest,
+            ReplicaOptions = ReplicaOptions,
             FileSystem = node.Files,
             Scheduler = () => new SimulatedEngineScheduler(process),
             Network = _ => _world.Network.WayOf(process, Port),

@@ -2,7 +2,9 @@ using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Simulator.Machines;
+using KvStore.Simulator.Objects;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Scenarios;
@@ -30,8 +32,14 @@ public sealed record Scenario(string Name, string Description, int Nodes, Func<W
     /// <summary>Whether clients increment counters, too.</summary>
     public bool HasCommands { get; init; }
 
+    /// <summary>Whether clients use objects of every type, too.</summary>
+    public bool HasObjects { get; init; }
+
+    /// <summary>The highest level of the release that the nodes begin with.</summary>
+    public int Level { get; init; } = RingLevel.Highest;
+
     /// <summary>The buckets that the cluster begins with; null for the default one.</summary>
-    public BucketCatalogue? Buckets => HasStrongKeys ? WithStrong() : null;
+    public BucketCatalogue? Buckets => HasObjects ? WithObjects() : HasStrongKeys ? WithStrong() : null;
 
     /// <summary>What its nodes are set to beside what all simulated nodes are.</summary>
     public string Settings =>
@@ -68,7 +76,7 @@ public sealed record Scenario(string Name, string Description, int Nodes, Func<W
         new("deletes", "keys are deleted and forgotten while nodes crash and are cut off", 3, CrashesAndPartitions) { HasDeletes = true },
     ];
 
-    public static Scenario? Named(string name) => All.FirstOrDefault(scenario => scenario.Name == name);
+    public static Scenario? Named(string name) => All.Concat(ObjectScenarios.All).FirstOrDefault(scenario => scenario.Name == name);
 
     private static async Task Partitions(World world, SimulatedCluster cluster)
     {
@@ -229,6 +237,13 @@ public sealed record Scenario(string Name, string Description, int Nodes, Func<W
     {
         var create = new BucketChange.Create(RegisterClients.Bucket, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false));
         Invariant.Check(BucketCatalogue.New(Quorum.Create(3, 2, 2, sloppy: false)).Apply(create, RingEpoch.First, replicas: 3, out var buckets) is null);
+        return buckets!;
+    }
+
+    private BucketCatalogue WithObjects()
+    {
+        var create = new BucketChange.Create(ObjectClients.Bucket, BucketPolicy.Siblings, Quorum.OfMajorities(3, IsSloppy)) { Placement = KeyPlacement.Tag };
+        Invariant.Check(WithStrong().Apply(create, RingEpoch.First, replicas: 3, out var buckets) is null);
         return buckets!;
     }
 

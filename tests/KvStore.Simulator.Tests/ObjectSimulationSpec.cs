@@ -1,0 +1,105 @@
+using KvStore.Core;
+using KvStore.Core.Coordination;
+using KvStore.Core.Homes;
+using KvStore.Core.Identity;
+using KvStore.Data;
+using KvStore.Simulator.Objects;
+using KvStore.Simulator.Scenarios;
+using KvStore.Simulator.Worlds;
+
+namespace KvStore.Simulator.Tests;
+
+public sealed class ObjectSimulationSpec
+{
+    private static readonly ulong Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 1u : 30u;
+    private static readonly BucketKey Hash = new(ObjectClients.Bucket, Key.Of("h"));
+
+    public static TheoryData<string> Scenarios => [.. ObjectScenarios.All.Select(scenario => scenario.Name)];
+
+    [Theory]
+    [MemberData(nameof(Scenarios))]
+    public void Whatever_fails_no_member_is_lost_doubled_or_brought_back_and_the_owners_agree(string name)
+    {
+        for (ulong seed = 1; seed <= Seeds; seed++)
+        {
+            var result = ClusterSimulation.Run(Scenario.Named(name)!, seed);
+            Assert.True(result.Violations.Count == 0, $"{string.Join('\n', result.Violations)}\n./kv sim --seed {seed} --scenario {name}");
+        }
+    }
+
+    [Fact]
+    public void The_same_seed_takes_the_same_steps() =>
+        Assert.Single(Enumerable.Range(0, 2).DistinctBy(_ => ClusterSimulation.Run(Scenario.Named("objects-restart")!, 7).TraceHash));
+
+    [Theory]
+    [InlineData(nameof(PlantedHomeBugs.NoReading), "objects-restart", "lost member")]
+    [InlineData(nameof(PlantedHomeBugs.RepeatRuns), "objects-lines", "doubled member")]
+    public void A_planted_bug_is_caught(string bug, string scenario, string violation) => Assert.Contains(true, Enumerable.Range(1, 100).Select(seed =>
+        ClusterSimulation.Run(Scenario.Named(scenario)!, (ulong)seed, PlantedBugs.None, homeBugs: Enum.Parse<PlantedHomeBugs>(bug))
+            .Violations.Any(found => found.StartsWith(violation, StringComparison.Ordinal))));
+
+    [Fact]
+    public void A_thousand_changes_to_one_hash_on_each_side_of_a_split_are_all_there_when_it_has_healed() => WithHash(async (world, cluster, owners) =>
+    {
+        cluster.Split([owners[0], Enumerable.Range(0, cluster.Count).Except(owners).First()]);
+        await world.Delay(TimeSpan.FromSeconds(15));
+        var expected = Enumerable.Range(0, 1000).ToDictionary(i => $"f{i}", _ => "old");
+        for (var side = 0; side < 2; side++)
+        {
+            var client = new CommandSession(world, cluster, 10 + (ulong)side) { Node = owners[side] };
+            for (var i = 0; i < 1000; i++)
+            {
+                var field = (i % 4) switch { 0 => $"f{i}", 1 => $"f{i + side}", _ => $"side{side}-{i}" };
+                Assert.Equal(CommandResult.Done, (await client.Send(Hash, i % 4 == 1 ? ["HDEL", "h", field] : new[] { "HSET", "h", field, $"{side}" })).Result);
+                if (i % 4 == 1) expected.Remove(field);
+                else expected[field] = $"{side}";
+            }
+        }
+        Assert.StartsWith("cells differ", Assert.Single(StoredObjects.Look(cluster)), StringComparison.Ordinal);
+        cluster.HealAll();
+        Assert.Empty(await StoredObjects.Check(world, cluster));
+        Assert.Equal(expected, await Read(world, cluster));
+    });
+
+    [Fact]
+    public void A_damaged_page_heals_when_a_command_needs_it() => WithHash(async (world, cluster, owners) =>
+    {
+        var home = cluster.Node(owners[0])!;
+        home.Disk.Store.Put(StoredObjects.PagesOf(home)[3], "no page"u8);
+        Assert.StartsWith("lost page", Assert.Single(StoredObjects.Look(cluster)), StringComparison.Ordinal);
+        Assert.Equal(1000, (await Read(world, cluster)).Count);
+        Assert.Empty(await Convergence.Check(world, cluster, [Hash]));
+        Assert.Empty(StoredObjects.Look(cluster));
+    });
+
+    [Fact]
+    public void A_page_that_no_record_leads_to_is_found() => WithHash((_, cluster, _) =>
+    {
+        cluster.Node(0)!.Disk.Store.Put(DataKeys.Page(cluster.Ring(0)!.PartitionOf(Hash), Hash, page: 999), []);
+        Assert.StartsWith("pages left", Assert.Single(StoredObjects.Look(cluster)), StringComparison.Ordinal);
+        return Task.CompletedTask;
+    });
+
+    /// <summary>Five nodes with clocks in step, and a hash of 1,000 fields. The test gets its owners, the home first.</summary>
+    private static void WithHash(Func<World, SimulatedCluster, int[], Task> test)
+    {
+        using var world = new World(new SimulationOptions());
+        var cluster = new SimulatedCluster(world, nodes: 5, PlantedBugs.None, buckets: Scenario.Named("objects-away")!.Buckets);
+        world.Run(async () =>
+        {
+            await cluster.StartAll();
+            await world.Delay(TimeSpan.FromSeconds(10));
+            string[] fill = ["HSET", "h", .. Enumerable.Range(0, 1000).SelectMany(i => new[] { $"f{i}", "old" })];
+            Assert.Equal(CommandResult.Done, (await new CommandSession(world, cluster, 1).Send(Hash, fill)).Result);
+            await world.Delay(TimeSpan.FromSeconds(2));
+            var nodes = Enumerable.Range(0, cluster.Count).ToDictionary(node => cluster.Node(node)!.Settings.Id);
+            await test(world, cluster, [.. cluster.Ring(0)!.PreferenceList(Hash, 3).Primaries.Select(owner => nodes[owner])]);
+        });
+    }
+
+    private static async Task<Dictionary<string, string>> Read(World world, SimulatedCluster cluster)
+    {
+        var (_, answers) = await new CommandSession(world, cluster, 2).Send(Hash, [["HGETALL", "h"]]);
+        return CommandSession.TextsOf(answers![0]).Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]);
+    }
+}

@@ -1,0 +1,66 @@
+using System.Text;
+using Akka.Actor;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Simulator.Worlds;
+using KvStore.Wire;
+
+namespace KvStore.Simulator;
+
+/// <summary>One client's commands, one at a time. A command whose home was lost is asked for again, as the ports do, under the same number.</summary>
+public sealed class CommandSession(World world, SimulatedCluster cluster, ulong session)
+{
+    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private ulong _settled;
+
+    /// <summary>The node that is asked; null for any.</summary>
+    public int? Node { get; init; }
+
+    /// <summary>The words and numbers of an answer, in their order.</summary>
+    public static string[] TextsOf(Answer answer) => answer switch
+    {
+        Answer.Nothing => [],
+        Answer.Bytes bytes => [Encoding.UTF8.GetString(bytes.Value.Span)],
+        Answer.Integer number => [$"{number.Value}"],
+        Answer.List list => [.. list.Items.SelectMany(TextsOf)],
+        Answer.Marked marked => TextsOf(marked.Plain),
+        _ => throw new InvalidOperationException($"No client expects {answer}."),
+    };
+
+    /// <summary>Several steps are a transaction. There is an answer for each, if it was done and they were remembered.</summary>
+    public async Task<(CommandResult Result, IReadOnlyList<Answer>? Answers)> Send(BucketKey first, params IReadOnlyList<string[]> steps)
+    {
+        var (sent, mayHaveRun, id) = (world.Now, false, new RequestId(session, _settled + 1));
+        Invocation[] commands = [.. steps.Select(words => new Invocation(words[0], [.. words.Skip(1).Select(word => Encoding.UTF8.GetBytes(word))]))];
+        var command = InvocationCodec.Encode(commands is [var only] ? only : Transaction.Of([], commands));
+        var request = new ClientProtocol.RunCommand(id, first, command, Budget) { Settled = _settled++ };
+        while (true)
+        {
+            var answer = cluster.Coordinator(Node ?? world.Random.Next(cluster.Count)) is { } coordinator
+                ? await Ask(coordinator, request with { IsRepeat = mayHaveRun })
+                : new ClientProtocol.CommandDone(id, CommandResult.NotDone, CommandFailure.Unreachable, default);
+            var done = answer as ClientProtocol.CommandDone;
+            if (done?.Result == CommandResult.Done)
+            {
+                if (!AnswerCodec.TryRead(done.Answer, out var said)) return (CommandResult.Done, null);
+                return said is Answer.Error ? (CommandResult.NotDone, null) : (CommandResult.Done, steps.Count > 1 ? ((Answer.List)said).Items : [said]);
+            }
+            mayHaveRun |= answer is null || done?.Result == CommandResult.Unknown;
+            if (world.Now - sent > Patience || done?.Failure is CommandFailure.Forgotten)
+                return (mayHaveRun ? CommandResult.Unknown : CommandResult.NotDone, null);
+            await world.Delay(Pause);
+        }
+    }
+
+    /// <summary>The answer, or null when none comes: the node may have died with the question.</summary>
+    private async Task<IWireMessage?> Ask(IActorRef coordinator, IWireMessage request)
+    {
+        var answer = coordinator.Ask<IWireMessage>(request, Timeout.InfiniteTimeSpan);
+        return await Task.WhenAny(answer, world.Delay(Patience)) == answer ? await answer : null;
+    }
+}

@@ -1,0 +1,105 @@
+using System.Text;
+using Akka.Actor;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Data;
+using KvStore.Node;
+using KvStore.Node.AntiEntropy;
+using KvStore.Simulator.Worlds;
+using KvStore.Storage;
+
+namespace KvStore.Simulator.Objects;
+
+/// <summary>The objects on one node's disk, read from there cell by cell.</summary>
+public sealed class StoredObjects : IPageStore
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3), LookEvery = TimeSpan.FromSeconds(15);
+
+    private readonly KvNode _node;
+    private readonly HashSet<string> _reached = [];
+    private readonly Dictionary<BucketKey, (SiblingSet State, string? Cells)> _objects = [];
+
+    private StoredObjects(KvNode node)
+    {
+        _node = node;
+        foreach (var (key, value) in Records(node))
+        {
+            if (DataKeys.TryReadState(key, out _, out var name) && name.Bucket == ObjectClients.Bucket && SiblingSetCodec.TryRead(value, out var state))
+                _objects[name] = (state, TextOf(state.Cells.On(this, name)));
+        }
+    }
+
+    public NodeId Holder => _node.Settings.Id;
+
+    /// <summary>The keys of all pages in its engine (docs/formats/node-data.md).</summary>
+    public static byte[][] PagesOf(KvNode node) => [.. Records(node).Select(record => record.Key).Where(key => key is [1, _, _, 0x12, ..])];
+
+    /// <summary>In the end all owners hold the same versions of the same cells, and each node has just the pages that its records lead to.</summary>
+    public static async Task<IReadOnlyList<string>> Check(World world, SimulatedCluster cluster)
+    {
+        for (var until = world.Now + Patience; ; await world.Delay(LookEvery))
+        {
+            List<string> violations = [.. Look(cluster)];
+            if (violations.Count == 0 || world.Now >= until) return violations;
+            foreach (var node in Serving(cluster)) node.AntiEntropy.Tell(AntiEntropyActor.Repair.Instance);
+        }
+    }
+
+    /// <summary>As <see cref="Check"/>, at this moment.</summary>
+    public static IEnumerable<string> Look(SimulatedCluster cluster)
+    {
+        var disks = Serving(cluster).Select(node => new StoredObjects(node)).ToList();
+        foreach (var disk in disks)
+        {
+            var left = PagesOf(disk._node).Select(Convert.ToHexString).Except(disk._reached).ToList();
+            if (disk._objects.FirstOrDefault(held => held.Value.Cells is null) is { Value.State: not null } unread)
+            {
+                // Damage is found when the page is needed, which may be never.
+                if (disk.Holder != cluster.Damaged) yield return $"lost page: {unread.Key} can't be read at {disk.Holder}";
+            }
+            else if (left.Count > 0) yield return $"pages left: no record at {disk.Holder} leads to {left.Count} pages, such as {left[0]}";
+        }
+        foreach (var key in disks.SelectMany(disk => disk._objects.Keys).Distinct())
+        {
+            var owners = disks[0]._node.Ring.PreferenceList(key, 3);
+            var copies = disks.FindAll(disk => owners.IsPrimary(disk.Holder))
+                .ConvertAll(disk => disk._objects.GetValueOrDefault(key, (State: SiblingSet.Empty, Cells: "")));
+            if (copies.DistinctBy(copy => copy.State.Hash).Count() > 1 || copies.Select(copy => copy.Cells).OfType<string>().Distinct().Count() > 1)
+                yield return $"cells differ: {key} is {string.Join(" | ", copies.Select(copy => $"{copy.State} with {copy.State.Cells.Bytes} bytes"))}";
+        }
+    }
+
+    public byte[]? Read(BucketKey key, long page)
+    {
+        var name = DataKeys.Page(_node.Ring.PartitionOf(key), key, page);
+        _reached.Add(Convert.ToHexString(name));
+        return _node.Disk.Store.Get(name);
+    }
+
+    private static IEnumerable<KvNode> Serving(SimulatedCluster cluster) =>
+        Enumerable.Range(0, cluster.Count).Where(node => cluster.Ring(node) is not null).Select(node => cluster.Node(node)!);
+
+    private static IEnumerable<(byte[] Key, byte[] Value)> Records(KvNode node)
+    {
+        using var at = node.Disk.Store.NewIterator(new IterateOptions { FillCache = false });
+        for (at.SeekToFirst(); at.Valid; at.Next()) yield return (at.Key.ToArray(), at.Value.ToArray());
+    }
+
+    /// <summary>With the order by score, which each node derives for itself. Null where a page is lost.</summary>
+    private static string? TextOf(CellMap cells)
+    {
+        try
+        {
+            return string.Join('\n', ObjectTypes.WithCells.SelectMany(cells.All).Concat(cells.ByScore.From(0)).Select(TextOf)) + cells.Bytes;
+        }
+        catch (CellsException)
+        {
+            return null;
+        }
+    }
+
+    private static string TextOf(Cell? cell) =>
+        cell is null ? "" : $"{Encoding.Latin1.GetString([.. cell.Name.Span, 0, .. cell.Value.Span])} {cell.Write.Dot} {TextOf(cell.Earlier)}";
+}

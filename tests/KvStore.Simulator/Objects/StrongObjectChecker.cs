@@ -1,0 +1,30 @@
+using System.Numerics;
+using KvStore.Core.Coordination;
+using KvStore.Core.Objects;
+
+namespace KvStore.Simulator.Objects;
+
+/// <summary>Searches for one order of all commands on a strong object that fits their times and what they found. After Wing and Gong (1993).</summary>
+public static class StrongObjectChecker
+{
+    public static IEnumerable<string> Check(IEnumerable<ObjectCall> calls) =>
+        from call in calls
+        where call.Result == CommandResult.Done || (call.Result == CommandResult.Unknown && call.Change.Words.Length > 0)
+        group call by call.Key into ofKey
+        where !HasOrder([.. ofKey.OrderBy(call => call.Result != CommandResult.Done)], placed: 0, held: [], tried: [])
+        select $"not linearizable: {ofKey.Key}: {string.Join(", ", ofKey)}";
+
+    /// <summary>A command whose end is unknown may run at any time after it was sent, or never.</summary>
+    private static bool HasOrder(ObjectCall[] calls, BigInteger placed, Item[] held, HashSet<(BigInteger, string)> tried)
+    {
+        var open = calls.Index().Where(call => (placed >> call.Index).IsEven).ToList();
+        if (open.Where(call => call.Item.Result == CommandResult.Done).Min(call => (TimeSpan?)call.Item.Heard) is not { } due) return true;
+        var state = TextOf(held);
+        return tried.Add((placed, state)) && open.Exists(next =>
+            next.Item.Sent <= due && (next.Item.Found is not { } found || TextOf(found) == state)
+            && HasOrder(calls, placed | BigInteger.One << next.Index, next.Item.Change.After(held), tried));
+
+        string TextOf(Item[] items) =>
+            string.Join(',', calls[0].Type == ObjectType.List ? items.AsEnumerable() : items.OrderBy(item => item.Name, StringComparer.Ordinal));
+    }
+}
