@@ -1,18 +1,20 @@
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Core.Buckets;
+using KvStore.Core.Homes;
+using KvStore.Core.Objects;
 using KvStore.Core.Restoring;
 using KvStore.Wire.Formats;
 
 namespace KvStore.Wire;
 
 /// <summary>
-/// The bytes of a <see cref="RestoreBatch"/>: <c>format | replaces | count | (key | version | count | (value | expiry)*)*</c>. They are the body of a request
+/// The bytes of a <see cref="RestoreBatch"/>; docs/concepts/restore.md has the grammar. They are the body of a request
 /// to the HTTP port, and travel to the keys' home in the place of a command.
 /// </summary>
 public static class RestoreCodec
 {
-    /// <summary>No command begins with this byte.</summary>
-    private const byte Format = 0x52;
+    /// <summary>No command begins with these bytes.</summary>
+    private const byte Format = 0x52, WithObjects = 0x53;
 
     /// <summary>Clients see versions as signed numbers, and a key goes on counting.</summary>
     private const ulong MaxVersion = long.MaxValue / 2;
@@ -20,9 +22,14 @@ public static class RestoreCodec
     public static byte[] Encode(RestoreBatch batch)
     {
         var writer = new WireWriter();
-        writer.Byte(Format);
+        writer.Byte(batch.HasObjects ? WithObjects : Format);
         writer.Flag(batch.Replaces);
         writer.List(batch.Keys, Write);
+        if (batch.HasObjects)
+        {
+            writer.Number(batch.RunId);
+            foreach (var key in batch.Keys) WritePart(writer, key.Part);
+        }
         return writer.Written.ToArray();
     }
 
@@ -30,14 +37,25 @@ public static class RestoreCodec
     public static bool TryRead(ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out RestoreBatch? batch)
     {
         batch = null;
-        if (bytes.Span is not [Format, ..] || bytes.Length > RestoreBatch.MostBytes) return false;
+        if (bytes.Span is not [Format or WithObjects, ..] || bytes.Length > RestoreBatch.MostBytes) return false;
         try
         {
             var reader = new WireReader(bytes[1..]);
             var (replaces, room) = (reader.Flag(), RestoreBatch.MostValues);
             var keys = reader.List(RestoreBatch.MostValues, itemSize: 4, (ref WireReader source) => Read(ref source, ref room));
+            var run = 0u;
+            if (bytes.Span[0] == WithObjects)
+            {
+                run = (uint)reader.Number(uint.MaxValue);
+                var all = keys.ToArray();
+                for (var i = 0; i < all.Length; i++)
+                {
+                    if (!TryReadPart(ref reader, ref all[i])) return false;
+                }
+                keys = [.. all];
+            }
             reader.End();
-            if (!keys.IsEmpty && keys.DistinctBy(key => key.Key).Count() == keys.Length) batch = new RestoreBatch(keys, replaces);
+            if (!keys.IsEmpty && keys.DistinctBy(key => key.Key).Count() == keys.Length) batch = new RestoreBatch(keys, replaces) { RunId = run };
             return batch is not null;
         }
         catch (WireFormatException)
@@ -79,6 +97,26 @@ public static class RestoreCodec
             target.Bytes(value.Bytes.Span);
             target.Number((ulong)value.ExpiresAt);
         });
+    }
+
+    private static void WritePart(WireWriter writer, RestoredPart? part)
+    {
+        writer.Number((ulong)(part?.Members.Type ?? ObjectType.Bytes));
+        if (part is null) return;
+        writer.Number(part.Source);
+        writer.Flag(part.IsFirst);
+        writer.Flag(part.IsLast);
+        writer.Bytes(MembersCodec.Encode(part.Members));
+    }
+
+    private static bool TryReadPart(ref WireReader reader, ref RestoredKey key)
+    {
+        var type = (ObjectType)reader.Number((ulong)ObjectType.SortedSet);
+        if (type == ObjectType.Bytes) return true;
+        var (source, isFirst, isLast) = (reader.Number(ulong.MaxValue), reader.Flag(), reader.Flag());
+        if (key.Values is not [{ Bytes.IsEmpty: true }] || !MembersCodec.TryDecode(type, reader.Bytes(KeyTurn.MostWritten), out var members)) return false;
+        key = key with { Part = new RestoredPart(members, source, isFirst, isLast) };
+        return true;
     }
 
     private static RestoredKey Read(ref WireReader reader, ref int room)

@@ -11,6 +11,15 @@ public sealed class ExportAndImportSpec : IAsyncLifetime
 
     private static readonly int Keys = TestLength.Of(600, 100_000);
 
+    /// <summary>A list of several rows and several parts, with equal elements.</summary>
+    private static readonly string[] Queue = [.. Enumerable.Range(0, TestLength.Of(10_000, 200_000)).Select(i => $"{i % 97}")];
+
+    private static readonly string[] Objects =
+    [
+        """{"/wD+":"dg=="},"type":"hash","value_encoding":"base64"}""", """["a"],"type":"set","expires_at":"2100-01-01T00:00:00.123Z"}""",
+        """{"a":1.5},"type":"zset"}""", """["a"],"type":"list"}""",
+    ];
+
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-export-").FullName;
     private RealCluster _cluster = null!;
 
@@ -25,7 +34,7 @@ public sealed class ExportAndImportSpec : IAsyncLifetime
     [Fact]
     public async Task Keys_go_there_and_back_whole_and_once_though_kv_and_a_node_are_killed()
     {
-        await Waiting.Until(async () => await _cluster.Door(1).Number("status", "level") >= 2, "strong keys can expire");
+        await Waiting.Until(async () => await _cluster.Door(1).Number("status", "level") >= 3, "keys can have types");
         await _cluster.Door(1).Put("buckets/locks?policy=strong");
         using var redis = await RespClient.Connect(_cluster.RespPort(1));
         await StrongKeysTravelByPipes(redis);
@@ -42,14 +51,18 @@ public sealed class ExportAndImportSpec : IAsyncLifetime
         }
         var resumed = await Kv(0, [.. export, "--resume", "--json"]);
         Assert.Matches("^going on after [1-9]", resumed.Errors);
-        Assert.Equal(Keys, JsonElement.Parse(resumed.Output).GetProperty("keys").GetInt32());
-        Assert.Equal(rows.Order(StringComparer.Ordinal), File.ReadLines(In("out.jsonl")).Order(StringComparer.Ordinal));
+        Assert.Equal(Keys + 1, JsonElement.Parse(resumed.Output).GetProperty("keys").GetInt32());
+        var isQueue = File.ReadLines(In("out.jsonl")).ToLookup(row => row.Contains("queue", StringComparison.Ordinal));
+        Assert.Equal(rows.Order(StringComparer.Ordinal), isQueue[false].Order(StringComparer.Ordinal));
+        Assert.Equal(Queue, isQueue[true].SelectMany(row => JsonElement.Parse(row).GetProperty("value").Deserialize<string[]>()!));
+        Assert.All(isQueue[true], (row, i) => Assert.EndsWith($"\"sibling\":{i + 1}}}", row, StringComparison.Ordinal));
     }
 
-    /// <summary>Every third key has siblings, of which two have the same value and one expires.</summary>
+    /// <summary>Every third key has siblings, of which two have the same value and one expires. Every fifth of the others is an object.</summary>
     private static string[] RowsOf(int number)
     {
         var name = $"\"bucket\":\"default\",\"key\":\"k{number}\"";
+        if (number % 3 > 0 && number % 5 == 1) return [$"{{{name},\"value\":{Objects[number % 4]}"];
         return number % 3 > 0 ? [$$"""{{{name}},"value":"{{number}}","type":"string"}"""] :
         [
             $$"""{{{name}},"value":"/wD+","type":"string","sibling":1,"value_encoding":"base64"}""",
@@ -67,31 +80,41 @@ public sealed class ExportAndImportSpec : IAsyncLifetime
     {
         string[][] writes = [["KV.USE", "locks"], ["SET", Binary, "=007", "PXAT", Expiry], ["SET", "own", "old"], ["SET", "unwanted", "1"]];
         Assert.All(await redis.AskAll(writes), reply => Assert.Equal("OK", reply.Text));
+        await redis.AskAll([["RPUSH", "seq", "a;=1", "b"], ["PEXPIREAT", "seq", Expiry], ["SADD", "set", "old"]]);
         var csv = (await Kv(0, ["export", "--format", "csv", "--bucket", "locks", "--match", "???"])).Output;
-        await redis.AskAll([["DEL", Binary], ["DEL", "unwanted"], ["SET", "own", "new"]]);
+        await redis.AskAll([["DEL", Binary], ["DEL", "unwanted"], ["SET", "own", "new"], ["DEL", "seq"], ["SADD", "set", "new"]]);
 
-        Assert.Contains("line 4: The type 'hash'", (await Kv(1, ["import", "-"], $"{csv}\nlocks,h,1,hash,,,,,\n")).Errors, StringComparison.Ordinal);
+        Assert.Contains("line 6: The type 'stream'", (await Kv(1, ["import", "-"], $"{csv}\nlocks,h,1,stream,,,,,\n")).Errors, StringComparison.Ordinal);
         Assert.Null((await redis.Ask("GET", Binary)).Text);
 
         await Kv(0, ["import", "-", "--keep-existing"], csv);
+        var objects = await redis.AskAll([["LRANGE", "seq", "0", "-1"], ["PEXPIRETIME", "seq"], ["SCARD", "set"]]);
+        Assert.Equal(["[$a;=1, $b]", $":{Expiry}", ":2"], objects.Select(reply => $"{reply}"));
         var found = await redis.AskAll([["GET", Binary], ["PEXPIRETIME", Binary], ["GET", "own"], ["GET", "unwanted"], ["KV.USE", "default"]]);
         Assert.Equal(["=007", Expiry, "new", null, "OK"], found.Select(reply => reply.Text));
     }
 
     private async Task ImportIsResumed(RespClient redis, List<string> rows)
     {
-        await redis.Ask("SET", "k0", "replaced");
+        await redis.AskAll([["SET", "k0", "replaced"], ["INCR", "k1"], ["SADD", "k3", "replaced"], ["RPUSH", "queue", "replaced"]]);
+        var (first, queue) = (RowsOf(0).Length, JsonSerializer.Serialize(new { key = "queue", type = "list", value = Queue }));
         await File.WriteAllLinesAsync(
-            In("in.jsonl"), ["""{"key":"k7","value":"comes again"}""", .. rows, """{"key":"past","value":"1","expires_at":"2020-01-01T00:00Z"}"""]);
+            In("in.jsonl"),
+            [
+                """{"key":"k7","value":"comes again"}""", .. rows[..first], queue, .. rows[first..],
+                """{"key":"past","value":"1","expires_at":"2020-01-01T00:00Z"}""",
+            ]);
         await Killed(["import", In("in.jsonl")], () => Progress(In("kvstore"))?.GetProperty("Keys").GetInt64() > 3, node: 2);
 
         // As if the kill had come when only the first key was saved: the later writes are sent again, and none may be a new one.
         var saved = JsonObject.Create(Progress(In("kvstore"))!.Value)!;
-        (saved["Keys"], saved["Rows"]) = (1, RowsOf(0).Length);
+        (saved["Keys"], saved["Rows"]) = (1, first);
         await File.WriteAllTextAsync(Directory.GetFiles(In("kvstore"), "progress", SearchOption.AllDirectories)[0], saved.ToJsonString());
 
         var report = JsonElement.Parse((await Kv(0, ["import", In("in.jsonl"), "--resume", "--json"])).Output);
-        Assert.Equal([Keys, rows.Count, 1, 1], ((string[])["keys", "values", "repeated", "expired"]).Select(name => report.GetProperty(name).GetInt32()));
+        Assert.Equal(
+            [Keys + 1, rows.Count + Queue.Length, 1, 1],
+            ((string[])["keys", "values", "repeated", "expired"]).Select(name => report.GetProperty(name).GetInt32()));
         Assert.Null(Progress(In("kvstore")));
         Assert.Equal("same", (await redis.Ask("GET", "k0")).Text);
     }

@@ -55,18 +55,21 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
     private async Task PutChosenKeysBack(RealNode node)
     {
         await SavedShop.Do(node, ["DEL", "cart:0", "cart:2"], ["SET", "cart:1", "new"], ["KV.USE", "locks"], ["SET", "door:2", "ben"]);
+        var length = (await SavedShop.Do(node, ["LLEN", "queue"], ["DEL", "queue"], ["RPUSH", "queue", "own"]))[0];
         AssertRefused(await Restore(node), "the cluster has keys");
         AssertRefused(await Restore(node, "--key", "cart:2"), "yes was not typed");
 
-        var kept = await Programs.Kv("yes\n", ["restore", _folder, "--node", PlaceOf(node), "--match", "cart:[01]"]);
-        Assert.EndsWith("1 restored, 0 replaced, 1 kept", kept.Output, StringComparison.Ordinal);
+        var kept = await Programs.Kv("yes\n", ["restore", _folder, "--node", PlaceOf(node), "--match", "cart:[01]", "--key", "queue"]);
+        Assert.EndsWith("1 restored, 0 replaced, 2 kept", kept.Output, StringComparison.Ordinal);
+        Assert.Equal([":1"], await SavedShop.Do(node, ["LLEN", "queue"]));
         Assert.Equal(["[$milk, $new, $]", ":1"], await SavedShop.Do(node, ["MGET", "cart:0", "cart:1", "cart:2"], ["DEL", "cart:0"]));
 
-        var replaced = await Restore(node, "--bucket", "default", "--bucket", "locks", "--match", "cart:[01]", "--key", "door:2", "--replace", "--yes");
-        Assert.EndsWith("1 restored, 2 replaced, 0 kept", replaced.Output, StringComparison.Ordinal);
+        var replaced = await Restore(
+            node, "--bucket", "default", "--bucket", "locks", "--match", "cart:[01]", "--key", "door:2", "--key", "queue", "--replace", "--yes");
+        Assert.EndsWith("1 restored, 3 replaced, 0 kept", replaced.Output, StringComparison.Ordinal);
         Assert.Equal(
-            ["[$milk, $milk]", "[$value, $anna, $version, :5]"],
-            await SavedShop.Do(node, ["MGET", "cart:0", "cart:1"], ["KV.GET", "door:2", "BUCKET", "locks"]));
+            ["[$milk, $milk]", "[$value, $anna, $version, :5]", length],
+            await SavedShop.Do(node, ["MGET", "cart:0", "cart:1"], ["KV.GET", "door:2", "BUCKET", "locks"], ["LLEN", "queue"]));
         Say("chosen keys are back");
     }
 

@@ -13,6 +13,11 @@ internal static class SavedShop
 
     private static readonly int OfEachKind = TestLength.Of(10, 2_000);
 
+    /// <summary>A list that lies in pages, and is restored in several parts.</summary>
+    private static readonly string[] Queue = [.. Enumerable.Range(0, TestLength.Of(5_000, 200_000)).Select(i => $"{i % 97}")];
+
+    private static readonly string[] WithObjects = ["default", "locks", "db3"];
+
     /// <summary>Keys of one tag are written and read in one step.</summary>
     private static IEnumerable<string[]> Tagged => Enumerable.Range(0, PlainKeys).Select(i => $"{{{i / 50}}}:{i}").Chunk(50);
 
@@ -25,6 +30,12 @@ internal static class SavedShop
             node, ["SET", Binary, Binary], ["SET", "empty", ""], ["FUNCTION", "LOAD", Library], ["KV.USE", "sessions"], ["SET", "forever", "v"],
             ["KV.USE", "emptied"], ["SET", "before", "v"], ["FLUSHDB"], ["SET", "after", "v"]);
         await node.Door.Put("buckets/sessions?ttl=3600&r=1");
+        await Do(node, [.. Queue.Chunk(1_000).Select(some => (string[])["RPUSH", "queue", .. some])]);
+        await Each(node, WithObjects, (client, bucket) => Do(client,
+        [
+            ["KV.USE", bucket], ["HSET", "hash", Binary, "v", "gone", "v"], ["HDEL", "hash", "gone"], ["PEXPIREAT", "hash", $"{Far}"],
+            ["LPUSH", "list", "b", "a", "a"], ["SADD", "set", "m"], ["ZADD", "zset", "1.5", "a", "-inf", "b"], ["INCRBY", "counter", "41"],
+        ]));
         await Each(node, Tagged, (client, keys) => Expect(client, "+OK", ["MSET", .. keys.SelectMany(key => new[] { key, ValueOf(key) })]));
         await Each(node, Enumerable.Range(0, OfEachKind), (client, i) => Do(client,
         [
@@ -37,6 +48,14 @@ internal static class SavedShop
 
     public static async Task AssertIsAt(RealNode node)
     {
+        Assert.Equal([$"[${string.Join(", $", Queue)}]"], await Do(node, ["LRANGE", "queue", "0", "-1"]));
+        await Each(node, WithObjects, async (client, bucket) => Assert.Equal(
+            ["+OK", $"[${Binary}, $v]", $":{Far}", "[$a, $a, $b]", "[$m]", "[$b, $-inf, $a, $1.5]", ":42"],
+            await Do(client,
+            [
+                ["KV.USE", bucket], ["HGETALL", "hash"], ["PEXPIRETIME", "hash"], ["LRANGE", "list", "0", "-1"], ["SMEMBERS", "set"],
+                ["ZRANGE", "zset", "0", "-1", "WITHSCORES"], ["INCR", "counter"],
+            ])));
         await Each(node, Tagged, async (client, keys) => await Expect(client, $"[${string.Join(", $", keys.Select(ValueOf))}]", ["MGET", .. keys]));
         await Each(node, Enumerable.Range(0, OfEachKind), async (client, i) =>
         {

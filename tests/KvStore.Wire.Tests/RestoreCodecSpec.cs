@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Restoring;
 using KvStore.Parsers;
 
@@ -8,6 +9,21 @@ public sealed class RestoreCodecSpec
 {
     private static readonly RestoredKey Cart = new(Key.Of("c"), [new(new byte[] { 0xFF }, 5), new(default)]), Door = new(Key.Of("d"), [], Version: 7);
     private static readonly byte[] Bytes = RestoreCodec.Encode(new RestoreBatch([Cart, Door], Replaces: true));
+
+    private static readonly RestoredKey Tags = new(Key.Of("t"), [new(default, 5)])
+    {
+        Part = new RestoredPart(Members.Empty(ObjectType.Set).With(new byte[] { 0xEE }), Source: 9, IsLast: false),
+    };
+
+    private static readonly byte[] WithObject = RestoreCodec.Encode(new RestoreBatch([Door, Tags], Replaces: false) { RunId = 8 });
+
+    [Fact]
+    public void A_batch_with_an_object_has_these_bytes_and_is_read_from_them()
+    {
+        Assert.True(RestoreCodec.TryRead(WithObject, out var read));
+        Assert.Equal("53000201640700017400010005080003090100040101EE00", Convert.ToHexString(RestoreCodec.Encode(read)));
+        Assert.False(RestoreCodec.TryRead(RestoreCodec.Encode(read with { Keys = [Tags with { Values = [] }] }), out _));
+    }
 
     [Fact]
     public void A_batch_has_these_bytes_and_is_read_from_them()
@@ -22,5 +38,5 @@ public sealed class RestoreCodecSpec
         keys => Assert.False(RestoreCodec.TryRead(RestoreCodec.Encode(new RestoreBatch([.. keys], false)), out _)));
 
     [Fact]
-    public void Any_bytes_are_read_or_refused() => ParserTrial.Run([Bytes], bytes => RestoreCodec.TryRead(bytes, out _), bytesPerByte: 100);
+    public void Any_bytes_are_read_or_refused() => ParserTrial.Run([Bytes, WithObject], bytes => RestoreCodec.TryRead(bytes, out _), bytesPerByte: 100);
 }

@@ -48,7 +48,8 @@ internal sealed class ImportCommand
         {
             await using var file = ImportInput.Open(path, visit.Cancelled);
             var ring = await client.GetRingAsync();
-            plan = new ImportPlan(file, options, new ImportTarget(ring.Buckets.Find, client.MaxValueBytes, ring.Level >= RingLevel.Commands));
+            var target = new ImportTarget(ring.Buckets.Find, client.MaxValueBytes, ring.Level >= RingLevel.Commands, ring.Level >= RingLevel.Objects);
+            plan = new ImportPlan(file, options, target);
             Check(plan, name, visit.Cancelled);
             if (!parsed.GetValue(_dry))
             {

@@ -2,10 +2,12 @@ using KvStore.Cli.Rows;
 using KvStore.Client;
 using KvStore.Client.Requests;
 using KvStore.Commands;
+using KvStore.Commands.Calls;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Wire;
 
@@ -15,6 +17,7 @@ namespace KvStore.Cli.Exports;
 internal sealed class ClusterReader(KvClient client, Retries retries, CancellationToken cancelled)
 {
     private const int PageKeys = 16 * 1024;
+    private const int PageMembers = 1000;
     private const int PartitionsAhead = 8;
 
     /// <summary>Short at first, for the node may be dead. It grows where pages are late, for the partitions may be large.</summary>
@@ -42,11 +45,39 @@ internal sealed class ClusterReader(KvClient client, Retries retries, Cancellati
         }
     }
 
-    /// <summary>The values of a key, the latest last.</summary>
-    public async Task<Row[]> Rows(BucketDefinition bucket, Key key)
+    /// <summary>The values of a key, the latest last. Of an object the first members are read now, and the others as their rows are asked for.</summary>
+    public async Task<IAsyncEnumerable<Row>> Rows(BucketDefinition bucket, Key key)
+    {
+        var name = new BucketKey(bucket.Name, key);
+        return (await retries.Until(Read, rows => rows is null ? $"The key {key} keeps changing its type." : ""))!;
+
+        async Task<IAsyncEnumerable<Row>?> Read() => await Strings(bucket, key) is { } strings ? strings.ToAsyncEnumerable()
+            : await Members(name, after: null) is var first && first?.Type != ObjectType.Bytes ? MemberRows(name, first)
+            : null;
+    }
+
+    /// <summary>The rows end early where the object is deleted meanwhile, or gets another type.</summary>
+    private async IAsyncEnumerable<Row> MemberRows(BucketKey key, MemberPage? page)
+    {
+        if (page is null) yield break;
+        var (head, number) = (new Row(key.Bucket, key.Key, default, page.ExpiresAt) { Type = page.Type }, 0);
+        while (page?.Type == head.Type)
+        {
+            var rows = head.With(page.Members, Row.UsualBytes).ToList();
+            foreach (var row in rows) yield return number == 0 && rows.Count == 1 && page.Next is null ? row : row with { Sibling = ++number };
+            page = page.Next is null ? null : await Members(key, page.Next);
+        }
+    }
+
+    private async Task<MemberPage?> Members(BucketKey key, ReadOnlyMemory<byte>? after) =>
+        (await retries.Until(() => client.ReadMembers(key, PageMembers, after, cancelled), read => read.Problem)).Value;
+
+    /// <summary>Null where the key holds an object.</summary>
+    private async Task<Row[]?> Strings(BucketDefinition bucket, Key key)
     {
         if (bucket.IsStrong) return await StrongRows(new BucketKey(bucket.Name, key));
-        var shown = SiblingView.Shown((await State(bucket, key)).State!, bucket.Conflicts, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        if (await State(bucket, key) is not { Status: not ReadStatus.WrongType } found) return null;
+        var shown = SiblingView.Shown(found.State!, bucket.Conflicts, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         return
         [
             .. shown.OrderBy(sibling => (sibling.Timestamp.Value, sibling.Dot))
@@ -59,7 +90,7 @@ internal sealed class ClusterReader(KvClient client, Retries retries, Cancellati
     {
         var options = new GetOptions { Quorum = Quorum.Create(bucket.Quorum.N, bucket.Quorum.R, bucket.Quorum.W, sloppy: false) };
         var call = new ReadCall(new BucketKey(bucket.Name, key), options, RequestTimeout) { WantsState = true };
-        return retries.Until(() => client.Send(call, cancelled), read => read.Problem);
+        return retries.Until(() => client.Send(call, cancelled), read => read.Status == ReadStatus.WrongType ? "" : read.Problem);
     }
 
     private Task<ListResult> Page(BucketName bucket, ScanPosition from) => retries.Until(
@@ -75,16 +106,19 @@ internal sealed class ClusterReader(KvClient client, Retries retries, Cancellati
         listed => listed.Problem);
 
     /// <summary>A read tells no expiry, so that is asked between two reads. A transaction has nodes write: it is for a key that changes.</summary>
-    private async Task<Row[]> StrongRows(BucketKey key)
+    private async Task<Row[]?> StrongRows(BucketKey key)
     {
         var before = await Read();
+        if (before.Status == StrongStatus.WrongType) return null;
         if (before.Data is not { } value) return [];
         var expiry = await retries.Until(() => client.ReadExpiry(key, cancelled), read => read == CommandOutcome.NotYet ? "" : read.Problem);
         if (await Read() is { Data: not null } after && after.Version == before.Version || expiry == CommandOutcome.NotYet) return Found(value, expiry.Number);
         var both = await retries.Until(() => client.ReadWithExpiry(key, cancelled), read => read.Problem);
+        if (both.Items is [Answer.Error, _]) return null;
         return both.Items is [Answer.Bytes bytes, Answer.Integer at] ? Found(bytes.Value, at.Value) : [];
 
-        Task<StrongResult> Read() => retries.Until(() => client.Strong(key.Bucket).GetAsync(key.Key, cancelled), read => read.Problem);
+        Task<StrongResult> Read() => retries.Until(
+            () => client.Strong(key.Bucket).GetAsync(key.Key, cancelled), read => read.Status == StrongStatus.WrongType ? "" : read.Problem);
 
         Row[] Found(ReadOnlyMemory<byte> data, long expiresAt) => [new Row(key.Bucket, key.Key, data, Math.Max(0, expiresAt))];
     }

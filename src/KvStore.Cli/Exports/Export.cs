@@ -19,7 +19,7 @@ internal sealed class Export(ClusterReader cluster, IReadOnlyList<BucketDefiniti
 
     public async Task<ExportPlace> Run(KeyFilter filter, int? rate, CancellationToken cancelled)
     {
-        var reads = new InFlight<(ScanPosition Position, Row[] Rows)>(rate, read => Take(read.Position, read.Rows));
+        var reads = new InFlight<(ScanPosition Position, IAsyncEnumerable<Row> Rows)>(rate, read => Take(read.Position, read.Rows));
         while (_place.Bucket < buckets.Count)
         {
             var bucket = buckets[_place.Bucket];
@@ -40,12 +40,18 @@ internal sealed class Export(ClusterReader cluster, IReadOnlyList<BucketDefiniti
 
     private int Among(int first) => buckets.Take(first).Count(bucket => !PassedOver.Contains(bucket.Name));
 
-    private void Take(ScanPosition position, Row[] rows)
+    private async Task Take(ScanPosition position, IAsyncEnumerable<Row> rows)
     {
         // Keys may share a position, and a listing begins with the first of them.
         if (position.Value != _place.Position) output.Reach(_place = _place with { Position = position.Value });
-        foreach (var row in rows) output.Write(row);
-        _place = _place with { Keys = _place.Keys + Math.Sign(rows.Length), Rows = _place.Rows + rows.Length };
-        _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, rows.Sum(row => row.Value.Length));
+        var (values, bytes) = (0L, 0L);
+        await foreach (var row in rows)
+        {
+            output.Write(row);
+            (values, bytes) = (values + row.Values, bytes + row.Bytes);
+            if (row.Sibling > 1 && progress.IsDue) progress.Show($"exporting: {_place.Keys:N0} keys, {_place.Rows + values:N0} values");
+        }
+        _place = _place with { Keys = _place.Keys + Math.Sign(values), Rows = _place.Rows + values };
+        _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, Math.Min(bytes, InFlight<Row>.MaxBytes));
     }
 }

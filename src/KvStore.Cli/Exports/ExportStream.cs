@@ -26,14 +26,15 @@ internal sealed class ExportStream : IExportOutput
     {
         if (_held is not null) _writer.Write(_buffer, _held);
         _held = _held is null ? row with { Mark = StreamMark.First } : row;
-    }
-
-    public void Reach(ExportPlace place)
-    {
         if (_buffer.WrittenCount < FlushBytes) return;
         if (OutputReader.IsGone) throw new NobodyReadsException();
         _output.Write(_buffer.WrittenSpan);
         _buffer.ResetWrittenCount();
+    }
+
+    public void Reach(ExportPlace place)
+    {
+        // A stream is not resumed.
     }
 
     public void Finish(ExportPlace end)

@@ -32,24 +32,39 @@ internal sealed class Import(ImportPlan plan, BucketCatalogue buckets, ClusterWr
     {
         using var progress = new ProgressLine();
         folder.Save(Place);
-        var writes = new InFlight<(int Rows, bool IsWritten)>(rate, result =>
+        var writes = new InFlight<Written>(rate, result =>
         {
-            Place = result.IsWritten ? Place with { Keys = Place.Keys + 1, Rows = Place.Rows + result.Rows }
-                : result.Rows == 0 ? Place with { Expired = Place.Expired + 1 }
+            Place = !result.IsLast ? Place
+                : result.IsWritten ? Place with { Keys = Place.Keys + 1, Rows = Place.Rows + result.Values }
+                : result.Values == 0 ? Place with { Expired = Place.Expired + 1 }
                 : Place with { Kept = Place.Kept + 1 };
             if (folder.IsDue) folder.Save(Place);
             if (progress.IsDue) progress.Show($"importing: {Place.Done:N0} of {plan.Keys:N0} keys");
+            return Task.CompletedTask;
         });
-        foreach (var entry in plan.Entries(Place.Began).Skip((int)Place.Done))
-            await writes.Start(entry.Rows.Sum(row => row.Value.Length), () => Write(entry), cancelled);
+        var (done, last) = (Place.Done, Task.FromResult(default(Written)));
+        foreach (var entry in plan.Entries(Place.Began).SkipWhile(entry => !entry.IsFirst || done-- > 0))
+            await writes.Start(entry.Rows.Sum(row => row.Bytes), () => last = entry.IsFirst ? Write(entry) : WriteAfter(last, entry), cancelled);
         await writes.Finish();
         folder.Finish();
     }
 
-    private async Task<(int Rows, bool IsWritten)> Write(ImportEntry entry)
+    private async Task<Written> Write(ImportEntry entry)
     {
         var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         var living = entry.Rows.Where(row => row.ExpiresAt == 0 || row.ExpiresAt > now).ToList();
-        return (living.Count, living.Count > 0 && await cluster.Write(buckets.Find(entry.Bucket)!, living));
+        var isWritten = living.Count > 0 && await cluster.Write(buckets.Find(entry.Bucket)!, entry with { Rows = living });
+        return new Written(living.Sum(row => row.Values), isWritten, entry.IsLast);
     }
+
+    private async Task<Written> WriteAfter(Task<Written> earlier, ImportEntry entry)
+    {
+        var before = await earlier;
+        if (!before.IsWritten) return before with { IsLast = entry.IsLast };
+        var part = await Write(entry);
+        return part.IsWritten ? part with { Values = before.Values + part.Values } : part;
+    }
+
+    /// <summary>What became of a key, up to one of its entries.</summary>
+    private readonly record struct Written(long Values, bool IsWritten, bool IsLast);
 }

@@ -2,8 +2,11 @@ using System.Collections;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Core.Buckets;
+using KvStore.Core.Homes;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Replication;
+using KvStore.Core.Restoring;
 
 namespace KvStore.Cli.Exports;
 
@@ -20,10 +23,7 @@ internal sealed record ImportOptions(ReadOptions Reading, KeyFilter Filter)
 }
 
 /// <summary>What a cluster takes.</summary>
-internal sealed record ImportTarget(Func<BucketName, BucketDefinition?> Bucket, int MaxValueBytes, bool StrongKeysExpire);
-
-/// <summary>One key of a file: where it goes, and its values, the latest last.</summary>
-internal sealed record ImportEntry(BucketName Bucket, IReadOnlyList<Row> Rows);
+internal sealed record ImportTarget(Func<BucketName, BucketDefinition?> Bucket, int MaxValueBytes, bool StrongKeysExpire, bool HasObjects = true);
 
 /// <summary>Which keys a file gives to a cluster, each once. <see cref="Check"/> reads all of it first, and finds what the cluster would refuse.</summary>
 internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarget target)
@@ -48,19 +48,20 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     {
         var findings = new Findings();
         using var keys = new RepeatedKeys();
-        foreach (var rows in Groups(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), findings))
+        foreach (var entry in Groups(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), findings))
         {
             cancelled.ThrowIfCancellationRequested();
+            var rows = entry.Rows;
             if (progress.IsDue) progress.Show($"checking: line {rows[0].Line:N0}, {100 * file.Position / file.Length} %");
             if (rows[0].Bucket is null && !options.Filter.Takes(BucketName.Default))
                 findings.Note("Rows that name no bucket are left out by --bucket. --into says where keys go.");
-            if (EntryOf(rows) is not { } entry)
+            if (!IsWanted(entry))
             {
-                Filtered++;
+                if (entry.IsFirst) Filtered++;
                 continue;
             }
             if (rows[0].Key.Span is [(byte)' ', ..] or [.., (byte)' ']) findings.Note("Some keys begin or end with a space. It is a part of the key.");
-            keys.Add(entry.Bucket, rows[0].Key);
+            if (entry.IsFirst) keys.Add(entry.Bucket, rows[0].Key);
             if (keys.Count > MaxKeys) findings.Mistake(rows[0].Line, $"An import takes at most {MaxKeys:N0} keys. Import parts, by --bucket or --match.");
             else if (MistakeOf(entry) is { } mistake) findings.Mistake(rows[0].Line, mistake);
         }
@@ -74,45 +75,102 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     public IEnumerable<ImportEntry> Entries(long now)
     {
         var (findings, index) = (new Findings(), 0);
-        foreach (var entry in Groups(now, findings).Select(EntryOf).OfType<ImportEntry>())
+        foreach (var entry in Groups(now, findings).Where(IsWanted))
         {
             if (findings.Mistakes.Count > 0 || index == _repeated.Length || MistakeOf(entry) is not null) throw Changed();
-            if (!_repeated[index++]) yield return entry;
+            if (!_repeated[index]) yield return entry;
+            if (entry.IsLast) index++;
         }
         if (findings.Mistakes.Count > 0 || index < _repeated.Length) throw Changed();
 
         static BrokenOffException Changed() => new("The file was changed after it had been checked.");
     }
 
-    /// <summary>The rows of each key.</summary>
-    private IEnumerable<List<Row>> Groups(long now, Findings findings)
+    /// <summary>The rows of each key, or of each part of a large object.</summary>
+    private IEnumerable<ImportEntry> Groups(long now, Findings findings)
     {
-        var (rows, openStreams, line) = (new List<Row>(), 0, 0L);
+        var (rows, bytes, membersBefore) = (new List<Row>(), 0L, 0L);
+        foreach (var row in Rows(now, findings))
+        {
+            if (row.Sibling <= 1)
+            {
+                if (rows.Count > 0) yield return Entry();
+                (rows, bytes, membersBefore) = ([], 0, 0);
+            }
+            else if (MistakeAfter(rows, bytes, row) is { } mistake)
+            {
+                findings.Mistake(row.Line, mistake);
+                continue;
+            }
+            if (row.Type == ObjectType.Bytes)
+            {
+                if (options.TakesLatestSibling) rows.Clear();
+                Add(row);
+                continue;
+            }
+            var most = target.Bucket(BucketOf(row)) is { IsStrong: true } ? target.MaxValueBytes : RestoredPart.UsualBytes;
+            foreach (var piece in row.With(row.Members, most))
+            {
+                if (rows.Count > 0 && bytes + piece.Bytes > most)
+                {
+                    yield return Entry() with { IsLast = false };
+                    (rows, bytes, membersBefore) = ([], 0, membersBefore + rows.Sum(taken => taken.Members.Count));
+                }
+                Add(piece);
+            }
+        }
+        if (rows.Count > 0) yield return Entry();
+
+        ImportEntry Entry() => new(BucketOf(rows[0]), rows) { MembersBefore = membersBefore };
+
+        void Add(Row row)
+        {
+            rows.Add(row);
+            bytes += row.Bytes;
+        }
+    }
+
+    private IEnumerable<Row> Rows(long now, Findings findings)
+    {
+        var (openStreams, line) = (0, 0L);
         foreach (var row in RowReader.Read(file, options.Reading, now, findings))
         {
             line = row.Line;
             openStreams += row.Mark switch { StreamMark.First => 1, StreamMark.Last => -1, _ => 0 };
-            if (row.Sibling <= 1)
-            {
-                if (rows.Count > 0) yield return rows;
-                rows = [row];
-            }
-            else if (rows is not [.., var before] || before.Key != row.Key || before.Bucket != row.Bucket || before.Sibling >= row.Sibling)
-                findings.Mistake(line, $"Sibling {row.Sibling} must follow an earlier sibling of its key. Sort the rows by bucket, key and sibling.");
-            else if (options.TakesLatestSibling) rows = [row];
-            else if (rows.Count == Limits.MaxSiblings || rows.Sum(sibling => sibling.Value.Length) + row.Value.Length > Limits.MaxObjectBytes)
-                findings.Mistake(line, $"A key takes {Limits.MaxSiblings} siblings, of {Limits.MaxObjectBytes:N0} bytes together. See --latest-sibling.");
-            else rows.Add(row);
+            yield return row;
         }
-        if (rows.Count > 0) yield return rows;
         if (openStreams > 0 && !options.AllowsUnfinished && !findings.IsFull)
             findings.Mistake(line, "The export is not finished: its last row is missing. Export again, or add --allow-unfinished to take what is there.");
     }
 
-    private ImportEntry? EntryOf(List<Row> rows) =>
-        (rows[0].Bucket ?? BucketName.Default) is var bucket && options.Filter.Takes(bucket) && options.Filter.Takes(rows[0].Key)
-            ? new ImportEntry(options.Into ?? bucket, rows)
+    private string? MistakeAfter(List<Row> rows, long bytes, Row row)
+    {
+        if (rows is not [.., var before] || before.Key != row.Key || before.Bucket != row.Bucket || before.Sibling >= row.Sibling)
+            return $"Sibling {row.Sibling} must follow an earlier sibling of its key. Sort the rows by bucket, key and sibling.";
+        if (before.Type != row.Type) return $"The key is a {before.Type.Name()} in the row before, and a {row.Type.Name()} here. Keep one.";
+        if (row.Type != ObjectType.Bytes) return before.ExpiresAt == row.ExpiresAt ? null : $"A {row.Type.Name()} has one expiry. Give all its rows the same.";
+        return !options.TakesLatestSibling && (rows.Count == Limits.MaxSiblings || bytes + row.Bytes > Limits.MaxObjectBytes)
+            ? $"A key takes {Limits.MaxSiblings} siblings, of {Limits.MaxObjectBytes:N0} bytes together. See --latest-sibling."
             : null;
+    }
+
+    private BucketName BucketOf(Row row) => options.Into ?? row.Bucket ?? BucketName.Default;
+
+    private bool IsWanted(ImportEntry entry) => options.Filter.Takes(entry.Rows[0].Bucket ?? BucketName.Default) && options.Filter.Takes(entry.Rows[0].Key);
+
+    private string? MistakeOfObject(ImportEntry entry, BucketDefinition bucket)
+    {
+        var type = entry.Rows[0].Type.Name();
+        if (!target.HasObjects) return $"A {type} can be stored only after all nodes have been updated. See kv status.";
+        var longest = entry.Rows.SelectMany(row => row.Members).Max(member => Math.Max(member.Name.Length, member.Value.Length));
+        if (longest > target.MaxValueBytes)
+            return $"A member has {longest:N0} bytes, and the cluster takes {target.MaxValueBytes:N0} (kv-store.limits.value-bytes).";
+        if (entry.Rows.Sum(row => row.Bytes) + entry.Rows[0].Key.Length > KeyTurn.MostWritten)
+            return $"A field and its value have more than {KeyTurn.MostWritten:N0} bytes with their key. Shorten them.";
+        return bucket.IsStrong && entry.IsFirst && (!entry.IsLast || entry.ToMembers().Bytes > target.MaxValueBytes)
+            ? $"In a strong bucket a {type} has at most {target.MaxValueBytes:N0} bytes (kv-store.limits.value-bytes). Name another bucket with --into."
+            : null;
+    }
 
     /// <summary>What is wrong with a bucket is said once.</summary>
     private string? MistakeOf(ImportEntry entry)
@@ -122,6 +180,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         if (name.IsReserved) return isNew ? $"Bucket '{name}' is the store's own. Use another one." : null;
         if (target.Bucket(name) is not { } bucket)
             return isNew ? $"There is no bucket '{name}'. Create it (kv bucket create {name}), or name another one with --into." : null;
+        if (rows[0].Type != ObjectType.Bytes) return MistakeOfObject(entry, bucket);
         if (rows.Max(row => row.Value.Length) is var bytes && bytes > target.MaxValueBytes)
             return $"A value has {bytes:N0} bytes, and the cluster takes {target.MaxValueBytes:N0} (kv-store.limits.value-bytes).";
         if (rows.Count > 1 && bucket.Policy != BucketPolicy.Siblings)

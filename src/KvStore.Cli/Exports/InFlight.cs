@@ -8,7 +8,7 @@ namespace KvStore.Cli.Exports;
 /// </summary>
 /// <param name="rate">The most that are started in a second; null for no limit.</param>
 /// <param name="take">Takes a result.</param>
-internal sealed class InFlight<T>(int? rate, Action<T> take)
+internal sealed class InFlight<T>(int? rate, Func<T, Task> take)
 {
     public const int MaxRequests = 256;
 
@@ -46,6 +46,6 @@ internal sealed class InFlight<T>(int? rate, Action<T> take)
     {
         var (result, bytes) = _open.Dequeue();
         _bytes -= bytes;
-        take(await result);
+        await take(await result);
     }
 }

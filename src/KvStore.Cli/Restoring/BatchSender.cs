@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using KvStore.Core.Identity;
 using KvStore.Core.Restoring;
 
@@ -11,17 +12,19 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, boo
     private const int InFlight = 8;
 
     private readonly Queue<(BackupPart Part, Task<Fates> Answer)> _sent = new();
+    private readonly uint _run = (uint)RandomNumberGenerator.GetInt32(int.MaxValue);
+    private Task<Fates> _last = Task.FromResult(default(Fates));
 
     public Dictionary<BucketName, Fates> Done { get; } = [];
 
-    /// <summary>Keys in their order. One that is larger than a batch has its own.</summary>
+    /// <summary>Keys in their order. One that is larger than a batch has its own, and so has each part of a large object.</summary>
     public static IEnumerable<RestoreBatch> Batches(IEnumerable<RestoredKey> keys, bool replaces)
     {
         var (batch, values, bytes) = (new List<RestoredKey>(), 0, 0L);
         foreach (var key in keys.Where(RestoreBatch.HasRoomFor))
         {
             var count = Math.Max(1, key.Values.Length);
-            if (batch.Count > 0 && (values + count > BatchValues || bytes + key.Bytes > BatchBytes))
+            if (batch.Count > 0 && (values + count > BatchValues || bytes + key.Bytes > BatchBytes || !key.IsWhole || !batch[0].IsWhole))
             {
                 yield return new RestoreBatch([.. batch], replaces);
                 (batch, values, bytes) = ([], 0, 0);
@@ -42,10 +45,20 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, boo
             foreach (var batch in Batches(backup.Read(part).Keys, replaces))
             {
                 if (_sent.Count == InFlight) await reached(await EndOldest());
-                _sent.Enqueue((part, target.Write(part.Bucket.Name, batch, cancelled)));
+                _sent.Enqueue((part, Write(part.Bucket.Name, batch with { RunId = _run }, cancelled)));
             }
         }
         while (_sent.Count > 0) await reached(await EndOldest());
+    }
+
+    /// <summary>The parts of an object go one after the other, and its key counts once.</summary>
+    private async Task<Fates> Write(BucketName bucket, RestoreBatch batch, CancellationToken cancelled)
+    {
+        if (batch.Keys[0].Part is not { IsFirst: false }) return await (_last = target.Write(bucket, batch, cancelled));
+        await (_last = After(_last));
+        return default;
+
+        async Task<Fates> After(Task<Fates> before) => await before is { Restored: 0, Replaced: 0 } ? default : await target.Write(bucket, batch, cancelled);
     }
 
     private async Task<PartitionId> EndOldest()

@@ -1,5 +1,7 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 using KvStore.Core.Restoring;
@@ -28,14 +30,17 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
         var floor = _store.Value.Get(DataKeys.Floor(partition)) is { } stored ? WireCodec.DecodeFloor(stored) : RegisterFloor.None;
         var lastMinted = new Lazy<ulong>(() =>
             Records(DataKeys.States(partition), _ => true, StateOf).Select(record => record.Held.Context[meta.Tenure!.Value]).DefaultIfEmpty().Max());
-        return new PartitionCopy(copy.Node, meta with { IsWhole = meta.IsWhole && !copy.IsForHints }, floor, lastMinted);
+        return new PartitionCopy(copy.Node, meta with { IsWhole = meta.IsWhole && !copy.IsForHints }, floor, lastMinted)
+        {
+            ReadCells = (key, cells, type) => CellsOf(cells.On(new StoredPages(_store.Value, copy.Node, partition), key), type),
+        };
     });
 
     public IEnumerable<(Key Key, SiblingSet Held)> States(BackupPart part, Func<Key, bool> takes) =>
         Records(DataKeys.States(part.Partition, part.Bucket.Name), takes, StateOf);
 
     public IEnumerable<(Key Key, AcceptorState<RegisterValue> Held)> Registers(BackupPart part, Func<Key, bool> takes) =>
-        Records(DataKeys.Registers(part.Partition, part.Bucket.Name), takes, WireCodec.DecodeRegister);
+        Records(DataKeys.Registers(part.Partition, part.Bucket.Name), takes, RegisterOf);
 
     public void Dispose()
     {
@@ -71,6 +76,19 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
         }
     }
 
+    private IEnumerable<Cell> CellsOf(CellMap map, ObjectType type)
+    {
+        using var cells = map.All(type).GetEnumerator();
+        var next = cells.MoveNext;
+        while (Guarded(next)) yield return cells.Current;
+    }
+
+    private AcceptorState<RegisterValue> RegisterOf(ReadOnlyMemory<byte> bytes)
+    {
+        var state = WireCodec.DecodeRegister(bytes);
+        return state.Value is { } value && PackedMembers.Of(value.Type, value.Data) is { Members: null } ? throw Unreadable() : state;
+    }
+
     private SiblingSet StateOf(ReadOnlyMemory<byte> bytes) => SiblingSetCodec.TryRead(bytes, out var state) ? state : throw Unreadable();
 
     private DamagedCopyException Unreadable() => new(this, "a record cannot be read");
@@ -80,6 +98,10 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
         try
         {
             return read();
+        }
+        catch (CellsException unread)
+        {
+            throw new DamagedCopyException(this, $"a part of the key {unread.Key} cannot be read");
         }
         catch (Exception problem) when (problem is StorageException or WireFormatException)
         {

@@ -4,7 +4,7 @@ using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Restoring;
 
-/// <summary>A backup as one sequence of keys for each part. It holds one record of each copy at a time. One thread at a time.</summary>
+/// <summary>A backup as one sequence of keys for each part. It holds one record and a few pages of each copy at a time. One thread at a time.</summary>
 internal sealed class MergedBackup(BackupFolder folder, BackupManifest manifest, Selection selection, long wallMilliseconds) : IDisposable
 {
     private readonly CopyReader[] _copies = [.. manifest.Copies.Select(copy => new CopyReader(folder, copy, manifest.Ring.Epoch))];
@@ -20,7 +20,7 @@ internal sealed class MergedBackup(BackupFolder folder, BackupManifest manifest,
         var plan = manifest.Ring.PreferenceList(part.Partition, part.Bucket.Quorum.N);
         var merge = new CopyMerge(part.Bucket, plan, Array.ConvertAll(copies, copy => copy.Describe(part.Partition)), wallMilliseconds);
         return (merge, part.Bucket.IsStrong
-            ? InStep(copies.Select(copy => copy.Registers(part, selection.Takes)), (key, held) => merge.Merge(key, held))
+            ? InStep(copies.Select(copy => copy.Registers(part, selection.Takes)), (key, held) => merge.Merge(key, held) is { } merged ? [merged] : [])
             : InStep(copies.Select(copy => copy.States(part, selection.Takes)), (key, held) => merge.Merge(key, held)));
     }
 
@@ -29,7 +29,7 @@ internal sealed class MergedBackup(BackupFolder folder, BackupManifest manifest,
         foreach (var copy in _copies) copy.Dispose();
     }
 
-    private static IEnumerable<RestoredKey> InStep<T>(IEnumerable<IEnumerable<(Key Key, T Held)>> sorted, Func<Key, T?[], RestoredKey?> merge)
+    private static IEnumerable<RestoredKey> InStep<T>(IEnumerable<IEnumerable<(Key Key, T Held)>> sorted, Func<Key, T?[], IEnumerable<RestoredKey>> merge)
         where T : class
     {
         var cursors = sorted.Select(records => records.GetEnumerator()).ToArray();
@@ -45,7 +45,7 @@ internal sealed class MergedBackup(BackupFolder folder, BackupManifest manifest,
                     held[i] = cursors[i].Current.Held;
                     Advance(next.Dequeue());
                 }
-                if (merge(key, held) is { } merged) yield return merged;
+                foreach (var merged in merge(key, held)) yield return merged;
             }
         }
         finally

@@ -3,6 +3,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Restoring;
@@ -86,6 +87,10 @@ internal sealed class RestoreRun(BackupFolder folder, BackupManifest manifest, T
                 ExitCode.Failed,
                 $"the backup has a value of {survey.LargestValue} bytes, and the cluster takes {state.MaxValueBytes}; nothing was changed. "
                 + "Raise kv-store.limits.value-bytes on all nodes.");
+        if (survey.HasObjects && state.Ring.Level < RingLevel.Objects)
+            throw new CliException(
+                ExitCode.Failed,
+                $"the backup has hashes, lists or sets, which work only after all nodes have been updated; nothing was changed. See {Installation.Kv} status.");
         if (survey.Keys == 0 && !Selection.TakesEveryKey)
             throw new CliException(
                 ExitCode.Absent,

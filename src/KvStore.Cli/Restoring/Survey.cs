@@ -15,7 +15,9 @@ internal sealed class Survey(MergedBackup backup, Selection selection)
     /// <summary>Those that have a value.</summary>
     public long Keys => _sizes.Values.Sum(size => size.Keys);
 
-    public int LargestValue { get; private set; }
+    public long LargestValue { get; private set; }
+
+    public bool HasObjects { get; private set; }
 
     /// <summary>What can't be restored; null when all can.</summary>
     public string? Loss => _lost.Count > 0 ? $"of {_lost.Count} partitions no whole copy can be read" : _oversized;
@@ -58,9 +60,10 @@ internal sealed class Survey(MergedBackup backup, Selection selection)
         {
             cancelled.ThrowIfCancellationRequested();
             _missing.Remove(key.Key);
-            if (RestoreBatch.HasRoomFor(key)) size = (size.Keys + 1, size.Bytes + key.Bytes);
+            if (RestoreBatch.HasRoomFor(key)) size = (size.Keys + (key.Part is { IsFirst: false } ? 0 : 1), size.Bytes + key.Bytes);
             else _oversized ??= $"the key {key.Key} of bucket '{bucket}' is too large, with {key.Values.Length} siblings and {key.Bytes} bytes";
-            foreach (var value in key.Values) LargestValue = Math.Max(LargestValue, value.Bytes.Length);
+            LargestValue = Math.Max(LargestValue, key.LargestValue);
+            HasObjects |= key.Part is not null;
         }
         _sizes[bucket] = size;
     }

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 
 namespace KvStore.Cli.Rows;
 
@@ -16,6 +17,9 @@ internal sealed partial class Cells
 
     private static readonly SearchValues<char> NoText = SearchValues.Create(
         [.. Enumerable.Range(0, 0xA0).Select(c => (char)c).Where(c => char.IsControl(c) && c is not ('\t' or '\n' or '\r')), '\uFFFE', '\uFFFF']);
+
+    private static readonly Dictionary<string, ObjectType> Types =
+        Enum.GetValues<ObjectType>().ToDictionary(ObjectTypes.Name, StringComparer.OrdinalIgnoreCase);
 
     private readonly string?[] _texts = new string?[Columns.Count];
 
@@ -31,13 +35,13 @@ internal sealed partial class Cells
         var cells = new Cells
         {
             [Column.Bucket] = Guarded(bucket, forSpreadsheet),
-            [Column.Type] = Row.Type,
+            [Column.Type] = row.Type.Name(),
             [Column.ExpiresAt] = row.ExpiresAt == 0 ? null : Guarded(Instant(row.ExpiresAt), forSpreadsheet),
             [Column.Sibling] = row.Sibling == 0 ? null : $"{row.Sibling}",
             [Column.Export] = row.Mark == StreamMark.None ? null : row.Mark.ToString().ToLowerInvariant(),
         };
         (cells[Column.Key], cells[Column.KeyEncoding]) = Encoded(row.Key.Span, forSpreadsheet);
-        (cells[Column.Value], cells[Column.ValueEncoding]) = Encoded(row.Value.Span, forSpreadsheet);
+        (cells[Column.Value], cells[Column.ValueEncoding]) = row.Type == ObjectType.Bytes ? Encoded(row.Value.Span, forSpreadsheet) : Json(row, forSpreadsheet);
         return cells;
     }
 
@@ -46,16 +50,31 @@ internal sealed partial class Cells
     /// <exception cref="BadRowException">The cells make no row.</exception>
     public Row ToRow(long line, long now)
     {
-        if (Word(Column.Type) is { } type && !type.Equals(Row.Type, StringComparison.OrdinalIgnoreCase))
-            throw Wrong(Column.Type, $"is not known to this release, which has only '{Row.Type}'");
+        var type = Type();
         if (!Key.TryCreate(Bytes(Column.Key, Column.KeyEncoding), out var key, out var wrong)) throw new BadRowException(wrong);
-        return new Row(Bucket(), key, Bytes(Column.Value, Column.ValueEncoding), Expiry(now), Sibling()) { Line = line, Mark = Mark() };
+        return new Row(Bucket(), key, type == ObjectType.Bytes ? Bytes(Column.Value, Column.ValueEncoding) : [], Expiry(now), Sibling())
+        {
+            Line = line,
+            Mark = Mark(),
+            Type = type,
+            Members = type == ObjectType.Bytes ? [] : Members(type),
+        };
+    }
+
+    /// <summary>Null for bytes that are no text.</summary>
+    public static string? TextOf(ReadOnlySpan<byte> bytes) =>
+        Utf8.IsValid(bytes) && Encoding.UTF8.GetString(bytes) is var text && !text.AsSpan().ContainsAny(NoText) ? text : null;
+
+    /// <summary>A spreadsheet may begin a cell after a semicolon. JSON escapes tabs and line ends by itself.</summary>
+    private static (string Text, string? Encoding) Json(Row row, bool forSpreadsheet)
+    {
+        var (json, isBase64) = MembersText.Of(row.Type, row.Members);
+        return (forSpreadsheet && SpreadsheetText.NeedsBase64(json) ? json.Replace(";", @"\u003B", StringComparison.Ordinal) : json, isBase64 ? Base64 : null);
     }
 
     private static (string Text, string? Encoding) Encoded(ReadOnlySpan<byte> bytes, bool forSpreadsheet)
     {
-        var text = Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : null;
-        if (text is null || text.AsSpan().ContainsAny(NoText) || (forSpreadsheet && SpreadsheetText.NeedsBase64(text)))
+        if (TextOf(bytes) is not { } text || (forSpreadsheet && SpreadsheetText.NeedsBase64(text)))
             return (Guarded(Convert.ToBase64String(bytes), forSpreadsheet), Base64);
         var guarded = Guarded(text, forSpreadsheet);
         return (guarded, guarded.Length > text.Length ? Apostrophe : null);
@@ -92,6 +111,14 @@ internal sealed partial class Cells
             throw new BadRowException($"The {name} {Findings.Quote(text)} is not base64. If it is text, leave {Columns.NameOf(encoding)} empty.");
         }
     }
+
+    private Member[] Members(ObjectType type) => Base64.Equals(Word(Column.ValueEncoding), StringComparison.OrdinalIgnoreCase)
+        ? MembersText.Read(type, Word(Column.Value) ?? "", isBase64: true)
+        : MembersText.Read(type, Encoding.UTF8.GetString(Bytes(Column.Value, Column.ValueEncoding)), isBase64: false);
+
+    private ObjectType Type() => Word(Column.Type) is not { } word ? ObjectType.Bytes
+        : Types.TryGetValue(word, out var type) ? type
+        : throw Wrong(Column.Type, $"is not known to this release, which has {string.Join(", ", Types.Keys)}");
 
     private BucketName? Bucket() => Word(Column.Bucket) is not { } word ? null
         : BucketName.TryCreate(word, out var name, out var wrong) ? name

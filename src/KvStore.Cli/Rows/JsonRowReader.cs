@@ -7,7 +7,9 @@ internal sealed class JsonRowReader(BoundedText text, Columns columns, Findings 
 {
     private const string OneALine = "Each line must be one JSON object. jq -c '.[]' makes such lines of an array.";
 
-    private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, MaxDepth = 256 };
+    public static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, MaxDepth = 256 };
+
+    public static string? TextOf(JsonElement value) => value.ValueKind is JsonValueKind.String or JsonValueKind.Null ? value.GetString() : value.GetRawText();
 
     protected override Cells? Next()
     {
@@ -43,7 +45,7 @@ internal sealed class JsonRowReader(BoundedText text, Columns columns, Findings 
         {
             if (columns.Find(field.Name) is not { } column) findings.Note($"The field {Findings.Quote(field.Name)} is ignored.");
             else if (cells[column] is not null) throw new BadRowException($"The field {Findings.Quote(field.Name)} is there twice. Keep one.");
-            else cells[column] = field.Value.ValueKind is JsonValueKind.String or JsonValueKind.Null ? field.Value.GetString() : field.Value.GetRawText();
+            else cells[column] = TextOf(field.Value);
         }
         return cells;
     }

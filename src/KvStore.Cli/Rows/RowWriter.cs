@@ -11,7 +11,7 @@ namespace KvStore.Cli.Rows;
 /// <param name="isStream">Whether rows have a <see cref="StreamMark"/>.</param>
 internal sealed class RowWriter(RowFormat format, bool isPlain, bool isStream)
 {
-    private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    public static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>With all that a spreadsheet may be set to take for a separator.</summary>
     private static readonly SearchValues<char> Quoted = SearchValues.Create("\",;|\t\r\n ");
@@ -52,11 +52,18 @@ internal sealed class RowWriter(RowFormat format, bool isPlain, bool isStream)
             {
                 if (cells[column] is not { } text) continue;
                 if (column == Column.Sibling) json.WriteNumber(Columns.NameOf(column), row.Sibling);
+                else if (column == Column.Value && row.Members.Count > 0) WriteMembers(json, text);
                 else json.WriteString(Columns.NameOf(column), text);
             }
             json.WriteEndObject();
         }
         output.Write("\n"u8);
+    }
+
+    private static void WriteMembers(Utf8JsonWriter json, string members)
+    {
+        json.WritePropertyName(Columns.NameOf(Column.Value));
+        json.WriteRawValue(members, skipInputValidation: true);
     }
 
     private static void WriteCsv(IBufferWriter<byte> output, IEnumerable<string> cells)

@@ -19,6 +19,9 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
     /// <summary>What it answered, when it is done.</summary>
     public Answer Answer { get; init; } = Answer.None;
 
+    /// <summary>What came back and is no command's answer, such as that of a batch of restored keys.</summary>
+    public ReadOnlyMemory<byte> Unread { get; init; }
+
     /// <summary>The answer, where it is a number.</summary>
     public long Number => (Answer as Answer.Integer)?.Value ?? 0;
 
@@ -35,7 +38,7 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
             Answer.Error { Code: ObjectCalls.WrongType } => new(WriteStatus.WrongType, ObjectCalls.OtherType, attempts),
             Answer.Error wrong => new(WriteStatus.NotDone, $"Nothing was changed: {wrong.Text}.", attempts),
             { } answer => new(WriteStatus.Done, "", attempts) { Answer = answer },
-            _ => new(WriteStatus.Unknown, "The command has run, and its answer got lost. Read the key to find out.", attempts),
+            _ => new(WriteStatus.Unknown, "The command has run, and its answer got lost. Read the key to find out.", attempts) { Unread = done.Answer },
         },
         var other when mayBeApplied => new(WriteStatus.Unknown, $"{Why(other)} The change may have been applied, or not. Read the key to find out.", attempts),
         ClientProtocol.BadRequest bad => new(WriteStatus.NotDone, bad.Text, attempts),

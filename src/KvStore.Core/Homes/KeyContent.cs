@@ -1,4 +1,5 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Restoring;
 
@@ -25,6 +26,9 @@ public readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes
     /// <summary>Where a restore has made it: all siblings that are to be written, each with its own expiry.</summary>
     internal RestoredKey? Restored { get; init; }
 
+    /// <summary>Of an object that was made of <see cref="RestoredPart"/>s.</summary>
+    internal RequestId Mark { get; init; }
+
     public static KeyContent Of(SiblingSet state, ConflictPolicy policy, long wallMilliseconds) =>
         SiblingView.LatestShown(state, policy, wallMilliseconds, out _) is { } shown
             ? new KeyContent(true, shown.Value, shown.ExpiresAt)
@@ -32,9 +36,14 @@ public readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes
                 Stamp = ObjectView.StampOf(state),
                 Stored = state,
                 Members = shown.Type == ObjectType.Bytes ? null : Members.Of(shown.Type, state.Cells),
+                Mark = shown.Type == ObjectType.Bytes ? default : shown.Request,
                 History = default,
             }
             : new KeyContent { Stamp = ObjectView.StampOf(state), History = ValueHistory.Replaced };
+
+    /// <summary>An object that a client changes between two parts stays one that a restore has to finish.</summary>
+    internal RequestId MarkAfter(in KeyContent before) =>
+        Restored is null && RestoredPart.IsUnfinished(before.Mark) && Members is not null && Members.Origin == before.Members!.Origin ? before.Mark : Mark;
 }
 
 /// <summary>A command as a function of what its keys hold. Run once, and on nothing else than the turn's content.</summary>

@@ -114,7 +114,7 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
             if (_made[i] is not { } made) continue;
             var key = Keys[places[i]];
             var expiresAt = !made.Exists ? 0 : made.Restored is null ? Bucket.ExpiryOf(made.ExpiresAt, wall) : made.ExpiresAt;
-            key.Content = made with { ExpiresAt = expiresAt, Stamp = key.Content.Stamp + 1 };
+            key.Content = made with { ExpiresAt = expiresAt, Stamp = key.Content.Stamp + 1, Mark = made.MarkAfter(key.Content) };
             key.IsChanged = true;
         }
         (call.Result, call.Answer) = (CommandResult.Done, answer);

@@ -40,6 +40,7 @@ public sealed class TurnKey(BucketKey name)
         ExpiresAt = Content.ExpiresAt,
         Restored = Content.Restored,
         Members = Content.Members,
+        Mark = Content.Mark,
         History = Content.History,
     };
 }

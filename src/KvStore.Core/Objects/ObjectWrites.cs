@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
+using KvStore.Core.Identity;
 
 namespace KvStore.Core.Objects;
 
@@ -32,11 +33,11 @@ internal static class ObjectWrites
     }
 
     /// <summary>Writes what commands have made of an object's members, or a new object in the place of what is there.</summary>
-    public static SiblingSet Write(SiblingSet held, Members members, long expiresAt, CellWrite write)
+    public static SiblingSet Write(SiblingSet held, Members members, long expiresAt, CellWrite write, RequestId mark = default)
     {
         var goesOn = members.Origin == held.Cells;
         var decidedAt = goesOn && ObjectView.HeadOf(held) is { } before && before.ExpiresAt == expiresAt ? before.DecidedAt : write.Timestamp;
-        var head = Sibling.OfValue(write.Dot, default).With(default, write.Timestamp, expiresAt).With(ObjectPart.HeadOf(members.Type, decidedAt, Spend(held)));
+        var head = Sibling.OfValue(write.Dot, default).With(mark, write.Timestamp, expiresAt).With(ObjectPart.HeadOf(members.Type, decidedAt, Spend(held)));
         var cells = goesOn
             ? Change(held, members, write)
             : CellMap.Of(type => type == members.Type ? [.. members.From(0).Select(member => new Cell(member.Name, member.Value, write))] : []);

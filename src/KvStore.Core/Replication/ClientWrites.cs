@@ -34,7 +34,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
         WriteRequest write, SiblingSet held, ReplicaTenure tenure, SeenEvents seen, ReplicaTime time, PlantedBugs bugs,
         out Dot dot, out SiblingSet after)
     {
-        if (write.Restored is { } restored)
+        if (write.Restored is { Part: null } restored)
             return Restore(restored, held, tenure, time, out dot, out after);
         after = held;
         if (IsRepeated(write.Request, held, out dot) && (bugs & PlantedBugs.RetryMintsAgain) == 0)
@@ -94,7 +94,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
         var stamp = NextStamp(time);
         if (write.Members is { } members)
         {
-            after = ObjectWrites.Write(held, members, write.ExpiresAt, new CellWrite(dot, stamp));
+            after = ObjectWrites.Write(held, members, write.ExpiresAt, new CellWrite(dot, stamp), write.Mark);
             return Refusal.None;
         }
 

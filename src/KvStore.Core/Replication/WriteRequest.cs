@@ -56,6 +56,9 @@ public sealed record WriteRequest
     /// <summary>Of a turn: the object that is written instead of <see cref="Value"/>.</summary>
     internal Members? Members { get; init; }
 
+    /// <summary>What that object's head says of the <see cref="RestoredPart"/>s that it is made of.</summary>
+    internal RequestId Mark { get; init; }
+
     /// <summary>Of a turn: how the value came about.</summary>
     internal ValueHistory History { get; init; } = ValueHistory.Replaced;
 }

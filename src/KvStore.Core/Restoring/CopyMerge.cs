@@ -1,6 +1,8 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
@@ -19,26 +21,29 @@ public sealed class CopyMerge(BucketDefinition bucket, PreferenceList plan, IRea
     /// <summary>Whether each write that W owners have acknowledged is in one of the copies.</summary>
     public bool MeetsEveryWrite => WholeOwners + bucket.Quorum.Among(plan.Primaries.Length).W > plan.Primaries.Length;
 
-    /// <summary>What readers would be shown of a key; null for nothing.</summary>
+    /// <summary>What readers would be shown of a key: nothing, its strings, or the parts of its object, each read when it is asked for.</summary>
     /// <param name="key">Which.</param>
     /// <param name="held">What each copy has of it, or null.</param>
-    public RestoredKey? Merge(Key key, ReadOnlySpan<SiblingSet?> held)
+    public IEnumerable<RestoredKey> Merge(Key key, SiblingSet?[] held)
     {
         var all = SiblingSet.Empty;
         for (var i = 0; i < held.Length; i++)
         {
-            if (held[i] is { } state && IsOfBucket(copies[i])) all = SiblingSet.Sync(all, state);
+            if (held[i] is { } state && IsOfBucket(copies[i])) all = SiblingSet.Sync(all, state.With(CellMap.None));
         }
         for (var i = 0; i < held.Length; i++)
         {
-            var state = held[i] ?? SiblingSet.Empty;
+            var state = held[i]?.With(CellMap.None) ?? SiblingSet.Empty;
             if (!all.StateEquals(state) && IsOfBucket(copies[i]) && IsWholeOwner(copies[i])) all = WithoutForgotten(all, state, copies[i]);
         }
-        return SiblingView.Shown(all, bucket.Conflicts, wallMilliseconds) switch
+        // Which head counts depends only on whether its type has a cell left.
+        var firsts = all.IsPlain ? CellMap.None : CellMap.Of(type => [.. CellsOf(key, held, type).Take(1)]);
+        return SiblingView.Shown(all.With(firsts), bucket.Conflicts, wallMilliseconds) switch
         {
-            [] => null,
-            [var only] => new RestoredKey(key, [ValueOf(only)]),
-            var several => new RestoredKey(key, [.. several.OrderBy(sibling => (sibling.Timestamp, sibling.Dot)).Select(ValueOf)]),
+            [] => [],
+            [{ Type: not ObjectType.Bytes } head] => PartsOf(new RestoredKey(key, [ValueOf(head)]), head.Type, all.Hash, CellsOf(key, held, head.Type)),
+            [var only] => [new RestoredKey(key, [ValueOf(only)])],
+            var several => [new RestoredKey(key, [.. several.OrderBy(sibling => (sibling.Timestamp, sibling.Dot)).Select(ValueOf)])],
         };
     }
 
@@ -54,9 +59,49 @@ public sealed class CopyMerge(BucketDefinition bucket, PreferenceList plan, IRea
         }
         if (highest.Value is not { Version: > 0 } value || IsForgotten(highest.Accepted, held)) return null;
         if (value.Data is not { } data) return new RestoredKey(key, [], value.Version);
-        var shown = new RestoredValue(data, value.ExpiresAt);
-        return shown.IsPast(wallMilliseconds) ? new RestoredKey(key, [], value.Version + 1) : new RestoredKey(key, [shown], value.Version);
+        var part = PackedMembers.Of(value.Type, data) is { } packed ? new RestoredPart(packed.Members!, Source: 0) : null;
+        var shown = new RestoredValue(part is null ? data : default, value.ExpiresAt);
+        return shown.IsPast(wallMilliseconds) ? new RestoredKey(key, [], value.Version + 1) : new RestoredKey(key, [shown], value.Version) { Part = part };
     }
+
+    private static IEnumerable<RestoredKey> PartsOf(RestoredKey key, ObjectType type, ulong source, IEnumerable<Cell> cells)
+    {
+        var (members, bytes, isFirst) = (new List<Member>(), 0L, true);
+        foreach (var cell in cells)
+        {
+            if (members.Count > 0 && bytes + cell.Bytes > RestoredPart.UsualBytes)
+            {
+                yield return key with { Part = new RestoredPart(Members.OfSorted(type, members), source, isFirst, IsLast: false) };
+                (members, bytes, isFirst) = ([], 0, false);
+            }
+            members.Add(new Member(cell.Name, cell.Value));
+            bytes += cell.Bytes;
+        }
+        yield return key with { Part = new RestoredPart(Members.OfSorted(type, members), source, isFirst) };
+    }
+
+    /// <summary>A version stays unless some copy knows of its write and does not hold it. Where all agree, one copy is read.</summary>
+    private IEnumerable<Cell> CellsOf(Key key, SiblingSet?[] held, ObjectType type)
+    {
+        if (!Array.Exists(held, state => state?.Cells.CountOf(type) > 0)) return [];
+        var sides = copies.Zip(held, static (copy, state) => (Copy: copy, State: state ?? SiblingSet.Empty))
+            .Where(side => IsOfBucket(side.Copy) && (!side.State.IsEmpty || IsWholeOwner(side.Copy))).ToList();
+        var name = new BucketKey(bucket.Name, key);
+        if (sides.TrueForAll(side => side.State.StateEquals(sides[0].State))) return sides[0].Copy.ReadCells(name, sides[0].State.Cells, type);
+        var (cells, clock) = (Enumerable.Empty<Cell>(), VersionVector.Empty);
+        foreach (var (copy, state) in sides)
+        {
+            var known = IsWholeOwner(copy) ? state.Context.Join(SeenBy(copy)) : state.Context;
+            var (weKnow, theyKnow) = (new Knowledge(clock, SeenEvents.None), new Knowledge(known, SeenEvents.None));
+            cells = Cell.Pair(cells, copy.ReadCells(name, state.Cells, type))
+                .Select(pair => Cell.Merge(pair.Ours, weKnow, pair.Theirs, theyKnow)).OfType<Cell>();
+            clock = clock.Join(known);
+        }
+        return cells;
+    }
+
+    private static VersionVector SeenBy(PartitionCopy owner) => owner.Meta.Watermarks.Join(
+        owner.Meta.Tenure is { } tenure && owner.LastMinted.Value > 0 ? VersionVector.Of(new Dot(tenure, owner.LastMinted.Value)) : VersionVector.Empty);
 
     /// <summary>One floor proves nothing: its acceptor may have missed this key, and forgotten others.</summary>
     private bool IsForgotten(Ballot accepted, ReadOnlySpan<AcceptorState<RegisterValue>?> held)

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using KvStore.Core.Buckets;
 using KvStore.Core.Homes;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 
 namespace KvStore.Core.Restoring;
@@ -22,6 +24,11 @@ public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replace
     /// <summary>Four times what clients can make of a key: cut off from each other, they may each do that.</summary>
     private const int MostOfKey = 24 * 1024 * 1024;
 
+    /// <summary>Tells one run of a command from the next, which may have to replace what the first has left of an object.</summary>
+    public uint RunId { get; init; }
+
+    public bool HasObjects => Keys.Any(static key => key.Part is not null);
+
     bool IRegisterFunction.IsRead => false;
 
     ulong IRegisterFunction.EarliestVersion => 1;
@@ -29,13 +36,14 @@ public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replace
     public static bool HasRoomFor(RestoredKey key) => key.Values.Length <= MostValues && key.Bytes <= MostOfKey;
 
     /// <summary>Null, or in a sentence why the bucket can't take it.</summary>
-    public string? ProblemIn(BucketDefinition bucket, int maxValueBytes)
+    public string? ProblemIn(BucketDefinition bucket, int maxValueBytes, int level = RingLevel.Highest)
     {
+        if (level < RingLevel.Objects && HasObjects) return "Hashes, lists and sets can be stored only after all nodes have been updated.";
         foreach (var key in Keys)
         {
-            if ((key.Version > 0) != bucket.IsStrong || (key.Values.Length > 1 && bucket.Policy != BucketPolicy.Siblings))
+            if ((key.Version > 0) != bucket.IsStrong || (bucket.IsStrong && !key.IsWhole) || (key.Values.Length > 1 && bucket.Policy != BucketPolicy.Siblings))
                 return $"The keys are from a bucket with another policy than '{bucket.Name}' has.";
-            if (key.Values.Any(value => value.Bytes.Length > maxValueBytes))
+            if (key.LargestValue > maxValueBytes)
                 return $"A value has more than {maxValueBytes} bytes (kv-store.limits.value-bytes).";
         }
         return null;
@@ -48,6 +56,11 @@ public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replace
         {
             var key = Keys[i];
             if (Latest(key, wallMilliseconds) is not { } latest) continue;
+            if (key.Part is not null)
+            {
+                fates[i] = (byte)WritePart(key, found[i], ref made[i]);
+                continue;
+            }
             // What an earlier attempt left is written again: it may have reached fewer than W owners.
             var fate = FateOf(hasOwn: found[i].Exists && !(found[i].Stored is { } stored && key.IsAllOf(stored)));
             if (fate != RestoreFate.Kept) made[i] = new KeyContent(true, latest.Bytes, latest.ExpiresAt) { Restored = key };
@@ -65,13 +78,34 @@ public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replace
             var last = key.Version + (ulong)key.Values.Length;
             return Only(RestoreFate.Gone) with { Changes = content.Data is null && last >= content.NextVersion, LeastVersion = last };
         }
-        if (content.Data is { } data && content.Version >= key.Version && content.ExpiresAt == value.ExpiresAt && data.Span.SequenceEqual(value.Bytes.Span))
-            return Only(RestoreFate.Restored);
+        var (type, bytes) = key.Part is { Members: var members } ? (members.Type, MembersCodec.Encode(members)) : (ObjectType.Bytes, value.Bytes);
+        var isSame = content.Type == type && content.ExpiresAt == value.ExpiresAt && content.Data is { } data && data.Span.SequenceEqual(bytes.Span);
+        if (isSame && content.Version >= key.Version) return Only(RestoreFate.Restored);
         var fate = FateOf(hasOwn: content.Data is not null);
-        return Only(fate) with { Changes = fate != RestoreFate.Kept, Data = value.Bytes, ExpiresAt = value.ExpiresAt, LeastVersion = key.Version };
+        return Only(fate) with { Changes = fate != RestoreFate.Kept, Data = bytes, Type = type, ExpiresAt = value.ExpiresAt, LeastVersion = key.Version };
     }
 
     object IRegisterFunction.Recall(RecentRequest made) => made.Answer.ToArray();
+
+    /// <summary>The head is written even where no member is new: what an earlier attempt left may have reached fewer than W owners.</summary>
+    private RestoreFate WritePart(RestoredKey key, in KeyContent found, ref KeyContent? made)
+    {
+        var (part, expiresAt) = (key.Part!, key.Values[0].ExpiresAt);
+        var (members, isBegun) = (part.Members, part.IsSourceOf(found.Mark));
+        var goesOn = found.Members?.Type == members.Type && (!part.IsFirst || (Replaces ? part.IsOfRun(found.Mark, RunId) : isBegun));
+        var fate = goesOn || !found.Exists ? RestoreFate.Restored : part.IsFirst ? FateOf(hasOwn: !isBegun) : RestoreFate.Kept;
+        if (fate == RestoreFate.Kept) return fate;
+        if (goesOn)
+        {
+            (members, expiresAt) = (found.Members!, found.ExpiresAt);
+            foreach (var (name, value) in part.Members.From(0))
+            {
+                if (Replaces || members.Find(name.Span) is null) members = members.With(name, value);
+            }
+        }
+        made = new KeyContent(true, default, expiresAt) { Members = members, Restored = key, Mark = part.MarkAfter(found.Mark, RunId) };
+        return fate;
+    }
 
     private RestoreFate FateOf(bool hasOwn) => !hasOwn ? RestoreFate.Restored : Replaces ? RestoreFate.Replaced : RestoreFate.Kept;
 

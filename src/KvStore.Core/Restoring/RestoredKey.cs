@@ -11,8 +11,18 @@ namespace KvStore.Core.Restoring;
 /// <param name="Version">Of a strong key; 0 for any other.</param>
 public sealed record RestoredKey(Key Key, ImmutableArray<RestoredValue> Values, ulong Version = 0)
 {
+    /// <summary>Null for strings. An object has one value, without bytes, which says when it expires.</summary>
+    public RestoredPart? Part { get; init; }
+
+    /// <summary>Whether it is not one of several parts.</summary>
+    public bool IsWhole => Part is null or { IsFirst: true, IsLast: true };
+
+    /// <summary>What the limit on values applies to: a string, a member, or all of a strong object.</summary>
+    public long LargestValue =>
+        Part is { Members: var members } ? Version > 0 ? members.Bytes : members.Longest : Values.DefaultIfEmpty().Max(static value => value.Bytes.Length);
+
     /// <summary>Of the key and all its values.</summary>
-    public long Bytes => Key.Length + Values.Sum(static value => (long)value.Bytes.Length);
+    public long Bytes => Key.Length + Values.Sum(static value => (long)value.Bytes.Length) + (Part?.Members.Bytes ?? 0);
 
     /// <summary>
     /// The request that writes one of its values. It is the same at every attempt: where two homes have each written the value, readers are shown it once.

@@ -16,6 +16,6 @@ internal static class SentBatch
         if (ring.Buckets.Find(request.Key.Bucket) is not { } bucket) return $"There is no bucket '{request.Key.Bucket}'.";
         var partition = ring.PartitionOf(request.Key);
         var areHere = batch.Keys.All(key => bucket.IsStrong ? key.Key == request.Key.Key : ring.PartitionOf(bucket.TokenOf(key.Key)) == partition);
-        return areHere ? batch.ProblemIn(bucket, maxValueBytes) : "The keys of the batch do not have one home.";
+        return areHere ? batch.ProblemIn(bucket, maxValueBytes, ring.Level) : "The keys of the batch do not have one home.";
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using KvStore.Cli.Rows;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 
 namespace KvStore.Cli.Exports;
 
@@ -21,7 +22,8 @@ internal static class TestRows
         .. Enumerable.Range(0, count).Select(_ => new Row(
             BucketName.Create(random.GetItems(["default", "007", "1-2", "true"], 1)[0]), Key.Create(Bytes(random, 1, 6)),
             Bytes(random, 0, random.Next(50) == 0 ? 5_000 : 8),
-            random.GetItems([0, random.NextInt64(1, 1L << 47), random.NextInt64(1, long.MaxValue), long.MaxValue], 1)[0], random.Next(3))),
+            random.GetItems([0, random.NextInt64(1, 1L << 47), random.NextInt64(1, long.MaxValue), long.MaxValue], 1)[0], random.Next(3)))
+            .Select(row => random.Next(3) == 0 ? AsObject(random, row) : row),
     ];
 
     public static byte[] Written(IEnumerable<Row> rows, RowFormat format, bool isPlain = false)
@@ -51,7 +53,18 @@ internal static class TestRows
         string.Join('|', rows.Select(row => $"{Encoding.UTF8.GetString(row.Key.Span)}={Encoding.UTF8.GetString(row.Value.Span)}"));
 
     public static string Whole(Row row) =>
-        $"{row.Bucket} {Convert.ToHexString(row.Key.Span)} {Convert.ToHexString(row.Value.Span)} {row.ExpiresAt} {row.Sibling}";
+        $"{row.Bucket} {Convert.ToHexString(row.Key.Span)} {Convert.ToHexString(row.Value.Span)} {row.ExpiresAt} {row.Sibling} {row.Type} "
+        + string.Join(' ', row.Members.Select(member => $"{Convert.ToHexString(member.Name.Span)}={Convert.ToHexString(member.Value.Span)}"));
+
+    private static Row AsObject(Random random, Row row)
+    {
+        var type = ObjectTypes.WithCells[random.Next(ObjectTypes.WithCells.Count)];
+        double[] scores = [-0.0, double.Epsilon, double.MaxValue, double.NegativeInfinity, double.PositiveInfinity, random.NextDouble()];
+        var members = random.GetItems(scores, random.Next(1, 4)).Select(score => new Member(
+            type == ObjectType.List ? [] : Bytes(random, 0, 6),
+            type switch { ObjectType.Set => [], ObjectType.SortedSet => Score.Write(score), _ => Bytes(random, 0, 6) }));
+        return row with { Value = default, Type = type, Members = [.. members] };
+    }
 
     private static byte[] Bytes(Random random, int fewest, int most)
     {

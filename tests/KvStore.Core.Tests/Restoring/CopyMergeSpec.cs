@@ -112,7 +112,7 @@ public sealed class CopyMergeSpec
         SiblingSet.Empty.Update(VersionVector.Empty, Value(node, 1).With(default, new HybridTimestamp(stamp), expiresAt));
 
     private string[] Values(params SiblingSet?[] held) =>
-        [.. (Merge.Merge(SomeKey.Key, held)?.Values ?? []).Select(value => Convert.ToHexString(value.Bytes.Span))];
+        [.. (Merge.Merge(SomeKey.Key, held).SingleOrDefault()?.Values ?? []).Select(value => Convert.ToHexString(value.Bytes.Span))];
 
     private RestoredKey? Register(params AcceptorState<RegisterValue>?[] held) => Merge.Merge(SomeKey.Key, held);
 }

@@ -1,0 +1,80 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using KvStore.Core.Objects;
+
+namespace KvStore.Cli.Rows;
+
+/// <summary>A row's members as JSON: an array for a list or a set, an object for a hash or a sorted set. All its texts are in base64, or none.</summary>
+internal static class MembersText
+{
+    public static (string Json, bool IsBase64) Of(ObjectType type, IReadOnlyList<Member> members)
+    {
+        var isBase64 = !members.All(member => Cells.TextOf(MainOf(member).Span) is not null
+            && (type != ObjectType.Hash || Cells.TextOf(member.Value.Span) is not null));
+        var bytes = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(bytes, RowWriter.Readable))
+        {
+            if (IsArray(type)) json.WriteStartArray();
+            else json.WriteStartObject();
+            foreach (var member in members)
+            {
+                var main = Text(MainOf(member));
+                if (IsArray(type)) json.WriteStringValue(main);
+                else if (type == ObjectType.Hash) json.WriteString(main, Text(member.Value));
+                else if (double.IsFinite(member.Score)) json.WriteNumber(main, member.Score);
+                else json.WriteString(main, member.Score > 0 ? "inf" : "-inf");
+            }
+            if (IsArray(type)) json.WriteEndArray();
+            else json.WriteEndObject();
+        }
+        return (Encoding.UTF8.GetString(bytes.WrittenSpan), isBase64);
+
+        ReadOnlyMemory<byte> MainOf(Member member) => type == ObjectType.List ? member.Value : member.Name;
+
+        string Text(ReadOnlyMemory<byte> text) => isBase64 ? Convert.ToBase64String(text.Span) : Encoding.UTF8.GetString(text.Span);
+    }
+
+    /// <summary>In the order of the text. A list's elements have no names.</summary>
+    /// <exception cref="BadRowException">They are no members of the type.</exception>
+    public static Member[] Read(ObjectType type, string text, bool isBase64)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(text, JsonRowReader.Lenient);
+            Member[] members = type switch
+            {
+                ObjectType.List => [.. json.RootElement.EnumerateArray().Select(item => new Member(default, Bytes(TextOf(item))))],
+                ObjectType.Set => [.. json.RootElement.EnumerateArray().Select(item => new Member(Bytes(TextOf(item)), default))],
+                ObjectType.Hash => [.. json.RootElement.EnumerateObject().Select(field => new Member(Bytes(field.Name), Bytes(TextOf(field.Value))))],
+                _ => [.. json.RootElement.EnumerateObject().Select(field => new Member(Bytes(field.Name), Score.Write(ScoreOf(TextOf(field.Value)))))],
+            };
+            return members.Length > 0 ? members : throw new BadRowException($"A {type.Name()} cannot be empty. Leave the row out.");
+        }
+        catch (Exception problem) when (problem is JsonException or InvalidOperationException)
+        {
+            var example = IsArray(type) ? """["a","b"]""" : type == ObjectType.Hash ? """{"field":"value"}""" : """{"member":1.5}""";
+            throw new BadRowException($"The value {Findings.Quote(text)} is no {type.Name()}. Write it as JSON, such as {example}.");
+        }
+        catch (FormatException)
+        {
+            throw new BadRowException($"A text in {Findings.Quote(text)} is not base64. If all are plain text, leave value_encoding empty.");
+        }
+
+        byte[] Bytes(string word) => isBase64 ? Convert.FromBase64String(word) : Encoding.UTF8.GetBytes(word);
+    }
+
+    private static bool IsArray(ObjectType type) => type is ObjectType.List or ObjectType.Set;
+
+    private static string TextOf(JsonElement item) =>
+        JsonRowReader.TextOf(item) ?? throw new BadRowException("The value has a null in it. Leave that out, or write a text.");
+
+    private static double ScoreOf(string word) => word switch
+    {
+        "inf" or "+inf" => double.PositiveInfinity,
+        "-inf" => double.NegativeInfinity,
+        _ when double.TryParse(word, NumberStyles.Float, CultureInfo.InvariantCulture, out var score) && double.IsFinite(score) => score,
+        _ => throw new BadRowException($"The score {Findings.Quote(word)} must be a number, 'inf' or '-inf'."),
+    };
+}

@@ -1,0 +1,138 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Homes;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
+using KvStore.Core.Registers;
+using KvStore.Core.Restoring;
+using KvStore.Core.Tests.Objects;
+using static KvStore.Core.Tests.Objects.Orders;
+
+namespace KvStore.Core.Tests.Restoring;
+
+/// <summary>Objects and counters on their way from the copies of real replicas into others.</summary>
+public sealed class RestoredObjectsSpec
+{
+    private const long Far = 9_000_000;
+
+    private readonly Owners _saved = new(), _cluster = new();
+
+    private Owner Home => _cluster.All[0];
+
+    [Theory]
+    [InlineData(Owners.Usual)]
+    [InlineData(Owners.Paged)]
+    [InlineData(100)]
+    public void Copies_come_to_what_healing_would_have_made_of_them(int smallBytes)
+    {
+        for (var seed = 0; seed < 100; seed++)
+        {
+            var (random, saved, home) = (new Random(seed), new Owners(smallBytes), new Owners().All[0]);
+            for (var step = 0; step < 20; step++)
+            {
+                var (two, fields) = (random.GetItems(saved.All, 2), Fields(random.Next(8), 1 + random.Next(4)));
+                if (random.Next(3) == 0) two[0].Merge(two[1].State);
+                Func<KeyContent, KeyContent?>[] orders =
+                    [HSet(fields, $"{step}"), HDel(fields), ExpireAt(Far), Del, IncrBy(step), RPush($"{step}", (ulong)step)];
+                two[0].Run(orders[random.Next(2 + seed % 5)]);
+            }
+            foreach (var part in PartsOf(saved)) Write(home, part);
+            Assert.Equal((seed, saved.Heal(), saved.All[0].Content.ExpiresAt), (seed, home.Shown, home.Content.ExpiresAt));
+        }
+    }
+
+    [Fact]
+    public void Cells_that_the_owners_have_reaped_do_not_come_back_from_a_stand_in()
+    {
+        var (saved, a, b) = _saved;
+        saved.StandIn.Merge(a.Run(HSet("old", "1")));
+        a.Run(Del);
+        saved.Heal();
+        foreach (var owner in saved.All) owner.Reap();
+        Assert.True(b.State.IsEmpty);
+        Assert.Empty(PartsOf(saved));
+        b.Run(HSet("new", "2"));
+        Write(Home, Assert.Single(PartsOf(saved)));
+        Assert.Equal("new=2", Home.Shown);
+    }
+
+    [Fact]
+    public void A_part_reads_only_its_own_pages()
+    {
+        var parts = LongList();
+        _saved.All[0].PagesRead.Clear();
+        Assert.InRange(PartsOf(_saved).First().Part!.Members.Bytes, RestoredPart.UsualBytes / 2, RestoredPart.UsualBytes);
+        Assert.InRange(_saved.All[0].PagesRead.Count, 1, _saved.All[0].Pages.Count / (parts.Length - 1));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_list_is_whole_and_in_order_however_often_and_wherever_its_parts_are_written(bool replaces)
+    {
+        var parts = LongList();
+        foreach (var part in parts[..2]) Write(_cluster.All[1], part, replaces);
+        foreach (var part in parts[..2]) Write(Home, part, replaces);
+        foreach (var part in parts.SelectMany(part => new[] { part, part, parts[0] })) Assert.Equal(RestoreFate.Restored, Write(Home, part, replaces, run: 2));
+        Assert.Equal((_saved.All[0].Shown, Far), (_cluster.Heal(), Home.Content.ExpiresAt));
+    }
+
+    [Fact]
+    public void A_change_of_a_client_makes_an_object_its_own_only_once_it_is_whole()
+    {
+        var parts = LongList();
+        Write(Home, parts[0]);
+        Home.Run(RPush("meanwhile", 1));
+        Assert.All(parts, part => Assert.Equal(RestoreFate.Restored, Write(Home, part, run: 2)));
+        Assert.Equal(_saved.All[0].Content.Members!.Count + 1, Home.Content.Members!.Count);
+        Home.Run(RPush("afterwards", 2));
+        Assert.Equal(RestoreFate.Kept, Write(Home, parts[0], run: 3));
+        Assert.Equal(RestoreFate.Replaced, Array.ConvertAll(parts, part => Write(Home, part, replaces: true, run: 4))[0]);
+        Assert.Equal(_saved.All[0].Shown, Home.Shown);
+    }
+
+    [Fact]
+    public void A_later_part_leaves_a_key_that_has_got_another_type()
+    {
+        Home.Put("own");
+        Assert.Equal((RestoreFate.Kept, "own"), (Write(Home, LongList()[1], replaces: true), Home.Shown));
+    }
+
+    [Fact]
+    public void An_older_cluster_takes_no_object_and_a_strong_bucket_only_a_whole_one()
+    {
+        var (part, bucket) = (LongList()[0], BucketDefinition.Default(3));
+        Assert.Null(new RestoreBatch([part], false).ProblemIn(bucket, 500));
+        Assert.NotNull(new RestoreBatch([part], false).ProblemIn(bucket, 499));
+        Assert.NotNull(new RestoreBatch([part], false).ProblemIn(bucket, 500, RingLevel.Commands));
+        Assert.NotNull(new RestoreBatch([part with { Version = 1 }], false).ProblemIn(bucket with { Policy = BucketPolicy.Strong }, int.MaxValue));
+    }
+
+    private RestoredKey[] LongList()
+    {
+        _saved.All[0].Run([.. Enumerable.Range(0, 900).Select(number => RPush($"{number % 7}".PadRight(500, '.'), (ulong)number)), ExpireAt(Far)]);
+        RestoredKey[] parts = [.. PartsOf(_saved)];
+        Assert.Equal(4, parts.Length);
+        return parts;
+    }
+
+    private static IEnumerable<RestoredKey> PartsOf(Owners saved)
+    {
+        Owner[] all = [saved.StandIn, .. saved.All];
+        var copies = Array.ConvertAll(all, owner => new PartitionCopy(owner.Holder, owner.Replica.Meta, RegisterFloor.None, new(owner.Replica.Seen.Own.Counter))
+        {
+            ReadCells = (key, cells, type) => cells.On(owner, key).All(type),
+        });
+        return new CopyMerge(BucketDefinition.Default(3), Nodes.Settled(), copies, saved.Wall).Merge(Nodes.SomeKey.Key, [.. all.Select(owner => owner.State)]);
+    }
+
+    private static RestoreFate Write(Owner home, RestoredKey key, bool replaces = false, uint run = 1)
+    {
+        var (made, fate) = (new KeyContent?[1], RestoreFate.Gone);
+        home.Run(found =>
+        {
+            fate = (RestoreFate)new RestoreBatch([key], replaces) { RunId = run }.Run([found], made, home.Now.WallMilliseconds).Span[0];
+            return made[0];
+        });
+        return fate;
+    }
+}
