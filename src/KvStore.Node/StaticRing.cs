@@ -15,7 +15,7 @@ public static class StaticRing
     public static Ring Of(NodeSettings settings, BucketCatalogue? buckets = null) =>
         Of(settings, buckets, settings.Cluster.Placement, RingLevel.Highest, ClusterId.None);
 
-    /// <summary>The ring that a node's cluster began with. Once its data names a cluster, that says its first placement and level, whatever is set now.</summary>
+    /// <summary>The ring that a node's cluster began with. Once its data names a cluster, that says the placement and level, whatever is set now.</summary>
     internal static Ring Of(NodeSettings settings, NodeStartup startup, ClusterId joined) =>
         Of(settings, startup.Buckets, startup.Highest < RingLevel.Commands ? KeyPlacement.Key : settings.Cluster.Placement, startup.Highest, joined);
 

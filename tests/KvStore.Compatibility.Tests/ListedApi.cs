@@ -11,7 +11,8 @@ internal sealed partial class ListedApi
     private readonly Dictionary<string, int> _names;
 
     private ListedApi(IEnumerable<string> lines) =>
-        _names = lines.Select(line => Name().Match(line).Groups[1].Value).CountBy(name => name).ToDictionary(StringComparer.Ordinal);
+        _names = lines.Select(line => Name().Match(TypeParameters().Replace(line, "")).Groups[1].Value)
+            .CountBy(name => name).ToDictionary(StringComparer.Ordinal);
 
     public static ListedApi Of(Assembly library) => new(
         Directory.EnumerateFiles(Path.Combine(Sources(), library.GetName().Name!), "PublicAPI.*.txt").SelectMany(File.ReadLines));
@@ -26,7 +27,7 @@ internal sealed partial class ListedApi
 
     private static string NameOf(MemberInfo member) => member switch
     {
-        ConstructorInfo => member.DeclaringType!.Name,
+        ConstructorInfo => member.DeclaringType!.Name.Split('`')[0],
         PropertyInfo property when property.GetIndexParameters().Length > 0 => "this",
         _ => member.Name,
     };
@@ -36,4 +37,7 @@ internal sealed partial class ListedApi
     /// <summary>After what says how a member is declared, the name, up to its accessor, its parameters or its type.</summary>
     [GeneratedRegex(@"^~?(?:(?:abstract|const|override|readonly|sealed|static|virtual) )*([\w.]+?)(?:\.get|\.set|\.init)?(?:[<(\[ ]|$)")]
     private static partial Regex Name();
+
+    [GeneratedRegex(@"<[\w, ]+>(?=\.)")]
+    private static partial Regex TypeParameters();
 }

@@ -29,7 +29,8 @@ internal sealed class Export(ClusterReader cluster, IReadOnlyList<BucketDefiniti
             {
                 var position = ScanPosition.Of(bucket.TokenOf(key));
                 if (filter.Takes(key)) await reads.Start(_expectedBytes, async () => (position, await cluster.Rows(bucket, key)), cancelled);
-                if (progress.IsDue) progress.Show($"exporting: {_place.Keys:N0} keys, bucket {bucket.Name} ({Among(_place.Bucket + 1)} of {Among(buckets.Count)})");
+                if (progress.IsDue)
+                    progress.Show($"exporting: {_place.Keys:N0} keys, bucket {bucket.Name} ({Among(_place.Bucket + 1)} of {Among(buckets.Count)})");
             }
             await reads.Finish();
             _place = _place with { Bucket = _place.Bucket + 1, Position = 0 };

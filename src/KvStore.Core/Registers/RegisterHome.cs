@@ -64,8 +64,10 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
         if (_list is null || list.Epoch > _list.Epoch && !IsUnderWay)
             Follow(list);
         _waiting.Enqueue(request);
-        if (!IsUnderWay)
-            Begin(at, effects);
+        if (IsUnderWay)
+            return;
+        _carrying = TimeSpan.Zero;
+        Begin(at, effects);
     }
 
     /// <summary>An acceptor's answer to what was asked last; answers to anything earlier are the driver's to drop, or do no harm.</summary>
@@ -168,7 +170,12 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
         else if (_reading is { HasMajority: true } reading)
             EndReading(reading, at, effects);
         else
+        {
+            // A large value on a slow line may need more time still.
+            if (_round is not null && _carrying < TimeSpan.FromMinutes(1))
+                _carrying *= 2;
             Begin(at, effects);
+        }
     }
 
     private static RegisterResult Unfinished(RegisterRequest request, RegisterFailure reason) =>

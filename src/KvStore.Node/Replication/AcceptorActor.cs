@@ -254,7 +254,8 @@ public sealed partial class AcceptorActor : ReceiveActor
         _servedAt = ring.Epoch;
         if (gone is not null) _counts.Forget(gone);
         if (_registers is null || gone is null || gone.AllButThese) return;
-        foreach (var bucket in gone.Names.Except(ring.Buckets.Definitions.Select(kept => kept.Name)).Where(name => _underWay.Keys.All(key => key.Bucket != name)))
+        var dropped = gone.Names.Except(ring.Buckets.Definitions.Select(kept => kept.Name));
+        foreach (var bucket in dropped.Where(name => _underWay.Keys.All(key => key.Bucket != name)))
         {
             var (begin, end) = DataKeys.RegistersOf(_partition, bucket);
             _context.Storage.Tell(new StorageProtocol.Commit(

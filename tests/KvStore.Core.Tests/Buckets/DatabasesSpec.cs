@@ -58,7 +58,8 @@ public sealed class DatabasesSpec
             foreach (var name in emptied.Keys)
             {
                 var (was, now) = (ring.Buckets.Find(name)!, next!.Buckets.Find(name)!);
-                var isMeant = change is BucketChange.Empty { WithDatabases: true } || (change is BucketChange.Empty or BucketChange.Drop && change.Name == name);
+                var isMeant = change is BucketChange.Empty { WithDatabases: true }
+                    || (change is BucketChange.Empty or BucketChange.Drop && change.Name == name);
                 var isOther = (was.Policy, was.Quorum.N, was.Placement) != (now.Policy, now.Quorum.N, now.Placement);
                 Assert.True(isMeant || !isOther || vacant.Contains(name), $"{change} loses the keys of {name}");
                 if (isMeant || isOther) emptied[name] = next.Epoch;
