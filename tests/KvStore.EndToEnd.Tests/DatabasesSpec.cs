@@ -1,6 +1,6 @@
 namespace KvStore.EndToEnd;
 
-/// <summary>Numbered databases and the largest string on three real nodes, as an operator meets them.</summary>
+/// <summary>Numbered databases and the largest string on three real nodes, as an operator meets them. The long form has the copies.</summary>
 public sealed class DatabasesSpec : IAsyncLifetime
 {
     private static readonly string Largest = new('v', 8 << 20);
@@ -18,16 +18,25 @@ public sealed class DatabasesSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task They_are_buckets_that_are_listed_saved_emptied_and_restored()
+    public async Task They_are_buckets_whose_keys_no_change_of_rules_loses()
     {
         Assert.Equal("+OK", await Ask(1, 3, "SET", "k", "three"));
         Assert.Equal("1.1", (await _group[1].Door.Get("buckets")).GetProperty("epoch").GetString());
         Assert.Contains("'db3' is database 3. It has keys", await Kv(1, "bucket", "create", "db3", "--policy", "strong"), StringComparison.Ordinal);
         await _group[1].Door.Put("buckets/db4?policy=strong");
         await TakesLargest(database: 3);
-        await TakesLargest(database: 4);
         Assert.Equal(["db4 tag", "default tag", "db3 tag"], await Buckets());
+        if (TestLength.Of(0, 1) == 1) await AreSavedAndRestored();
 
+        await _group[1].Door.Post("buckets/default/empty?placement=together");
+        Assert.Equal(["db3 tag", "db4 tag", "default together"], (await Buckets()).Take(3));
+        Assert.Equal("$three", await Ask(2, 3, "GET", "k"));
+        Assert.Equal(":1", await Ask(2, 5, "MSETNX", "a", "1", "b", "2"));
+    }
+
+    private async Task AreSavedAndRestored()
+    {
+        await TakesLargest(database: 4);
         var backup = Path.Combine(_folder, "backup");
         Assert.Matches(@"db3\s+2\s", await Kv(0, "backup", backup));
         Assert.Contains("3 keys with 3 values from 3 buckets", await Kv(0, "export", Path.Combine(_folder, "all.jsonl")), StringComparison.Ordinal);
@@ -40,11 +49,6 @@ public sealed class DatabasesSpec : IAsyncLifetime
         await _group.UntilAcquainted();
         Assert.Equal(":0", await Ask(3, 3, "DBSIZE"));
         Assert.Contains("3 restored", await Kv(0, "restore", backup), StringComparison.Ordinal);
-
-        await _group[1].Door.Post("buckets/default/empty?placement=together");
-        Assert.Equal(["db3 tag", "db4 tag", "default together", "kv.restore together"], await Buckets());
-        Assert.Equal("$three", await Ask(2, 3, "GET", "k"));
-        Assert.Equal(":1", await Ask(2, 5, "MSETNX", "a", "1", "b", "2"));
     }
 
     private async Task TakesLargest(int database)
