@@ -13,7 +13,7 @@ namespace KvStore.Simulator.Tests;
 /// <summary>Nodes of two releases in one cluster: the later one can do a level more than the earlier one.</summary>
 public sealed class LevelSpec
 {
-    private const int Earlier = RingLevel.First, Later = RingLevel.First + 1;
+    private const int Earlier = RingLevel.First, Later = RingLevel.Highest;
     private static readonly BucketKey Key = new(BucketName.Default, Core.Identity.Key.Of("k"));
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
@@ -117,7 +117,7 @@ public sealed class LevelSpec
         var start = cluster.Start(node);
         Assert.Same(start, await Task.WhenAny(start, world.Delay(Longest)));
         var refusal = await Assert.ThrowsAsync<NodeStoppedException>(() => start);
-        Assert.StartsWith("The cluster is at level 2, and this release of KvStore can do level 1 at most.", refusal.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"The cluster is at level {Later}, and this release of KvStore can do level 1 at most.", refusal.Message, StringComparison.Ordinal);
         cluster.Crash(node, Machines.CrashKind.Reset);
     }
 
