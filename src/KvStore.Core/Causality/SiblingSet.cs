@@ -33,7 +33,7 @@ public sealed class SiblingSet
     public ReadOnlySpan<Sibling> Siblings => _siblings;
 
     /// <summary>The fields, elements or members of an object.</summary>
-    public CellMap Cells { get; private init; } = CellMap.None;
+    internal CellMap Cells { get; private init; } = CellMap.None;
 
     /// <summary>Whether it has strings and deletes only, as every release knows them.</summary>
     public bool IsPlain => Cells == CellMap.None && Array.TrueForAll(_siblings, static sibling => sibling.Part is null);
@@ -84,7 +84,7 @@ public sealed class SiblingSet
     }
 
     /// <summary>The same heads and clock over these cells. Without heads there are none.</summary>
-    public SiblingSet With(CellMap cells)
+    internal SiblingSet With(CellMap cells)
     {
         if (cells is { IsEmpty: true, IsLarge: false })
             cells = CellMap.None;
