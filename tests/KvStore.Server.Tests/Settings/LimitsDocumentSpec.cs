@@ -7,6 +7,7 @@ using KvStore.Commands.Scripts;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -15,6 +16,7 @@ using KvStore.Core.Restoring;
 using KvStore.Data.Backups;
 using KvStore.Node.Settings;
 using KvStore.Server.Http;
+using KvStore.Server.Http.Objects;
 using KvStore.Server.Resp;
 using KvStore.Server.Resp.Commands;
 using KvStore.Server.Resp.Scripts;
@@ -66,6 +68,16 @@ public sealed class LimitsDocumentSpec
         $"memory of one connection: arguments, values that may be answered, answers that were not read | {Bytes(Resp.MaxBytesUnderWay)} |",
         $"time to read answers, when this memory is full | {Resp.ReadsWithin.TotalSeconds} s |",
         $"arguments before the password was given | {Number(Before.MaxArguments)} of {Bytes(Before.MaxArgumentBytes)} each |",
+        "a field, its value, a member or an element | as a value |",
+        $"an answer, where each item counts {OfCommands("GatheredAnswers", "ItemSize")} bytes more | {Bytes(CommandLimits.MaxTogether)} |",
+        $"what is sorted, copied, dumped, restored or stored at once, where each member counts {Cell.Overhead} bytes more (32 in a list) | "
+            + $"{Bytes(CommandLimits.MaxTogether)} |",
+        $"work of a command or a transaction | {OfCommands("Work", "MostSteps") / 1e6} million steps.",
+        $"the lengths of the two strings of `LCS`, multiplied | {OfCommands("CommonSubsequence", "MostPairs") / 1e6} million |",
+        $"the text of a floating-point number | {Number(OfCommands("Numeral", "MostBytes"))} bytes |",
+        $"commands of one connection that may answer many members, and run at a time | {(Resp.MaxBytesUnderWay - 1) / CommandLimits.MaxTogether} |",
+        $"items in a page, or in one `POST` | {Number(ItemJson.MaxItems)} |",
+        $"the body of such a `POST` | {Bytes(Private(typeof(ObjectEndpoints), "MaxItemsBytes"))} |",
         $"keys of a transaction, a script or `MSETNX` | {Number(KeyTurn.MostKeys)} |",
         $"commands of a transaction | {Number(RespTransaction.MostCommands)} |",
         $"its commands together, and its answers together | {Bytes(CommandLimits.MaxTogether)} each |",
@@ -110,6 +122,8 @@ public sealed class LimitsDocumentSpec
 
     private static long Private(Type type, string name) => Convert.ToInt64(
         type.GetField(name, BindingFlags.Static | BindingFlags.NonPublic | BindingFlags.Public)!.GetRawConstantValue(), CultureInfo.InvariantCulture);
+
+    private static long OfCommands(string type, string name) => Private(typeof(Command).Assembly.GetTypes().Single(known => known.Name == type), name);
 
     private static string Number(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
