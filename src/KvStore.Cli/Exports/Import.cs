@@ -39,7 +39,7 @@ internal sealed class Import(ImportPlan plan, BucketCatalogue buckets, ClusterWr
                 : result.Values == 0 ? Place with { Expired = Place.Expired + 1 }
                 : Place with { Kept = Place.Kept + 1 };
             if (folder.IsDue) folder.Save(Place);
-            if (progress.IsDue) progress.Show($"importing: {Place.Done:N0} of {plan.Keys:N0} keys");
+            if (progress.IsDue) progress.Show($"importing: {Place.Done:N0} of {plan.Keys:N0} keys{(result.IsLast ? "" : $", {result.Values:N0} members")}");
             return Task.CompletedTask;
         });
         var (done, last) = (Place.Done, Task.FromResult(default(Written)));
