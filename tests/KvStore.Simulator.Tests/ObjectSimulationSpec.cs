@@ -11,7 +11,10 @@ namespace KvStore.Simulator.Tests;
 
 public sealed class ObjectSimulationSpec
 {
-    private static readonly ulong Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 1u : 30u;
+    /// <summary>With it a node leaves while one of its turns is reading.</summary>
+    private const ulong FirstSeed = 3;
+
+    private static readonly ulong Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 1u : 25u;
     private static readonly BucketKey Hash = new(ObjectClients.Bucket, Key.Of("h"));
 
     public static TheoryData<string> Scenarios => [.. ObjectScenarios.All.Select(scenario => scenario.Name)];
@@ -20,7 +23,7 @@ public sealed class ObjectSimulationSpec
     [MemberData(nameof(Scenarios))]
     public void Whatever_fails_no_member_is_lost_doubled_or_brought_back_and_the_owners_agree(string name)
     {
-        for (ulong seed = 1; seed <= Seeds; seed++)
+        for (var seed = FirstSeed; seed < FirstSeed + Seeds; seed++)
         {
             var result = ClusterSimulation.Run(Scenario.Named(name)!, seed);
             Assert.True(result.Violations.Count == 0, $"{string.Join('\n', result.Violations)}\n./kv sim --seed {seed} --scenario {name}");

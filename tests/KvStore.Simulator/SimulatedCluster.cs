@@ -55,6 +55,9 @@ public sealed class SimulatedCluster
     /// <summary>The node whose pages the scenario damages.</summary>
     public NodeId Damaged { get; set; }
 
+    /// <summary>Whether a node was <see cref="Empty">emptied</see>. It has then forgotten its votes unnoticed, which strong keys do not survive.</summary>
+    public bool HasLostVotes { get; private set; }
+
     /// <summary>Each <see cref="Flush"/>, until all nodes knew of it.</summary>
     public List<(TimeSpan Began, TimeSpan Ended)> Flushes { get; } = [];
 
@@ -185,6 +188,7 @@ public sealed class SimulatedCluster
     /// <summary>Everything in the node's partitions is lost, and it comes back as itself: it knows who it is, and nothing else.</summary>
     public void Empty(int index)
     {
+        HasLostVotes = true;
         var node = _nodes[index];
         if (!node.Machine.IsUp) node.Machine.Restart();
         var options = new EngineOptions

@@ -1,4 +1,5 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
 
@@ -7,6 +8,9 @@ namespace KvStore.Core.Replication;
 /// <summary>Where a key's home is: commands run on what this replica holds when their turn comes.</summary>
 public sealed partial class Replica
 {
+    /// <summary>Keys that were damaged, while their home may believe that they hold what its last turn left. A turn that fails makes it read again.</summary>
+    private readonly HashSet<BucketKey> _lostSinceRead = [];
+
     /// <summary>What commands answered whose changes are stored here.</summary>
     public AnswerMemory Answers { get; } = new();
 
@@ -28,6 +32,9 @@ public sealed partial class Replica
     private bool Run(PendingCall call, Span<SiblingSet> next, ReplicaTime time, List<ReplicaEffect> effects)
     {
         var turn = call.Turn!;
+        var isBlind = false;
+        foreach (var key in turn.Keys) isBlind |= _lostSinceRead.Remove(key.Name) && !key.NeedsReading;
+        if (isBlind) return Refuse(call, Refusal.NotReady, effects);
         for (var i = 0; i < next.Length; i++)
         {
             foreach (var reading in turn.Keys[i].Readings)

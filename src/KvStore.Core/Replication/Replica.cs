@@ -268,6 +268,9 @@ public sealed partial class Replica
         if (!_damaged.Add(key))
             return;
         effects.Add(new ReplicaEffect.Damaged(key));
+        // A remembered answer says that its change is here.
+        Answers.Clear();
+        _lostSinceRead.Add(key);
         EndTenure(effects);
         _exchangedWith.Clear();
         _hasLet = true;
@@ -543,6 +546,7 @@ public sealed partial class Replica
         foreach (var key in _damaged.Where(key => !_pending.ContainsKey(key)).Order())
             effects.Add(new ReplicaEffect.Store(new StoreTicket(++_lastTicket), key, SiblingSet.Empty, []) { Pages = PageBatch.DeletingBeyond(CellMap.None) });
         _damaged.Clear();
+        _lostSinceRead.Clear();
     }
 
     /// <summary>Ends the incarnation. The next one is asked for when a write needs it.</summary>

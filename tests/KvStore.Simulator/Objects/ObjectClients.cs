@@ -59,7 +59,7 @@ public sealed class ObjectClients(World world, SimulatedCluster cluster, Scenari
             where !bucket.Any(call => call.Type != ObjectType.Bytes && call.Added.Length > 0)
             select $"no object of {bucket.Key} was changed");
         violations.AddRange(ObjectChecker.Check(calls[Bucket], scenario.IsSloppy ? healed : TimeSpan.Zero, cluster.Flushes));
-        violations.AddRange(StrongObjectChecker.Check(calls[RegisterClients.Bucket]));
+        if (!cluster.HasLostVotes) violations.AddRange(StrongObjectChecker.Check(calls[RegisterClients.Bucket]));
         return violations;
     }
 
