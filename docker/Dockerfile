@@ -13,7 +13,7 @@ COPY --from=build /app /app
 COPY docker/node.conf /etc/kv/node.conf
 COPY docker/entrypoint /usr/local/bin/kv-node
 COPY docker/certificates /usr/local/bin/kv-certificates
-RUN ln -s /app/KvStore.Cli /usr/local/bin/kv && install -d -o 1654 -g 1654 /data /authority /tls /tls/n1 /tls/n2 /tls/n3 /tls/n4 /tls/n5
+RUN ln -s /app/KvStore.Cli /usr/local/bin/kv && install -d -o 1654 -g 1654 /data /authority /tls /tls/n1 /tls/n2 /tls/n3 /tls/n4 /tls/n5 /tls/n6
 
 # Nobody's: the image's unprivileged user. A volume at /data belongs to it from the start.
 USER 1654:1654
