@@ -64,7 +64,7 @@ internal sealed class ClusterView
             changing = ring.IsChanging,
             quorum = new { quorum.N, quorum.R, quorum.W },
             members = ring.Members.Select(member => new { member.Id, member.Address, member.Rack, status = member.Status.ToString().ToLowerInvariant() }),
-            buckets = ring.Buckets.Definitions.Select(bucket => new { name = bucket.Name.Value, strong = bucket.IsStrong, bucket.Quorum.N }),
+            buckets = ring.Buckets.Definitions.Select(bucket => new { name = bucket.Name.Value, strong = bucket.IsStrong, spare = SpareCopies(ring, bucket) }),
             databases = Databases.Names.Except(ring.Buckets.Definitions.Select(bucket => bucket.Name))
                 .Where(name => ring.Buckets.Find(name) is not null).Select(name => name.Value),
             owners = lists.Select(list => list.Primaries.Select(owner => places[owner])),
@@ -77,6 +77,13 @@ internal sealed class ClusterView
             }),
             moved = ring.Phases.Count(phase => phase == MovePhase.Done),
         };
+    }
+
+    /// <summary>How many owners of a key may be away while its reads and writes go on.</summary>
+    private static int SpareCopies(Ring ring, BucketDefinition bucket)
+    {
+        var quorum = ring.InForce(bucket.Quorum);
+        return bucket.IsStrong ? (quorum.N - 1) / 2 : quorum.N - Math.Max(quorum.R, quorum.W);
     }
 
     private async Task<object?> Ask(NodeId member)

@@ -64,12 +64,38 @@ export async function storedValues(site) {
     await press('Save');
     await told(/Somebody else has written/);
     await sees('Saving again replaces this newer value');
+    assert.equal(await page.getByLabel('Seconds to live').inputValue(), ''); // theirs has none
     await press('Cancel');
     await sees('theirs', value);
     await press('Delete');
     await press('Delete', dialog);
     await told(/was deleted/);
     assert.equal((await fetch(url('bytes'))).status, 404);
+  });
+
+  await step('siblings are merged by lines or by hand, or one is kept', async () => {
+    /** @param {string} key @param {(string | Buffer)[]} values */
+    const openSiblings = async (key, ...values) => {
+      for (const one of values) await put(key, one, '&overwrite=false');
+      await open(key);
+      await sees('This key has 2 siblings');
+    };
+    /** @param {string} key @param {string} verb */
+    const written = async (key, verb) => {
+      await press(verb);
+      await told(/was written/);
+      return (await fetch(url(key))).text();
+    };
+    await openSiblings('lines', 'milk\n', 'tea\n');
+    assert.match(await written('lines', 'Merge: keep all lines'), /^(milk\ntea|tea\nmilk)\n$/);
+    await openSiblings('one', 'milk', 'tea');
+    const second = await page.getByRole('group', { name: 'Sibling 2' }).textContent();
+    assert.equal(await written('one', 'Keep only sibling 2'), second);
+    await openSiblings('binary', Buffer.from([0xff, 1]), Buffer.from([0xff, 2]));
+    await press('Merge by hand');
+    for (const bytes of ['0x ff 01', '0x ff 02']) await sees(bytes, card('Value').locator('form'));
+    await type('New value', '68 69');
+    assert.equal(await written('binary', 'Save'), 'hi');
   });
 
   await step('hashes, lists, sets and sorted sets are read and written', async () => {
@@ -90,6 +116,14 @@ export async function storedValues(site) {
     await open('jobs');
     await press('Next');
     await sees('job 20');
+    assert.equal(await page.evaluate(() => document.activeElement?.ariaLabel), 'Value'); // Next is disabled now
+    await press('Add element');
+    await dialog.getByLabel('Value').fill('no digits');
+    await dialog.getByLabel('Read it as').selectOption('hex');
+    await press('Add', dialog);
+    await sees('That is not hexadecimal', dialog);
+    assert.equal(await dialog.getByLabel('Value').inputValue(), 'no digits');
+    await press('Cancel', dialog);
     await change('Remove', {}, 'Remove');
     await change('Edit', { Value: 'edited' }, 'Save');
     await change('Add element', { Value: 'last' }, 'Add');
@@ -107,17 +141,25 @@ export async function storedValues(site) {
     await change('Time to live', { Seconds: '5000' }, 'Save');
     await add('sorted-sets/scores', [{ member: 'grace', score: 42 }, { member: 'alan', score: 7 }]);
     await sees('3 members, expires');
+    await change('Time to live', {}, 'Save');
+    assert.ok((await (await fetch(`${site}/v1/objects/scores`)).json()).expires);
     await isAccessible();
     await picture('items');
     await type('Search', 'user:a');
     await press('Find');
     await sees(/^2 keys. The search is complete/);
     await fetch(url('elsewhere', 'db3'), { method: 'PUT', body: 'x' });
-    await page.getByRole('combobox', { name: 'Bucket' }).selectOption('db3');
+    const bucket = page.getByRole('combobox', { name: 'Bucket' });
+    await bucket.selectOption('db3');
     await sees('elsewhere');
+    await bucket.selectOption('db4');
+    await sees(/^0 keys/);
+    await page.goBack();
+    await sees('elsewhere');
+    assert.equal(await bucket.inputValue(), 'db3');
   });
 
-  await step('buckets are created, written to, changed and dropped', async () => {
+  await step('buckets are created, written to, changed, emptied and dropped', async () => {
     await view('Buckets');
     await press('New bucket');
     await type('Name', 'locks');
@@ -142,9 +184,15 @@ export async function storedValues(site) {
     await press('Change default');
     await page.getByLabel('Seconds that a key lives').fill('3600');
     await press('Show the plan');
+    await sees('The Redis databases without rules of their own change too', dialog);
     await press('Change', dialog);
     await told(/is ready|is done/);
     await page.getByRole('row', { name: /^default.*60 min/ }).waitFor();
+    await press('Empty locks');
+    await type('Type the name of the bucket', 'locks');
+    await press('Empty', dialog);
+    await told(/is empty|is done/);
+    assert.equal((await fetch(url('door', 'locks'))).status, 404);
     await press('Drop locks');
     await type('Type the name of the bucket', 'locks');
     await press('Drop', dialog);

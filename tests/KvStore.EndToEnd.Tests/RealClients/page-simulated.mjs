@@ -11,7 +11,8 @@ const owners = Array.from({ length: PARTITIONS }, (_, partition) => [0, 1, 2].ma
 const snapshot = (beat, focus) => ({
   self: ids[0], version: '0.0.0', playground: null,
   ring: {
-    cluster: ids[7], epoch: `1.${beat}`, replicas: 3, changing: isChanging, quorum: { n: 3, r: 2, w: 2 }, buckets: [], databases: [], owners, moved: 37,
+    cluster: ids[7], epoch: `1.${beat}`, replicas: 3, changing: isChanging, quorum: { n: 3, r: 2, w: 2 }, databases: [], owners, moved: 37,
+    buckets: [{ name: 'default', strong: false, spare: 1 }, { name: 'strict', strong: false, spare: 0 }],
     members: ids.map((id, place) => ({ id, address: `192.0.2.${place + 1}:4053`, rack: `rack ${place % 5 + 1}`, status: 'valid' })),
     moves: [11, 727, 1443, 2160, 2872].map(partition => ({ partition, begun: true, from: owners[partition], to: [...owners[partition].slice(1), 2] })),
   },
@@ -56,6 +57,17 @@ export async function simulatedClusters(site) {
     assert.ok(await page.locator('.picture *').count() < 6 * NODES);
   });
 
+  await step('a search counts the keys that have left its list too', async () => {
+    await page.route('**/page/api/keys?*', route => {
+      const isFirst = new URL(route.request().url()).searchParams.get('from') === '0';
+      const keys = Array.from({ length: isFirst ? 1000 : 150 }, (_, place) => Buffer.from(`${isFirst}${place}`).toString('hex'));
+      return route.fulfill({ json: { keys, next: isFirst ? '1' : null, searched: 0.5 } });
+    });
+    await view('Keys');
+    await page.getByText('Find more').click();
+    await sees('1,150 keys, the last 150 in the list. The search is complete.');
+  });
+
   await step('a plan that may lose writes is committed only when that is accepted', async () => {
     const plan = { changes: [`remove ${ids[1].slice(0, 8)}`], at_risk: true, warnings: ['Confirmed writes may be lost.'], moves: [] };
     /** @type {string[]} */
@@ -91,7 +103,7 @@ export async function simulatedClusters(site) {
     await sees('Act now', card('Verdict'));
     const said = await card('Verdict').innerText();
     for (const words of ['are out of reach', 'No copy of 41 of 4,096', 'not answering', 'has a full disk', 'less than 10 %', 'damaged data', 'may lack keys',
-      'cannot reach all']) assert.ok(said.includes(words), words);
+      'cannot reach all', 'may fail already: strict.']) assert.ok(said.includes(words), words);
   });
 }
 

@@ -69,11 +69,24 @@ await step('a killed node is missed in every view, and gets its hints when it is
   await view('Keys');
   await page.getByRole('link', { name: 'cart' }).click();
   await sees('2 of 3 nodes answered');
+  await sees(/^dot node [12] · \d+/, card('Copies'));
+  await sees(/^clock node [12] · \d+/, card('Copies'));
+  await view('Buckets');
+  await page.getByRole('row', { name: /^default siblings 3 2 2/ }).waitFor();
   await view('Playground');
   await press('Start node 3');
   await told(/Node 3 is starting/);
   await sees('bread', page.locator('.copy').nth(2));
   await sees(/has handed over \d+ hint/);
+  await view('Ring');
+  await page.locator('.seat circle').nth(1).hover();
+  await page.getByRole('row', { name: /^node 3 (?!out of reach)/ }).waitFor();
+  await view('Operations');
+  await page.getByRole('button', { name: 'Leave: node 3' }).waitFor();
+  await view('Keys');
+  await page.getByRole('link', { name: 'cart' }).click();
+  await sees('3 of 3 nodes answered');
+  await view('Playground');
 });
 
 await step('a frozen node is noticed, and thawed by the keyboard', async () => {
@@ -150,6 +163,15 @@ await step('a node joins after its plan, and the ring shows what moves', async (
   await press('Commit');
   await told(/Committed/);
   await follows('partitions moved');
+  await view('Overview');
+  await sees('The ring is changing');
+  await view('Buckets');
+  await page.getByRole('row', { name: /^default siblings/ }).waitFor();
+  await view('Keys');
+  await page.getByRole('link', { name: 'cart' }).click();
+  await sees('tea', card('Value'));
+  await view('Playground');
+  await page.getByRole('button', { name: 'Thaw node 4' }).waitFor();
   await view('Ring');
   await sees(/from node \d to node 4/);
   process.kill(node(4).Pid, 'SIGCONT');

@@ -2,12 +2,15 @@
 
 import { messageOf } from './api.js';
 import { h, redraw } from './dom.js';
-import { button, form, row } from './parts.js';
+import { button, callout, form, row } from './parts.js';
 
 /** @typedef {Record<string, string>} Values */
-/** @typedef {{ title: string, verb: string, content: Child, isRisky?: boolean }} Question */
+/**
+ * `save` is tried while the question is still open. If it fails, what was typed stays.
+ * @typedef {{ title: string, verb: string, content: Child, isRisky?: boolean, save?: (values: Values) => Promise<unknown> }} Question
+ */
 
-/** @type {Question & { answer: (values: Values | null) => void } | null} */
+/** @type {Question & { answer: (values: Values | null) => void, problem?: string } | null} */
 let question = null;
 /** @type {{ tone: Tone, text: string } | null} */
 let notice = null;
@@ -32,12 +35,24 @@ export async function act(step) {
 /** Returns what was entered; null if the answer is no. @param {Question} asked @returns {Promise<Values | null>} */
 export function ask(asked) {
   return new Promise(resolve => {
-    question = { ...asked, answer: values => {
-      // Closing gives the focus back to where it was.
-      document.querySelector('dialog')?.close();
-      question = null;
-      resolve(values);
-    } };
+    let isSaving = false;
+    /** @param {Values | null} values */
+    async function answer(values) {
+      if (isSaving) return;
+      try {
+        isSaving = true;
+        if (values && asked.save) await asked.save(values);
+        // Closing gives the focus back to where it was.
+        document.querySelector('dialog')?.close();
+        question = null;
+        resolve(values);
+      } catch (problem) {
+        question = { ...asked, answer, problem: messageOf(problem) };
+      }
+      isSaving = false;
+      redraw();
+    }
+    question = { ...asked, answer };
     redraw();
   });
 }
@@ -56,6 +71,7 @@ export function overlays() {
       form(asked.answer, { class: 'stack' },
         h('h2', { id: 'question' }, asked.title),
         asked.content,
+        asked.problem && h('div', { role: 'alert' }, callout('bad', asked.problem)),
         row(button('Cancel', () => asked.answer(null)), h(asked.isRisky ? 'button.danger' : 'button.primary', {}, asked.verb)))),
   ];
 }

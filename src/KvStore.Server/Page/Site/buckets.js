@@ -37,7 +37,7 @@ export const buckets = {
       table('Buckets and their numbers', ['Bucket', 'Policy', '>N', '>R', '>W', '>Time to live', '>Keys', '>Data', '>Change'], all.map(bucket => [
         h('a', { href: addressOf({ bucket: bucket.name, hex: '' }) }, bucket.name), bucket.policy, bucket.n, bucket.r, bucket.w,
         duration((bucket.ttl_seconds ?? 0) * 1e6), bucket.keys === null ? '–' : number(bucket.keys), bucket.bytes === null ? '–' : size(bucket.bytes),
-        [offer('Change', bucket, alter, bucket.policy === 'strong'), ' ', offer('Empty', bucket, destroy), ' ',
+        [offer('Change', bucket, () => alter(bucket, cluster), bucket.policy === 'strong'), ' ', offer('Empty', bucket, destroy), ' ',
           offer('Drop', bucket, destroy, bucket.name === 'default')],
       ])),
       row(button('New bucket', () => act(() => create(cluster)), { class: 'primary' }), button('Count again', load), quiet('Keys and data are estimates.'))),
@@ -84,11 +84,12 @@ async function create({ ring }) {
     && callout('warn', `No node can join or leave while a strong bucket has another N than ${ring.replicas}.`));
 }
 
-/** @param {Bucket} bucket */
-async function alter({ name, policy, n, r, w, ttl_seconds }) {
+/** @param {Bucket} bucket @param {Cluster} cluster */
+async function alter({ name, policy, n, r, w, ttl_seconds }, { ring }) {
   const content = [row(copies('r', r, n), copies('w', w, n)), lifetime(ttl_seconds ?? 0)];
   const typed = await ask({ title: `Change ${name}`, verb: 'Show the plan', content });
-  if (typed) return put(name, { ...typed, policy, n: String(n) }, 'Change');
+  const warning = name === 'default' && ring.databases.length > 0 && callout('warn', 'The Redis databases without rules of their own change too.');
+  if (typed) return put(name, { ...typed, policy, n: String(n) }, 'Change', warning);
 }
 
 /** @param {string} name @param {Record<string, string>} terms @param {string} verb @param {Child} [warning] */

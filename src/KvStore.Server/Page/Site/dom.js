@@ -27,8 +27,8 @@ export function mount(root, render, after) {
     const focused = document.activeElement;
     const around = focused?.closest('section');
     fill(root, flat(render()));
-    // Who uses the keyboard would otherwise be thrown back to the top when a button goes.
-    if (!focused?.isConnected) around?.focus({ preventScroll: true });
+    // Who uses the keyboard would otherwise be thrown back to the top when a button goes, or is disabled.
+    if (!focused?.isConnected || focused.matches(':disabled')) around?.focus({ preventScroll: true });
     after();
   };
   draw();
@@ -75,6 +75,8 @@ function update(parent, node, next) {
 
 /** @param {HTMLElement} element @param {string} name @param {Attributes[string]} value */
 function set(element, name, value) {
+  // Once the user has chosen an option, its attribute has no say.
+  if (name === 'selected' && value) Reflect.set(element, name, true);
   if (name.startsWith('on')) {
     Reflect.set(element, name, typeof value !== 'function' ? null : (/** @type {Event} */ event) => {
       value(event);

@@ -5,7 +5,7 @@ import { bucketPath, send } from './api.js';
 import { h } from './dom.js';
 import { badge, button, input, quiet, row, select, table } from './parts.js';
 import { block, editable, formats, fromBase64, fromText, fromTyped, inline, textField, toBase64, toHex } from './stored.js';
-import { capital, count, instant } from './words.js';
+import { capital, count, instant, secondsUntil } from './words.js';
 
 /** @typedef {'field' | 'member' | 'value'} Part */
 /** @typedef {Partial<Record<Part, string | { base64: string }>> & { score?: number | string }} SentItem */
@@ -66,32 +66,37 @@ export class Items {
 
   async add() {
     const { kind, type } = this;
-    const typed = await ask({ title: `Add to the ${kind.name}`, verb: 'Add', content: [
+    /** @param {Record<string, string>} typed */
+    const save = typed => {
+      const parts = kind.parts.map(part => fromTyped(typed[part], typed.format));
+      return type === 'list' ? this.#send('POST', { push: typed.push }, { body: parts[0] }) : this.#put({ parts, score: typed.score });
+    };
+    const isSaved = await ask({ title: `Add to the ${kind.name}`, verb: 'Add', save, content: [
       kind.parts.map(part => part === 'value' ? textField('Value', part, '') : input(capital(part), part, { dir: 'auto' })),
       row(formats('text'), type === 'zset' && scoreField(0), type === 'list' && select('As', 'push', [['last', 'the last'], ['first', 'the first']])),
       type === 'hash' && quiet('A field of the same name is replaced.'),
     ] });
-    if (!typed) return;
-    const parts = kind.parts.map(part => fromTyped(typed[part], typed.format));
-    await (type === 'list' ? this.#send('POST', { push: typed.push }, { body: parts[0] }) : this.#put({ parts, score: typed.score }));
-    return this.#done('added');
+    if (isSaved) return this.#done('added');
   }
 
   /** @param {Item} item @param {number} index */
   async #edit({ parts, score }, index) {
     const value = parts[parts.length - 1];
     const text = editable(value);
-    const typed = await ask({ title: `Edit the ${this.kind.item}`, verb: 'Save', content: [
+    /** @param {Record<string, string>} typed */
+    const save = async typed => {
+      if (score !== undefined) return this.#put({ parts, score: typed.score });
+      const body = fromTyped(typed.value, typed.format);
+      if (this.type !== 'list') return this.#put({ parts: [parts[0], body] });
+      const now = new Uint8Array(await (await this.#send('GET', { index })).arrayBuffer());
+      if (toHex(now) !== toHex(value)) throw new Error('Another element is at this index now. Nothing was changed. Look at the list again.');
+      return this.#send('PUT', { index }, { body });
+    };
+    const isSaved = await ask({ title: `Edit the ${this.kind.item}`, verb: 'Save', save, content: [
       h('p', {}, this.type === 'list' ? `At index ${index}` : inline(parts[0])),
       score !== undefined ? scoreField(score) : [textField('Value', 'value', text ?? toHex(value, ' ')), formats(text === null ? 'hex' : 'text')],
     ] });
-    if (!typed) return;
-    if (this.type === 'list') {
-      const now = new Uint8Array(await (await this.#send('GET', { index })).arrayBuffer());
-      if (toHex(now) !== toHex(value)) throw new Error('Another element is at this index now. Nothing was changed. Look at the list again.');
-      await this.#send('PUT', { index }, { body: fromTyped(typed.value, typed.format) });
-    } else await this.#put(score !== undefined ? { parts, score: typed.score } : { parts: [parts[0], fromTyped(typed.value, typed.format)] });
-    return this.#done('written');
+    if (isSaved) return this.#done('written');
   }
 
   /** @param {Item} item */
@@ -104,12 +109,13 @@ export class Items {
   }
 
   async #expire() {
-    const content = input('Seconds until the key is deleted', 'ttl', { type: 'number', min: 1, placeholder: 'never' });
+    const value = secondsUntil(this.#page.expires ? Date.parse(this.#page.expires) : Infinity);
+    const content = input('Seconds until the key is deleted', 'ttl', { type: 'number', min: 1, value, placeholder: 'never' });
     const typed = await ask({ title: 'Time to live', verb: 'Save', content });
     if (!typed) return;
     await send('PATCH', `${bucketPath(this.key.bucket)}/objects`, { hex: this.key.hex, ttl: typed.ttl || 'none' });
     await this.changed();
-    return 'The time to live was set.';
+    return typed.ttl ? 'The time to live was set.' : 'The time to live was removed.';
   }
 
   /** The node judges a score that is no finite number. @param {Item} item */

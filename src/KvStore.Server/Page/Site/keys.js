@@ -12,10 +12,14 @@ import { count, percent } from './words.js';
 /** A search that finds little pauses after so many requests, and a list that is full begins anew. */
 const MAX_REQUESTS = 10, ENOUGH = 50, MAX_LISTED = 1000;
 
-/** @typedef {{ bucket: string, match: string, found: Set<string>, next: string | null, searched: number, isRunning: boolean, problem: string }} Search */
+/**
+ * `unlisted` were found too, and have made room for these.
+ * @typedef {{ bucket: string, match: string, found: Set<string>, unlisted: number, next: string | null, searched: number, isRunning: boolean,
+ *   problem: string }} Search
+ */
 
 /** @param {string} bucket @param {string} match @returns {Search} */
-const newSearch = (bucket, match) => ({ bucket, match, found: new Set(), next: '0', searched: 0, isRunning: false, problem: '' });
+const newSearch = (bucket, match) => ({ bucket, match, found: new Set(), unlisted: 0, next: '0', searched: 0, isRunning: false, problem: '' });
 
 let search = newSearch('', '');
 /** @type {ValuePanel | null} */
@@ -54,7 +58,7 @@ export const addressOf = key => `#keys?${new URLSearchParams({ ...key })}`;
 async function find(mine) {
   if (mine.isRunning) return;
   search = Object.assign(mine, { isRunning: true, problem: '' });
-  if (mine.found.size >= MAX_LISTED) mine.found.clear();
+  if (mine.found.size >= MAX_LISTED) [mine.unlisted, mine.found] = [mine.unlisted + mine.found.size, new Set()];
   const wanted = mine.found.size + ENOUGH;
   const match = !mine.match || /[*?[]/.test(mine.match) ? mine.match : `*${mine.match.replaceAll('\\', '\\\\')}*`;
   try {
@@ -74,7 +78,8 @@ async function find(mine) {
 
 /** @param {Cluster} cluster */
 function finder(cluster) {
-  const { bucket, found, next } = search;
+  const { bucket, found, unlisted, next } = search;
+  const total = count(unlisted + found.size, 'key') + (unlisted > 0 ? `, the last ${found.size} in the list` : '');
   /** @param {Event} event */
   const onchange = event => location.hash = addressOf({ bucket: /** @type {HTMLSelectElement} */ (event.target).value, hex: '' });
   return card('Find a key',
@@ -86,6 +91,6 @@ function finder(cluster) {
     search.problem && callout('bad', search.problem),
     h('ul.keys', {}, [...found].sort().map(hex =>
       h('li', {}, h('a', { href: addressOf({ bucket, hex }), 'aria-current': hex === open?.key.hex && 'true' }, inline(fromHex(hex), 80))))),
-    quiet(next === null ? `${count(found.size, 'key')}. The search is complete.` : `${count(found.size, 'key')}. Searched ${percent(search.searched)}.`),
+    quiet(next === null ? `${total}. The search is complete.` : `${total}. Searched ${percent(search.searched)}.`),
     next !== null && button(search.isRunning ? 'Searching…' : 'Find more', () => find(search)));
 }

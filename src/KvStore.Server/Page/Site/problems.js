@@ -64,10 +64,10 @@ function* ofCopies(cluster) {
   if (none > 0) yield { tone: 'bad', what: `No copy of ${some(none)} can be reached.`, advice: 'Their keys cannot be read. Bring the missing nodes back.' };
   else if (few > 0) {
     yield { tone: 'bad', what: `Too few copies of ${some(few)} can be reached.`, advice: 'Requests may fail or miss writes. Bring the missing nodes back.' };
-  } else if (short > 0) yield { tone: 'warn', what: `A copy is missing for ${some(short)}.`, advice: 'Reads and writes go on. Stop no other node.' };
-  const thin = ring.buckets.filter(bucket => bucket.n < ring.quorum.n).map(bucket => bucket.name);
+  } else if (short > 0) yield { tone: 'warn', what: `A copy is missing for ${some(short)}.`, advice: 'The default bucket goes on. Stop no other node.' };
+  const thin = ring.buckets.filter(bucket => bucket.spare < ring.quorum.n - Math.max(ring.quorum.r, ring.quorum.w)).map(bucket => bucket.name);
   if (short > 0 && thin.length > 0) {
-    yield { tone: 'warn', what: `Buckets with fewer copies may fail already: ${thin.slice(0, 5).join(', ')}.`, advice: 'Bring the missing nodes back.' };
+    yield { tone: 'warn', what: `Buckets that can spare fewer copies may fail already: ${thin.slice(0, 5).join(', ')}.`, advice: 'Bring the nodes back.' };
   }
   if (ring.quorum.n < ring.replicas) {
     yield { tone: 'note', what: `Each key has ${count(ring.quorum.n, 'copy', 'copies')}, not ${ring.replicas}.`, advice: 'Add nodes under Operations.' };

@@ -40,7 +40,7 @@ interface Ring {
   changing: boolean;
   quorum: { n: number; r: number; w: number };
   members: RingMember[];
-  buckets: { name: string; strong: boolean; n: number }[];
+  buckets: { name: string; strong: boolean; spare: number }[];
   databases: string[];
   owners: number[][];
   moves: { partition: number; begun: boolean; from: number[]; to: number[] }[];

@@ -6,14 +6,15 @@ import { h, redraw } from './dom.js';
 import { Items, KINDS } from './items.js';
 import { button, callout, card, form, input, quiet, row } from './parts.js';
 import { block, editable, formats, fromBase64, fromHex, fromText, fromTyped, inline, textField, toHex, toText } from './stored.js';
-import { size } from './words.js';
+import { secondsUntil, size } from './words.js';
 
 /** @typedef {{ values: Bytes[], tag: string | null, items?: Items }} Held */
+/** What is being typed, and what it is based on. @typedef {{ text: string, format: string, ttl?: number, base: Held, isOvertaken?: boolean }} Draft */
 
 export class ValuePanel {
   /** @type {Held | null} */
   #held = null;
-  /** What is being typed, and what it is based on. @type {{ text: string, format: string, ttl?: number, base: Held, isOvertaken?: boolean } | null} */
+  /** @type {Draft | null} */
   #draft = null;
   #problem = '';
   /** Reads run one after the other, so that an old answer never replaces a newer one. @type {Promise<void> | null} */
@@ -98,12 +99,12 @@ export class ValuePanel {
 
   /** @param {Held} held */
   #siblings(held) {
-    const keep = (/** @type {Bytes} */ value) => act(() => this.#write(held, value, this.#secondsLeft()));
+    const keep = (/** @type {Bytes} */ value) => act(() => this.#write(held, value, this.#keptTtl()));
     return [
       callout('warn', `This key has ${held.values.length} siblings. None of these writes knew of the others, so all were kept.`),
       h('ul.abreast', {}, held.values.map((value, place) => h('li.stack.tight', {},
         block(value, `Sibling ${place + 1}`), row(button(`Keep only sibling ${place + 1}`, () => keep(value)))))),
-      row(button('Merge: keep all lines', () => act(() => this.#write(held, allLines(held.values), this.#secondsLeft())), { class: 'primary' }),
+      row(button('Merge: keep all lines', () => act(() => this.#write(held, allLines(held.values), this.#keptTtl())), { class: 'primary' }),
         button('Merge by hand', () => this.#edit(held, held.values.every(value => toText(value) !== null) ? allLines(held.values) : held.values[0])),
         button('Delete', () => this.#delete(held))),
     ];
@@ -116,28 +117,38 @@ export class ValuePanel {
     requestAnimationFrame(() => document.querySelector('textarea')?.focus());
   }
 
-  /** @param {{ text: string, format: string, ttl?: number, base: Held, isOvertaken?: boolean }} draft */
+  /** @param {Draft} draft */
   #editor({ text, format, ttl, base, isOvertaken }) {
-    return form(typed => act(() => this.#write(base, fromTyped(typed.value, typed.format), Number(typed.ttl) || undefined)),
+    // The time goes on while the editor is open.
+    const ttlOf = (/** @type {string} */ typed) => typed === String(ttl ?? '') ? this.#keptTtl() : Number(typed) || undefined;
+    return form(typed => act(() => this.#write(base, fromTyped(typed.value, typed.format), ttlOf(typed.ttl))),
       { class: 'stack' },
       isOvertaken && h('div.stack.tight', {}, callout('warn', base.values.length > 0 ? 'Saving again replaces this newer value:' : 'The value is gone.'),
         base.values.map(value => block(value, 'The newer value'))),
+      !isOvertaken && base.values.length > 1 && h('div.stack.tight', {}, callout('warn', 'Saving replaces all these siblings:'),
+        h('ul.abreast', {}, base.values.map((value, place) => h('li', {}, block(value, `Sibling ${place + 1}`))))),
       textField('New value', 'value', text),
-      row(formats(format), input('Seconds to live', 'ttl', { type: 'number', min: 1, value: ttl, placeholder: 'as the bucket says' })),
+      row(formats(format), input('Seconds to live', 'ttl', { key: ttl, type: 'number', min: 1, value: ttl, placeholder: 'as the bucket says' })),
       row(h('button.primary', {}, 'Save'), button('Cancel', () => this.#draft = null)));
   }
 
   /** A write would end the key's time to live, unless it names it again. */
+  #keptTtl() {
+    if (!this.copies.found) throw new Error('The copies cannot be read, so the time to live is not known. Nothing was changed. Try again.');
+    return this.#secondsLeft();
+  }
+
+  /** A counter's totals have no time of their own. A value that has expired does not pass its time on to a new one. */
   #secondsLeft() {
-    const versions = this.copies.found?.copies.flatMap(copy => copy.versions).filter(version => !version.deleted) ?? [];
-    const left = Math.max(...versions.map(version => version.expires ? Date.parse(version.expires) : Infinity)) - Date.now();
-    return left > 0 && left < Infinity ? Math.ceil(left / 1000) : undefined;
+    if (!this.#held?.values.length) return undefined;
+    const versions = this.copies.found?.copies.flatMap(copy => copy.versions).filter(version => !version.deleted && !version.added) ?? [];
+    return secondsUntil(Math.max(...versions.map(version => version.expires ? Date.parse(version.expires) : Infinity)));
   }
 
   /** @param {Held} held */
   #delete(held) {
     return act(async () => {
-      const content = h('p', {}, inline(fromHex(this.key.hex)), ' is deleted on all nodes. This cannot be undone.');
+      const content = h('p', {}, inline(fromHex(this.key.hex)), ` is deleted from the bucket ${this.key.bucket}. This cannot be undone.`);
       if (!await ask({ title: 'Delete this key?', verb: 'Delete', isRisky: true, content })) return;
       if (!held.items) return this.#write(held);
       await send('DELETE', `${bucketPath(this.key.bucket)}/objects`, { hex: this.key.hex });
@@ -152,7 +163,7 @@ export class ValuePanel {
     const headers = base.values.length > 0 && base.tag ? { 'If-Match': base.tag } : { 'If-None-Match': '*' };
     const answer = await send(body ? 'PUT' : 'DELETE', this.path, { hex: this.key.hex, ttl }, { body, headers, accept: [412] });
     await this.#afterChange();
-    if (!answer.ok && this.#draft && this.#held) this.#draft = { ...this.#draft, base: this.#held, isOvertaken: true };
+    if (!answer.ok && this.#draft && this.#held) this.#draft = { ...this.#draft, base: this.#held, ttl: this.#secondsLeft(), isOvertaken: true };
     if (!answer.ok) throw new Error('Somebody else has written this key meanwhile. Nothing was changed. Look at its new value first.');
     this.#draft = null;
     return body ? 'The value was written.' : 'The key was deleted.';
@@ -169,9 +180,10 @@ export async function valuesOf(answer) {
 
 /** The lines of the first, and then those of the others that are new. @param {Bytes[]} values */
 function allLines(values) {
-  return fromText(values.reduce((/** @type {string[]} */ lines, value) => {
+  const all = values.reduce((/** @type {string[]} */ lines, value) => {
     const [text, known] = [toText(value), new Set(lines)];
     if (text === null) throw new Error('A sibling is not text, so it has no lines. Nothing was changed. Keep one, or merge by hand.');
-    return lines.concat(text.split('\n').filter(line => !known.has(line)));
-  }, []).join('\n'));
+    return lines.concat(text.replace(/\n$/, '').split('\n').filter(line => !known.has(line)));
+  }, []);
+  return fromText(all.join('\n') + (values.some(value => value.at(-1) === 0x0a) ? '\n' : ''));
 }

@@ -50,3 +50,6 @@ export function instant(text) {
   const date = new Date(text);
   return date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString('en-GB') : date.toLocaleString('en-GB');
 }
+
+/** As a time to live: at least a second, also where the browser's clock is ahead. Nothing for never. @param {number} milliseconds Since 1970. */
+export const secondsUntil = milliseconds => Number.isFinite(milliseconds) ? Math.max(1, Math.ceil((milliseconds - Date.now()) / 1000)) : undefined;
