@@ -12,17 +12,26 @@ namespace KvStore.Commands.Calls;
 /// <param name="Next">The name after which the next page begins, which may be empty; null at the end.</param>
 public sealed record MemberPage(ObjectType Type, long Size, long ExpiresAt, IReadOnlyList<Member> Members, ReadOnlyMemory<byte>? Next)
 {
+    /// <summary>How many members come before the next page; 0 at the end.</summary>
+    public long NextIndex { get; private init; }
+
+    public static Invocation Ask(Key key, int count, PageOrder order, long index) =>
+        ObjectCalls.Of("KV.MEMBERS", key, Words.OfInteger(count), Encoding.ASCII.GetBytes($"{order}"), Words.OfInteger(index));
+
     public static Invocation Ask(Key key, int count, ReadOnlyMemory<byte>? after) =>
         ObjectCalls.Of("KV.MEMBERS", key, after is { } name ? [Words.OfInteger(count), name] : [Words.OfInteger(count)]);
 
     /// <summary>Null where there is no key.</summary>
     public static MemberPage? Read(Answer answer)
     {
-        if (answer is not Answer.List { Items: [var type, var expiresAt, var size, var more, var pairs] }) return null;
+        if (answer is not Answer.List { Items: [var type, var expiresAt, var size, var next, var pairs] }) return null;
         var name = Encoding.ASCII.GetString(ObjectCalls.Bytes(type).Span);
         Member[] members = [.. ObjectCalls.Leaves(pairs).Select(ObjectCalls.Bytes).Chunk(2).Select(pair => new Member(pair[0], pair[1]))];
         return new MemberPage(
             Enum.GetValues<ObjectType>().Single(known => known.Name() == name), ObjectCalls.Number(size), ObjectCalls.Number(expiresAt), members,
-            ObjectCalls.Number(more) != 0 && members is [.., var last] ? last.Name : default(ReadOnlyMemory<byte>?));
+            ObjectCalls.Number(next) != 0 && members is [.., var last] ? last.Name : default(ReadOnlyMemory<byte>?))
+        {
+            NextIndex = ObjectCalls.Number(next),
+        };
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using KvStore.Commands.Calls;
 using KvStore.Core.Cells;
 using KvStore.Core.Objects;
 
@@ -11,8 +12,8 @@ internal static class MemberPages
     private const int PageBytes = 1024 * 1024, SmallBytes = 16 * 1024, UsualCount = 10;
 
     /// <summary>
-    /// <c>KV.MEMBERS key count [after-name]</c> answers the type, the expiry, the number of all members, whether more follow, and names and values in turn, as
-    /// they are stored. A string has its length, and no members. HTTP, the .NET client and exports read by it.
+    /// <c>KV.MEMBERS key count [after-name | order index]</c> answers the type, the expiry, the number of all members, the next page's index or 0, and names
+    /// and values in turn, as they are stored. A string has its length, and no members. HTTP, the .NET client and exports read by it.
     /// </summary>
     public static readonly CommandDefinition[] All = [new Family("generic", type: null).Plain("KV.MEMBERS", -3, Traits.Reads, "A page of any object.", Raw)];
 
@@ -31,20 +32,24 @@ internal static class MemberPages
 
     private static OnKey Raw(Terms terms)
     {
-        var count = terms.Count > 3 ? throw terms.WrongNumber() : terms.AtLeast(1, 0, "the count is a number from 0 on; nothing was done");
+        var count = terms.Count > 4 ? throw terms.WrongNumber() : terms.AtLeast(1, 0, "the count is a number from 0 on; nothing was done");
+        var (order, index) = terms.Count < 4 ? default : (OrderOf(terms.Option(2)), terms.AtLeast(3, 0, "the index is a number from 0 on; nothing was done"));
         return (held, at) =>
         {
-            if (held.Type == ObjectType.Bytes) return Decision.Only(held.Exists ? Described(held, held.Bytes.Length, hasMore: false, []) : Answer.None);
+            if (held.Type == ObjectType.Bytes) return Decision.Only(held.Exists ? Described(held, held.Bytes.Length, next: 0, []) : Answer.None);
             var draft = new Draft(held, held.Type, at);
-            var start = terms.Count == 3 ? draft.RankOf([.. terms[2].Span, 0]) : 0;
-            var page = Page(draft, start, count);
-            return Decision.Only(Described(held, draft.Count, start + page.Count < draft.Count, page));
+            var start = terms.Count == 3 ? draft.RankOf([.. terms[2].Span, 0]) : index;
+            var page = Page(draft, start, count, held.Type == ObjectType.SortedSet ? order : PageOrder.Stored);
+            return Decision.Only(Described(held, draft.Count, start + page.Count < draft.Count ? start + page.Count : 0, page));
         };
     }
 
-    private static Answer.List Described(Held held, long size, bool hasMore, List<Member> page) => new(
+    private static PageOrder OrderOf(string? word) => Enum.GetValues<PageOrder>().Cast<PageOrder?>()
+        .FirstOrDefault(order => $"{order}".Equals(word, StringComparison.OrdinalIgnoreCase)) ?? throw RefusedException.Syntax();
+
+    private static Answer.List Described(Held held, long size, long next, List<Member> page) => new(
     [
-        new Answer.Bytes(Encoding.ASCII.GetBytes(held.Type.Name())), Answers.Of(held.ExpiresAt), Answers.Of(size), Answers.Of(hasMore),
+        new Answer.Bytes(Encoding.ASCII.GetBytes(held.Type.Name())), Answers.Of(held.ExpiresAt), Answers.Of(size), Answers.Of(next),
         Answers.InTurn(page, Answers.Value),
     ]);
 
@@ -58,10 +63,10 @@ internal static class MemberPages
         return (page, cursors.Remember(next[..(next.CommonPrefixLength(page[^1].Name.Span) + 1)]));
     }
 
-    private static List<Member> Page(Draft draft, long start, long count)
+    private static List<Member> Page(Draft draft, long start, long count, PageOrder order = PageOrder.Stored)
     {
-        var bytes = 0L;
-        return [.. draft.Walk(new Ranks(start, draft.Count).Limit(0, count, backwards: false))
+        var (bytes, backwards) = (0L, order == PageOrder.Highest);
+        return [.. draft.Walk(new Ranks(0, draft.Count, IsByScore: order != PageOrder.Stored).Limit(start, count, backwards), backwards)
             .TakeWhile((member, index) => (bytes += Cell.Overhead + member.Name.Length + member.Value.Length) <= PageBytes || index == 0)];
     }
 

@@ -91,7 +91,7 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
         POST sets/w {"items":[{"member":"a","score":1}]} -> 400
         POST sets/w {"items":[{{{string.Join(',', Enumerable.Repeat("{\"member\":\"a\"}", 1001))}}}]} -> 400 1 to 1000 items
         GET sets/w?limit=1001 -> 400
-        GET sets/w?after=i3 -> 400
+        GET sets/w?after=x3 -> 400
         PATCH objects/w?ttl=0 -> 400
         GET objects/w -> 404
         """);
@@ -114,6 +114,26 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
             query = page.GetProperty("next").GetString() is { } next ? $"?after={next}" : null;
         }
         Assert.Equal(items, seen);
+    }
+
+    [Theory]
+    [InlineData("hashes", """{"field":"#","value":"v"}""", "")]
+    [InlineData("lists", """{"value":"#"}""", "from=0")]
+    [InlineData("sets", """{"member":"#"}""", "")]
+    [InlineData("sorted-sets", """{"member":"#","score":1}""", "")]
+    public async Task Pages_of_long_items_have_fewer_and_lead_on(string kind, string item, string start)
+    {
+        var (url, pages) = ($"/v1/{kind}/long-{kind}?{start}", new List<string[]>());
+        var items = Enumerable.Range(1, 5).Select(number => item.Replace("#", $"{new string('x', 400_000)}{number}", StringComparison.Ordinal)).ToList();
+        await Holds($"POST long-{kind} {{\"items\":[{string.Join(',', items)}]}} -> 200", $"/v1/{kind}");
+        for (var query = ""; query is not null;)
+        {
+            using var answer = await node.Send("GET", url + query);
+            var page = JsonSerializer.Deserialize<JsonElement>(await answer.Content.ReadAsStringAsync());
+            pages.Add([.. page.GetProperty("items").EnumerateArray().Select(one => one.GetRawText())]);
+            query = page.GetProperty("next").GetString() is { } next ? $"&after={next}" : null;
+        }
+        Assert.Equal(items.Chunk(2), pages);
     }
 
     [Fact]
