@@ -77,8 +77,21 @@ internal sealed class Draft
     private void Divide(Ranks[] gone, Ranks[] kept)
     {
         var count = gone.Sum(ranks => ranks.Count);
-        if (count > FewRemoved && count > Count / 2) _members = NewMembers.Of(Type, kept.SelectMany(ranks => Walk(ranks)), Work);
+        if (count > FewRemoved && count > Count / 2 && Anew(kept) is { } rest) _members = rest;
         else foreach (var member in Array.ConvertAll(gone, ranks => Walk(ranks)).SelectMany(walk => walk)) Remove(member.Name);
+    }
+
+    /// <summary>Null where they are too many to be written at one moment.</summary>
+    private Members? Anew(Ranks[] kept)
+    {
+        try
+        {
+            return NewMembers.Of(Type, kept.SelectMany(ranks => Walk(ranks)), Work);
+        }
+        catch (RefusedException refused) when (refused.Error == NewMembers.TooMany)
+        {
+            return null;
+        }
     }
 
     private bool Become(Members members, long bytes)

@@ -35,8 +35,12 @@ internal static class SharedCommands
     public static IEnumerable<Member> Choose(Draft draft, long count, bool repeats)
     {
         var ranks = repeats ? Enumerable.Range(0, (int)count).Select(_ => draft.Dice.Below(draft.Count)) : draft.Dice.Shuffle(draft.Count).Take((int)count);
-        var chosen = new Member[count];
-        foreach (var (place, rank) in ranks.Index().OrderBy(drawn => drawn.Item)) chosen[place] = draft.MemberAt(rank);
+        var (chosen, last) = (new Member[count], (Rank: -1L, Member: default(Member)));
+        foreach (var (place, rank) in ranks.Index().OrderBy(drawn => drawn.Item))
+        {
+            if (rank != last.Rank) last = (rank, draft.MemberAt(rank));
+            chosen[place] = last.Member;
+        }
         foreach (var member in chosen) yield return member;
     }
 

@@ -42,6 +42,16 @@ public sealed class LargeObjectsSpec
         Assert.Equal(new Answer.Integer(Count), disk.Run(next));
     }
 
+    [Fact]
+    public void A_list_is_trimmed_though_its_rest_is_too_large_to_be_written_anew()
+    {
+        var value = new byte[4000];
+        Cell[] cells = [.. Enumerable.Range(0, 10_000).Select(i => new Cell(ListPosition.Of(i, 0), value, CellWrite.None))];
+        var keys = new TestKeys { ["k"] = Held.Of(Members.Of(ObjectType.List, CellMap.Of(type => type == ObjectType.List ? cells : []))) };
+        Assert.IsNotType<Answer.Error>(keys.Run(TestKeys.Read(["LTRIM", "k", "0", "4499"]), TestKeys.At(now: 0)));
+        Assert.Equal(4500, keys["k"].Members!.Count);
+    }
+
     private sealed class Disk : IPageStore
     {
         private readonly ObjectType _type;
