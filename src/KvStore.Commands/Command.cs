@@ -15,6 +15,9 @@ public abstract record Command
     /// <summary>Whether it may store a value. Other commands go on when a disk is full.</summary>
     public abstract bool NeedsRoom { get; }
 
+    /// <summary>Whether it surely changes nothing.</summary>
+    public bool IsRead => this is KeyCommand { Access: Access.Reads } or JointCommand { Access: Access.Reads };
+
     /// <summary>The ring's level from which every node knows it.</summary>
     public int Level { get; internal init; } = RingLevel.First;
 

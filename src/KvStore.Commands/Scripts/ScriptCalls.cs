@@ -57,7 +57,7 @@ internal sealed class ScriptCalls(HeldKeys keys, Circumstances at, bool onlyRead
     private static bool Reads(Command command) => command switch
     {
         SpreadCommand spread => CommandList.TryParse(spread.Parts.First(), out var part, out _) && Reads(part),
-        _ => command is KeyCommand { Access: Access.Reads } or JointCommand { Access: Access.Reads },
+        _ => command.IsRead,
     };
 
     private static string NameOf(ReadOnlySpan<byte> word) => word.Length > CommandLimits.MaxName ? "" : Encoding.Latin1.GetString(word).ToUpperInvariant();

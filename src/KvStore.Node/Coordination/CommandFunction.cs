@@ -12,7 +12,7 @@ internal sealed class CommandFunction(SentCommand command, ulong random, int max
 {
     public bool NeedsRoom => command.Command.NeedsRoom;
 
-    public bool OnlyReads => command.Command is KeyCommand { Access: Access.Reads } or JointCommand { Access: Access.Reads };
+    public bool OnlyReads => command.Command.IsRead;
 
     public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds)
     {

@@ -10,7 +10,7 @@ namespace KvStore.Node.Coordination;
 /// <summary>A command as a strong key's round runs it. Its answers are bytes.</summary>
 internal sealed class RegisterFunction(SentCommand command, int maxValueBytes, Func<TimeSpan> clock, int level, MemberCursors cursors) : IRegisterFunction
 {
-    public bool IsRead => command.Command is KeyCommand { Access: Access.Reads } or JointCommand { Access: Access.Reads };
+    public bool IsRead => command.Command.IsRead;
 
     public ulong EarliestVersion => 1;
 

@@ -22,7 +22,7 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
     public async Task<Outcome<Answer>> Run(BucketKey key, KeyCommand command, Invocation invocation, CancellationToken cancelled)
     {
         if ((command.Access == Access.Updates || command.ReadsMembers) && ring().Level >= RingLevel.Commands)
-            return Problems.OfCommand(await gateway.Run(key, invocation, cancelled));
+            return Problems.OfCommand(await gateway.Run(key, invocation, cancelled), command.IsRead);
         ClientProtocol.GetDone? found = null;
         if (command.Access != Access.Writes)
         {

@@ -29,7 +29,7 @@ internal sealed class JointKeys(KeyValueGateway gateway, Func<Ring> ring)
         if (Refuses(bucket, command, invocation) is { } problem) return problem;
         if (command.KeysIn(invocation).FirstOrDefault() is not { IsEmpty: false } first)
             return new HeldKeys().Run(command, invocation, gateway.CircumstancesNow());
-        return Problems.OfCommand(await gateway.Run(new BucketKey(bucket.Name, Key.Create(first)), invocation, cancelled));
+        return Problems.OfCommand(await gateway.Run(new BucketKey(bucket.Name, Key.Create(first)), invocation, cancelled), command.IsRead);
     }
 
     /// <summary>Why the command can't run at one moment; null when it can.</summary>

@@ -93,7 +93,8 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
     private async Task<Outcome<long>> Run(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled)
     {
         if (within <= TimeSpan.Zero) return Unsettled;
-        if (!Problems.OfCommand(await gateway.Run(key, invocation, within, cancelled)).TryGet(out var answer, out var problem)) return problem;
+        if (!Problems.OfCommand(await gateway.Run(key, invocation, within, cancelled), onlyReads: false).TryGet(out var answer, out var problem))
+            return problem;
         if (answer is Answer.Error { Code: ObjectCalls.WrongType }) return Problem.NoValue(type: null);
         return answer is Answer.Error wrong ? new Problem(Unfit, $"{wrong.Text}. Nothing was changed. Read the key") : ((Answer.Integer)answer).Value;
     }

@@ -50,8 +50,9 @@ internal static class Problems
     };
 
     /// <summary>What a command answered that was run where its key lives, or why it has no answer. Null stands for no answer at all.</summary>
-    public static Outcome<Answer> OfCommand(IWireMessage? answer) => answer switch
+    public static Outcome<Answer> OfCommand(IWireMessage? answer, bool onlyReads) => answer switch
     {
+        null or ClientProtocol.CommandDone { Result: CommandResult.Unknown } when onlyReads => OfRead(null),
         null => new Problem("UNKNOWN", $"{NoAnswer}; the command may or may not have been done: read the key to find out"),
         ClientProtocol.CommandDone { Result: CommandResult.Done, Answer.IsEmpty: true } => new Problem(
             "UNKNOWN", "the command was done, and its answer got lost on the way: read the key to find out"),
@@ -61,7 +62,7 @@ internal static class Problems
         ClientProtocol.CommandDone { Failure: CommandFailure.TooLarge } => Problem.Wrong(
             "the key with all its siblings would be too large; nothing was changed. Read it (KV.GET), merge, and write with that context."),
         ClientProtocol.CommandDone { Result: CommandResult.NotDone, Failure: CommandFailure.TooMuch } => Problem.Wrong(
-            $"{Why(CommandFailure.TooMuch)}; nothing was changed. Name fewer keys or members at a time."),
+            $"{Why(CommandFailure.TooMuch)}; nothing was changed. Name fewer keys or members at a time. Copy a larger object in parts."),
         ClientProtocol.CommandDone { Result: CommandResult.NotDone } not => new Problem("TRYAGAIN", $"{Why(not.Failure)}; nothing was changed, try again"),
         ClientProtocol.CommandDone unknown => new Problem(
             "UNKNOWN", $"{Why(unknown.Failure)}; the command may or may not have been done: read the key to find out"),

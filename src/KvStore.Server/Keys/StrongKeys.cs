@@ -33,13 +33,7 @@ internal sealed class StrongKeys(KeyValueGateway gateway, Func<Ring> ring) : IKe
     /// </summary>
     public async Task<Outcome<Answer>> Run(BucketKey key, KeyCommand command, Invocation invocation, CancellationToken cancelled)
     {
-        if (ring().Level >= RingLevel.Commands)
-        {
-            var told = await gateway.Run(key, invocation, cancelled);
-            return command.Access == Access.Reads && (told is null or ClientProtocol.CommandDone { Result: CommandResult.Unknown })
-                ? Problems.OfRead(null)
-                : Problems.OfCommand(told);
-        }
+        if (ring().Level >= RingLevel.Commands) return Problems.OfCommand(await gateway.Run(key, invocation, cancelled), command.IsRead);
         if (command.Access == Access.Writes) return await Write(key, command, cancelled);
         if (command.Expected is not { } held && !(await Read(key, cancelled)).TryGet(out held, out var problem)) return problem;
         for (var i = 0; i < MaxTries; i++)

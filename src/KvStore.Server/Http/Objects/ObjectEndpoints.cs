@@ -55,7 +55,7 @@ internal sealed class ObjectEndpoints(KeySpaces spaces, HeldBytes held)
 
         var call = route.Call(new ObjectRequest(request, asked.Key.Key, body));
         var told = await spaces.Gateway.Run(asked.Key, call.Invocation, asked.Options.Budget ?? spaces.Gateway.Longest, context.RequestAborted);
-        if (!Problems.OfCommand(told).TryGet(out var answer, out problem)) return isRead && problem.Code == "UNKNOWN" ? Problems.OfRead(null) : problem;
+        if (!Problems.OfCommand(told, isRead).TryGet(out var answer, out problem)) return problem;
         if (answer is Answer.Error wrong) return ProblemOf(wrong);
         var result = call.Show(answer);
         // What a change has answered is never held back: it may be the only copy of an element.
