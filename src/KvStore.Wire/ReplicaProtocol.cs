@@ -63,6 +63,9 @@ public static class ReplicaProtocol
 
         /// <summary>The states of other keys, each named once, that were made at the same moment; to be stored in one batch with it.</summary>
         public ImmutableArray<KeyState> Others { get; init; } = [];
+
+        /// <summary>Whether the commands only took away. A replica whose disk is full stores their change, as it does a delete.</summary>
+        public bool OnlyRemoves { get; init; }
     }
 
     /// <summary>What do you hold of the key? Answered by <see cref="ReplicaRead"/> or <see cref="ReplicaRefused"/>.</summary>

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using KvStore.Core;
 using KvStore.Core.Coordination;
 using KvStore.Core.Homes;
@@ -6,6 +7,7 @@ using KvStore.Data;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
+using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests;
 
@@ -73,6 +75,27 @@ public sealed class ObjectSimulationSpec
         Assert.Equal(1000, (await Read(world, cluster)).Count);
         Assert.Empty(await Convergence.Check(world, cluster, [Hash]));
         Assert.Empty(StoredObjects.Look(cluster));
+    });
+
+    [Fact]
+    public void A_holder_that_had_no_such_key_a_moment_ago_gives_what_it_has_now() => WithHash(async (world, cluster, owners) =>
+    {
+        var (key, session) = (Hash with { Key = Key.Of("later") }, new CommandSession(world, cluster, 3));
+        var plan = cluster.Ring(0)!.PreferenceList(key, 3);
+        var holder = cluster.Replicas(Enumerable.Range(0, cluster.Count).Single(node => cluster.Node(node)!.Settings.Id == plan.Primaries[0]));
+        var question = new ReplicaProtocol.AskCells(plan.Partition, key, Hash: 0, []);
+        Assert.True((await holder.Ask<ReplicaProtocol.CellsAre>(question)).State.IsEmpty);
+        await session.Send(key, ["HSET", "later", "f", "v"]);
+        Assert.False((await holder.Ask<ReplicaProtocol.CellsAre>(question)).State.IsEmpty);
+    });
+
+    [Fact]
+    public void A_field_is_removed_while_all_disks_are_full() => WithHash(async (world, cluster, owners) =>
+    {
+        var session = new CommandSession(world, cluster, 3) { Node = owners[0] };
+        foreach (var node in Enumerable.Range(0, cluster.Count)) cluster.ReportFullDisk(node);
+        Assert.Equal(CommandResult.Done, (await session.Send(Hash, ["HDEL", "h", "f1"])).Result);
+        Assert.Equal(CommandResult.NotDone, (await session.Send(Hash, ["HSET", "h", "f1", "new"])).Result);
     });
 
     [Fact]

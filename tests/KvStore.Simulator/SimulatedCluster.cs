@@ -202,6 +202,9 @@ public sealed class SimulatedCluster
     /// <summary>The node's disk is lost: it comes back with nothing.</summary>
     public void Wipe(int index) => _nodes[index].Files = new MemoryFileSystem();
 
+    /// <summary>The node's replicas take its disk for full from now on.</summary>
+    public void ReportFullDisk(int index) => Node(index)!.Disk.IsFull = Node(index)!.Disk.IsBehind = true;
+
     public void Isolate(int index) => _world.Network.Isolate(Machine(index));
 
     /// <summary>These on one side, the others on the other.</summary>

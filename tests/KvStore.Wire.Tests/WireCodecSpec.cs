@@ -54,8 +54,9 @@ public sealed class WireCodecSpec
         for (var length = 0; length < bytes.Length; length++)
         {
             var cut = bytes.AsMemory(0, length);
-            if (bytes.Length - length == ends)
-                Assert.Equal([.. cut.Span, .. new byte[LaterFields(message)]], WireCodec.Encode(WireCodec.Decode(WireCodec.ManifestOf(message), cut)));
+            // A store has grown twice.
+            var missing = bytes.Length - length == ends ? LaterFields(message) : message is ReplicaProtocol.StoreReplica && length == bytes.Length - 1 ? 1 : 0;
+            if (missing > 0) Assert.Equal([.. cut.Span, .. new byte[missing]], WireCodec.Encode(WireCodec.Decode(WireCodec.ManifestOf(message), cut)));
             else Assert.Throws<WireFormatException>(() => WireCodec.Decode(WireCodec.ManifestOf(message), cut));
         }
     }
@@ -147,7 +148,7 @@ public sealed class WireCodecSpec
         ? WireCodec.Encode(message).Length - WireCodec.Encode(earlier).Length + LaterFields(message)
         : 0;
 
-    private static int LaterFields(IWireMessage message) => message is ReplicaProtocol.StoreReplica ? 2 : 1;
+    private static int LaterFields(IWireMessage message) => message is ReplicaProtocol.StoreReplica ? 3 : 1;
 
     /// <summary>The message with nothing in the fields that came later, which are one byte each then; null where there is none.</summary>
     private static IWireMessage? AsEarlier(IWireMessage message) => message switch

@@ -66,6 +66,8 @@ public sealed class CellFetch
     {
         if (state.IsEmpty || (_sourceHash != 0 && _sourceHash != state.Hash)) return false;
         (_sourceHash, _merge) = (state.Hash, _merge with { Arriving = state });
+        // The holder has lost the object since, and got an older one back. What that lacks was not removed, whatever the holder had seen.
+        if (!HasCause) _merge = _merge with { SeenByOther = SeenEvents.None };
         if (!state.Cells.IsLarge) TakeWhole();
         foreach (var (range, sum, cells) in pieces.Reverse())
         {

@@ -372,8 +372,25 @@ public sealed class GetOperation
 
     private void Repair(NodeId node, List<GetEffect> effects)
     {
-        if (_repairing.Add(node))
-            effects.Add(new GetEffect.Repair(node, _plan.Epoch, _merged));
+        if (_repairing.Contains(node))
+            return;
+        var lacking = _merged.Cells.IsLarge ? LackingAt(node) : [_merged];
+        (lacking.Length == 1 ? _repairing : _unrepaired).Add(node);
+        foreach (var state in lacking)
+            effects.Add(new GetEffect.Repair(node, _plan.Epoch, state));
+    }
+
+    /// <summary>
+    /// The outline that is merged of two large states leads to nobody's cells, so a node is sent those that were answered. One, if that is all it lacks.
+    /// Else it gets them all, and is not waited for: its answers could not be told apart.
+    /// </summary>
+    private SiblingSet[] LackingAt(NodeId node)
+    {
+        var own = _answers.Find(known => known.Node == node).Answer.Set ?? SiblingSet.Empty;
+        SiblingSet[] lacking = [.. States.Where(state => !own.Dominates(state))];
+        return Array.Find(lacking, state => own.Context.Join(state.Context).Covers(_merged.Context)) is { } enough ? [enough]
+            : lacking.Length > 1 ? lacking
+            : [];
     }
 
     private bool IsStale((NodeId Node, ReadAnswer Answer) known) =>

@@ -62,6 +62,15 @@ internal sealed class Counter
         return [.. all];
     }
 
+    /// <summary>A head as a plain sibling. One that was counted from, and has lost to a later string, shows what its side has counted up to.</summary>
+    public Sibling Shown(Sibling head)
+    {
+        if (head == Head || !head.Request.IsNone || NumberOf(head.Value.Span) is not { } count) return head.With(null);
+        foreach (var tally in All()) count += tally.Sum;
+        foreach (var spent in head.Part?.Tallies ?? []) count -= spent.Sum;
+        return Sibling.OfValue(head.Dot, TextOf(count)).With(default, head.Timestamp, head.ExpiresAt);
+    }
+
     public static byte[] TextOf(Int128 number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Null unless the text is a number exactly as <see cref="TextOf"/> writes it, and far from the end of what can be added.</summary>

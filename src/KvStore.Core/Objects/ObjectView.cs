@@ -13,13 +13,13 @@ public static class ObjectView
     {
         if (state.IsPlain) return state;
         if (HeadOf(state) is { } head) return SiblingSet.Of(state.Context, [head]);
-        if (new Counter(state) is { Value: { } value, Latest: { } latest } counter)
+        var counter = new Counter(state);
+        if (counter is { Value: { } value, Latest: { } latest })
         {
             var shown = Sibling.OfValue(latest.Dot, Counter.TextOf(value));
             return SiblingSet.Of(state.Context, [shown.With(default, SiblingView.Latest(state)!.Timestamp, counter.Head?.ExpiresAt ?? 0)]);
         }
-        Sibling[] strings =
-            [.. state.Siblings.ToArray().Where(static one => one is { IsTotal: false, Type: ObjectType.Bytes }).Select(static one => one.With(null))];
+        Sibling[] strings = [.. state.Siblings.ToArray().Where(static one => one is { IsTotal: false, Type: ObjectType.Bytes }).Select(counter.Shown)];
         return SiblingSet.Of(state.Context, strings.Length > 0 ? strings : [Sibling.Tombstone(state.Siblings[0].Dot)]);
     }
 

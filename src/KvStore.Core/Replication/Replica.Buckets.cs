@@ -7,9 +7,9 @@ namespace KvStore.Core.Replication;
 public sealed partial class Replica
 {
     /// <summary>
-    /// Storage has deleted the keys of buckets that are gone, with nothing under way; the fence is raised next. What was held is held no more,
-    /// so that the incarnation ends, and the tree is built anew, which ends the exchanges that compare the old one. The watermarks stay: what they
-    /// vouch for is gone everywhere, or is refused by its epoch.
+    /// Storage has deleted the keys of buckets that are gone, with nothing under way; the fence is raised next. The tree is built anew, which ends the
+    /// exchanges that compare the old one. The incarnation and the watermarks stay: what they vouch for is gone everywhere, or is refused by its epoch.
+    /// A new incarnation would lengthen the clocks and counters of all other buckets with each flush.
     /// </summary>
     public void OnBucketsGone(List<ReplicaEffect> effects)
     {
@@ -17,7 +17,6 @@ public sealed partial class Replica
         _pending.Clear();
         _writes.Forget();
         _hasLet = true;
-        EndTenure(effects);
         _tree.Rebuild(Role, effects);
     }
 

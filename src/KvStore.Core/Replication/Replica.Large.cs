@@ -137,7 +137,7 @@ public sealed partial class Replica
         var (stored, cells) = (pending.Held!.Cells, next.Cells);
         if (Pages is null || !(wasDamaged || stored.IsLarge || cells.IsLarge || cells.Bytes > _options.SmallObjectBytes))
             return null;
-        var pages = wasDamaged && !cells.IsLarge ? PageBatch.DeletingBeyond(CellMap.None) : new PageBatch();
+        var pages = wasDamaged ? PageBatch.DeletingBeyond(cells) : new PageBatch();
         pages.EndsAside |= pending.Fetch is { HasPagesAside: true };
         next = Opened(pending.Key, next.With(pages.Settle(stored, cells, _options.SmallObjectBytes, Pages.Holder)));
         return pages;

@@ -16,7 +16,7 @@ namespace KvStore.Core.Replication;
 /// that is done. One owner calls it, one event after the other; not thread-safe.
 /// <para>Invariants: (1) at most one read-merge-write of a key is under way, what arrives meanwhile is applied in one go after
 /// it; (2) dots are minted when their store is issued, so that the log holds them in counter order, and what a crash
-/// leaves of an incarnation is whole up to some counter; (3) an incarnation ends when anything held was dropped or a store's fate
+/// leaves of an incarnation is whole up to some counter; (3) an incarnation ends when anything that others still hold was dropped, or a store's fate
 /// is unknown, and no dot is minted before the next one is durable; (4) a call is acknowledged after the store that
 /// contains it, and a read sees no store before that; (5) "not found" is said only by a primary that is whole; (6) the tree is that
 /// of what is stored or being stored.</para>

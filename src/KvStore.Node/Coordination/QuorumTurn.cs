@@ -168,6 +168,7 @@ public sealed class QuorumTurn : UntypedActor
                     {
                         Answers = _turn.Answers,
                         Others = _turn.States[1..],
+                        OnlyRemoves = !_turn.NeedsRoom,
                     });
                 break;
             case PutEffect.StartTimer timer:

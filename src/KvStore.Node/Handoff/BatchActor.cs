@@ -34,6 +34,7 @@ internal sealed class BatchActor : ReceiveActor, IWithTimers
     private BucketKey? _after;
     private int _unanswered;
     private bool _isRefused;
+    private TimeSpan _paused;
 
     public BatchActor(HandoffContext context, ulong session, HandoffEffect.Store store)
     {
@@ -78,8 +79,9 @@ internal sealed class BatchActor : ReceiveActor, IWithTimers
     private void OnAnswer()
     {
         if (--_unanswered > 0) return;
-        if (_isRefused) Timers.StartSingleTimer(Retry.Instance, Retry.Instance, _context.RetryPause);
-        else NextPage();
+        if (!_isRefused) NextPage();
+        else if ((_paused += _context.RetryPause) < _context.StorePatience) Timers.StartSingleTimer(Retry.Instance, Retry.Instance, _context.RetryPause);
+        else Context.Parent.Tell(BatchLost.Instance);
     }
 
     /// <summary>What is held here and is not in the batch; when there is no more, the batch is stored.</summary>
@@ -123,7 +125,9 @@ internal sealed class BatchActor : ReceiveActor, IWithTimers
     /// <summary>To the parent: the replica has stored the whole batch.</summary>
     public sealed record BatchStored(ulong Session, HandoffEffect.Store Store) : ILocalMessage;
 
-    /// <summary>To the parent: the replica has not answered, and will not: it has started anew meanwhile.</summary>
+    /// <summary>
+    /// To the parent: the replica has started anew and will not answer, or it goes on refusing. The source may have lost a large object since it was streamed.
+    /// </summary>
     public sealed class BatchLost : ILocalMessage
     {
         public static readonly BatchLost Instance = new();

@@ -27,7 +27,8 @@ internal sealed class CellSources(IReplicaHost host, LsmStore store)
     {
         try
         {
-            var source = _kept.Find(kept => kept.State.Hash == ask.Hash && kept.Key == ask.Key) ?? Open(ask.Key);
+            // A first question has the hash of an absent key, and must not be answered from a time when the key was absent.
+            var source = (ask.Hash == 0 ? null : _kept.Find(kept => kept.State.Hash == ask.Hash && kept.Key == ask.Key)) ?? Open(ask.Key);
             _kept.Remove(source);
             _kept.Add(source with { AskedAt = host.Now.Now });
             Sweep();

@@ -161,7 +161,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
 
     private void OnStore(ReplicaProtocol.StoreReplica m)
     {
-        if (!Admits(m, isWrite: true, IsDeleted(m.Set) && m.Others.All(static other => IsDeleted(other.Set)))) return;
+        if (!Admits(m, isWrite: true, m.OnlyRemoves || (IsDeleted(m.Set) && m.Others.All(static other => IsDeleted(other.Set))))) return;
         if (m.Others.IsEmpty) _replica!.OnMerge(NewCall(), m.Epoch, m.Key, m.Set, m.StandsFor, Now, _effects, m.Answers);
         else _replica!.OnMergeTogether(NewCall(), m.Epoch, [new KeyState(m.Key, m.Set), .. m.Others], m.StandsFor, m.Answers, Now, _effects);
         Perform();

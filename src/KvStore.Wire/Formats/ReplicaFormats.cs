@@ -23,6 +23,7 @@ internal static class ReplicaFormats
                 writer.Budget(message.Budget);
                 writer.LaterAnswers(message.Answers);
                 writer.KeyStates(message.Others.IsEmpty ? Array.Empty<KeyState>() : message.Others);
+                writer.Flag(message.OnlyRemoves);
             },
             ReadStore),
         new MessageFormat<ReplicaProtocol.ReadReplica>(
@@ -195,11 +196,11 @@ internal static class ReplicaFormats
     {
         var store = new ReplicaProtocol.StoreReplica(reader.Epoch(), reader.Partition(), reader.Key(), reader.State(), reader.NodeOrNone(), reader.Budget());
         if (!reader.HasMore) return store;
-        var (answers, others) = (reader.LaterAnswers(), reader.KeyStates());
-        if (answers.IsEmpty && others.IsEmpty) return store;
+        var (answers, others, onlyRemoves) = (reader.LaterAnswers(), reader.KeyStates(), reader.HasMore && reader.Flag());
+        if (answers.IsEmpty && others.IsEmpty && !onlyRemoves) return store;
         if (!others.IsEmpty && others.Select(static other => other.Key).Append(store.Key).Distinct().Count() <= others.Length)
             throw new WireFormatException("A key is stored twice in one batch.");
-        return store with { Answers = answers, Others = others };
+        return store with { Answers = answers, Others = others, OnlyRemoves = onlyRemoves };
     }
 
     private static ReadAnswer ReadAnswer(ref WireReader reader)

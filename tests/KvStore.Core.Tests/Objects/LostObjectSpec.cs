@@ -3,7 +3,7 @@ using static KvStore.Core.Tests.Objects.Orders;
 
 namespace KvStore.Core.Tests.Objects;
 
-/// <summary>A home's replica drops an object between two turns, because another node's fetch has met a damaged page.</summary>
+/// <summary>A replica drops an object that is damaged, while others go on believing that it has it.</summary>
 public sealed class LostObjectSpec
 {
     private readonly Owner _home = new Owners(Owners.Paged).All[0];
@@ -25,6 +25,32 @@ public sealed class LostObjectSpec
         _home.Run(HSet("g", "2"));
         _home.Step(_ => _home.Replica.OnTenureBegun(Core.Identity.Incarnation.Of(Nodes.A, 2, 1), 100, _home.Now, _home.Effects));
         Assert.Equal((Refusal.NotReady, null), (_home.Refusal, _home.Shown));
+    }
+
+    [Fact]
+    public void A_source_that_has_got_an_older_object_back_takes_no_field_from_whom_it_fills()
+    {
+        var (owners, source, newcomer) = new Owners(Owners.Paged);
+        owners.All[2].Merge(source.Run(HSet("old", "1")));
+        newcomer.Merge(source.Run(HSet("acknowledged", "2")));
+        source.Run(HSet("last", "3"));
+        var streamed = source.State;
+        source.Step(_ => source.Replica.OnPageLost(Nodes.SomeKey, source.Now, source.Effects));
+        source.Merge(owners.All[2].State);
+        newcomer.Step(call => newcomer.Replica.OnStreamed(call, Owner.Epoch, Nodes.SomeKey, streamed, streamed.Context, newcomer.Now, newcomer.Effects));
+        Assert.Equal((Refusal.Busy, "acknowledged=2 old=1"), (newcomer.Refusal, newcomer.Shown));
+    }
+
+    [Fact]
+    public void The_pages_of_an_unreadable_record_go_when_the_object_comes_back()
+    {
+        var (_, a, b) = new Owners(1024);
+        b.Merge(a.Run(HSet(Fields(0, 5000), "1")));
+        b.Merge(a.Run(HDel(Fields(0, 4000))));
+        b.DamageRecord();
+        b.Merge(a.State);
+        Assert.Equal(a.Shown, b.Shown);
+        b.AssertTidy();
     }
 
     private void Lose() => _home.Step(_ => _home.Replica.OnPageLost(Nodes.SomeKey, _home.Now, _home.Effects));

@@ -21,6 +21,7 @@ internal sealed class Owner : IPageStore
 
     private readonly Owners _all;
     private ulong _calls;
+    private bool _isUnreadable;
 
     public Owner(Owners all, NodeId node, ReplicaMeta meta, ReplicaOptions options)
     {
@@ -109,6 +110,8 @@ internal sealed class Owner : IPageStore
 
     public void Reap() => Step(call => Replica.OnReap(call, Epoch, SomeKey, State.Hash, Now, Effects));
 
+    public void DamageRecord() => (_isUnreadable, State) = (true, SiblingSet.Empty);
+
     public void Step(Action<CallId> step)
     {
         Effects.Clear();
@@ -138,13 +141,13 @@ internal sealed class Owner : IPageStore
 
     private void Perform(ReplicaEffect effect)
     {
-        if (effect is ReplicaEffect.Load) Replica.OnLoaded(SomeKey, new LoadResult(State), Now, Effects);
+        if (effect is ReplicaEffect.Load) Replica.OnLoaded(SomeKey, new LoadResult(_isUnreadable ? null : State), Now, Effects);
         if (effect is ReplicaEffect.WritePages write) Write(write.Pages);
         if (effect is ReplicaEffect.PageLost) Replica.OnPageLost(SomeKey, Now, Effects);
         if (effect is ReplicaEffect.Fetch fetch) Drive(fetch.Cells);
         if (effect is not ReplicaEffect.Store store) return;
         Write(store.Pages ?? new PageBatch());
-        State = Travel(store.Set);
+        (_isUnreadable, State) = (false, Travel(store.Set));
         Replica.OnStored(store.Ticket, Now, Effects);
     }
 

@@ -159,6 +159,45 @@ public sealed class SplitObjectsSpec
     });
 
     [Fact]
+    public void A_count_that_has_lost_to_a_later_string_is_its_sibling() => InBothForms((owners, a, b) =>
+    {
+        b.Run(Set("5"));
+        b.Run(IncrBy(2));
+        a.Put("text");
+        Assert.Equal("text", owners.Heal());
+        Assert.Equal(["7", "text"], SiblingView.Shown(a.State, ConflictPolicy.Siblings, owners.Wall).Select(sibling => Owner.Text(sibling.Value)).Order());
+    });
+
+    [Fact]
+    public void A_counter_gets_no_more_totals_when_other_buckets_are_emptied() => InBothForms((_, a, _) =>
+    {
+        var first = a.Run(IncrBy(1));
+        a.Step(_ => a.Replica.OnBucketsGone(a.Effects));
+        Assert.Equal((first.Count, "2"), (a.Run(IncrBy(1)).Count, a.Shown));
+    });
+
+    [Fact]
+    public void A_monotonic_read_after_a_split_brings_two_owners_all_cells() => InBothForms((owners, a, b) =>
+    {
+        foreach (var owner in owners.All) owner.Merge(a.Run(HSet("f", "1")));
+        a.Run(HSet("g", "2"));
+        b.Run(HSet("h", "3"));
+        var options = new ReadOptions { Deadline = TimeSpan.FromSeconds(5), Monotonic = true };
+        var (read, effects) = (new GetOperation(Nodes.Settled(), Quorum.Default, Nodes.AllReachable, options), new List<GetEffect>());
+        read.Start(effects);
+        for (var i = 0; i < effects.Count; i++)
+        {
+            if (effects[i] is GetEffect.Ask ask) read.OnAnswer(ask.Node, ReadAnswer.Found(owners.Named(ask.Node).State, provisional: false), effects);
+            if (effects[i] is not GetEffect.Repair repair) continue;
+            owners.Named(repair.Node).Merge(repair.Set);
+            Assert.Equal(Refusal.None, owners.Named(repair.Node).Refusal);
+            read.OnRepaired(repair.Node, effects);
+        }
+        Assert.Equal(GetResult.Done, effects.OfType<GetEffect.Reply>().Single().Outcome.Result);
+        Assert.All([a, b], owner => Assert.Equal("f=1 g=2 h=3", owner.Shown));
+    });
+
+    [Fact]
     public void A_deleted_counter_begins_at_zero_while_it_is_reaped_and_after() => InBothForms((owners, a, b) =>
     {
         b.Merge(a.Run(IncrBy(3)));

@@ -72,6 +72,15 @@ public sealed class BatchActorSpec : TestKit
     }
 
     [Fact]
+    public void A_batch_that_is_refused_again_and_again_ends_the_fill()
+    {
+        var batch = Offer(patience: TimeSpan.FromMinutes(1), pause: TimeSpan.FromMinutes(1));
+        ExpectMsg<ReplicaActor.StoreStreamed>();
+        batch.Tell(new ReplicaProtocol.ReplicaRefused(Newcomer, Refusal.Busy, _ring.Epoch));
+        ExpectMsg<BatchActor.BatchLost>();
+    }
+
+    [Fact]
     public void What_is_held_here_and_is_not_in_the_batch_is_offered_as_nothing_a_page_at_a_time()
     {
         var held = Enumerable.Range(0, 300).Select(number => NameOf($"kept-{number:d3}")).Append(NameOf("fruit")).Order().ToArray();
@@ -98,12 +107,12 @@ public sealed class BatchActorSpec : TestKit
 
     private static BucketKey NameOf(string key) => new(BucketName.Default, Key.Of(key));
 
-    private IActorRef Offer(TimeSpan? patience = null)
+    private IActorRef Offer(TimeSpan? patience = null, TimeSpan? pause = null)
     {
         var context = new HandoffContext(Newcomer, _disk, ActorRefs.Nobody, TestActor, _current, _ => ActorRefs.Nobody, ActorRefs.Nobody)
         {
             OperationOn = (_, _, _) => Props.Empty,
-            RetryPause = TimeSpan.FromMilliseconds(1),
+            RetryPause = pause ?? TimeSpan.FromMilliseconds(1),
             StorePatience = patience ?? TimeSpan.FromMinutes(1),
         };
         var handoff = new HandoffId(_partition, new NodeId(1UL << 56, 1), Newcomer, _ring.Epoch);
