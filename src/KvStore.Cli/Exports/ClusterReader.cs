@@ -48,29 +48,37 @@ internal sealed class ClusterReader(KvClient client, Retries retries, Cancellati
     /// <summary>The values of a key, the latest last. Of an object the first members are read now, and the others as their rows are asked for.</summary>
     public async Task<IAsyncEnumerable<Row>> Rows(BucketDefinition bucket, Key key)
     {
-        var name = new BucketKey(bucket.Name, key);
         return (await retries.Until(Read, rows => rows is null ? $"The key {key} keeps changing its type." : ""))!;
 
         async Task<IAsyncEnumerable<Row>?> Read() => await Strings(bucket, key) is { } strings ? strings.ToAsyncEnumerable()
-            : await Members(name, after: null) is var first && first?.Type != ObjectType.Bytes ? MemberRows(name, first)
+            : await Members(bucket, key, after: null) is var first && first?.Type != ObjectType.Bytes ? MemberRows(bucket, key, first)
             : null;
     }
 
     /// <summary>The rows end early where the object is deleted meanwhile, or gets another type.</summary>
-    private async IAsyncEnumerable<Row> MemberRows(BucketKey key, MemberPage? page)
+    private async IAsyncEnumerable<Row> MemberRows(BucketDefinition bucket, Key key, MemberPage? page)
     {
         if (page is null) yield break;
-        var (head, number) = (new Row(key.Bucket, key.Key, default, page.ExpiresAt) { Type = page.Type }, 0);
+        var (head, number) = (new Row(bucket.Name, key, default, page.ExpiresAt) { Type = page.Type }, 0);
         while (page?.Type == head.Type)
         {
             var rows = head.With(page.Members, Row.UsualBytes).ToList();
             foreach (var row in rows) yield return number == 0 && rows.Count == 1 && page.Next is null ? row : row with { Sibling = ++number };
-            page = page.Next is null ? null : await Members(key, page.Next);
+            page = page.Next is null ? null : await Members(bucket, key, page.Next);
         }
     }
 
-    private async Task<MemberPage?> Members(BucketKey key, ReadOnlyMemory<byte>? after) =>
-        (await retries.Until(() => client.ReadMembers(key, PageMembers, after, cancelled), read => read.Problem)).Value;
+    /// <summary>A home that lacks owners takes a stand-in's word that there is no key, so the owners are asked whether that is true.</summary>
+    private async Task<MemberPage?> Members(BucketDefinition bucket, Key key, ReadOnlyMemory<byte>? after)
+    {
+        return (await retries.Until(Read, read => read.IsMissed ? $"The home of the key {key} does not have it." : "")).Page;
+
+        async Task<(MemberPage? Page, bool IsMissed)> Read()
+        {
+            var read = await retries.Until(() => client.ReadMembers(new BucketKey(bucket.Name, key), PageMembers, after, cancelled), one => one.Problem);
+            return (read.Value, read.Value is null && !bucket.IsStrong && (await State(bucket, key)).Status == ReadStatus.WrongType);
+        }
+    }
 
     /// <summary>Null where the key holds an object.</summary>
     private async Task<Row[]?> Strings(BucketDefinition bucket, Key key)

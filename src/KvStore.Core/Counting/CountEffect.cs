@@ -16,5 +16,6 @@ public abstract record CountEffect
     /// <summary>It is over.</summary>
     /// <param name="Sum">Of all partitions but the open ones.</param>
     /// <param name="Open">Those whose owners differ, or of which too few have answered.</param>
-    public sealed record Reply(KeyTally Sum, ImmutableArray<PartitionId> Open) : CountEffect;
+    /// <param name="IsOfQuorums">Whether R owners of every partition have answered. Only then does a read miss what none of them has.</param>
+    public sealed record Reply(KeyTally Sum, ImmutableArray<PartitionId> Open, bool IsOfQuorums) : CountEffect;
 }

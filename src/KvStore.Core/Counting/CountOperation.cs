@@ -28,6 +28,7 @@ public sealed class CountOperation(Func<Ring> ring, Quorum quorum, bool isEstima
     private long _lastPoll;
     private bool _hasMoved;
     private bool _isSlow;
+    private bool _lacksQuorum;
     private bool _replied;
 
     public void Start(List<CountEffect> effects) => GoOn(effects);
@@ -81,7 +82,7 @@ public sealed class CountOperation(Func<Ring> ring, Quorum quorum, bool isEstima
         if (_polls.Count > 0 || _replied)
             return;
         _replied = true;
-        effects.Add(new CountEffect.Reply(_sum, [.. _open]));
+        effects.Add(new CountEffect.Reply(_sum, [.. _open], IsOfQuorums: _open.Count == 0 && !_lacksQuorum));
     }
 
     private void Decide(long number)
@@ -91,7 +92,7 @@ public sealed class CountOperation(Func<Ring> ring, Quorum quorum, bool isEstima
             return;
         _polls.Remove(number);
         if ((isEstimate ? poll.Likeliest() : poll.Agreed()) is { } tally)
-            _sum = _sum.Plus(tally);
+            (_sum, _lacksQuorum) = (_sum.Plus(tally), _lacksQuorum || !poll.HasQuorum);
         else if (poll.Attempt < MaxAttempts)
             _toAsk.Enqueue((poll.Partition, poll.Attempt + 1));
         else

@@ -13,6 +13,8 @@ internal sealed class CountPoll(PartitionId partition, int attempt, Quorum quoru
 
     public int Attempt => attempt;
 
+    public bool HasQuorum => _answers.Count >= quorum.R;
+
     /// <summary>So many owners are a read's quorum, and one of them has seen each acknowledged write.</summary>
     private int Convincing => Math.Max(quorum.R, quorum.N - quorum.W + 1);
 
@@ -24,11 +26,11 @@ internal sealed class CountPoll(PartitionId partition, int attempt, Quorum quoru
 
     /// <summary>Whether there is no need to wait for further answers.</summary>
     public bool IsOver(bool isSlow) =>
-        _awaited.Count == 0 || (isSlow && _answers.Count >= quorum.R) || _answers.Exists(tally => Alike(tally) >= Convincing);
+        _awaited.Count == 0 || (isSlow && HasQuorum) || _answers.Exists(tally => Alike(tally) >= Convincing);
 
     /// <summary>What enough owners agree on; null where only the keys themselves can tell.</summary>
     public KeyTally? Agreed() =>
-        Likeliest() is { } tally && _answers.Count >= quorum.R && WithSameKeys(tally) >= Math.Min(Convincing, _answers.Count) ? tally : null;
+        Likeliest() is { } tally && HasQuorum && WithSameKeys(tally) >= Math.Min(Convincing, _answers.Count) ? tally : null;
 
     /// <summary>What most say, and else the one with the most keys; null where nobody has answered.</summary>
     public KeyTally? Likeliest() => _answers.Count == 0 ? null : _answers.MaxBy(tally => (WithSameKeys(tally), Alike(tally), tally.Keys));

@@ -76,7 +76,7 @@ public sealed class QuorumCount : ReceiveActor, IWithTimers
                 _context.ReplicasOf(ask.Node).Tell(question, new TaggedRef(Self, ask.Poll));
                 break;
             case CountEffect.Reply reply:
-                _answer = new KeysCounted(reply.Sum, reply.Open) { Vacant = reply.Open.IsEmpty ? _vacant : default };
+                _answer = new KeysCounted(reply.Sum, reply.Open) { Vacant = reply.IsOfQuorums ? _vacant : default };
                 Context.Stop(Self);
                 break;
             default:
@@ -90,7 +90,7 @@ public sealed class QuorumCount : ReceiveActor, IWithTimers
     /// <summary>The sum of all partitions but the open ones, whose keys only a listing can count.</summary>
     public sealed record KeysCounted(KeyTally Sum, ImmutableArray<PartitionId> Open) : ILocalMessage
     {
-        /// <summary>The databases of which no owner that has answered has a key.</summary>
+        /// <summary>The databases of which no owner that has answered has a key. None unless R owners of each partition have.</summary>
         public DatabaseSet Vacant { get; init; }
 
         public static KeysCounted Nothing(int partitionCount) => new(default, [.. Enumerable.Range(0, partitionCount).Select(p => new PartitionId(p))]);

@@ -39,6 +39,15 @@ public sealed class CountOperationSpec
         Replied(estimate);
     }
 
+    [Theory]
+    [InlineData("00-", true)]
+    [InlineData("0!-", false)]
+    public void An_estimate_says_whether_a_read_would_have_had_enough_answers(string says, bool isOfQuorums)
+    {
+        Started(says, w: 2, isEstimate: true);
+        Assert.Equal(isOfQuorums, _effects.OfType<CountEffect.Reply>().Single().IsOfQuorums);
+    }
+
     [Fact]
     public void Owners_that_differ_by_a_write_on_its_way_are_asked_again()
     {
