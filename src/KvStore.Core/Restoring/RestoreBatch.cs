@@ -92,7 +92,9 @@ public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replace
     {
         var (part, expiresAt) = (key.Part!, key.Values[0].ExpiresAt);
         var (members, isBegun) = (part.Members, part.IsSourceOf(found.Mark));
-        var goesOn = found.Members?.Type == members.Type && (!part.IsFirst || (Replaces ? part.IsOfRun(found.Mark, RunId) : isBegun));
+        // What another backup has left half written is filled up: keeping it would pass for success, and replacing it could lose what clients have added.
+        var joins = Replaces ? part.IsOfRun(found.Mark, RunId) : isBegun || RestoredPart.IsUnfinished(found.Mark);
+        var goesOn = found.Members?.Type == members.Type && (!part.IsFirst || joins);
         var fate = goesOn || !found.Exists ? RestoreFate.Restored : part.IsFirst ? FateOf(hasOwn: !isBegun) : RestoreFate.Kept;
         if (fate == RestoreFate.Kept) return fate;
         if (goesOn)

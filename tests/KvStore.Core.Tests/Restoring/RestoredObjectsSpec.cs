@@ -91,6 +91,15 @@ public sealed class RestoredObjectsSpec
     }
 
     [Fact]
+    public void An_object_that_was_begun_from_another_backup_is_finished()
+    {
+        Write(Home, LongList()[0]);
+        _saved.All[0].Run(RPush("newer", 1));
+        Assert.All(PartsOf(_saved), part => Assert.Equal(RestoreFate.Restored, Write(Home, part, run: 2)));
+        Assert.Equal(_saved.All[0].Shown, Home.Shown);
+    }
+
+    [Fact]
     public void A_later_part_leaves_a_key_that_has_got_another_type()
     {
         Home.Put("own");
