@@ -62,12 +62,17 @@ internal sealed class Counter
         return [.. all];
     }
 
-    /// <summary>A head as a plain sibling. One that was counted from, and has lost to a later string, shows what its side has counted up to.</summary>
+    /// <summary>A head as a plain sibling. One that was counted from, and has lost to a later string, shows the increments that no write has seen.</summary>
     public Sibling Shown(Sibling head)
     {
         if (head == Head || !head.Request.IsNone || NumberOf(head.Value.Span) is not { } count) return head.With(null);
+        List<Tally> replaced = [];
+        foreach (var any in _state.Siblings)
+        {
+            foreach (var tally in any.IsTotal ? [] : any.Part?.Tallies ?? []) Raise(replaced, tally);
+        }
         foreach (var tally in All()) count += tally.Sum;
-        foreach (var spent in head.Part?.Tallies ?? []) count -= spent.Sum;
+        foreach (var tally in replaced) count -= tally.Sum;
         return Sibling.OfValue(head.Dot, TextOf(count)).With(default, head.Timestamp, head.ExpiresAt);
     }
 

@@ -169,6 +169,15 @@ public sealed class SplitObjectsSpec
     });
 
     [Fact]
+    public void A_number_that_outlives_a_delete_gets_none_of_the_deleted_increments() => InBothForms((owners, a, b) =>
+    {
+        a.Run(Set("42"));
+        b.Run(IncrBy(1));
+        b.Run(Del);
+        Assert.Equal("42", owners.Heal());
+    });
+
+    [Fact]
     public void A_counter_gets_no_more_totals_when_other_buckets_are_emptied() => InBothForms((_, a, _) =>
     {
         var first = a.Run(IncrBy(1));
