@@ -72,6 +72,7 @@ public sealed class LimitsDocumentSpec
         $"an answer, where each item counts {OfCommands("GatheredAnswers", "ItemSize")} bytes more | {Bytes(CommandLimits.MaxTogether)} |",
         $"what is sorted, copied, dumped, restored or stored at once, where each member counts {Cell.Overhead} bytes more (32 in a list) | "
             + $"{Bytes(CommandLimits.MaxTogether)} |",
+        $"what one command reads of an object | {Bytes(KeyTurn.MostRead)} |",
         $"work of a command or a transaction | {OfCommands("Work", "MostSteps") / 1e6} million steps.",
         $"the lengths of the two strings of `LCS`, multiplied | {OfCommands("CommonSubsequence", "MostPairs") / 1e6} million |",
         $"the text of a floating-point number | {Number(OfCommands("Numeral", "MostBytes"))} bytes |",
