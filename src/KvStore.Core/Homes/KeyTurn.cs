@@ -52,7 +52,7 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
     public bool HasRecalled { get; private set; }
 
     /// <summary>Whether it may store a value. Other turns go on when the disk is full.</summary>
-    public bool NeedsRoom { get; } = calls.Any(static call => call.Function.NeedsRoom);
+    public bool NeedsRoom => Calls.Any(static call => call.Function.NeedsRoom);
 
     /// <summary>Defects that tests switch on.</summary>
     internal PlantedHomeBugs Bugs { get; init; }
