@@ -450,7 +450,8 @@ public sealed partial class Replica
         if ((Bugs & PlantedBugs.MergeKeepsArriving) != 0)
             return arriving;
         var merged = MergeOf(held, arriving, seenBySender).Result();
-        if (merged.HeadCount > 1)
+        // Increments that did not know of each other leave one head, and may have been answered with the same number.
+        if (merged.HeadCount > 1 || (!merged.IsPlain && !held.Context.Covers(arriving.Context) && !arriving.Context.Covers(held.Context)))
             Answers.Doubted.Add(key, time.Now);
         return merged;
     }

@@ -178,6 +178,16 @@ public sealed class SplitObjectsSpec
     });
 
     [Fact]
+    public void The_answers_of_increments_that_did_not_know_of_each_other_are_not_given_again() => InBothForms((_, a, b) =>
+    {
+        b.Merge(a.Run(IncrBy(1)));
+        Assert.False(b.Replica.Answers.Doubted.Contains(Nodes.SomeKey, b.Now.Now));
+        b.Run(IncrBy(1));
+        b.Merge(a.Run(IncrBy(1)));
+        Assert.True(b.Replica.Answers.Doubted.Contains(Nodes.SomeKey, b.Now.Now));
+    });
+
+    [Fact]
     public void A_counter_gets_no_more_totals_when_other_buckets_are_emptied() => InBothForms((_, a, _) =>
     {
         var first = a.Run(IncrBy(1));
