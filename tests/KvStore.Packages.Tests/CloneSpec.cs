@@ -10,7 +10,8 @@ public sealed class CloneSpec
         var folder = newcomer.NewFolder("clone");
         await newcomer.Does(folder, $"git clone --quiet 'file://{Newcomer.Repository}' kvstore");
         var checkout = Path.Combine(folder, "kvstore");
-        await newcomer.Does(checkout, $"./kv up --nodes 1 --detach --port-offset {Readme.PortOffset + 200}");
+        // The analyzers have seen these sources in the tests' own build, and would double the time.
+        await newcomer.Does(checkout, $"RunAnalyzers=false ./kv up --nodes 1 --detach --port-offset {Readme.PortOffset + 200}");
         Assert.Equal("1 nodes stopped", await newcomer.Does(checkout, "./kv down"));
     }
 }
