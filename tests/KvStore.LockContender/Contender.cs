@@ -31,7 +31,7 @@ internal abstract class Contender(string mode)
             {
                 await TryOnce(Guid.NewGuid().ToString(), pace);
             }
-            catch (Exception e) when (e is RedisException or RedisTimeoutException or TaskCanceledException)
+            catch (Exception e) when (e is RedisException or RedisTimeoutException or TaskCanceledException || IsOfClosedPipe(e))
             {
                 // Its node is away, or the outcome is unknown. A lock that it may have goes by itself.
                 await Console.Error.WriteLineAsync($"{mode}: {e.Message}");
@@ -50,6 +50,9 @@ internal abstract class Contender(string mode)
     protected void SayKept(TimeSpan from, TimeSpan leasedAt) => SayHeld(from, TimeSpan.MaxValue, leasedAt);
 
     protected void Say(string what) => Console.WriteLine($"{mode} {what}");
+
+    /// <summary>StackExchange.Redis 2 passes this on where it writes to a connection while it tears that down.</summary>
+    private static bool IsOfClosedPipe(Exception e) => e is InvalidOperationException { Source: "System.IO.Pipelines" };
 
     private void SayHeld(TimeSpan from, TimeSpan until, TimeSpan leasedAt)
     {
