@@ -1,7 +1,4 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
-using CsvHelper;
-using CsvHelper.Configuration;
 
 namespace KvStore.Cli.Rows;
 
@@ -49,26 +46,18 @@ internal sealed partial record CsvLayout(char Separator, int LinesAbove, IReadOn
             line.Split(separator)[1..] is { Length: > 0 } others && others.All(cell => cell.StartsWith(' ')));
     }
 
-    public static CsvConfiguration Configuration(char separator, bool trims) => new(CultureInfo.InvariantCulture)
-    {
-        Delimiter = $"{separator}",
-        TrimOptions = trims ? TrimOptions.Trim : TrimOptions.None,
-        IgnoreBlankLines = false,
-        BadDataFound = null,
-    };
-
     private static char SeparatorOf(string row, string separators, int cells) =>
-        separators.Where(separator => Split(row, separator).Length == cells).ToList() switch
+        separators.Where(separator => Split(row, separator).Count == cells).ToList() switch
         {
             [] => separators[0],
             [var only] => only,
             _ => throw new BadRowException($"More than one separator fits {Findings.Quote(row)}. Name it with --separator."),
         };
 
-    private static string[] Split(string line, char separator)
+    private static List<string> Split(string line, char separator)
     {
-        using var parser = new CsvParser(new StringReader(line), Configuration(separator, trims: true));
-        return parser.Read() ? parser.Record! : [];
+        using var rows = new CsvSplitter(new StringReader(line), separator, trims: true);
+        return rows.Next() is { } cells && !rows.HasTooManyQuotes ? cells : [];
     }
 
     [GeneratedRegex("""\A"?sep=([^" ])[",;\s]*\z""", RegexOptions.IgnoreCase)]

@@ -1,25 +1,19 @@
-using CsvHelper;
-
 namespace KvStore.Cli.Rows;
 
 /// <summary>The rows below the header of a CSV file.</summary>
 internal sealed class CsvRowReader : RowReader
 {
     private readonly CsvLayout _layout;
-    private readonly CsvParser _parser;
+    private readonly CsvSplitter _rows;
     private readonly int _fewestCells;
     private readonly int _namedCells;
-    private bool _hasBadQuote;
 
     public CsvRowReader(CsvLayout layout, BoundedText text)
         : base(text)
     {
         _layout = layout;
         for (var line = 0; line < layout.LinesAbove; line++) text.ReadLine();
-        var configuration = CsvLayout.Configuration(layout.Separator, layout.IsSpaced);
-        // A quote within a cell that does not begin with one is just a character: 5" disk.
-        configuration.BadDataFound = bad => _hasBadQuote |= (layout.IsSpaced ? bad.Field.TrimStart(' ') : bad.Field).StartsWith('"');
-        _parser = new CsvParser(text, configuration, leaveOpen: true);
+        _rows = new CsvSplitter(text, layout.Separator, layout.IsSpaced);
         // People leave out empty cells at the end. A row that lacks its encoding was cut off.
         _fewestCells = 1 + layout.Meanings.Index().Last(cell => cell.Item is Column.Key or Column.Value or Column.ValueEncoding or Column.Export).Index;
         _namedCells = 1 + layout.Header.Index().Last(cell => cell.Item.Length > 0).Index;
@@ -27,7 +21,7 @@ internal sealed class CsvRowReader : RowReader
 
     public override void Dispose()
     {
-        _parser.Dispose();
+        _rows.Dispose();
         base.Dispose();
     }
 
@@ -35,26 +29,26 @@ internal sealed class CsvRowReader : RowReader
     {
         while (true)
         {
-            (Line, _hasBadQuote) = (_layout.LinesAbove + _parser.RawRow + 1, false);
+            Line = _layout.LinesAbove + _rows.LinesRead + 1;
             Text.BeginRow();
-            if (!_parser.Read()) return null;
-            var texts = _parser.Record!;
-            // At the end of a file the parser takes half of a doubled quote for the closing one.
-            _hasBadQuote |= Text.Peek() < 0 && _parser.RawRecord is [.., '"', '"'] raw && raw.AsSpan().Count('"') % 2 == 1;
-            if (_hasBadQuote) throw new BadRowException("A cell begins with a quote, and does not end with one. Write a quote within such a cell twice.");
+            if (_rows.Next() is not { } texts) return null;
+            if (_rows.HasOpenQuote) throw new BadRowException("A cell begins with a quote, and does not end with one. Write a quote within such a cell twice.");
+            if (_rows.HasTooManyQuotes)
+                throw new BadRowException(
+                    $"More than {CsvSplitter.MaxStrayCells} cells have a quote and do not begin with one. Put such a cell in quotes, and write its own twice.");
             if (!texts.All(string.IsNullOrWhiteSpace) && !IsHeader(texts)) return CellsOf(texts);
         }
     }
 
     /// <summary>Exports that were joined have a header each. In other files a row like the header may be a key and its value.</summary>
-    private bool IsHeader(string[] texts) =>
+    private bool IsHeader(List<string> texts) =>
         _layout.Meanings.Contains(Column.ValueEncoding) && texts.Select(text => text.TrimStart('\uFEFF')).SequenceEqual(_layout.Header);
 
-    private Cells CellsOf(string[] texts)
+    private Cells CellsOf(List<string> texts)
     {
-        if (texts.Length < _fewestCells || !texts.Skip(_namedCells).All(string.IsNullOrWhiteSpace))
+        if (texts.Count < _fewestCells || !texts.Skip(_namedCells).All(string.IsNullOrWhiteSpace))
             throw new BadRowException(
-                $"The header has {_namedCells} columns, and this row has {texts.Length}. A cell with the separator or a line break in it needs quotes.");
+                $"The header has {_namedCells} columns, and this row has {texts.Count}. A cell with the separator or a line break in it needs quotes.");
         var cells = new Cells();
         foreach (var (meaning, text) in _layout.Meanings.Zip(texts))
         {

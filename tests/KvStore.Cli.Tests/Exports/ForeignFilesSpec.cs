@@ -1,4 +1,5 @@
 using KvStore.Cli.Rows;
+using KvStore.Parsers;
 using static KvStore.Cli.Exports.TestRows;
 
 namespace KvStore.Cli.Exports;
@@ -92,6 +93,21 @@ public sealed class ForeignFilesSpec
     [Fact]
     public void A_row_without_an_end_is_refused() =>
         AssertMistake("line 2: The row has more than", Utf8($"key,value\né,\"{new string('x', BoundedText.MaxRow)}"));
+
+    [Fact]
+    public void A_row_may_have_64_cells_with_a_stray_quote_and_no_more()
+    {
+        Assert.Equal("a=5\" disk", Pairs(Taken(Utf8($"key,value{Times(64, ",note")}\na{Times(64, ",5\" disk")}"))));
+        AssertMistake("line 2: More than 64 cells have a quote", Utf8($"key,value{Times(64, ",note")}\na{Times(65, ",5\" disk")}"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("key,value\n")]
+    public void Stray_quotes_in_a_header_or_a_row_take_memory_in_proportion(string above) =>
+        ParserTrial.GrowsWithItsInput(500, cells => Utf8($"{above}a{Times(cells, ",5\"")}"), file => Assert.Single(Read(file).Findings.Mistakes));
+
+    private static string Times(int count, string text) => string.Concat(Enumerable.Repeat(text, count));
 
     private static void AssertMistake(string expected, byte[] file) =>
         Assert.StartsWith(expected, Assert.Single(Read(file).Findings.Mistakes), StringComparison.Ordinal);
