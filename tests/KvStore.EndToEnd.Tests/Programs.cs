@@ -8,11 +8,11 @@ internal static class Programs
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(TestLength.Of(120, 1_200));
 
-    /// <summary>The CLI beside this assembly's own output folder, so that tests run what was built with them.</summary>
-    public static string Cli { get; } = Beside("KvStore.Cli");
+    /// <summary>The CLI that was built with these tests.</summary>
+    public static string Cli { get; } = PrecompiledOrBeside("KvStore.Cli");
 
     /// <summary>The node's executable, from the same build.</summary>
-    public static string Server { get; } = Beside("KvStore.Server");
+    public static string Server { get; } = PrecompiledOrBeside("KvStore.Server");
 
     /// <summary>The program that wants locks, from the same build.</summary>
     public static string LockContender { get; } = Beside("KvStore.LockContender");
@@ -36,6 +36,10 @@ internal static class Programs
 
     private static string FindRoot(DirectoryInfo folder) =>
         File.Exists(Path.Combine(folder.FullName, "KvStore.sln")) ? folder.FullName : FindRoot(folder.Parent!);
+
+    /// <summary>The usual run of ./kv test names the folder that eng/precompile has filled.</summary>
+    private static string PrecompiledOrBeside(string project) =>
+        Environment.GetEnvironmentVariable("KV_TEST_PRECOMPILED") is { } folder ? Path.Combine(folder, $"{project}.dll") : Beside(project);
 
     private static string Beside(string project) => Path.GetFullPath(Path.Combine(
         AppContext.BaseDirectory, "..", "..", project, Path.GetFileName(AppContext.BaseDirectory.TrimEnd('/')), $"{project}.dll"));
