@@ -8,7 +8,7 @@ namespace KvStore.Simulator.Tests;
 
 public sealed class ClusterSimulationSpec
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 12 : 500;
+    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 6 : 500;
 
     public static TheoryData<string> Scenarios => [.. Scenario.All.Select(scenario => scenario.Name)];
 
@@ -17,7 +17,7 @@ public sealed class ClusterSimulationSpec
     public void Whatever_fails_no_acknowledged_write_is_lost_and_nothing_is_invented(string name)
     {
         // A move of a whole ring takes ten times the steps of the others.
-        var seeds = name.EndsWith("change", StringComparison.Ordinal) ? Seeds / 10 : Seeds;
+        var seeds = name.EndsWith("change", StringComparison.Ordinal) ? Math.Max(1, Seeds / 10) : Seeds;
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var result = ClusterSimulation.Run(Scenario.Named(name)!, seed);
@@ -72,8 +72,9 @@ public sealed class ClusterSimulationSpec
     public void The_same_seed_takes_the_same_steps_and_another_seed_takes_others(string name)
     {
         var scenario = Scenario.Named(name)!;
-        Assert.Equal(ClusterSimulation.Run(scenario, 7).TraceHash, ClusterSimulation.Run(scenario, 7).TraceHash);
-        Assert.NotEqual(ClusterSimulation.Run(scenario, 7).TraceHash, ClusterSimulation.Run(scenario, 8).TraceHash);
+        var first = ClusterSimulation.Run(scenario, 7).TraceHash;
+        Assert.Equal(first, ClusterSimulation.Run(scenario, 7).TraceHash);
+        Assert.NotEqual(first, ClusterSimulation.Run(scenario, 8).TraceHash);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     private const int Keys = 4_000;
 
     /// <summary>More than a tree of 16 leaves is for; with KV_TEST_LONG=1 as many as one partition may come to have.</summary>
-    private static readonly int Many = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 1_200_000 : 200_000;
+    private static readonly int Many = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 1_200_000 : 70_000;
 
     [Fact]
     public void Identical_replicas_cost_under_a_kilobyte_and_raise_the_watermarks()

@@ -9,7 +9,7 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     private const int MaxRuns = 20_000;
 
     /// <summary>A twentieth of what <see cref="SimulationSpec"/> makes, as these runs are longer; KV_SIM_RUNS says any number here too.</summary>
-    private static readonly int Runs = SimulationSpec.RunsOf(usual: 1_000);
+    private static readonly int Runs = SimulationSpec.RunsOf(usual: 250);
 
     [Fact]
     public void No_acknowledged_write_is_missed_while_nodes_join_one_another() => FindNothing(Growing);

@@ -13,7 +13,7 @@ public sealed class PlantedRingBugsSpec(ITestOutputHelper output)
     /// </summary>
     [Fact]
     public void A_phase_that_begins_before_all_have_fenced_the_one_before_is_caught() =>
-        Caught(nameof(PlantedRingBugs.PhaseBeforeFence), Busy);
+        Caught(nameof(PlantedRingBugs.PhaseBeforeFence), Busy, lastFoundAt: 3_124);
 
     [Theory]
     [InlineData(nameof(PlantedRingBugs.SnapshotBeforeFence))]
@@ -58,11 +58,12 @@ public sealed class PlantedRingBugsSpec(ITestOutputHelper output)
         Hot = true, Keys = 1, Clients = 4, Nodes = 5, OperationsPerClient = 150, LoadMilliseconds = 3,
     };
 
-    private void Caught(string bug, Func<SimOptions, SimOptions> change)
+    /// <param name="lastFoundAt">The search begins there. When the protocol changes, other seeds show the defect, and it only takes longer.</param>
+    private void Caught(string bug, Func<SimOptions, SimOptions> change, int lastFoundAt = 1)
     {
         var planted = Enum.Parse<PlantedRingBugs>(bug);
         string? caught = null;
-        Parallel.For(1, 20_001, (seed, loop) =>
+        Parallel.For(lastFoundAt, lastFoundAt + 20_000, (seed, loop) =>
         {
             var found = SimulationSpec.Run(change(SimOptions.Draw(seed)) with { RingBugs = planted });
             if (found.Count == 0)

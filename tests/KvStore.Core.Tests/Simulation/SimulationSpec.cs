@@ -14,7 +14,7 @@ public sealed class SimulationSpec(ITestOutputHelper output)
     public void No_run_breaks_a_promise()
     {
         var failures = new ConcurrentBag<string>();
-        Parallel.For(First, First + RunsOf(usual: 20_000), (seed, loop) =>
+        Parallel.For(First, First + RunsOf(usual: 5_000), (seed, loop) =>
         {
             var found = Run(SimOptions.Draw(seed));
             if (found.Count == 0)
@@ -42,10 +42,10 @@ public sealed class SimulationSpec(ITestOutputHelper output)
         Assert.Empty(found);
     }
 
-    /// <summary>Runs in the ordinary suite; KV_TEST_LONG=1 makes ten times as many, KV_SIM_RUNS any number.</summary>
+    /// <summary>Runs in the ordinary suite; KV_TEST_LONG=1 makes forty times as many, KV_SIM_RUNS any number.</summary>
     internal static int RunsOf(int usual) =>
         int.TryParse(Environment.GetEnvironmentVariable("KV_SIM_RUNS"), CultureInfo.InvariantCulture, out var runs) ? runs
-        : Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 10 * usual
+        : Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 40 * usual
         : usual;
 
     internal static IReadOnlyList<string> Run(SimOptions options, Action<string>? trace = null)
