@@ -62,6 +62,8 @@ public sealed class PageSpec(ITestOutputHelper output)
             Assert.EndsWith("\"playground\":null}", await http.GetStringAsync(new Uri("api/cluster", UriKind.Relative)), StringComparison.Ordinal);
             Assert.Equal(HttpStatusCode.Forbidden, await Ask(http, "POST", "api/playground/heal"));
             Assert.Equal(HttpStatusCode.Forbidden, await Ask(http, "GET", "api/through/1/v1/explain?key=a"));
+            var signedIn = await Programs.Run("node", [Path.Combine(Clients, "page-sign-in.mjs"), $"http://127.0.0.1:{cluster.HttpPort(1)}", "secret"]);
+            Assert.True(signedIn.ExitCode == 0, $"{signedIn.Output}\n{signedIn.Errors}");
         }
         finally
         {

@@ -105,6 +105,15 @@ export async function simulatedClusters(site) {
     for (const words of ['are out of reach', 'No copy of 41 of 4,096', 'not answering', 'has a full disk', 'less than 10 %', 'damaged data', 'may lack keys',
       'cannot reach all', 'may fail already: strict.']) assert.ok(said.includes(words), words);
   });
+
+  await step('failed and slow requests are a sentence each after some seconds', async () => {
+    trouble = nodes => {
+      for (const { requests } of nodes.flatMap(node => node.report ?? [])) requests.failed = requests.times[40] = 10 * beat;
+    };
+    await page.clock.resume();
+    await sees('More than 1 % of the requests failed', card('Verdict'));
+    await sees('The slowest requests take more than', card('Verdict'));
+  });
 }
 
 /** Prints the processor time of the page's thread, in the long form. @param {string} what @param {(round: number) => Promise<unknown>} once */

@@ -201,6 +201,20 @@ if (isLong) {
     await told(/Committed/);
     await changeIsOver('3 of 3');
   });
+
+  await step('a join is called off, and the ring stays as it was', async () => {
+    await view('Operations');
+    await press('Start a new node');
+    await dialog.getByRole('row', { name: /^node 6 0 / }).waitFor();
+    process.kill(node(6).Pid, 'SIGSTOP'); // so that it serves no read yet
+    await press('Commit');
+    await told(/Committed/);
+    await press('Call it off');
+    await press('Call it off', dialog);
+    await told(/called off/);
+    process.kill(node(6).Pid, 'SIGCONT');
+    await changeIsOver('3 of 3');
+  });
 }
 
 await step('the page says so when its own node is silent, and goes on afterwards', async () => {
