@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>The commands that copy a cluster's data, where each node's ports have TLS and a password. kv is told of one node, and finds the other.</summary>
+/// <summary>The commands that copy a cluster's data, where each node's ports have TLS and a password. kv is told of one node, and finds the others.</summary>
 public sealed class GuardedBackupSpec : IAsyncLifetime
 {
     private static readonly int Offset = TestPorts.OffsetOf(nameof(GuardedBackupSpec));
@@ -13,7 +13,7 @@ public sealed class GuardedBackupSpec : IAsyncLifetime
     {
         foreach (var arguments in (string[][])[["ca"], ["node", "--name", "n", "--host", "127.0.0.1"]])
             Assert.Equal(0, (await Programs.Kv(["cert", .. arguments, "--out", _folder])).ExitCode);
-        _nodes = [Node(1), Node(2)];
+        _nodes = [Node(1), Node(2), Node(3)];
         foreach (var node in _nodes) node.Start(init: true);
         await Waiting.Until(async () => await Redis("HSET", "cart", "milk", "2") is "0" or "1", "the cluster takes hashes");
     }
@@ -33,7 +33,7 @@ public sealed class GuardedBackupSpec : IAsyncLifetime
 
         await Does("upgrade", "--check", "--wait", "100");
         var made = JsonElement.Parse(await Does("backup", File("backups"), "--strict", "--json"));
-        Assert.Equal([true, true], made.GetProperty("backup").GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("copied").GetBoolean()));
+        Assert.Equal(3, made.GetProperty("backup").GetProperty("nodes").EnumerateArray().Count(node => node.GetProperty("copied").GetBoolean()));
         await Does("export", File("keys.jsonl"));
 
         foreach (var back in (string[][])[["restore", File("backups"), "--key", "cart", "--yes"], ["import", File("keys.jsonl")]])
@@ -50,7 +50,7 @@ public sealed class GuardedBackupSpec : IAsyncLifetime
         kv-store.tls { certificate = "../n.pem", key = "../n.key", ca = "../ca.pem" }
         kv-store.doors { resp { host = "0.0.0.0", password = "secret" }, http { host = "0.0.0.0", password = "secret" } }
         kv-store.node.id = "{{NodeGroup.IdOf(number)}}"
-        kv-store.cluster { members = [{{Member(1)}}, {{Member(2)}}], partitions = 64 }
+        kv-store.cluster { members = [{{Member(1)}}, {{Member(2)}}, {{Member(3)}}], partitions = 64 }
         """);
 
     private async Task<string> Redis(params string[] command) =>
@@ -65,7 +65,7 @@ public sealed class GuardedBackupSpec : IAsyncLifetime
 
     private Task<Ended> Kv(string password, params string[] arguments) => Programs.Run("env",
     [
-        $"KV_CA={File("ca.pem")}", $"KV_PASSWORD={password}", $"XDG_STATE_HOME={_folder}",
+        $"KV_CA={File("ca.pem")}", $"KV_P12={File("n.p12")}", $"KV_PASSWORD={password}", $"XDG_STATE_HOME={_folder}",
         "dotnet", Programs.Cli, .. arguments, "--node", $"https://127.0.0.1:{_nodes[0].Ports.Http}",
     ]);
 
