@@ -13,7 +13,7 @@ internal static class Hosts
     {
         if (IPAddress.TryParse(host, out var address)) return [address];
         var family = settings.PrefersIpv6 ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
-        var found = (await Dns.GetHostAddressesAsync(host, token).ConfigureAwait(false))
+        var found = (await NameLookup.Find(host, Dns.GetHostAddresses, token).ConfigureAwait(false))
             .Where(one => one.AddressFamily == family || !settings.OneFamily)
             .OrderBy(one => one.AddressFamily != family).ThenBy(IsOfTheLinkAlone).ToList();
         return found.Count > 0 ? found : throw new SocketException((int)SocketError.HostNotFound);

@@ -1,0 +1,53 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace KvStore.Transport.Tests;
+
+/// <summary>A name server that does not answer delays the dial that asked it, and nothing else.</summary>
+public sealed class NameLookupSpec
+{
+    private static readonly IPAddress[] Found = [IPAddress.Loopback];
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task A_lookup_holds_no_thread_of_the_pool()
+    {
+        bool? onPool = null;
+        IPAddress[] Ask(string host)
+        {
+            onPool = Thread.CurrentThread.IsThreadPoolThread;
+            return Found;
+        }
+
+        Assert.Equal(Found, await NameLookup.Find("n4", Ask, CancellationToken.None));
+        Assert.False(onPool);
+    }
+
+    [Fact]
+    public async Task A_lookup_without_an_answer_can_be_given_up_and_the_next_one_does_not_wait_for_it()
+    {
+        var (asked, answer) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource<IPAddress[]>());
+        IPAddress[] Silent(string host)
+        {
+            asked.SetResult();
+            return answer.Task.Result;
+        }
+
+        using var dial = new CancellationTokenSource();
+        var first = NameLookup.Find("n4", Silent, dial.Token);
+        await asked.Task.WaitAsync(Patience);
+        await dial.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience));
+        Assert.Equal(Found, await NameLookup.Find("n4", _ => Found, CancellationToken.None).WaitAsync(Patience));
+        answer.SetResult(Found);
+    }
+
+    [Fact]
+    public async Task A_name_that_is_not_known_fails_with_the_reason_of_the_machine()
+    {
+        var unknown = new SocketException((int)SocketError.HostNotFound);
+
+        Assert.Same(unknown, await Assert.ThrowsAsync<SocketException>(() => NameLookup.Find("n4", _ => throw unknown, CancellationToken.None)));
+    }
+}
