@@ -193,7 +193,7 @@ public sealed class HintActor : ReceiveActor, IWithTimers
         {
             case HintEffect.Ask ask:
                 _asked[ask.To] = Now;
-                _context.Peers.Link(ask.To).Tell(new NodeProtocol.AskHintRoom(_context.Self, ask.Hints, ask.Bytes, ask.First), Self);
+                _context.HintsOf(ask.To, Self).Tell(new NodeProtocol.AskHintRoom(_context.Self, ask.Hints, ask.Bytes, ask.First), Self);
                 break;
             case HintEffect.Deliver deliver:
                 DeliveryTo(deliver.To).Tell(new HintDelivery.Deliver(deliver.Hint, deliver.Generation, deliver.IsOnBehalf));

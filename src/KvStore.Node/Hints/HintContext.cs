@@ -27,4 +27,10 @@ public sealed record HintContext(
 
     /// <summary>The ring in force now.</summary>
     public Ring Ring => Current.Value!;
+
+    /// <summary>The replicas of a node. What was kept for a node that is gone may go to this one, which has no link to itself.</summary>
+    public IActorRef ReplicasOf(NodeId node) => node == Self ? Replicas : Peers.Link(node);
+
+    /// <summary>The hint actor of a node, where <paramref name="own"/> is that of this one.</summary>
+    public IActorRef HintsOf(NodeId node, IActorRef own) => node == Self ? own : Peers.Link(node);
 }

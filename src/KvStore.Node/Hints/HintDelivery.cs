@@ -62,7 +62,7 @@ public sealed class HintDelivery : ReceiveActor, IWithTimers
                 Send(tagged.Tag, delivery, read.Answer.Set);
                 break;
             case ReplicaProtocol.ReplicaStored when delivery.What.IsOnBehalf:
-                _context.Peers.Link(_target).Tell(
+                _context.HintsOf(_target, Context.Parent).Tell(
                     new NodeProtocol.RangeDirty(_context.Self, delivery.What.Hint.Owner, delivery.What.Hint.Partition), new TaggedRef(Self, tagged.Tag));
                 break;
             case ReplicaProtocol.ReplicaStored or NodeProtocol.RangeMarked:
@@ -81,7 +81,7 @@ public sealed class HintDelivery : ReceiveActor, IWithTimers
     {
         _underWay[tag] = delivery with { Hash = set.Hash };
         var hint = delivery.What.Hint;
-        _context.Peers.Link(_target).Tell(
+        _context.ReplicasOf(_target).Tell(
             new ReplicaProtocol.StoreReplica(delivery.Epoch, hint.Partition, hint.Key, set, StandsFor: null, Patience), new TaggedRef(Self, tag));
     }
 
