@@ -5,6 +5,8 @@ name: kvstore
 
 x-node: &node
   image: kvstore
+  # The service "certificates" builds the image. Without this line Compose first looks for the name in a public registry.
+  pull_policy: never
   restart: on-failure
   stop_grace_period: 30s
   depends_on:
@@ -14,7 +16,10 @@ x-environment: &environment
   KV_NEW_CLUSTER: "yes"
   KV_STORE__DOORS__RESP__PASSWORD: ${KV_PASSWORD:?choose a password for the doors}
   KV_STORE__DOORS__HTTP__PASSWORD: ${KV_PASSWORD:?choose a password for the doors}
+  # For the command kv inside a container.
   KV_CONSOLE_PASSWORD: ${KV_PASSWORD:?choose a password for the doors}
+  KV_PASSWORD: ${KV_PASSWORD:?choose a password for the doors}
+  KV_CA: /tls/ca.pem
   KV_STORE__CLUSTER__MEMBERS__0: 2c1f9b7d40e84a6f8b5d3c7e19a0f461@n1:4053
   KV_STORE__CLUSTER__MEMBERS__1: 5e80a3c6d2174fb79c4e61f8350bd7a2@n2:4053
   KV_STORE__CLUSTER__MEMBERS__2: 84d7f01b9e3c45a2a76fd810c2e593b4@n3:4053
@@ -25,6 +30,7 @@ services:
   # Makes what is not there yet, and ends. Only it sees the authority's key.
   certificates:
     image: kvstore
+    pull_policy: never
     build: { context: .., dockerfile: docker/Dockerfile }
     entrypoint: [kv-certificates, n1, n2, n3, n4, n5]
     volumes: [authority:/authority, "tls-n1:/tls/n1", "tls-n2:/tls/n2", "tls-n3:/tls/n3", "tls-n4:/tls/n4", "tls-n5:/tls/n5"]

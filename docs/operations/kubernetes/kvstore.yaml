@@ -1,4 +1,16 @@
-# Three KvStore nodes in Kubernetes. docs/operations/containers.md#kubernetes says what to do before and after: kubectl apply -f kvstore.yaml
+# Three KvStore nodes in Kubernetes. docs/operations/kubernetes.md says what to do before and after: kubectl apply -f kvstore.yaml
+
+# For programs. It leads only to nodes that are ready.
+apiVersion: v1
+kind: Service
+metadata: { name: kvstore-clients }
+spec:
+  selector: { app: kvstore }
+  ports:
+    - { name: redis, port: 6379 }
+    - { name: http, port: 8080 }
+---
+# It gives each pod its name, such as kvstore-0.kvstore.
 apiVersion: v1
 kind: Service
 metadata: { name: kvstore }
@@ -27,6 +39,8 @@ spec:
   replicas: 3
   # The first start needs all of them.
   podManagementPolicy: Parallel
+  # A rolling update could stop a second node while one is down. So a change reaches a pod only when you delete that pod.
+  updateStrategy: { type: OnDelete }
   selector: { matchLabels: { app: kvstore } }
   template:
     metadata: { labels: { app: kvstore } }
@@ -66,12 +80,17 @@ spec:
             - { name: KV_STORE__DOORS__RESP__PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
             - { name: KV_STORE__DOORS__HTTP__PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
             - { name: KV_STORE__CLUSTER__SECRET, valueFrom: { secretKeyRef: { name: kvstore, key: secret } } }
+            # For the command kv inside a pod.
+            - { name: KV_PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
+            - { name: KV_CA, value: /tls/ca.pem }
           ports:
             - { name: remoting, containerPort: 4053 }
             - { name: redis, containerPort: 6379 }
             - { name: http, containerPort: 8080 }
+          # A new node opens its HTTP port only when it has been let in. It gets a day for that.
+          startupProbe: { httpGet: { path: /health/live, port: http, scheme: HTTPS }, periodSeconds: 5, failureThreshold: 17280 }
           readinessProbe: { httpGet: { path: /health/ready, port: http, scheme: HTTPS }, periodSeconds: 5 }
-          livenessProbe: { httpGet: { path: /health/live, port: http, scheme: HTTPS }, initialDelaySeconds: 60, periodSeconds: 10, failureThreshold: 6 }
+          livenessProbe: { httpGet: { path: /health/live, port: http, scheme: HTTPS }, periodSeconds: 10, failureThreshold: 6 }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tls, mountPath: /tls, readOnly: true }
