@@ -4,11 +4,13 @@ groups:
       - alert: KvNodeDown
         expr: up{job="kvstore"} == 0
         for: 2m
+        labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} does not answer" }
 
       - alert: KvNodeUnreachable
         expr: max by (instance) (kv_members_unreachable) > 0
         for: 5m
+        labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} cannot reach {{ $value }} other nodes" }
 
       - alert: KvRequestsFail
@@ -16,21 +18,25 @@ groups:
           sum by (instance) (rate(kv_requests_duration_seconds_count{outcome!~"done|mismatch"}[5m]))
           / sum by (instance) (rate(kv_requests_duration_seconds_count[5m])) > 0.01
         for: 5m
+        labels: { severity: critical }
         annotations: { summary: "{{ $value | humanizePercentage }} of the requests at {{ $labels.instance }} fail" }
 
       - alert: KvRequestsSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(kv_requests_duration_seconds_bucket[5m]))) > 0.5
         for: 10m
+        labels: { severity: warning }
         annotations: { summary: "one request in a hundred at {{ $labels.instance }} takes {{ $value }} s or more" }
 
       - alert: KvRequestsRefused
         expr: sum by (instance) (increase(kv_requests_refused_total{reason="busy"}[5m])) > 0
         for: 5m
+        labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} has more requests than it takes" }
 
       - alert: KvWritesRefused
         expr: max by (instance) (kv_storage_behind) == 1
         for: 1m
+        labels: { severity: critical }
         annotations: { summary: "the disk of {{ $labels.instance }} is full or too slow, and writes are refused" }
 
       - alert: KvDiskDamaged
@@ -38,14 +44,17 @@ groups:
         expr: >
           max by (instance) (kv_storage_damage) > 0 or sum by (instance) (increase(kv_replica_damaged_total[1h])) > 0
           or sum by (instance) (kv_replica_damaged_total unless kv_replica_damaged_total offset 1h) > 0
+        labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} has read damaged data from its disk" }
 
       - alert: KvHintsWait
         expr: max by (instance) (kv_hints_waiting) > 0
         for: 1h
+        labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} has kept {{ $value }} writes for other nodes for an hour" }
 
       - alert: KvRingsDiffer
         expr: max(kv_ring_epoch) - min(kv_ring_epoch) > 0
         for: 10m
+        labels: { severity: warning }
         annotations: { summary: "the nodes do not agree on the ring" }
