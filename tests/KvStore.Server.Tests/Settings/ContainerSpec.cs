@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 using KvStore.Core.Identity;
@@ -27,6 +28,28 @@ public sealed partial class ContainerSpec
         Assert.All(nodes, node => Assert.Empty(node.Doors.Exposed));
     }
 
+    [Fact]
+    public void No_service_looks_for_the_image_in_a_registry()
+    {
+        var lines = File.ReadLines(Path.Combine(Docker, "compose.yaml")).Select(line => line.Trim()).Where(line => !line.StartsWith('#')).ToList();
+        var afterImages = lines.Where((_, number) => number > 0 && lines[number - 1].StartsWith("image:", StringComparison.Ordinal)).ToList();
+
+        Assert.NotEmpty(afterImages);
+        Assert.All(afterImages, line => Assert.Equal("pull_policy: never", line));
+    }
+
+    [Fact]
+    public void Kubernetes_stops_no_pod_for_a_change_and_none_that_has_waited_less_than_a_day_to_be_let_in()
+    {
+        var file = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "kubernetes", "kvstore.yaml"));
+        var probe = StartupProbe().Match(file);
+        int Number(string name) => int.Parse(probe.Groups[name].Value, CultureInfo.InvariantCulture);
+
+        Assert.Contains("updateStrategy: { type: OnDelete }", file, StringComparison.Ordinal);
+        Assert.True(probe.Success);
+        Assert.True(TimeSpan.FromSeconds(Number("period") * Number("failures")) >= TimeSpan.FromDays(1));
+    }
+
     private static (NodeSettings Node, DoorSettings Doors) Read(IEnumerable<KeyValuePair<string, string>> environment)
     {
         var reader = NodeConfiguration.Load(Path.Combine(Docker, "node.conf"), environment, ["akka.remote.dot-netty.tcp.enable-ssl=on"]).NewReader();
@@ -53,4 +76,7 @@ public sealed partial class ContainerSpec
 
     [GeneratedRegex("KV_STORE__NODE__ID: (?<id>[0-9a-f]{32}), AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: (?<host>n[0-9])")]
     private static partial Regex Own();
+
+    [GeneratedRegex("startupProbe: .* periodSeconds: (?<period>[0-9]+), failureThreshold: (?<failures>[0-9]+)")]
+    private static partial Regex StartupProbe();
 }
