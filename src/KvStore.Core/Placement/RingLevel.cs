@@ -16,11 +16,14 @@ public static class RingLevel
     /// <summary>Keys hold hashes, lists, sets, sorted sets and counters that add up. There are 16 databases.</summary>
     public const int Objects = 3;
 
+    /// <summary>Release 0.3.0. Every message and stored format that release 0.2.0 cannot read requires this cluster version.</summary>
+    public const int V4 = 4;
+
     /// <summary>
     /// What this release can do. It rises with the first thing that an earlier release could not read or answer, and whatever that is asks
     /// <see cref="Ring.Level"/> first.
     /// </summary>
-    public const int Highest = Objects;
+    public const int Highest = V4;
 
     /// <summary>The highest that there may ever be.</summary>
     public const int Most = ushort.MaxValue;
