@@ -12,6 +12,7 @@ FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /app /app
 COPY docker/node.conf /etc/kv/node.conf
 COPY docker/entrypoint /usr/local/bin/kv-node
+COPY docker/probe /usr/local/bin/kv-probe
 COPY docker/certificates /usr/local/bin/kv-certificates
 RUN ln -s /app/KvStore.Cli /usr/local/bin/kv && install -d -o 1654 -g 1654 /data /authority /tls /tls/n1 /tls/n2 /tls/n3 /tls/n4 /tls/n5 /tls/n6
 

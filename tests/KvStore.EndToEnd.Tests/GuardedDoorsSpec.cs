@@ -74,13 +74,23 @@ public sealed class GuardedDoorsSpec : IAsyncLifetime
         Assert.Equal("PONG", (await Redis("--cert", File("app.pem"), "--key", File("app.key"), "PING")).Output);
         Assert.Equal("000", await Curl("/v1/status"));
         Assert.Equal("200", await Curl("/v1/status", "--cert", File("app.pem"), "--key", File("app.key")));
+        foreach (var check in (string[])["live", "ready"]) Assert.Equal(new Ended(0, "", ""), await Probe(check));
         // Whom the doors let in is no node.
         await Programs.Run("openssl",
             ["s_client", "-connect", $"127.0.0.1:{_ports.Remoting}", "-CAfile", File("ca.pem"), "-cert", File("app.pem"), "-key", File("app.key")]);
         await Waiting.Until(
             () => Task.FromResult(node.Log.Contains("its certificate CN=app, signed by CN=KvStore CA, is not for both directions", StringComparison.Ordinal)),
             "remoting refuses the client");
+        await node.Stop();
+        Assert.Equal(1, (await Probe("live")).ExitCode);
     }
+
+    /// <summary>The container's probe, with the node's own certificate.</summary>
+    private Task<Ended> Probe(string check) => Programs.Run("env",
+    [
+        $"KV_CERT={File("n1.pem")}", $"KV_KEY={File("n1.key")}", $"KV_STORE__DOORS__HTTP__PORT={_ports.Http}",
+        Path.Combine(Programs.Root, "docker", "probe"), check,
+    ]);
 
     private RealNode Node(string settings) => new(Path.Combine(_folder, "node"), _ports, $$"""
         {{settings}}

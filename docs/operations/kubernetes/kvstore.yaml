@@ -87,10 +87,13 @@ spec:
             - { name: remoting, containerPort: 4053 }
             - { name: redis, containerPort: 6379 }
             - { name: http, containerPort: 8080 }
+          # Without requests the pod is the first to be evicted. Raise them with the load.
+          resources: { requests: { cpu: 500m, memory: 1Gi } }
+          # An httpGet probe has no client certificate, so it fails where one is required.
           # A new node opens its HTTP port only when it has been let in. It gets a day for that.
-          startupProbe: { httpGet: { path: /health/live, port: http, scheme: HTTPS }, periodSeconds: 5, failureThreshold: 17280 }
-          readinessProbe: { httpGet: { path: /health/ready, port: http, scheme: HTTPS }, periodSeconds: 5 }
-          livenessProbe: { httpGet: { path: /health/live, port: http, scheme: HTTPS }, periodSeconds: 10, failureThreshold: 6 }
+          startupProbe: { exec: { command: [kv-probe, live] }, timeoutSeconds: 4, periodSeconds: 5, failureThreshold: 17280 }
+          readinessProbe: { exec: { command: [kv-probe, ready] }, timeoutSeconds: 4, periodSeconds: 5 }
+          livenessProbe: { exec: { command: [kv-probe, live] }, timeoutSeconds: 4, periodSeconds: 10, failureThreshold: 6 }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tls, mountPath: /tls, readOnly: true }
