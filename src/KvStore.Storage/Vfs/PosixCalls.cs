@@ -20,8 +20,11 @@ internal static partial class PosixCalls
     internal const int Interrupted = 4;
     internal const int BadDescriptor = 9;
     internal const int WouldBlock = 11;
+    internal const int AccessDenied = 13;
+    internal const int NotADirectory = 20;
     internal const int FileTooLarge = 27;
     internal const int NoSpace = 28;
+    internal const int NameTooLong = 36;
     internal const int NotSupported = 95;
     internal const int QuotaExceeded = 122;
 

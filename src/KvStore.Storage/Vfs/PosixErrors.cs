@@ -8,6 +8,20 @@ internal static class PosixErrors
     internal static StorageIOException LastError(string operation, string path) =>
         ToException(operation, path, Marshal.GetLastPInvokeError());
 
+    /// <summary>
+    /// Recovers the error number from an exception of System.IO. Only a plain IOException has it as its HResult; the other types have
+    /// Windows codes there.
+    /// </summary>
+    internal static StorageIOException FromFramework(string operation, string path, Exception error) =>
+        ToException(operation, path, error switch
+        {
+            UnauthorizedAccessException => error.InnerException?.HResult ?? PosixCalls.AccessDenied,
+            PathTooLongException => PosixCalls.NameTooLong,
+            DirectoryNotFoundException or FileNotFoundException or DriveNotFoundException =>
+                PassesThroughFile(path) ? PosixCalls.NotADirectory : PosixCalls.NoEntry,
+            _ => error.HResult,
+        });
+
     internal static PlatformNotSupportedException NotLinux() => new(
         "Files on disk need Linux: durability rests on fdatasync and directory fsync. Elsewhere there is MemoryFileSystem, which keeps nothing.");
 
@@ -19,4 +33,7 @@ internal static class PosixErrors
             ? new DiskFullException(operation, path, errno, detail)
             : new StorageIOException(operation, path, errno, detail);
     }
+
+    private static bool PassesThroughFile(string? path) =>
+        !string.IsNullOrEmpty(path) && (File.Exists(path) || PassesThroughFile(Path.GetDirectoryName(path)));
 }

@@ -35,7 +35,7 @@ public sealed class RealFileSystem : IFileSystem
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StorageIOException("mkdir", path, e.HResult & 0xFFFF, e.Message);
+            throw PosixErrors.FromFramework("mkdir", path, e);
         }
     }
 
@@ -102,7 +102,7 @@ public sealed class RealFileSystem : IFileSystem
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StorageIOException(operation, path, e.HResult & 0xFFFF, e.Message);
+            throw PosixErrors.FromFramework(operation, path, e);
         }
     }
 

@@ -59,6 +59,24 @@ public sealed class FileSystemSpec : IDisposable
     public void No_space_a_used_up_quota_and_the_largest_size_of_a_file_are_all_a_full_disk(int errno) =>
         Assert.IsType<DiskFullException>(PosixErrors.ToException("pwrite", "a", errno));
 
+    [Fact]
+    public void Errors_of_directories_have_the_errno_of_the_system_call()
+    {
+        const int notPermitted = 1, noEntry = 2, accessDenied = 13, exists = 17, notADirectory = 20, readOnly = 30, nameTooLong = 36;
+        var files = RealFileSystem.Instance;
+        files.Create($"{_directory}/file").Dispose();
+        static int Errno(Action call) => Assert.Throws<StorageIOException>(call).Errno;
+
+        // Not even root may create a directory there.
+        Assert.Contains(Errno(() => files.CreateDirectory("/sys/kv")), (int[])[notPermitted, accessDenied, readOnly]);
+        Assert.Equal(exists, Errno(() => files.CreateDirectory($"{_directory}/file")));
+        Assert.Equal(notADirectory, Errno(() => files.CreateDirectory($"{_directory}/file/below")));
+        Assert.Equal(nameTooLong, Errno(() => files.CreateDirectory($"{_directory}/{new string('n', 300)}")));
+        Assert.Equal(noEntry, Errno(() => files.List($"{_directory}/absent")));
+        Assert.Equal(notADirectory, Errno(() => files.List($"{_directory}/file")));
+        Assert.Equal(noEntry, Errno(() => files.FreeBytes($"{_directory}/absent")));
+    }
+
     [Theory]
     [MemberData(nameof(Both))]
     public void A_call_that_cannot_be_done_says_so(bool real)
