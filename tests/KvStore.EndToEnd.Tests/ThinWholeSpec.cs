@@ -126,12 +126,16 @@ public sealed class ThinWholeSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Kv_up_on_a_cluster_that_is_up_changes_nothing()
+    public async Task Kv_up_on_a_running_cluster_prints_its_addresses_and_changes_nothing()
     {
         var pids = Pids();
-        var again = await _cluster.Kv("up", "--detach");
-        Assert.Equal(1, again.ExitCode);
-        Assert.Contains("runs already; nothing was started", again.Errors, StringComparison.Ordinal);
+        var again = await _cluster.Kv("up", "--detach", "--json");
+        Assert.Equal(0, again.ExitCode);
+        Assert.Contains("is already running; nothing was started", again.Errors, StringComparison.Ordinal);
+        Assert.Equal(
+            pids.Select((pid, index) => (pid, (string?)$"127.0.0.1:{_cluster.RespPort(index + 1)}")),
+            JsonElement.Parse(again.Output).GetProperty("nodes").EnumerateArray()
+                .Select(node => (node.GetProperty("pid").GetInt32(), node.GetProperty("redis").GetString())));
         Assert.Equal(pids, Pids());
     }
 

@@ -59,15 +59,38 @@ internal static class UpCommand
                 + $"Leave out --nodes, or use another --data. {Installation.Kv} join adds a node.");
 
         var missing = cluster.Active.Where(node => !NodeProcess.IsRunning(node)).ToList();
-        if (missing.Count == 0)
-            throw new CliException(ExitCode.Failed,
-                $"the cluster in {directory.Path} runs already; nothing was started. {Installation.Kv} down stops it.");
+        var isFirst = !cluster.IsFounded;
+        if (missing.Count == 0) await Console.Error.WriteLineAsync($"the cluster in {directory.Path} is already running; nothing was started");
+        else cluster = await Start(directory, cluster, missing, cancelled);
 
+        await UntilAcquainted(directory, cluster, cancelled);
+        Print(cluster, directory.KeysOf(cluster).Scheme, call.WantsJson);
+        if (cluster.HasTls)
+            await Console.Error.WriteLineAsync($"redis-cli --tls and curl need --cacert {Path.Combine(directory.CertificateFolder, "ca.pem")}");
+        if (isFirst) FirstSteps.Show(directory, cluster, call.Data);
+        if (call.Detach) return ExitCode.Done;
+        await Console.Error.WriteLineAsync("Ctrl-C stops the cluster.");
+        // Who closes the terminal wants the cluster to run on as little as who presses Ctrl-C.
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
+        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
+        {
+            signal.Cancel = true;
+            stop.Cancel();
+        });
+        await StaysUntilCancelled(directory, cluster, stop.Token);
+        // Others may have joined meanwhile.
+        DownCommand.StopAll(directory, directory.Load() ?? cluster);
+        return ExitCode.Done;
+    }
+
+    private static async Task<ClusterLayout> Start(
+        ClusterDirectory directory, ClusterLayout cluster, List<LocalNode> missing, CancellationToken cancelled)
+    {
         var started = new List<LocalNode>();
         try
         {
             directory.WriteNodeFiles(cluster);
-            if (missing.Count == has) directory.EndSplit();
+            if (missing.Count == cluster.Active.Count()) directory.EndSplit();
             foreach (var node in missing)
             {
                 var running = NodeProcess.Start(directory, node, init: !cluster.IsFounded);
@@ -89,27 +112,9 @@ internal static class UpCommand
             throw;
         }
 
-        var isFirst = !cluster.IsFounded;
         cluster = cluster with { IsFounded = true };
         directory.Save(cluster);
-        await UntilAcquainted(directory, cluster, cancelled);
-        Print(cluster, directory.KeysOf(cluster).Scheme, call.WantsJson);
-        if (cluster.HasTls)
-            await Console.Error.WriteLineAsync($"redis-cli --tls and curl need --cacert {Path.Combine(directory.CertificateFolder, "ca.pem")}");
-        if (isFirst) FirstSteps.Show(directory, cluster, call.Data);
-        if (call.Detach) return ExitCode.Done;
-        await Console.Error.WriteLineAsync("Ctrl-C stops the cluster.");
-        // Who closes the terminal wants the cluster to run on as little as who presses Ctrl-C.
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
-        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
-        {
-            signal.Cancel = true;
-            stop.Cancel();
-        });
-        await StaysUntilCancelled(directory, cluster, stop.Token);
-        // Others may have joined meanwhile.
-        DownCommand.StopAll(directory, directory.Load() ?? cluster);
-        return ExitCode.Done;
+        return cluster;
     }
 
     /// <summary>
