@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using static KvStore.Benchmarks.Load.ChildProcess;
 
 namespace KvStore.Benchmarks.Load;
 
@@ -22,8 +22,7 @@ internal sealed class BackupBenchmark(Options options)
         new("json", null, "", "one JSON object on stdout instead of the table"),
     ];
 
-    private static readonly string Cli = Path.GetFullPath(
-        $"{AppContext.BaseDirectory}/../../KvStore.Cli/{new DirectoryInfo(AppContext.BaseDirectory).Name}/KvStore.Cli.dll");
+    private static readonly string Cli = Path.GetFullPath($"{AppContext.BaseDirectory}/../../../app/KvStore.Cli.dll");
 
     private readonly int _keys = options.Number("keys", 100, 100_000_000);
     private readonly int _valueBytes = options.Number("value-size", 1, 1024 * 1024);
@@ -120,15 +119,6 @@ internal sealed class BackupBenchmark(Options options)
     {
         var (output, seconds) = Execute("dotnet", [Cli, .. arguments, "--json"]);
         return new Figure(what, seconds, (long)JsonNode.Parse(output)![bytesField]!);
-    }
-
-    private static (string Output, double Seconds) Execute(string program, params string[] arguments)
-    {
-        var watch = Stopwatch.StartNew();
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-        var output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? (output, watch.Elapsed.TotalSeconds) : throw new IOException($"{program} {string.Join(' ', arguments)} failed.");
     }
 
     private sealed record Figure(string What, double Seconds, long Bytes);

@@ -50,7 +50,7 @@ internal sealed class ClusterRun(ClusterPlan plan, LoadDoors doors, int connecti
         Enumerable.Range(0, connections).Select(number => OnThread(() => RunLoop(number, length, seedShift))));
 
     /// <summary>A thread of its own, because a loop may block it.</summary>
-    private static Task<T> OnThread<T>(Func<Task<T>> loop) =>
+    public static Task<T> OnThread<T>(Func<Task<T>> loop) =>
         Task.Factory.StartNew(loop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
 
     private async Task<Loop> RunLoop(int number, TimeSpan length, int seedShift)
@@ -119,9 +119,9 @@ internal sealed class ClusterRun(ClusterPlan plan, LoadDoors doors, int connecti
         return answer.Value.Length == plan.ValueBytes && answer.Value.Span[..named].SequenceEqual(key.AsSpan(0, named)) ? null : "wrong value";
     }
 
-    private static byte[] KeyOf(long key) => Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"user{key:D12}"));
+    public static byte[] KeyOf(long key) => Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"user{key:D12}"));
 
-    private static byte[] ValueOf(byte[] key, int bytes)
+    public static byte[] ValueOf(byte[] key, int bytes)
     {
         var value = new byte[bytes];
         value.AsSpan().Fill((byte)'v');
