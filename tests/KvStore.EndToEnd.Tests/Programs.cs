@@ -9,10 +9,10 @@ internal static class Programs
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(TestLength.Of(120, 1_200));
 
     /// <summary>The CLI that was built with these tests.</summary>
-    public static string Cli { get; } = PrecompiledOrBeside("KvStore.Cli");
+    public static string Cli { get; } = InApp("KvStore.Cli");
 
     /// <summary>The node's executable, from the same build.</summary>
-    public static string Server { get; } = PrecompiledOrBeside("KvStore.Server");
+    public static string Server { get; } = InApp("KvStore.Server");
 
     /// <summary>The program that wants locks, from the same build.</summary>
     public static string LockContender { get; } = Beside("KvStore.LockContender");
@@ -37,9 +37,8 @@ internal static class Programs
     private static string FindRoot(DirectoryInfo folder) =>
         File.Exists(Path.Combine(folder.FullName, "KvStore.sln")) ? folder.FullName : FindRoot(folder.Parent!);
 
-    /// <summary>The usual run of ./kv test names the folder that eng/precompile has filled.</summary>
-    private static string PrecompiledOrBeside(string project) =>
-        Environment.GetEnvironmentVariable("KV_TEST_PRECOMPILED") is { } folder ? Path.Combine(folder, $"{project}.dll") : Beside(project);
+    /// <summary>What ./kv runs: the precompiled programs.</summary>
+    private static string InApp(string project) => Path.GetFullPath($"{AppContext.BaseDirectory}/../../../app/{project}.dll");
 
     private static string Beside(string project) => Path.GetFullPath(Path.Combine(
         AppContext.BaseDirectory, "..", "..", project, Path.GetFileName(AppContext.BaseDirectory.TrimEnd('/')), $"{project}.dll"));

@@ -11,7 +11,11 @@ public sealed class CloneSpec
         await newcomer.Does(folder, $"git clone --quiet 'file://{Newcomer.Repository}' kvstore");
         var checkout = Path.Combine(folder, "kvstore");
         // The analyzers have seen these sources in the tests' own build, and would double the time.
-        await newcomer.Does(checkout, $"RunAnalyzers=false ./kv up --nodes 1 --detach --port-offset {Readme.PortOffset + 200}");
+        var (_, progress) = await Shell.Run(
+            checkout, $"RunAnalyzers=false ./kv up --nodes 1 --detach --port-offset {Readme.PortOffset + 200}", newcomer.SetUp);
         Assert.Equal("1 nodes stopped", await newcomer.Does(checkout, "./kv down"));
+        Assert.Matches(@"(?s)building\n.* KvStore.Server\n.*precompiling", progress);
+        using var node = File.OpenRead(Path.Combine(checkout, "artifacts", "app", "KvStore.Server.dll"));
+        Assert.NotEqual(PrecompiledSpec.Portable, PrecompiledSpec.TargetOf(node));
     }
 }

@@ -11,7 +11,7 @@ public sealed class DescriptionSpec(PackedPackages packages)
     public async Task Each_package_says_what_it_is_and_from_which_commit_under_which_license()
     {
         var commit = await packages.Newcomer.Does(Newcomer.Repository, "git rev-parse HEAD");
-        Assert.Equal(10, packages.Files.Count);
+        Assert.Equal(13, packages.Files.Count);
         foreach (var file in packages.Files)
         {
             using var package = ZipFile.OpenRead(file);
@@ -22,7 +22,8 @@ public sealed class DescriptionSpec(PackedPackages packages)
             Assert.Contains("kvstore", Said("tags"), StringComparison.Ordinal);
             Assert.Equal(commit, said.Element(said.Name.Namespace + "repository")?.Attribute("commit")?.Value);
             using var readme = new StreamReader(package.GetEntry(Said("readme"))!.Open());
-            Assert.Equal($"# {Said("id")}", await readme.ReadLineAsync());
+            // The tool's packages for each runtime share its readme.
+            Assert.Equal($"# {string.Join('.', Said("id").Split('.')[..2])}", await readme.ReadLineAsync());
         }
     }
 

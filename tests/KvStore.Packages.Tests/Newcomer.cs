@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace KvStore.Packages;
 
 /// <summary>
@@ -8,8 +6,6 @@ namespace KvStore.Packages;
 /// </summary>
 internal sealed class Newcomer : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
-
     private readonly string _everything = Directory.CreateTempSubdirectory("kv newcomer ").FullName;
 
     /// <summary>The top of the repository.</summary>
@@ -25,37 +21,10 @@ internal sealed class Newcomer : IDisposable
     public string NewFolder(string name) => Directory.CreateDirectory(Path.Combine(_everything, name)).FullName;
 
     /// <summary>Types a line at a shell in that folder; what it printed, once it has ended well.</summary>
-    public async Task<string> Does(string folder, string line)
-    {
-        var start = new ProcessStartInfo("bash", ["-c", line])
-        {
-            WorkingDirectory = folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            RedirectStandardInput = true,
-        };
-        SetUp(start.Environment);
-        using var shell = Process.Start(start)!;
-        shell.StandardInput.Close();
-        var (output, errors) = (shell.StandardOutput.ReadToEndAsync(), shell.StandardError.ReadToEndAsync());
-        using var tooLong = new CancellationTokenSource(Patience);
-        try
-        {
-            await shell.WaitForExitAsync(tooLong.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            shell.Kill(entireProcessTree: true);
-            throw new TimeoutException($"{line} did not end in {Patience.TotalMinutes} minutes.");
-        }
-        Assert.True(shell.ExitCode == 0, $"{line}\nended with {shell.ExitCode}\n{await output}\n{await errors}");
-        return (await output).TrimEnd('\n');
-    }
+    public async Task<string> Does(string folder, string line) => (await Shell.Run(folder, line, SetUp)).Output;
 
-    private void SetUp(IDictionary<string, string?> environment)
+    public void SetUp(IDictionary<string, string?> environment)
     {
-        // What tells the build or kv that it is called from this repository's tests.
-        foreach (var name in environment.Keys.Where(IsOfTheTests).ToList()) environment.Remove(name);
         environment["DOTNET_CLI_HOME"] = Home;
         environment["XDG_DATA_HOME"] = Path.Combine(_everything, "share");
         environment["NUGET_PACKAGES"] = Path.Combine(_everything, "cache");
@@ -63,10 +32,6 @@ internal sealed class Newcomer : IDisposable
         environment["DOTNET_GENERATE_ASPNET_CERTIFICATE"] = "false";
         environment["PATH"] = $"{Path.Combine(Home, ".dotnet", "tools")}:{environment["PATH"]}";
     }
-
-    private static bool IsOfTheTests(string name) =>
-        name.StartsWith("KV_", StringComparison.Ordinal) || name.StartsWith("MSBUILD", StringComparison.OrdinalIgnoreCase)
-        || name.StartsWith("VSTEST", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>The configured package sources are in the home that NuGet otherwise has.</summary>
     private void CopySources()

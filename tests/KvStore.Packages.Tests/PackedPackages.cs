@@ -11,10 +11,14 @@ public sealed class PackedPackages : IAsyncLifetime, ICollectionFixture<PackedPa
     /// <summary>The package files.</summary>
     internal IReadOnlyList<string> Files { get; private set; } = [];
 
+    /// <summary>What ./kv pack printed on stderr.</summary>
+    internal string Progress { get; private set; } = "";
+
     public async Task InitializeAsync()
     {
         var folder = Newcomer.NewFolder("packages");
-        var written = await Newcomer.Does(Newcomer.Repository, $"./kv pack '{folder}'");
+        // With this machine's package cache, so that the build of the tests is used again.
+        (var written, Progress) = await Shell.Run(Newcomer.Repository, $"./kv pack '{folder}'");
         Files = [.. written.Split('\n').Select(line => line.Split('\t')[0])];
         foreach (var line in Readme.Commands("dotnet nuget add source"))
             await Newcomer.Does(folder, line.Replace("FOLDER", $"'{folder}'", StringComparison.Ordinal));

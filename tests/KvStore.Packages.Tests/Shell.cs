@@ -1,0 +1,43 @@
+using System.Diagnostics;
+
+namespace KvStore.Packages;
+
+/// <summary>Runs command lines in bash, without the variables that the test run has set.</summary>
+internal static class Shell
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
+
+    /// <summary>Returns what the line printed. It must succeed.</summary>
+    public static async Task<(string Output, string Errors)> Run(
+        string folder, string line, Action<IDictionary<string, string?>>? setUp = null)
+    {
+        var start = new ProcessStartInfo("bash", ["-c", line])
+        {
+            WorkingDirectory = folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            RedirectStandardInput = true,
+        };
+        foreach (var name in start.Environment.Keys.Where(IsOfTheTests).ToList()) start.Environment.Remove(name);
+        setUp?.Invoke(start.Environment);
+        using var shell = Process.Start(start)!;
+        shell.StandardInput.Close();
+        var (output, errors) = (shell.StandardOutput.ReadToEndAsync(), shell.StandardError.ReadToEndAsync());
+        using var tooLong = new CancellationTokenSource(Patience);
+        try
+        {
+            await shell.WaitForExitAsync(tooLong.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            shell.Kill(entireProcessTree: true);
+            throw new TimeoutException($"{line} did not end in {Patience.TotalMinutes} minutes.");
+        }
+        Assert.True(shell.ExitCode == 0, $"{line}\nended with {shell.ExitCode}\n{await output}\n{await errors}");
+        return ((await output).TrimEnd('\n'), await errors);
+    }
+
+    private static bool IsOfTheTests(string name) =>
+        name.StartsWith("KV_", StringComparison.Ordinal) || name.StartsWith("MSBUILD", StringComparison.OrdinalIgnoreCase)
+        || name.StartsWith("VSTEST", StringComparison.OrdinalIgnoreCase);
+}
