@@ -22,7 +22,7 @@ internal static partial class NodeProcess
             throw new CliException(ExitCode.Failed,
                 "kv up works only on Linux; nothing was started. On this system, kv node runs one node in memory.");
         // sh and setsid both exec: the process id is the node's own.
-        var process = Process.Start(new ProcessStartInfo("/bin/sh",
+        var start = new ProcessStartInfo("/bin/sh",
         [
             "-c", "exec setsid \"$0\" \"$1\" --config \"$2\" $4 >>\"$3\" 2>&1 </dev/null",
             ServerProgram.Host, ServerProgram.Path, directory.ConfigFile(node), directory.LogFile(node), init ? "--init" : "",
@@ -30,7 +30,9 @@ internal static partial class NodeProcess
         {
             // The playground of the node's page runs this program.
             Environment = { ["KV_UP_PROGRAM"] = typeof(NodeProcess).Assembly.Location },
-        })!;
+        };
+        FastWarmUp.AddTo(start.Environment);
+        var process = Process.Start(start)!;
         Started[process.Id] = process;
         var stat = ProcessStat.Of(process.Id)
             ?? throw new CliException(ExitCode.Failed, $"node {node.Index} stopped at once. Its log:\n{LogTail(directory, node)}");
