@@ -9,26 +9,34 @@ public sealed class StoredDataSpec : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("kv-stored-").FullName;
 
-    public StoredDataSpec() => StoredCluster.UnpackTo(_directory);
-
-    public static TheoryData<int> Nodes => [.. Enumerable.Range(1, StoredCluster.Nodes)];
+    public static IEnumerable<object[]> Nodes =>
+        from cluster in StoredCluster.All
+        from node in Enumerable.Range(1, cluster.Nodes)
+        select new object[] { cluster.Release, node };
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
     [MemberData(nameof(Nodes))]
-    public void A_node_s_data_is_dumped_as_its_own_release_dumped_it(int node) => Assert.Equal(StoredCluster.DumpOf(node), Dump(node));
+    public void A_node_s_data_is_dumped_as_its_own_release_dumped_it(string release, int node)
+    {
+        var stored = StoredCluster.Of(release);
+        stored.UnpackTo(_directory);
+        Assert.Equal(stored.DumpOf(node), Dump(node));
+    }
 
     [Theory]
     [MemberData(nameof(Nodes))]
-    public void Its_logs_are_recovered_without_damage_and_nothing_is_lost_by_it(int node)
+    public void Its_logs_are_recovered_without_damage_and_nothing_is_lost_by_it(string release, int node)
     {
+        var stored = StoredCluster.Of(release);
+        stored.UnpackTo(_directory);
         using (var store = LsmStore.Open(DataOf(node), new EngineOptions { CreateIfMissing = false, ReserveBytes = 0 }))
         {
             store.Flush();
             Assert.Empty(store.Verify());
         }
-        Assert.Equal(StoredCluster.DumpOf(node), Dump(node));
+        Assert.Equal(stored.DumpOf(node), Dump(node));
     }
 
     private string DataOf(int node) => Path.Combine(_directory, $"{node}", "data");

@@ -13,22 +13,23 @@ internal sealed class RealCluster : IAsyncDisposable
 
     private readonly int _nodes;
 
+    /// <summary>Null for the default.</summary>
+    private int? _partitions;
+
     private RealCluster(int nodes, int portOffset) => (_nodes, _portOffset) = (nodes, portOffset);
 
+    /// <summary>A cluster with <see cref="TestLength.Partitions"/> partitions.</summary>
     /// <param name="more">Further arguments of kv up.</param>
-    public static async Task<RealCluster> Up(int nodes, int portOffset, params string[] more)
-    {
-        var cluster = new RealCluster(nodes, portOffset);
-        var up = await cluster.Kv(["up", "--nodes", $"{nodes}", "--port-offset", $"{portOffset}", "--detach", .. more]);
-        Assert.True(up.ExitCode == 0, $"kv up failed:\n{up.Errors}\n{up.Output}");
-        return cluster;
-    }
+    public static Task<RealCluster> Up(int nodes, int portOffset, params string[] more) =>
+        new RealCluster(nodes, portOffset) { _partitions = TestLength.Partitions }.Create(more);
+
+    public static Task<RealCluster> UpWithDefaults(int nodes, int portOffset) => new RealCluster(nodes, portOffset).Create([]);
 
     /// <summary>A cluster that an earlier release has left behind, brought up as its owner would after an upgrade.</summary>
-    public static async Task<RealCluster> OfEarlierRelease()
+    public static async Task<RealCluster> Of(StoredCluster stored)
     {
-        var cluster = new RealCluster(StoredCluster.Nodes, StoredCluster.PortOffset);
-        StoredCluster.UnpackTo(cluster._directory);
+        var cluster = new RealCluster(stored.Nodes, StoredCluster.PortOffset);
+        stored.UnpackTo(cluster._directory);
         await cluster.Up();
         return cluster;
     }
@@ -43,13 +44,18 @@ internal sealed class RealCluster : IAsyncDisposable
 
     public int RemotingPort(int node) => 4052 + _portOffset + node;
 
+    /// <summary>The address to which a .NET client connects.</summary>
+    public string Contact(int node) => $"127.0.0.1:{RemotingPort(node)}";
+
     public HttpDoor Door(int node) => new(HttpPort(node));
 
     /// <summary>A node that is none of kv up's, and asks node 1 to be let in; not started yet.</summary>
     public RealNode Newcomer(int number, string settings = "") => RealNode.Newcomer(
         Path.Combine(_directory, $"{number}"), NodePorts.Of(_portOffset, number), RemotingPort(1), settings);
 
-    public Task<Ended> Kv(params string[] arguments) => Programs.Kv([.. arguments, "--data", _directory]);
+    public Task<Ended> Kv(params string[] arguments) => _partitions is null
+        ? Programs.Kv([.. arguments, "--data", _directory])
+        : Programs.Run("env", [$"KV_STORE__CLUSTER__PARTITIONS={_partitions}", "dotnet", Programs.Cli, .. arguments, "--data", _directory]);
 
     /// <summary>As <see cref="Kv"/>, of another build.</summary>
     public Task<Ended> KvOf(NodeBuild build, params string[] arguments) => Programs.Run("dotnet", [build.Cli, .. arguments, "--data", _directory]);
@@ -89,5 +95,12 @@ internal sealed class RealCluster : IAsyncDisposable
     {
         await Kv("down");
         Directory.Delete(_directory, recursive: true);
+    }
+
+    private async Task<RealCluster> Create(string[] more)
+    {
+        var up = await Kv(["up", "--nodes", $"{_nodes}", "--port-offset", $"{_portOffset}", "--detach", .. more]);
+        Assert.True(up.ExitCode == 0, $"kv up failed:\n{up.Errors}\n{up.Output}");
+        return this;
     }
 }

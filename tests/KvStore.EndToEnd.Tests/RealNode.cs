@@ -54,7 +54,7 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
             {{configuration}}
             {{Build.Settings}}
             kv-store.doors { resp.port = {{ports.Resp}}, http.port = {{ports.Http}} }
-            {{(Build.HasClusterPort ? $"kv-store.doors.resp.cluster.port = {ClusterPort}" : "")}}
+            kv-store.doors.resp.cluster.port = {{ClusterPort}}
             petabridge.cmd.port = {{ports.Console}}
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{ports.Remoting}} }
             {{settings}}

@@ -5,19 +5,23 @@ using Xunit.Abstractions;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>
-/// Three nodes change their build one after the other under load, each when kv upgrade --check allows it. The long form begins with real earlier
-/// builds. The usual one has no time to build those, and begins with today's, held at level 1.
-/// </summary>
+/// <summary>Three nodes go from release 0.2.0 to today's build one at a time under load, each when kv upgrade --check allows it.</summary>
+[Trait("Run", "Release")]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
-    private static readonly bool IsLong = TestLength.Of(0, 1) == 1;
+    /// <summary>The highest cluster version of release 0.2.0.</summary>
+    private const int Released = RingLevel.Objects;
+
     private NodeBuild _earlier = null!;
     private NodeGroup _group = null!;
     private UpgradeLoad? _load;
 
-    public static TheoryData<string> Courses =>
-        IsLong ? [nameof(Finished), nameof(CalledOff), nameof(Killed), nameof(Grown), nameof(ToTypes)] : [nameof(Brief)];
+    public static TheoryData<string> Courses => TestLength.IsLong
+        ? [nameof(Finished), nameof(CalledOff), nameof(Killed), nameof(Grown), nameof(ToTypes)]
+        : [nameof(Brief), nameof(FromFirstLevel)];
+
+    /// <summary>The cluster version until the last node is updated.</summary>
+    private int Before => _earlier.MaxLevel ?? Released;
 
     private UpgradeLoad Load => _load!;
 
@@ -34,13 +38,19 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     [MemberData(nameof(Courses))]
     public async Task No_request_fails_for_good_and_nothing_acknowledged_is_lost(string course)
     {
-        (_earlier, var level) = course == nameof(ToTypes) ? (await NodeBuild.BeforeTypes(), 2) : (IsLong ? await NodeBuild.Earlier() : NodeBuild.Held, 1);
+        var released = await NodeBuild.LastRelease();
+        _earlier = course switch
+        {
+            nameof(FromFirstLevel) => NodeBuild.Today.HeldAt(RingLevel.First),
+            nameof(ToTypes) => released.HeldAt(RingLevel.Commands),
+            _ => released,
+        };
         _group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(RollingUpgradeSpec)), "kv-store.cluster.partitions = 64", build: _earlier);
         await _group[1].Door.Put($"buckets/{UpgradeLoad.Strong}?policy=strong");
-        await UntilReady(through: 1, level);
+        await UntilReady(through: 1, Before);
         _load = new UpgradeLoad(_group, _earlier);
         await Load.Goes();
-        Func<Task>[] courses = [Brief, Finished, CalledOff, Killed, Grown, ToTypes];
+        Func<Task>[] courses = [Brief, FromFirstLevel, Finished, CalledOff, Killed, Grown, ToTypes];
         await courses.Single(known => known.Method.Name == course)();
     }
 
@@ -54,18 +64,21 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await IsRefused(_group[3], _earlier);
     }
 
+    /// <summary>A cluster that was upgraded from release 0.1.0 begins there.</summary>
+    private Task FromFirstLevel() => Brief();
+
     /// <summary>With a time in which all nodes are updated, and one can still go back.</summary>
     private async Task Finished()
     {
         await Change(1, NodeBuild.Today);
         await Change(2, NodeBuild.Today);
-        await Change(3, NodeBuild.Held);
+        await Change(3, NodeBuild.Today.HeldAt(Released));
         await Change(1, _earlier);
         await Change(1, NodeBuild.Today);
         await Change(3, NodeBuild.Today, level: RingLevel.Highest);
         await _group[2].Stop();
         await IsRefused(_group[2], _earlier);
-        await IsRefused(_group[2], NodeBuild.Held);
+        await IsRefused(_group[2], NodeBuild.Today.HeldAt(Released));
         await Start(2, NodeBuild.Today, level: RingLevel.Highest);
         await EndWithEqualCopies();
     }
@@ -75,7 +88,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await Change(1, NodeBuild.Today);
         await Change(2, NodeBuild.Today);
         await _group[2].Door.Put("buckets/meanwhile?policy=lww");
-        await UntilReady(through: 3, level: 1);
+        await UntilReady(through: 3, Before);
         await Change(2, _earlier);
         await Change(1, _earlier);
         await FirstLevelRequests.AtRedisPorts(_group.Nodes, first: 0, "meanwhile");
@@ -104,7 +117,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         _group.Join();
         await RingChanges.UntilStaged(_group[1].Door);
         await RingChanges.Commit(_group[1].Door);
-        await UntilReady(through: 1, level: 1);
+        await UntilReady(through: 1, Before);
         await Change(4, _earlier);
         await EndWithEqualCopies();
     }
@@ -114,10 +127,10 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     {
         foreach (var node in (int[])[1, 2])
         {
-            await WhileCounting(node, () => Change(node, NodeBuild.Today, level: 2));
+            await WhileCounting(node, () => Change(node, NodeBuild.Today));
             Assert.All(await TryTypes(node), said => Assert.Matches("^-ERR .*all nodes have been updated", said));
         }
-        Assert.DoesNotContain("total:", await Stored(1, level: 2), StringComparison.Ordinal);
+        Assert.DoesNotContain("total:", await Stored(1, Before), StringComparison.Ordinal);
         await WhileCounting(3, () => Change(3, NodeBuild.Today, level: RingLevel.Highest));
         Assert.Equal([":1", ":1", "+OK"], await TryTypes(3));
         Assert.Contains("total:", await Stored(1, level: RingLevel.Highest), StringComparison.Ordinal);
@@ -154,8 +167,8 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         return string.Join('\n', dump.SelectMany(lines => lines));
     }
 
-    /// <param name="level">The cluster's, afterwards.</param>
-    private async Task Change(int node, NodeBuild build, int level = 1, bool kills = false)
+    /// <param name="level">The cluster version afterwards; null if it does not rise.</param>
+    private async Task Change(int node, NodeBuild build, int? level = null, bool kills = false)
     {
         if (kills)
         {
@@ -166,7 +179,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         }
         else Assert.Equal(0, await _group[node].Stop());
         await Load.Goes();
-        await Start(node, build, level);
+        await Start(node, build, level ?? Before);
     }
 
     private async Task Start(int node, NodeBuild build, int level)
@@ -181,6 +194,23 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         {
             await FirstLevelRequests.AtRedisPorts(_group.Nodes, first: node, bucket);
             await FirstLevelRequests.WithETag(reader: _group[node % 3 + 1], writer: _group[node], bucket);
+            if (level >= RingLevel.Objects) await ChangeObjects(node, bucket);
+        }
+    }
+
+    /// <summary>Each command goes to the next node, so that the builds work on each other's objects.</summary>
+    private async Task ChangeObjects(int first, string bucket)
+    {
+        (string Command, string Reply)[] commands =
+        [
+            ("HSET h a 1", ":1"), ("HINCRBY h a 4", ":5"), ("RPUSH l a b", ":2"), ("LPOP l", "$a"), ("SADD s a b", ":2"),
+            ("SREM s a", ":1"), ("ZADD z 2 a 1 b", ":2"), ("ZRANGE z 0 -1", "[$b, $a]"), ("HGETALL h", "[$a, $5]"), ("DEL h l s z", ":4"),
+        ];
+        foreach (var (index, (command, reply)) in commands.Index())
+        {
+            using var connection = await RespClient.Connect(_group.Nodes[(first + index) % _group.Nodes.Count].Ports.Resp);
+            await connection.Ask("KV.USE", bucket);
+            Assert.Equal((bucket, command, reply), (bucket, command, $"{await connection.Ask(command.Split(' '))}"));
         }
     }
 
@@ -190,7 +220,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         Assert.True(exitCode == 0, $"{said}");
         Assert.Equal((level, level < RingLevel.Highest), (said.GetProperty("level").GetInt32(), said.GetProperty("way_back").GetBoolean()));
         Assert.Equal(
-            _group.Nodes.Select(node => (node.Build.Server != Programs.Server, node.Build == NodeBuild.Held)),
+            _group.Nodes.Select(node => (node.Build.Server != Programs.Server, node.Build.MaxLevel is not null)),
             said.GetProperty("nodes").EnumerateArray()
                 .Select(node => (node.GetProperty("needs_update").GetBoolean(), node.GetProperty("held_at").ValueKind != JsonValueKind.Null)));
     }
@@ -207,7 +237,9 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         node.Build = build;
         node.Start();
         Assert.NotEqual(0, await node.Ended());
-        var why = build == NodeBuild.Held ? "kv-store.node.max-level holds this node at level 1" : "this release of KvStore can do level 1 at most";
+        var why = build.MaxLevel is { } held
+            ? $"kv-store.node.max-level holds this node at level {held}"
+            : $"this release of KvStore can do level {Released} at most";
         Assert.True(node.Log[logged..].Contains($"The cluster is at level {RingLevel.Highest}, and {why}", StringComparison.Ordinal), node.Log[logged..]);
         Assert.NotEqual(0, DataDumps.AssertAlike([before, await DataDumps.Of(node.Data)], replicas: 2));
     }

@@ -1,41 +1,64 @@
 using System.Text.RegularExpressions;
+using KvStore.Core.Placement;
 using KvStore.Releases;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>
-/// A cluster that an earlier release left behind in the middle of a change, with writes that one node had missed: today's nodes go on with it.
-/// </summary>
+/// <summary>Today's nodes continue with the data, the waiting hints and the backups that earlier releases left.</summary>
+[Trait("Run", "Release")]
 public sealed partial class UpgradeSpec : IAsyncLifetime
 {
     private RealCluster _cluster = null!;
 
-    private IEnumerable<HttpDoor> Doors => Enumerable.Range(1, StoredCluster.Nodes).Select(_cluster.Door);
+    public static TheoryData<string> Releases => [.. StoredCluster.All.Select(stored => stored.Release)];
 
-    public async Task InitializeAsync() => _cluster = await RealCluster.OfEarlierRelease();
+    public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
-
-    [Fact]
-    public async Task What_an_earlier_release_kept_is_answered_brought_home_and_written_on()
+    public async Task DisposeAsync()
     {
-        await Waiting.Until(async () => !(await Ask(1, "DBSIZE")).Contains("TRYAGAIN", StringComparison.Ordinal), "the nodes have found each other");
-        await EveryKeyAnswersAsItDid(through: 1);
-
-        await RingChanges.UntilSettled(_cluster.Door(1));
-        await Waiting.UntilHintsAreDelivered(Doors);
-        await Waiting.UntilTreesAreEqual(Doors);
-        await EveryKeyAnswersAsItDid(through: 4);
-        await EveryKeyAnswersAsItDid(through: 5);
-
-        await ContextsAndVersionsThatClientsHoldAreGood();
-        await TheOwnersHoldAlike();
+        if (_cluster is not null) await _cluster.DisposeAsync();
     }
 
-    private async Task EveryKeyAnswersAsItDid(int through)
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task The_data_of_an_earlier_release_is_read_repaired_and_written(string release)
     {
-        foreach (var (command, answer) in StoredCluster.Answers)
-            Assert.Equal((command, answer), (command, await Ask(through, command)));
+        var stored = StoredCluster.Of(release);
+        _cluster = await RealCluster.Of(stored);
+        var nodes = Enumerable.Range(1, stored.Nodes).ToList();
+        await Waiting.Until(async () => !(await Ask(1, "DBSIZE")).Contains("TRYAGAIN", StringComparison.Ordinal), "the nodes have found each other");
+        await RepliesAre(stored.Answers, through: 1);
+
+        await RingChanges.UntilSettled(_cluster.Door(1));
+        await Waiting.Until(async () => await _cluster.Door(1).Number("status", "level") == RingLevel.Highest, "the level has risen");
+        await Waiting.UntilHintsAreDelivered(nodes.Select(_cluster.Door));
+        await Waiting.UntilTreesAreEqual(nodes.Select(_cluster.Door));
+        foreach (var node in nodes.TakeLast(2)) await RepliesAre(stored.Answers, through: node);
+
+        await ContextsAndVersionsThatClientsHoldAreGood(stored);
+        await TheOwnersHoldAlike(nodes);
+    }
+
+    [Fact]
+    public async Task A_backup_of_release_0_2_0_is_verified_and_restored()
+    {
+        var stored = StoredCluster.Of("0.2.0");
+        _cluster = await RealCluster.Up(nodes: 1, StoredCluster.PortOffset);
+        var backup = Path.Combine(_cluster.Folder, "backup");
+        stored.UnpackBackupTo(backup);
+
+        foreach (var ended in (Ended[])[await Programs.Kv("verify", backup), await _cluster.Kv("restore", backup)])
+            Assert.True(ended.ExitCode == 0, $"{ended}");
+
+        // A restore writes the values again, so they have new contexts.
+        static string Values(string reply) => reply.Split("\"context\"")[0];
+        foreach (var (command, answer) in stored.Answers)
+            Assert.Equal((command, Values(answer)), (command, Values(await Ask(1, command))));
+    }
+
+    private async Task RepliesAre(IEnumerable<(string Command, string Answer)> answers, int through)
+    {
+        foreach (var (command, answer) in answers) Assert.Equal((command, answer), (command, await Ask(through, command)));
     }
 
     /// <summary>As redis-cli prints it, but for who has answered and how fast.</summary>
@@ -46,9 +69,9 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         return string.Join('\n', lines.Where(line => !Duration().IsMatch(line)));
     }
 
-    private async Task ContextsAndVersionsThatClientsHoldAreGood()
+    private async Task ContextsAndVersionsThatClientsHoldAreGood(StoredCluster stored)
     {
-        var basket = StoredCluster.Answers.Single(read => read.Command == "KV.GET basket:2").Answer;
+        var basket = stored.Answers.Single(read => read.Command == "KV.GET basket:2").Answer;
         await Ask(2, $"KV.PUT basket:2 paid CONTEXT {basket.Split('"')[^2]}");
         Assert.Equal("paid", await _cluster.Redis(3, "GET", "basket:2"));
 
@@ -56,11 +79,11 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         Assert.Contains("(integer) 7", await Ask(2, "KV.PUT door next VERSION 6 BUCKET locks"), StringComparison.Ordinal);
     }
 
-    private async Task TheOwnersHoldAlike()
+    private async Task TheOwnersHoldAlike(List<int> nodes)
     {
         var owners = await RingChanges.OwnersOf(_cluster.Door(1));
         var ids = new Dictionary<int, string>();
-        for (var node = 1; node <= StoredCluster.Nodes; node++)
+        foreach (var node in nodes)
             ids[node] = (await _cluster.Door(node).Get("status")).GetProperty("node_id").GetString()!;
         Assert.Equal(ids.Values.Order(), owners.SelectMany(partition => partition).Distinct().Order());
 
