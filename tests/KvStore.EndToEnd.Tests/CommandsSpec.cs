@@ -3,18 +3,16 @@ using System.Text.Json;
 namespace KvStore.EndToEnd;
 
 /// <summary>The commands of kv against three node processes, as a script calls them: piped, so plain lines with tabs, or --json.</summary>
-public sealed class CommandsSpec(CommandsSpec.ThreeNodes nodes) : IClassFixture<CommandsSpec.ThreeNodes>
+public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
-    private readonly RealCluster _cluster = nodes.Cluster;
-
     [Fact]
     public async Task What_is_put_is_got_and_what_is_deleted_is_not_there()
     {
         Assert.Equal("OK", (await Done("put", "fruit", "apple")).Output);
         Assert.Equal("apple", (await Done("get", "fruit")).Output);
-        Assert.Equal("apple", await _cluster.Redis(2, "GET", "fruit"));
+        Assert.Equal("apple", await Cluster.Redis(2, "GET", "fruit"));
         await Done("delete", "fruit");
-        var absent = await _cluster.Kv("get", "fruit");
+        var absent = await Cluster.Kv("get", "fruit");
         Assert.Equal((5, ""), (absent.ExitCode, absent.Output));
         Assert.Contains("there is no value", absent.Errors, StringComparison.Ordinal);
     }
@@ -68,18 +66,18 @@ public sealed class CommandsSpec(CommandsSpec.ThreeNodes nodes) : IClassFixture<
         Assert.Equal(["sessions", "lww", "2", "1", "2"], Lines(await Done("bucket", "list")).Single(line => line[0] == "sessions")[..5]);
         await Done("put", "k", "v", "--bucket", "sessions");
         Assert.Equal("v", (await Done("get", "k", "--bucket", "sessions")).Output);
-        Assert.Equal((5, ""), ((await _cluster.Kv("get", "k")).ExitCode, (await _cluster.Kv("get", "k")).Output));
+        Assert.Equal((5, ""), ((await Cluster.Kv("get", "k")).ExitCode, (await Cluster.Kv("get", "k")).Output));
         Assert.Equal(2, Lines(await Done("explain", "k", "--bucket", "sessions")).Count(copy => copy[1] == "primary"));
 
-        Assert.Equal(1, (await _cluster.Kv("bucket", "create", "sessions")).ExitCode);
+        Assert.Equal(1, (await Cluster.Kv("bucket", "create", "sessions")).ExitCode);
         Assert.StartsWith("changed: bucket sessions", (await Done("bucket", "change", "sessions", "--w", "1")).Output, StringComparison.Ordinal);
         Assert.Equal("1", Lines(await Done("bucket", "list")).Single(line => line[0] == "sessions")[4]);
-        Assert.Contains("not a placement", (await _cluster.Kv("bucket", "empty", "sessions", "--placement", "near")).Errors, StringComparison.Ordinal);
+        Assert.Contains("not a placement", (await Cluster.Kv("bucket", "empty", "sessions", "--placement", "near")).Errors, StringComparison.Ordinal);
         await Done("bucket", "empty", "sessions", "--placement", "key");
         Assert.Contains("key", Lines(await Done("bucket", "list")).Single(line => line[0] == "sessions"));
-        Assert.Equal(5, (await _cluster.Kv("get", "k", "--bucket", "sessions")).ExitCode);
+        Assert.Equal(5, (await Cluster.Kv("get", "k", "--bucket", "sessions")).ExitCode);
         await Done("bucket", "drop", "sessions");
-        Assert.Contains("no bucket 'sessions'", (await _cluster.Kv("bucket", "change", "sessions", "--w", "2")).Errors, StringComparison.Ordinal);
+        Assert.Contains("no bucket 'sessions'", (await Cluster.Kv("bucket", "change", "sessions", "--w", "2")).Errors, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -97,7 +95,7 @@ public sealed class CommandsSpec(CommandsSpec.ThreeNodes nodes) : IClassFixture<
     [Fact]
     public async Task A_node_that_is_named_by_its_address_needs_no_files()
     {
-        var node = $"127.0.0.1:{_cluster.HttpPort(3)}";
+        var node = $"127.0.0.1:{Cluster.HttpPort(3)}";
         Assert.Equal(0, (await Programs.Kv("put", "by-name", "v", "--node", node)).ExitCode);
         Assert.Equal("v", (await Programs.Kv("get", "by-name", "--node", node)).Output);
         var status = await Programs.Kv("status", "--node", node);
@@ -110,11 +108,11 @@ public sealed class CommandsSpec(CommandsSpec.ThreeNodes nodes) : IClassFixture<
     {
         var before = (await Done("ring")).Output;
         Assert.StartsWith("staged: leave 2 (", (await Done("leave", "2")).Output, StringComparison.Ordinal);
-        var twice = await _cluster.Kv("remove", "2");
+        var twice = await Cluster.Kv("remove", "2");
         Assert.Equal(1, twice.ExitCode);
         Assert.Contains("change of that node is staged already", twice.Errors, StringComparison.Ordinal);
         await Done("clear");
-        var plan = await _cluster.Kv("plan");
+        var plan = await Cluster.Kv("plan");
         Assert.Equal(1, plan.ExitCode);
         Assert.Contains("Nothing was changed. Stage a change", plan.Errors, StringComparison.Ordinal);
         Assert.Equal(before, (await Done("ring")).Output);
@@ -136,7 +134,7 @@ public sealed class CommandsSpec(CommandsSpec.ThreeNodes nodes) : IClassFixture<
     [InlineData(2, "Required argument missing", "locate")]
     public async Task What_cannot_be_done_is_said_with_its_exit_code_and_changes_nothing(int exitCode, string words, params string[] arguments)
     {
-        var ended = await _cluster.Kv(arguments);
+        var ended = await Cluster.Kv(arguments);
         Assert.Equal((exitCode, true), (ended.ExitCode, ended.Errors.Contains(words, StringComparison.Ordinal)));
         Assert.DoesNotContain("   at ", ended.Errors, StringComparison.Ordinal);
     }
@@ -144,7 +142,7 @@ public sealed class CommandsSpec(CommandsSpec.ThreeNodes nodes) : IClassFixture<
     [Fact]
     public async Task A_port_that_is_not_the_HTTP_port_is_called_that()
     {
-        var ended = await Programs.Kv("ring", "--node", $"127.0.0.1:{_cluster.RespPort(1)}");
+        var ended = await Programs.Kv("ring", "--node", $"127.0.0.1:{Cluster.RespPort(1)}");
         Assert.Equal(3, ended.ExitCode);
         Assert.Contains("does not speak HTTP", ended.Errors, StringComparison.Ordinal);
     }
@@ -183,7 +181,7 @@ public sealed class CommandsSpec(CommandsSpec.ThreeNodes nodes) : IClassFixture<
 
     private async Task<Ended> Done(params string[] arguments)
     {
-        var ended = await _cluster.Kv(arguments);
+        var ended = await Cluster.Kv(arguments);
         Assert.True(ended.ExitCode == 0, $"kv {string.Join(' ', arguments)} ended with {ended.ExitCode}:\n{ended.Errors}");
         return ended;
     }
@@ -192,13 +190,4 @@ public sealed class CommandsSpec(CommandsSpec.ThreeNodes nodes) : IClassFixture<
 
     /// <summary>The cells of each line after the header.</summary>
     private static List<string[]> Lines(Ended ended) => [.. ended.Output.Split('\n').Skip(1).Select(line => line.Split('\t'))];
-
-    public sealed class ThreeNodes : IAsyncLifetime
-    {
-        internal RealCluster Cluster { get; private set; } = null!;
-
-        public async Task InitializeAsync() => Cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(CommandsSpec)));
-
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
-    }
 }

@@ -1,10 +1,8 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>The operators' console of real nodes, with kv console as people and scripts use it.</summary>
-public sealed class ConsoleSpec(ConsoleSpec.ThreeNodes nodes) : IClassFixture<ConsoleSpec.ThreeNodes>
+public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
-    private readonly RealCluster _cluster = nodes.Cluster;
-
     [Fact]
     public async Task One_command_shows_the_cluster_and_says_whether_it_was_done()
     {
@@ -14,11 +12,11 @@ public sealed class ConsoleSpec(ConsoleSpec.ThreeNodes nodes) : IClassFixture<Co
             "three members are up");
         var shown = await Programs.Kv("console", Place(2), "cluster", "show");
         Assert.Equal((0, ""), (shown.ExitCode, shown.Errors));
-        var members = Enumerable.Range(1, 3).Select(node => $"akka.tcp://kv@127.0.0.1:{_cluster.RemotingPort(node)} | [] | up |  | {Programs.Version}");
+        var members = Enumerable.Range(1, 3).Select(node => $"akka.tcp://kv@127.0.0.1:{Cluster.RemotingPort(node)} | [] | up |  | {Programs.Version}");
         Assert.Equal([.. members, "Count: 3 nodes"], shown.Output.Split('\n'));
 
-        var status = await _cluster.Kv("console", "kv", "status");
-        Assert.Contains($"akka.tcp://kv@127.0.0.1:{_cluster.RemotingPort(1)}", status.Output, StringComparison.Ordinal);
+        var status = await Cluster.Kv("console", "kv", "status");
+        Assert.Contains($"akka.tcp://kv@127.0.0.1:{Cluster.RemotingPort(1)}", status.Output, StringComparison.Ordinal);
         var located = await Programs.Kv("console", Place(3), "kv", "locate", "-k", "two words");
         Assert.Contains("two words", located.Output, StringComparison.Ordinal);
     }
@@ -30,7 +28,7 @@ public sealed class ConsoleSpec(ConsoleSpec.ThreeNodes nodes) : IClassFixture<Co
         var typed = $"help kv locate\nkv buckets\nkv locate -k fruit > {file}\nexit\nkv nonsense\n";
         var ended = await Programs.Kv(typed, ["console", Place(1)]);
         Assert.Equal(0, ended.ExitCode);
-        Assert.Contains($"connected to {Place(1)}, akka.tcp://kv@127.0.0.1:{_cluster.RemotingPort(1)}", ended.Errors, StringComparison.Ordinal);
+        Assert.Contains($"connected to {Place(1)}, akka.tcp://kv@127.0.0.1:{Cluster.RemotingPort(1)}", ended.Errors, StringComparison.Ordinal);
         Assert.StartsWith("kv locate [-k KEY] [-x HEX] [-b BUCKET]", ended.Output, StringComparison.Ordinal);
         Assert.Contains("default  siblings", ended.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("fruit", ended.Output, StringComparison.Ordinal);
@@ -71,7 +69,7 @@ public sealed class ConsoleSpec(ConsoleSpec.ThreeNodes nodes) : IClassFixture<Co
     [Fact]
     public async Task A_port_that_is_no_console_is_called_that()
     {
-        foreach (var port in (int[])[_cluster.HttpPort(1), _cluster.RemotingPort(1), 1])
+        foreach (var port in (int[])[Cluster.HttpPort(1), Cluster.RemotingPort(1), 1])
         {
             var ended = await Programs.Kv("console", $"127.0.0.1:{port}", "kv", "status");
             Assert.Equal((3, ""), (ended.ExitCode, ended.Output));
@@ -111,14 +109,5 @@ public sealed class ConsoleSpec(ConsoleSpec.ThreeNodes nodes) : IClassFixture<Co
         + $"kv-store.node.id = \"{NodeGroup.IdOf(number)}\"\n"
         + $"kv-store.cluster.members = [\"{NodeGroup.IdOf(number)}@127.0.0.1:{NodePorts.Of(offset, number).Remoting}\"]");
 
-    private string Place(int node) => $"127.0.0.1:{_cluster.ConsolePort(node)}";
-
-    public sealed class ThreeNodes : IAsyncLifetime
-    {
-        internal RealCluster Cluster { get; private set; } = null!;
-
-        public async Task InitializeAsync() => Cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(ConsoleSpec)));
-
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
-    }
+    private string Place(int node) => $"127.0.0.1:{Cluster.ConsolePort(node)}";
 }

@@ -26,7 +26,7 @@ public sealed class DatabasesSpec : IAsyncLifetime
         await _group[1].Door.Put("buckets/db4?policy=strong");
         await TakesLargest(database: 3);
         Assert.Equal(["db4 tag", "default tag", "db3 tag"], await Buckets());
-        if (TestLength.Of(0, 1) == 1) await AreSavedAndRestored();
+        if (TestLength.IsLong) await AreSavedAndRestored();
 
         await _group[1].Door.Post("buckets/default/empty?placement=together");
         Assert.Equal(["db3 tag", "db4 tag", "default together"], (await Buckets()).Take(3));

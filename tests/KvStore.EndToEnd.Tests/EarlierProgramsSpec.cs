@@ -3,40 +3,40 @@ using System.Text.RegularExpressions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Programs that were written for an earlier release (tests/Releases), built from today's sources, do what they did then.</summary>
-public sealed partial class EarlierProgramsSpec : IAsyncLifetime
+public sealed partial class EarlierProgramsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
-    private static readonly string Release = Path.Combine(Programs.Root, "tests", "Releases", "4116f70");
-    private RealCluster _cluster = null!;
-
-    public async Task InitializeAsync() => _cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(EarlierProgramsSpec)));
-
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    private const string First = "4116f70", Second = "534fd6f";
 
     [Fact]
     public async Task The_client_s_example_and_one_with_sessions_and_strong_keys_and_what_they_make_of_objects()
     {
-        await PrintsWhatItDid("QuickStart", $"127.0.0.1:{_cluster.RemotingPort(1)}");
-        await PrintsWhatItDid("Sessions", $"127.0.0.1:{_cluster.RemotingPort(2)}", $"127.0.0.1:{_cluster.RemotingPort(3)}");
+        await PrintsWhatItDid(First, "QuickStart", Cluster.Contact(1));
+        await PrintsWhatItDid(First, "Sessions", Cluster.Contact(2), Cluster.Contact(3));
         await MeetObjects();
     }
 
     [Fact]
-    public async Task The_store_inside_a_program() =>
-        await PrintsWhatItDid("Embedded", $"{_cluster.RemotingPort(4)}", $"{_cluster.RemotingPort(5)}", $"{_cluster.RemotingPort(6)}");
+    public Task A_client_of_counters_conditions_and_objects() => PrintsWhatItDid(Second, "Objects", Cluster.Contact(1));
+
+    [Theory]
+    [InlineData(First)]
+    [InlineData(Second)]
+    public Task The_store_inside_a_program(string release) =>
+        PrintsWhatItDid(release, "Embedded", $"{Cluster.RemotingPort(4)}", $"{Cluster.RemotingPort(5)}", $"{Cluster.RemotingPort(6)}");
 
     [Fact]
     public async Task The_engine_alone()
     {
         var directory = Directory.CreateTempSubdirectory("kv-engine-").FullName;
-        await PrintsWhatItDid("Engine", directory);
+        await PrintsWhatItDid(First, "Engine", directory);
         Directory.Delete(directory, recursive: true);
     }
 
     [Fact]
     public async Task A_program_s_own_commands_at_its_console()
     {
-        var port = _cluster.ConsolePort(4);
-        await using var shop = new EarlierShop(ProgramOf("Palette"), port);
+        var port = Cluster.ConsolePort(4);
+        await using var shop = new EarlierShop(ProgramOf(First, "Palette"), port);
         Task<Ended> Ask(params string[] command) => Programs.Kv(["console", $"127.0.0.1:{port}", "shop", .. command]);
         await Waiting.Until(async () => (await Ask("list")).ExitCode == 0, "the console answers");
 
@@ -48,37 +48,38 @@ public sealed partial class EarlierProgramsSpec : IAsyncLifetime
 
     private async Task MeetObjects()
     {
-        await Waiting.Until(async () => await _cluster.Redis(1, "HSET", "fruit", "kind", "plum") == "1", "types work");
-        var ended = await Programs.Run("dotnet", [ProgramOf("QuickStart"), $"127.0.0.1:{_cluster.RemotingPort(1)}"]);
+        await Waiting.Until(async () => await Cluster.Redis(1, "HSET", "fruit", "kind", "plum") == "1", "types work");
+        var ended = await Programs.Run("dotnet", [ProgramOf(First, "QuickStart"), Cluster.Contact(1)]);
         Assert.StartsWith("overwrite: WrongType: The key holds a hash", ended.Output, StringComparison.Ordinal);
         Assert.Contains("The key holds a hash, not a single value. Nothing was changed.", ended.Errors, StringComparison.Ordinal);
-        if (TestLength.Of(0, 1) == 1) await MeetObjects(await NodeBuild.Earlier());
-        Assert.Equal("kind\nplum", await _cluster.Redis(2, "HGETALL", "fruit"));
+        if (TestLength.IsLong) await MeetObjects(await NodeBuild.BeforeObjects());
+        Assert.Equal("kind\nplum", await Cluster.Redis(2, "HGETALL", "fruit"));
     }
 
     /// <summary>The command of an earlier build, with its own client. Only the long form has the time to build it.</summary>
     private async Task MeetObjects(NodeBuild build)
     {
-        await Programs.Run("redis-cli", ["-p", $"{_cluster.RespPort(1)}"], "INCRBY sum 5\nINCR sum\nSADD gone a\nDEL gone\nSADD past a\nPEXPIRE past 1\n");
+        await Programs.Run("redis-cli", ["-p", $"{Cluster.RespPort(1)}"], "INCRBY sum 5\nINCR sum\nSADD gone a\nDEL gone\nSADD past a\nPEXPIRE past 1\n");
         foreach (var line in (string[])["get fruit", "put fruit x", "put fruit x --sibling", "delete fruit"])
         {
-            var refused = await _cluster.KvOf(build, line.Split(' '));
+            var refused = await Cluster.KvOf(build, line.Split(' '));
             Assert.Equal((1, ""), (refused.ExitCode, refused.Output));
             Assert.Contains("The key holds a hash", refused.Errors, StringComparison.Ordinal);
         }
-        Assert.Equal(new Ended(0, "6", ""), await _cluster.KvOf(build, "get", "sum"));
-        foreach (var key in (string[])["gone", "past"]) Assert.Equal(5, (await _cluster.KvOf(build, "get", key)).ExitCode);
+        Assert.Equal(new Ended(0, "6", ""), await Cluster.KvOf(build, "get", "sum"));
+        foreach (var key in (string[])["gone", "past"]) Assert.Equal(5, (await Cluster.KvOf(build, "get", key)).ExitCode);
     }
 
-    private static async Task PrintsWhatItDid(string program, params string[] arguments)
+    private static async Task PrintsWhatItDid(string release, string program, params string[] arguments)
     {
-        var ended = await Programs.Run("dotnet", [ProgramOf(program), .. arguments]);
+        var ended = await Programs.Run("dotnet", [ProgramOf(release, program), .. arguments]);
         Assert.Equal((0, ""), (ended.ExitCode, ended.Errors));
-        Assert.Equal(OwnWords(File.ReadAllText(Path.Combine(Release, program, "output")).TrimEnd('\n')), OwnWords(ended.Output));
+        var expected = await File.ReadAllTextAsync(Path.Combine(Programs.Root, "tests", "Releases", release, program, "output"));
+        Assert.Equal(OwnWords(expected.TrimEnd('\n')), OwnWords(ended.Output));
     }
 
-    private static string ProgramOf(string name) => Path.Combine(
-        Programs.Root, "artifacts", "releases", "bin", name, Path.GetFileName(AppContext.BaseDirectory.TrimEnd('/')), $"{name}.dll");
+    private static string ProgramOf(string release, string name) => Path.Combine(
+        Programs.Root, "artifacts", "releases", release, "bin", name, Path.GetFileName(AppContext.BaseDirectory.TrimEnd('/')), $"{name}.dll");
 
     /// <summary>
     /// Without how many owners have answered in time, and without what Akka.NET logs when connections end: on Akka.NET that release printed it too.

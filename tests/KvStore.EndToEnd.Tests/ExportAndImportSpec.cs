@@ -44,7 +44,7 @@ public sealed class ExportAndImportSpec : IAsyncLifetime
         string[] export = ["export", In("out.jsonl"), "--bucket", "default"];
         await Killed(export, () => Progress(In("out.jsonl.unfinished"))?.GetProperty("Place").GetProperty("Keys").GetInt64() > 0);
         Assert.False(File.Exists(In("out.jsonl")));
-        if (TestLength.Of(0, 1) == 1)
+        if (TestLength.IsLong)
         {
             await _cluster.Up();
             await Waiting.UntilTreesAreEqual(Enumerable.Range(1, 3).Select(_cluster.Door));

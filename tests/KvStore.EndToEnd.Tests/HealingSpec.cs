@@ -15,6 +15,7 @@ public sealed class HealingSpec
 
     /// <summary>With five there are others to stand in for the dead one, and hints wait with them.</summary>
     [Fact]
+    [Trait("Run", "Release")]
     public Task What_one_of_five_missed_while_it_was_dead_is_delivered_and_all_trees_are_equal() =>
         Heals(nodes: 5, TestPorts.OffsetOf(nameof(HealingSpec)), TestLength.Of(5_000, 100_000));
 

@@ -3,20 +3,14 @@ using System.Text.Json;
 namespace KvStore.EndToEnd;
 
 /// <summary>Values of a real cluster, written and read by curl at one node and another, as docs/clients/http.md shows it.</summary>
-public sealed class HttpValuesSpec : IAsyncLifetime
+public sealed class HttpValuesSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
-    private RealCluster _cluster = null!;
-
-    public async Task InitializeAsync() => _cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(HttpValuesSpec)));
-
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
-
     [Fact]
     public async Task What_curl_writes_at_one_node_is_read_at_another_and_by_Redis_clients()
     {
         Assert.Equal("204", await Status(1, "cart", "-X", "PUT", "--data-binary", "milk"));
         Assert.Equal("milk", await Curl(2, "cart?r=3&strict"));
-        Assert.Equal("milk", await _cluster.Redis(3, "GET", "cart"));
+        Assert.Equal("milk", await Cluster.Redis(3, "GET", "cart"));
 
         var seen = await Curl(2, "cart", "-o", "/dev/null", "-w", "%header{etag}");
         Assert.Equal("204", await Status(1, "cart", "-X", "PUT", "--data-binary", "milk,eggs", "-H", $"If-Match: {seen}"));
@@ -34,5 +28,5 @@ public sealed class HttpValuesSpec : IAsyncLifetime
         Curl(node, key, ["-o", "/dev/null", "-w", "%{http_code}", .. arguments]);
 
     private async Task<string> Curl(int node, string key, params string[] arguments) => (await Programs.Run(
-        "curl", ["-s", .. arguments, $"http://127.0.0.1:{_cluster.HttpPort(node)}/v1/keys/{key}"])).Output;
+        "curl", ["-s", .. arguments, $"http://127.0.0.1:{Cluster.HttpPort(node)}/v1/keys/{key}"])).Output;
 }

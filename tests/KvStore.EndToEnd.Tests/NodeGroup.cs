@@ -43,6 +43,7 @@ internal sealed class NodeGroup : IAsyncDisposable
         foreach (var number in numbers)
         {
             group._nodes.Add(new RealNode(group.FolderOf(number), group.PortsOf(number), $"""
+                kv-store.cluster.partitions = {TestLength.Partitions}
                 {settings}
                 kv-store.node.id = "{IdOf(number)}"
                 kv-store.cluster.members = [{members}]

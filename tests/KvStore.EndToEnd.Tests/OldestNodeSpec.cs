@@ -4,6 +4,7 @@ namespace KvStore.EndToEnd;
 /// The node that formed the actor systems' cluster dies and nobody removes it: the keepers' coordinator died with it, and nothing of theirs moves
 /// any more. Everything heals all the same, for healing needs no keeper.
 /// </summary>
+[Trait("Run", "Release")]
 public sealed class OldestNodeSpec
 {
     /// <summary>One living owner takes a write alone, and no stand-in holds anything that would have to go again.</summary>

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>The page in Chromium, and who may use its playground. With KV_REWRITE=1 the first test makes the manual's pictures.</summary>
+[Trait("Run", "Release")]
 public sealed class PageSpec(ITestOutputHelper output)
 {
     private static readonly string Clients = Path.Combine(Programs.Root, "artifacts", "real-clients");
@@ -14,7 +15,7 @@ public sealed class PageSpec(ITestOutputHelper output)
     [Fact]
     public async Task Every_view_follows_a_cluster_whose_nodes_die_come_back_and_join()
     {
-        await using var cluster = await RealCluster.Up(nodes: 3, Offset);
+        await using var cluster = await RealCluster.UpWithDefaults(nodes: 3, Offset);
         var ended = await Programs.Run("node", [Path.Combine(Clients, "page.mjs"), cluster.Folder], patience: TimeSpan.FromMinutes(TestLength.Of(10, 30)));
         Assert.True(ended.ExitCode == 0, $"{ended.Output}\n{ended.Errors}");
         output.WriteLine(ended.Output);
@@ -31,7 +32,7 @@ public sealed class PageSpec(ITestOutputHelper output)
     [Fact]
     public async Task Only_the_processes_that_kv_up_has_started_are_played_with()
     {
-        await using var cluster = await RealCluster.Up(nodes: 1, Offset);
+        await using var cluster = await RealCluster.UpWithDefaults(nodes: 1, Offset);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{cluster.HttpPort(1)}/page/") };
         Assert.Equal(HttpStatusCode.OK, await Ask(http, "POST", "api/playground/heal"));
         foreach (var own in (string[])["stop?node=1", "freeze?node=1", "split?node=1", "start?node=1"])

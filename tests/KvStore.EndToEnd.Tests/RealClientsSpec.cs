@@ -4,19 +4,13 @@ namespace KvStore.EndToEnd;
 /// The Redis clients that applications use, at fixed versions, and redis-benchmark: as they work with redis-server. eng/install-test-tools installs
 /// them.
 /// </summary>
-public sealed class RealClientsSpec : IAsyncLifetime
+public sealed class RealClientsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
-    private RealCluster _cluster = null!;
-
-    public async Task InitializeAsync() => _cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(RealClientsSpec)));
-
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
-
     [Fact]
     public async Task Ioredis_and_node_redis_see_what_they_see_of_redis_server()
     {
         using var redis = await RedisServer.Start();
-        var compared = await Programs.Run("node", [Script("compare.mjs"), $"{redis.Port}", $"{_cluster.RespPort(2)}"]);
+        var compared = await Programs.Run("node", [Script("compare.mjs"), $"{redis.Port}", $"{Cluster.RespPort(2)}"]);
         Assert.True(compared.ExitCode == 0, $"{compared.Output}\n{compared.Errors}");
         Assert.Matches(@"^ioredis: (\d+) of \1 alike\nnode-redis: (\d+) of \2 alike$", compared.Output);
     }
@@ -25,7 +19,7 @@ public sealed class RealClientsSpec : IAsyncLifetime
     public async Task Redis_benchmark_runs_to_its_end()
     {
         var ended = await Programs.Run(
-            "redis-benchmark", ["-p", $"{_cluster.RespPort(1)}", "-t", "set,get,incr,mset", "-n", "500", "-c", "10", "--csv"]);
+            "redis-benchmark", ["-p", $"{Cluster.RespPort(1)}", "-t", "set,get,incr,mset", "-n", "500", "-c", "10", "--csv"]);
         Assert.Equal(0, ended.ExitCode);
         var rows = ended.Output.Split('\n').Select(line => line.Split(',')[0].Trim('"')).Where(name => name is not ("test" or "")).ToList();
         Assert.Equal(["SET", "GET", "INCR", "MSET (10 keys)"], rows);
@@ -35,18 +29,19 @@ public sealed class RealClientsSpec : IAsyncLifetime
     [Fact]
     public async Task A_rate_limiter_counts_exactly_through_all_nodes_and_functions_outlast_the_node_that_took_them()
     {
-        var limited = await Programs.Run("node", [Script("limiter.mjs"), .. Enumerable.Range(1, 3).Select(node => $"{_cluster.RespPort(node)}")]);
+        await using var cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(RealClientsSpec)));
+        var limited = await Programs.Run("node", [Script("limiter.mjs"), .. Enumerable.Range(1, 3).Select(node => $"{cluster.RespPort(node)}")]);
         Assert.True(limited.ExitCode == 0, $"{limited.Output}\n{limited.Errors}");
         Assert.Equal("100 of 300 let through", limited.Output);
 
         static string Library(int by) => $"#!lua name=counts\nredis.register_function('add', function(keys) return redis.call('incrby', keys[1], {by}) end)";
-        Assert.Equal("counts", await _cluster.Redis(1, "FUNCTION", "LOAD", Library(1)));
-        Assert.Equal("1", await _cluster.Redis(2, "FCALL", "add", "1", "k"));
-        Assert.Equal("counts", await _cluster.Redis(1, "FUNCTION", "LOAD", "REPLACE", Library(10)));
-        Assert.Contains("ran too long", await _cluster.Redis(3, "EVAL", "redis.call('del', KEYS[1]) while true do end", "1", "k"), StringComparison.Ordinal);
-        Assert.Equal("11", await _cluster.Redis(2, "FCALL", "add", "1", "k"));
-        await _cluster.Kill(1);
-        Assert.Contains("counts", await _cluster.Redis(3, "FUNCTION", "LIST"), StringComparison.Ordinal);
+        Assert.Equal("counts", await cluster.Redis(1, "FUNCTION", "LOAD", Library(1)));
+        Assert.Equal("1", await cluster.Redis(2, "FCALL", "add", "1", "k"));
+        Assert.Equal("counts", await cluster.Redis(1, "FUNCTION", "LOAD", "REPLACE", Library(10)));
+        Assert.Contains("ran too long", await cluster.Redis(3, "EVAL", "redis.call('del', KEYS[1]) while true do end", "1", "k"), StringComparison.Ordinal);
+        Assert.Equal("11", await cluster.Redis(2, "FCALL", "add", "1", "k"));
+        await cluster.Kill(1);
+        Assert.Contains("counts", await cluster.Redis(3, "FUNCTION", "LIST"), StringComparison.Ordinal);
     }
 
     /// <summary>Where it was installed, beside the packages it needs.</summary>

@@ -7,6 +7,7 @@ namespace KvStore.EndToEnd;
 /// The package index of the machine in a cluster of real processes, loaded by redis-cli and compared record by record after everything that
 /// happens to the cluster.
 /// </summary>
+[Trait("Run", "Release")]
 public sealed class RealDataSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private IReadOnlyList<(string Key, string Value)> _records = [];

@@ -1,6 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Five node processes of which three are lost for good: the two that are left go on in a new generation of the ring.</summary>
+[Trait("Run", "Release")]
 public sealed class RecoverSpec : IAsyncLifetime
 {
     private const int Keys = 30;

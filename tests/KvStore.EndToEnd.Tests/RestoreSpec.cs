@@ -17,7 +17,7 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_backup_under_load_brings_back_all_that_was_acknowledged_and_nothing_that_was_deleted()
     {
-        await using (var source = await NodeGroup.Up(3, Ports, SettingsOf(TestLength.Of(64, 256))))
+        await using (var source = await NodeGroup.Up(3, Ports, SettingsOf(TestLength.Partitions)))
         {
             await SavedShop.Fill(source[1]);
             Say("filled");

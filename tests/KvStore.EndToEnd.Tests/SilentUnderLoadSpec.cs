@@ -13,6 +13,7 @@ public sealed class SilentUnderLoadSpec(ITestOutputHelper output)
         WithOneSilent(group => group[3].Pause(), group => group[3].Resume());
 
     [Fact]
+    [Trait("Run", "Release")]
     public Task Clients_of_the_others_go_on_with_a_node_cut_off_and_nothing_acknowledged_is_missed() => WithOneSilent(
         group =>
         {

@@ -1,6 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Five node processes, divided two to three: nothing comes through between the sides, and nobody is told.</summary>
+[Trait("Run", "Release")]
 public sealed class SplitSpec
 {
     private static readonly int[] Few = [1, 2];

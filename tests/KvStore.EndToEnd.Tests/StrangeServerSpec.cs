@@ -7,6 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace KvStore.EndToEnd;
 
 /// <summary>A member is dead, and at its port somebody listens who shows a certificate of another authority.</summary>
+[Trait("Run", "Release")]
 public sealed class StrangeServerSpec
 {
     [Fact]

@@ -36,6 +36,7 @@ public sealed class StrongBucketSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task What_clients_were_told_while_a_node_joins_and_another_leaves_is_linearizable()
     {
         const string settings = "kv-store.timeouts.request = 2s";

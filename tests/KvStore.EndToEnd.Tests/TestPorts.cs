@@ -17,10 +17,10 @@ internal static class TestPorts
     [
         nameof(ThinWholeSpec), nameof(AsRedisDoesSpec), nameof(DotnetClientSpec), nameof(DurabilitySpec), nameof(ChangeOfRingSpec), nameof(ClusterClientsSpec),
         nameof(RealDataSpec), nameof(ChangeUnderLoadSpec), nameof(KilledUnderLoadSpec), nameof(SplitSpec), nameof(RefusedStartSpec), nameof(OneNode),
-        nameof(CommandsSpec), nameof(BucketsSpec), nameof(RecoverSpec), nameof(RealClientsSpec), nameof(HostileClientsSpec), nameof(SiblingsSpec),
+        nameof(ThreeNodes), nameof(BucketsSpec), nameof(RecoverSpec), nameof(RealClientsSpec), nameof(HostileClientsSpec),
         nameof(HealingSpec), nameof(OldestNodeSpec), nameof(StrongBucketSpec), nameof(TravellingSpec), nameof(StoppedNodeSpec), nameof(DatabasesSpec),
         nameof(TlsSpec), nameof(GuardedDoorsSpec), nameof(ConsoleSpec), nameof(LateGreetingSpec), nameof(GrowingClusterSpec), nameof(StartingAgainSpec),
-        nameof(StrangeServerSpec), nameof(EarlierProgramsSpec), nameof(TerminalSpec), nameof(HttpValuesSpec), nameof(SilentUnderLoadSpec), nameof(PageSpec),
+        nameof(StrangeServerSpec), nameof(TerminalSpec), nameof(SilentUnderLoadSpec), nameof(PageSpec),
         nameof(LocksAndCountersSpec), nameof(BackupSpec), nameof(RestoreSpec), nameof(ExportAndImportSpec), nameof(RollingUpgradeSpec),
         nameof(TypeProgramsSpec), nameof(GuardedBackupSpec),
     ];

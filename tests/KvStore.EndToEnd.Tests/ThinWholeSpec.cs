@@ -6,52 +6,47 @@ using System.Text.Json;
 namespace KvStore.EndToEnd;
 
 /// <summary>Three node processes, as a newcomer meets them: kv up, redis-cli, a kill, kv status, kv down.</summary>
-public sealed class ThinWholeSpec : IAsyncLifetime
+public sealed class ThinWholeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
-    private RealCluster _cluster = null!;
-
-    public async Task InitializeAsync() => _cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(ThinWholeSpec)));
-
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
-
     [Fact]
     public async Task What_is_set_through_one_node_is_got_through_every_other()
     {
-        Assert.Equal("OK", await _cluster.Redis(1, "SET", "fruit", "apple"));
-        for (var node = 1; node <= 3; node++) Assert.Equal("apple", await _cluster.Redis(node, "GET", "fruit"));
-        Assert.Equal("OK", await _cluster.Redis(2, "SET", "fruit", "pear"));
-        Assert.Equal("pear", await _cluster.Redis(3, "GET", "fruit"));
-        Assert.Equal("1", await _cluster.Redis(3, "DEL", "fruit"));
-        Assert.Equal("", await _cluster.Redis(1, "GET", "fruit"));
-        Assert.Equal("0", await _cluster.Redis(1, "DEL", "fruit"));
-        Assert.Equal("PONG", await _cluster.Redis(1, "PING"));
+        Assert.Equal("OK", await Cluster.Redis(1, "SET", "fruit", "apple"));
+        for (var node = 1; node <= 3; node++) Assert.Equal("apple", await Cluster.Redis(node, "GET", "fruit"));
+        Assert.Equal("OK", await Cluster.Redis(2, "SET", "fruit", "pear"));
+        Assert.Equal("pear", await Cluster.Redis(3, "GET", "fruit"));
+        Assert.Equal("1", await Cluster.Redis(3, "DEL", "fruit"));
+        Assert.Equal("", await Cluster.Redis(1, "GET", "fruit"));
+        Assert.Equal("0", await Cluster.Redis(1, "DEL", "fruit"));
+        Assert.Equal("PONG", await Cluster.Redis(1, "PING"));
     }
 
     [Fact]
     public async Task With_one_node_killed_reads_and_writes_go_on_and_it_comes_back()
     {
-        for (var i = 0; i < 20; i++) Assert.Equal("OK", await _cluster.Redis(1 + i % 3, "SET", $"k{i}", $"before{i}"));
-        await _cluster.Kill(3);
+        await using var cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(ThinWholeSpec)));
+        for (var i = 0; i < 20; i++) Assert.Equal("OK", await cluster.Redis(1 + i % 3, "SET", $"k{i}", $"before{i}"));
+        await cluster.Kill(3);
 
-        for (var i = 0; i < 20; i++) Assert.Equal($"before{i}", await _cluster.Redis(1 + i % 2, "GET", $"k{i}"));
-        for (var i = 0; i < 20; i++) Assert.Equal("OK", await _cluster.Redis(1 + i % 2, "SET", $"k{i}", $"after{i}"));
-        for (var i = 0; i < 20; i++) Assert.Equal($"after{i}", await _cluster.Redis(1 + (i + 1) % 2, "GET", $"k{i}"));
+        for (var i = 0; i < 20; i++) Assert.Equal($"before{i}", await cluster.Redis(1 + i % 2, "GET", $"k{i}"));
+        for (var i = 0; i < 20; i++) Assert.Equal("OK", await cluster.Redis(1 + i % 2, "SET", $"k{i}", $"after{i}"));
+        for (var i = 0; i < 20; i++) Assert.Equal($"after{i}", await cluster.Redis(1 + (i + 1) % 2, "GET", $"k{i}"));
 
-        var status = await _cluster.Kv("status");
+        var status = await cluster.Kv("status");
         Assert.Equal(1, status.ExitCode);
         Assert.Equal(["up", "up", "down"], status.Output.Split('\n')[1..].Select(line => line.Split('\t')[1]));
 
-        Assert.Equal(0, (await _cluster.Kv("up", "--nodes", "3", "--detach")).ExitCode);
-        Assert.Equal(0, (await _cluster.Kv("status")).ExitCode);
-        for (var i = 0; i < 20; i++) Assert.Equal($"after{i}", await _cluster.Redis(3, "GET", $"k{i}"));
+        Assert.Equal(0, (await cluster.Kv("up", "--nodes", "3", "--detach")).ExitCode);
+        Assert.Equal(0, (await cluster.Kv("status")).ExitCode);
+        for (var i = 0; i < 20; i++) Assert.Equal($"after{i}", await cluster.Redis(3, "GET", $"k{i}"));
     }
 
     [Fact]
     public async Task A_node_says_who_it_is_and_what_it_stands_on()
     {
         using var http = new HttpClient();
-        var status = await http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{_cluster.HttpPort(2)}/v1/status"));
-        Assert.Equal($"akka.tcp://kv@127.0.0.1:{_cluster.RemotingPort(2)}", status.GetProperty("address").GetString());
+        var status = await http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{Cluster.HttpPort(2)}/v1/status"));
+        Assert.Equal($"akka.tcp://kv@127.0.0.1:{Cluster.RemotingPort(2)}", status.GetProperty("address").GetString());
         Assert.StartsWith("Akka.NET 1.5.", status.GetProperty("runtime").GetString(), StringComparison.Ordinal);
         Assert.Equal(3, status.GetProperty("members").GetArrayLength());
     }
@@ -60,7 +55,7 @@ public sealed class ThinWholeSpec : IAsyncLifetime
     public void No_thread_of_a_node_interrupts_another_only_because_it_is_ready()
     {
         const int policyAfterName = 38, batch = 3;
-        var threads = Directory.GetDirectories($"/proc/{_cluster.Pid(1)}/task")
+        var threads = Directory.GetDirectories($"/proc/{Cluster.Pid(1)}/task")
             .Select(thread => File.ReadAllText(Path.Combine(thread, "stat")).Split(") ")[^1].Split(' ')).ToList();
         Assert.InRange(threads.Count, 5, 200);
         Assert.All(threads, stat => Assert.Equal($"{batch}", stat[policyAfterName]));
@@ -69,7 +64,7 @@ public sealed class ThinWholeSpec : IAsyncLifetime
     [Fact]
     public async Task A_node_shows_what_it_counts_as_Prometheus_text()
     {
-        await _cluster.Redis(1, "SET", "counted", "v");
+        await Cluster.Redis(1, "SET", "counted", "v");
         var text = await Metrics(1) + await Metrics(2) + await Metrics(3);
         Assert.Contains("kv_resp_command_duration_seconds_count{otel_scope_name=\"KvStore.Doors\",command=\"SET\"}", text, StringComparison.Ordinal);
         Assert.Contains("kind=\"put\",outcome=\"done\"", text, StringComparison.Ordinal);
@@ -80,8 +75,8 @@ public sealed class ThinWholeSpec : IAsyncLifetime
     [Fact]
     public async Task Every_figure_that_a_node_shows_is_told_of_in_the_manual()
     {
-        Assert.Equal("OK", await _cluster.Redis(1, "SET", "shown", "v"));
-        Assert.Equal("v", await _cluster.Redis(1, "GET", "shown"));
+        Assert.Equal("OK", await Cluster.Redis(1, "SET", "shown", "v"));
+        Assert.Equal("v", await Cluster.Redis(1, "GET", "shown"));
         var text = await Metrics(1);
         var manual = await File.ReadAllTextAsync(Path.Combine(Programs.Root, "docs", "reference", "metrics.md"));
         var shown = text.Split('\n').Where(line => line.StartsWith("# TYPE kv_", StringComparison.Ordinal)).Select(line => line.Split(' ')[2]).ToList();
@@ -93,23 +88,23 @@ public sealed class ThinWholeSpec : IAsyncLifetime
     private async Task<string> Metrics(int node)
     {
         using var http = new HttpClient();
-        return await http.GetStringAsync(new Uri($"http://127.0.0.1:{_cluster.HttpPort(node)}/metrics"));
+        return await http.GetStringAsync(new Uri($"http://127.0.0.1:{Cluster.HttpPort(node)}/metrics"));
     }
 
     [Fact]
     public async Task What_is_no_request_is_answered_clearly_and_changes_nothing()
     {
         var long2K = new string('k', 2049);
-        Assert.StartsWith("ERR unknown command 'NOSUCH'", await _cluster.Redis(1, "NOSUCH", "x"), StringComparison.Ordinal);
-        Assert.Equal("ERR wrong number of arguments for 'get' command", await _cluster.Redis(1, "GET"));
-        Assert.StartsWith("ERR A key has 1 to 2048 bytes", await _cluster.Redis(1, "SET", long2K, "v"), StringComparison.Ordinal);
-        Assert.StartsWith("ERR A key has 1 to 2048 bytes", await _cluster.Redis(1, "GET", ""), StringComparison.Ordinal);
+        Assert.StartsWith("ERR unknown command 'NOSUCH'", await Cluster.Redis(1, "NOSUCH", "x"), StringComparison.Ordinal);
+        Assert.Equal("ERR wrong number of arguments for 'get' command", await Cluster.Redis(1, "GET"));
+        Assert.StartsWith("ERR A key has 1 to 2048 bytes", await Cluster.Redis(1, "SET", long2K, "v"), StringComparison.Ordinal);
+        Assert.StartsWith("ERR A key has 1 to 2048 bytes", await Cluster.Redis(1, "GET", ""), StringComparison.Ordinal);
 
         var largest = new string('v', 1024 * 1024);
         Assert.Equal("OK", await SetFromInput("big", largest));
-        Assert.Equal(largest, await _cluster.Redis(2, "GET", "big"));
+        Assert.Equal(largest, await Cluster.Redis(2, "GET", "big"));
         Assert.StartsWith("ERR the value has 1048577 bytes", await SetFromInput("big", largest + "v"), StringComparison.Ordinal);
-        Assert.Equal(largest, await _cluster.Redis(3, "GET", "big"));
+        Assert.Equal(largest, await Cluster.Redis(3, "GET", "big"));
     }
 
     [Theory]
@@ -118,22 +113,22 @@ public sealed class ThinWholeSpec : IAsyncLifetime
     [InlineData("*1\r\n+PING\r\n")]
     public async Task Bytes_that_are_no_RESP_are_answered_once_and_the_connection_is_closed(string bytes)
     {
-        using var client = new TcpClient("127.0.0.1", _cluster.RespPort(1));
+        using var client = new TcpClient("127.0.0.1", Cluster.RespPort(1));
         await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(bytes));
         using var reader = new StreamReader(client.GetStream());
         Assert.StartsWith("-ERR Protocol error", await reader.ReadToEndAsync(), StringComparison.Ordinal);
-        Assert.Equal("PONG", await _cluster.Redis(1, "PING"));
+        Assert.Equal("PONG", await Cluster.Redis(1, "PING"));
     }
 
     [Fact]
     public async Task Kv_up_on_a_running_cluster_prints_its_addresses_and_changes_nothing()
     {
         var pids = Pids();
-        var again = await _cluster.Kv("up", "--detach", "--json");
+        var again = await Cluster.Kv("up", "--detach", "--json");
         Assert.Equal(0, again.ExitCode);
         Assert.Contains("is already running; nothing was started", again.Errors, StringComparison.Ordinal);
         Assert.Equal(
-            pids.Select((pid, index) => (pid, (string?)$"127.0.0.1:{_cluster.RespPort(index + 1)}")),
+            pids.Select((pid, index) => (pid, (string?)$"127.0.0.1:{Cluster.RespPort(index + 1)}")),
             JsonElement.Parse(again.Output).GetProperty("nodes").EnumerateArray()
                 .Select(node => (node.GetProperty("pid").GetInt32(), node.GetProperty("redis").GetString())));
         Assert.Equal(pids, Pids());
@@ -141,7 +136,7 @@ public sealed class ThinWholeSpec : IAsyncLifetime
 
     /// <summary>A value too long for a command line.</summary>
     private async Task<string> SetFromInput(string key, string value) =>
-        (await Programs.Run("redis-cli", ["-p", $"{_cluster.RespPort(1)}", "-x", "SET", key], value)).Output;
+        (await Programs.Run("redis-cli", ["-p", $"{Cluster.RespPort(1)}", "-x", "SET", key], value)).Output;
 
-    private int[] Pids() => [.. Enumerable.Range(1, 3).Select(_cluster.Pid)];
+    private int[] Pids() => [.. Enumerable.Range(1, 3).Select(Cluster.Pid)];
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using KvStore.Core;
 using KvStore.Core.Homes;
 using KvStore.Simulator.Scenarios;
@@ -8,16 +7,18 @@ namespace KvStore.Simulator.Tests;
 
 public sealed class ClusterSimulationSpec
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 6 : 500;
+    private static readonly Lazy<string[]> TracesOfAnotherProcess = new(() => SimulatorProcess.Run("--seed", "1").Split('\n'));
 
     public static TheoryData<string> Scenarios => [.. Scenario.All.Select(scenario => scenario.Name)];
 
+    /// <summary>Also, a seed takes the same steps in any process, and other seeds take other steps.</summary>
     [Theory]
     [MemberData(nameof(Scenarios))]
     public void Whatever_fails_no_acknowledged_write_is_lost_and_nothing_is_invented(string name)
     {
         // A move of a whole ring takes ten times the steps of the others.
-        var seeds = name.EndsWith("change", StringComparison.Ordinal) ? Math.Max(1, Seeds / 10) : Seeds;
+        var (seeds, longSeeds) = name.EndsWith("change", StringComparison.Ordinal) ? (2, 50) : (6, 500);
+        var traces = new List<string>();
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var result = ClusterSimulation.Run(Scenario.Named(name)!, seed);
@@ -25,7 +26,12 @@ public sealed class ClusterSimulationSpec
             Assert.NotEmpty(result.History.Writes);
             Assert.NotEmpty(result.History.Reads);
             if (name.EndsWith("change", StringComparison.Ordinal)) Assert.NotNull(result.History.Reads.Last().State);
+            traces.Add($"{name}: {result.Steps} steps, trace {result.TraceHash:x16}");
         }
+        // The other process has not run the earlier tests, so state that outlives a run shows too.
+        Assert.Contains(traces[0], TracesOfAnotherProcess.Value);
+        Assert.Distinct(traces);
+        SimulatorProcess.CheckInLongRun(name, seeds + 1, longSeeds);
     }
 
     [Fact]
@@ -41,6 +47,7 @@ public sealed class ClusterSimulationSpec
 
     /// <summary>The general checker, not tests made for them, finds what would lose data.</summary>
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(nameof(PlantedBugs.AckCountedTwice), "partition")]
     [InlineData(nameof(PlantedBugs.AckBeforeDurable), "outage")]
     [InlineData(nameof(PlantedBugs.EmptyReplicaVotes), "emptied")]
@@ -55,6 +62,7 @@ public sealed class ClusterSimulationSpec
 
     /// <summary>As above, for increments.</summary>
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(nameof(PlantedHomeBugs.RepeatRuns), "commands")]
     [InlineData(nameof(PlantedHomeBugs.NoReading), "commands")]
     [InlineData(nameof(PlantedHomeBugs.SendsOneKey), "commands")]
@@ -65,34 +73,5 @@ public sealed class ClusterSimulationSpec
             .Select(seed => ClusterSimulation.Run(Scenario.Named(scenario)!, (ulong)seed, PlantedBugs.None, homeBugs: Enum.Parse<PlantedHomeBugs>(bug)))
             .FirstOrDefault(result => result.Violations.Any(violation => violation.Contains("increment", StringComparison.Ordinal)));
         Assert.NotNull(caught);
-    }
-
-    [Theory]
-    [MemberData(nameof(Scenarios))]
-    public void The_same_seed_takes_the_same_steps_and_another_seed_takes_others(string name)
-    {
-        var scenario = Scenario.Named(name)!;
-        var first = ClusterSimulation.Run(scenario, 7).TraceHash;
-        Assert.Equal(first, ClusterSimulation.Run(scenario, 7).TraceHash);
-        Assert.NotEqual(first, ClusterSimulation.Run(scenario, 8).TraceHash);
-    }
-
-    [Fact]
-    public void The_same_seed_takes_the_same_steps_in_two_processes()
-    {
-        var first = RunProcess();
-        Assert.Contains("trace ", first, StringComparison.Ordinal);
-        Assert.Equal(first, RunProcess());
-    }
-
-    /// <summary>The lines that name the traces; the last line tells real time, which differs.</summary>
-    private static string RunProcess()
-    {
-        var simulator = typeof(ClusterSimulation).Assembly.Location;
-        using var process = Process.Start(new ProcessStartInfo("dotnet", [simulator, "--seed", "7"]) { RedirectStandardOutput = true })!;
-        var output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        Assert.Equal(0, process.ExitCode);
-        return string.Join('\n', output.Split('\n').Where(line => line.Contains("trace", StringComparison.Ordinal)));
     }
 }

@@ -14,9 +14,8 @@ namespace KvStore.Simulator.Tests;
 public sealed class ObjectSimulationSpec
 {
     /// <summary>With it a node leaves while one of its turns is reading.</summary>
-    private const ulong FirstSeed = 3;
+    private const int FirstSeed = 3;
 
-    private static readonly ulong Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 1u : 25u;
     private static readonly BucketKey Hash = new(ObjectClients.Bucket, Key.Of("h"));
 
     public static TheoryData<string> Scenarios => [.. ObjectScenarios.All.Select(scenario => scenario.Name)];
@@ -25,11 +24,9 @@ public sealed class ObjectSimulationSpec
     [MemberData(nameof(Scenarios))]
     public void Whatever_fails_no_member_is_lost_doubled_or_brought_back_and_the_owners_agree(string name)
     {
-        for (var seed = FirstSeed; seed < FirstSeed + Seeds; seed++)
-        {
-            var result = ClusterSimulation.Run(Scenario.Named(name)!, seed);
-            Assert.True(result.Violations.Count == 0, $"{string.Join('\n', result.Violations)}\n./kv sim --seed {seed} --scenario {name}");
-        }
+        var result = ClusterSimulation.Run(Scenario.Named(name)!, FirstSeed);
+        Assert.True(result.Violations.Count == 0, $"{string.Join('\n', result.Violations)}\n./kv sim --seed {FirstSeed} --scenario {name}");
+        SimulatorProcess.CheckInLongRun(name, FirstSeed + 1, FirstSeed + 24);
     }
 
     [Fact]
@@ -37,6 +34,7 @@ public sealed class ObjectSimulationSpec
         Assert.Single(Enumerable.Range(0, 2).DistinctBy(_ => ClusterSimulation.Run(Scenario.Named("objects-restart")!, 7).TraceHash));
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(nameof(PlantedHomeBugs.NoReading), "objects-restart", "lost member")]
     [InlineData(nameof(PlantedHomeBugs.RepeatRuns), "objects-lines", "doubled member")]
     public void A_planted_bug_is_caught(string bug, string scenario, string violation) => Assert.Contains(true, Enumerable.Range(1, 100).Select(seed =>

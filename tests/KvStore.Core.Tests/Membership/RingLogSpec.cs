@@ -30,6 +30,7 @@ public sealed class RingLogSpec
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(nameof(PlantedRingBugs.PromiseForgotten))]
     [InlineData(nameof(PlantedRingBugs.AcceptedValueIgnored))]
     public void A_planted_bug_is_caught(string bug)

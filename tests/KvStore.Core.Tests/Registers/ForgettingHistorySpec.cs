@@ -24,6 +24,7 @@ public sealed class ForgettingHistorySpec
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(nameof(PlantedRingBugs.ForgottenAtMajority))]
     [InlineData(nameof(PlantedRingBugs.NoBallotFloor))]
     public void A_planted_bug_breaks_linearizability(string bug) => Assert.Contains(

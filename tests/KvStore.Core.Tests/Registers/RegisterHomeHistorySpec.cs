@@ -25,6 +25,7 @@ public sealed class RegisterHomeHistorySpec
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(nameof(PlantedRingBugs.BallotUsedTwice))]
     [InlineData(nameof(PlantedRingBugs.NextBallotNotPromised))]
     [InlineData(nameof(PlantedRingBugs.ExpiryNotWritten))]

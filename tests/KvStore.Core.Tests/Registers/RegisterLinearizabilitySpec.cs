@@ -22,6 +22,7 @@ public sealed class RegisterLinearizabilitySpec
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(nameof(PlantedRingBugs.PromiseForgotten))]
     [InlineData(nameof(PlantedRingBugs.AcceptedValueIgnored))]
     [InlineData(nameof(PlantedRingBugs.RequestIdForgotten))]

@@ -7,6 +7,7 @@ namespace KvStore.Core.Tests.Simulation;
 /// Each planted defect is a switch in the production path. The general checkers find every one in a bounded number of runs; none of
 /// them knows of any. With all switches off nothing is found (<see cref="SimulationSpec"/>).
 /// </summary>
+[Trait("Run", "Release")]
 public sealed class PlantedBugSpec(ITestOutputHelper output)
 {
     private const int MaxRuns = 20_000;

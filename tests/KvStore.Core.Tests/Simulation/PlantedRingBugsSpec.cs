@@ -6,6 +6,7 @@ namespace KvStore.Core.Tests.Simulation;
 /// Defects of the machinery that moves partitions, switched on one at a time: the general checkers of the simulator notice each, with
 /// no scenario written for it. Those of strong keys, the ring log and streams are in the specs of their own worlds.
 /// </summary>
+[Trait("Run", "Release")]
 public sealed class PlantedRingBugsSpec(ITestOutputHelper output)
 {
     /// <summary>
