@@ -29,9 +29,10 @@ internal static class Packings
             0xF4 => reader.Digits(8),
             _ => throw PayloadReader.Damaged(),
         };
-        // Seven bits a byte, but Redis takes a third and a fourth one early.
-        reader.Take((before - reader.Left) switch { < 1 << 7 => 1, < (1 << 14) - 1 => 2, < (1 << 21) - 1 => 3, _ => 4 });
-        return entry;
+        // The entry's size follows in seven bits a byte. How many bytes cannot be computed: for 16,383 Redis 7 writes three, and current servers two.
+        var (size, stated) = (before - reader.Left, (long)reader.Byte());
+        while (stated < size) stated = (stated << 7) + (reader.Byte() & 0x7F);
+        return stated == size ? entry : throw PayloadReader.Damaged();
     });
 
     /// <summary>Before Redis 7: <c>bytes (4) | where the last entry is (4) | count (2) | (length of the one before, entry)... | end</c></summary>
@@ -49,6 +50,23 @@ internal static class Packings
             var length => reader.Take(reader.Length(length)),
         };
     });
+
+    /// <summary>Before Redis 2.6: <c>count (1) | (length, field, length, padding length (1), value, padding)... | end</c></summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> ZipMap(ReadOnlyMemory<byte> packed)
+    {
+        var reader = new PayloadReader(packed);
+        reader.Byte();
+        while (reader.Byte() is not End and var first)
+        {
+            yield return reader.Take(Length(first));
+            var (length, padding) = (Length(reader.Byte()), reader.Byte());
+            yield return reader.Take(length);
+            reader.Take(padding);
+        }
+        if (!reader.IsAtEnd) throw PayloadReader.Damaged();
+
+        long Length(byte start) => start < 0xFE ? start : reader.Number(4);
+    }
 
     private static IEnumerable<ReadOnlyMemory<byte>> Entries(ReadOnlyMemory<byte> packed, int beforeCount, Func<PayloadReader, byte, ReadOnlyMemory<byte>> read)
     {

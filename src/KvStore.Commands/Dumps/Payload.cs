@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using KvStore.Commands.Codecs;
-using KvStore.Commands.Numbers;
 using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Dumps;
 
@@ -12,45 +12,27 @@ namespace KvStore.Commands.Dumps;
 /// </summary>
 internal static class Payload
 {
-    /// <summary>Those of Redis 5 and of Redis 7.4. A kind means the same in every version.</summary>
-    private const byte WrittenVersion = 9, LatestVersion = 12;
+    /// <summary>That of Redis 5, which every later server reads.</summary>
+    private const byte WrittenVersion = 9;
+
+    /// <summary>That of Redis 7.4, the last that a node of cluster version 3 accepts.</summary>
+    private const int LatestVersionAtV3 = 12;
 
     private const int Trailer = sizeof(ushort) + sizeof(ulong);
-
-    /// <summary>For CRC-64 with Jones's polynomial, lowest bit first.</summary>
-    private static readonly ulong[] Remainders =
-        [.. Enumerable.Range(0, 256).Select(first => Enumerable.Range(0, 8).Aggregate((ulong)first, (crc, _) => crc >> 1 ^ (crc & 1) * 0x95AC9329AC4BC9B5))];
-
-    private enum Kind : byte
-    {
-        Bytes = 0,
-        List = 1,
-        Set = 2,
-        Hash = 4,
-        SortedSet = 5,
-        SetOfIntegers = 11,
-        ZippedSortedSet = 12,
-        ZippedHash = 13,
-        ZippedList = 14,
-        PackedHash = 16,
-        PackedSortedSet = 17,
-        PackedList = 18,
-        PackedSet = 20,
-    }
 
     public static ReadOnlyMemory<byte> Write(Held held, Circumstances at)
     {
         var output = new ArrayBufferWriter<byte>();
         var kind = held.Type switch
         {
-            ObjectType.List => Kind.List,
-            ObjectType.Set => Kind.Set,
-            ObjectType.Hash => Kind.Hash,
-            ObjectType.SortedSet => Kind.SortedSet,
-            _ => Kind.Bytes,
+            ObjectType.List => RdbType.List,
+            ObjectType.Set => RdbType.Set,
+            ObjectType.Hash => RdbType.Hash,
+            ObjectType.SortedSet => RdbType.SortedSet,
+            _ => RdbType.String,
         };
         output.Write([(byte)kind]);
-        if (kind == Kind.Bytes) WriteString(output, held.Bytes.Span);
+        if (kind == RdbType.String) WriteString(output, held.Bytes.Span);
         else WriteMembers(output, new Draft(held, held.Type, at));
         output.Write<byte>([WrittenVersion, 0]);
         var crc = CrcOf(output.WrittenSpan, at.Work);
@@ -64,55 +46,42 @@ internal static class Payload
     {
         var bytes = payload.Span;
         var work = at.Work ?? new Work();
-        if (bytes.Length < Trailer || BinaryPrimitives.ReadUInt16LittleEndian(bytes[^Trailer..]) > LatestVersion
-            || BinaryPrimitives.ReadUInt64LittleEndian(bytes[^sizeof(ulong)..]) != CrcOf(bytes[..^sizeof(ulong)], work))
+        if (bytes.Length < Trailer || BinaryPrimitives.ReadUInt64LittleEndian(bytes[^sizeof(ulong)..]) != CrcOf(bytes[..^sizeof(ulong)], work))
             throw new RefusedException("DUMP payload version or checksum are wrong");
-        var reader = new PayloadReader(payload[..^Trailer], work);
-        var kind = (Kind)reader.Byte();
-        var held = kind == Kind.Bytes ? Held.Value(reader.Text()) : Held.Of(ReadMembers(kind, reader, at.Random, work));
-        return reader.IsAtEnd ? held : throw PayloadReader.Damaged();
+        try
+        {
+            return Decode(new PayloadReader(payload[..^Trailer], work), BinaryPrimitives.ReadUInt16LittleEndian(bytes[^Trailer..]), at, work);
+        }
+        catch (RdbFormatException)
+        {
+            throw new RefusedException("Bad data format");
+        }
+        catch (RefusedException refused) when (refused.Error == NewMembers.TooMany)
+        {
+            throw new RefusedException(
+                $"The value has more than {CommandLimits.MaxTogether} bytes, the most that RESTORE accepts. Nothing was changed. Use kv import for this key.");
+        }
     }
 
-    private static Members ReadMembers(Kind kind, PayloadReader reader, ulong random, Work work)
+    private static Held Decode(PayloadReader reader, int version, Circumstances at, Work work)
     {
-        var (type, parts) = PartsOf(kind, reader);
-        var read = type switch
-        {
-            ObjectType.List => NewMembers.OfList(parts, random),
-            ObjectType.Set => parts.Select(name => new Member(name, default)),
-            _ => parts.Chunk(2).Select(pair => pair is [var name, var value] ? new Member(name, value) : throw PayloadReader.Damaged()),
-        };
-        if (kind is Kind.PackedSortedSet or Kind.ZippedSortedSet)
-            read = read.Select(member => member with { Value = Score.Write(Fractions.Read(member.Value.Span) ?? throw PayloadReader.Damaged()) });
-        var members = NewMembers.Sorted(read, NewMembers.ByName, work);
-        return members.Count > 0 && members.TrueForAll(member => member.Fits(type)) && !members.Zip(members.Skip(1), NewMembers.ByName).Contains(0)
-            ? Members.OfSorted(type, members)
+        var type = RdbValue.ReadType(reader, reader.Byte(), version);
+        var value = new RdbValue(reader, type);
+        var members = value.Type == ObjectType.Bytes ? [] : NewMembers.Sorted(
+            value.Type == ObjectType.List ? NewMembers.OfList(value.Members.Select(element => element.Value), at.Random) : value.Members,
+            NewMembers.ByName, work);
+        if (value.Refusal is { } refusal) throw new RefusedException($"{refusal} Nothing was changed.");
+        if (!reader.IsAtEnd) throw PayloadReader.Damaged();
+        // The outcome must not depend on whether the key's primary was upgraded already.
+        if (at.Level < RingLevel.V4 && !IsKnownAtV3(type, version)) throw new RefusedException(CommandErrors.NotYet);
+        if (value.Type == ObjectType.Bytes) return Held.Value(value.Bytes);
+        return members.Count > 0 && !members.Zip(members.Skip(1), NewMembers.ByName).Contains(0)
+            ? Held.Of(Members.OfSorted(value.Type, members))
             : throw PayloadReader.Damaged();
     }
 
-    /// <summary>Elements, members, or names and values in turn; read as they are asked for, whatever number the payload claims.</summary>
-    private static (ObjectType Type, IEnumerable<ReadOnlyMemory<byte>> Parts) PartsOf(Kind kind, PayloadReader reader)
-    {
-        return kind switch
-        {
-            Kind.List => (ObjectType.List, Counted(() => [reader.Text()])),
-            Kind.Set => (ObjectType.Set, Counted(() => [reader.Text()])),
-            Kind.Hash => (ObjectType.Hash, Counted(() => [reader.Text(), reader.Text()])),
-            Kind.SortedSet => (ObjectType.SortedSet, Counted(() => [reader.Text(), reader.Take(Score.Size)])),
-            Kind.SetOfIntegers => (ObjectType.Set, Packings.IntSet(reader.Text())),
-            Kind.ZippedSortedSet => (ObjectType.SortedSet, Packings.ZipList(reader.Text())),
-            Kind.ZippedHash => (ObjectType.Hash, Packings.ZipList(reader.Text())),
-            Kind.ZippedList => (ObjectType.List, Counted(() => Packings.ZipList(reader.Text()))),
-            Kind.PackedHash => (ObjectType.Hash, Packings.ListPack(reader.Text())),
-            Kind.PackedSortedSet => (ObjectType.SortedSet, Packings.ListPack(reader.Text())),
-            Kind.PackedSet => (ObjectType.Set, Packings.ListPack(reader.Text())),
-            Kind.PackedList => (ObjectType.List,
-                Counted(() => reader.Length() switch { 1 => [reader.Text()], 2 => Packings.ListPack(reader.Text()), _ => throw PayloadReader.Damaged() })),
-            _ => throw new RefusedException("Bad data format: only strings, hashes, lists, sets and sorted sets can be restored; nothing was changed"),
-        };
-
-        IEnumerable<ReadOnlyMemory<byte>> Counted(Func<IEnumerable<ReadOnlyMemory<byte>>> next) => Enumerable.Range(0, reader.Length()).SelectMany(_ => next());
-    }
+    private static bool IsKnownAtV3(RdbType type, int version) =>
+        version <= LatestVersionAtV3 && type is <= RdbType.SetListPack and not (RdbType.SortedSetWithTextScores or RdbType.HashZipMap or RdbType.ListZipList);
 
     private static void WriteMembers(ArrayBufferWriter<byte> output, Draft draft)
     {
@@ -142,8 +111,6 @@ internal static class Payload
     private static ulong CrcOf(ReadOnlySpan<byte> bytes, Work? work)
     {
         work?.Spend(bytes.Length / 4);
-        var crc = 0UL;
-        foreach (var next in bytes) crc = Remainders[(crc ^ next) & 0xFF] ^ crc >> 8;
-        return crc;
+        return Crc64.Append(0, bytes);
     }
 }

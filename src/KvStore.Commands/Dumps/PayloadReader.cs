@@ -4,21 +4,52 @@ using KvStore.Commands.Objects;
 
 namespace KvStore.Commands.Dumps;
 
-/// <summary>Reads the numbers and strings of a <see cref="Payload"/>. Whatever is wrong is a <see cref="RefusedException"/>. Not thread-safe.</summary>
+/// <summary>
+/// Reads the numbers and strings of the RDB format, from memory or block by block from a file. Malformed data is an <see cref="RdbFormatException"/>.
+/// <para>One owner; not thread-safe.</para>
+/// Invariants: (1) returned bytes are never overwritten; (2) no length is trusted beyond the bytes that are left; (3) no string of more than
+/// <see cref="MaxStringBytes"/> is held in memory.
+/// </summary>
+/// <param name="bytes">All of the data.</param>
+/// <param name="work">The budget of the command that reads it, which also limits the decompressed size.</param>
 internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, Work? work = null)
 {
-    private ReadOnlyMemory<byte> _rest = bytes;
-    private long _expanded;
+    public const int MaxStringBytes = CommandLimits.MaxTogether;
 
-    public int Left => _rest.Length;
+    private const int BlockBytes = 64 * 1024;
 
-    public bool IsAtEnd => _rest.IsEmpty;
+    /// <summary>LZF's longest reference makes 264 bytes of 3.</summary>
+    private const int MaxCompressionRatio = 88;
 
-    public static RefusedException Damaged() => new("Bad data format");
+    /// <summary>Beyond any file, and small enough for sums not to overflow.</summary>
+    private const long MaxLength = 1L << 48;
+
+    private readonly Action<Memory<byte>>? _read;
+    private ReadOnlyMemory<byte> _block = bytes, _rest = bytes;
+    private long _unread, _expanded;
+    private ulong _crcBeforeBlock;
+
+    /// <param name="read">Fills a buffer with the next bytes of a file.</param>
+    /// <param name="length">The size of the file.</param>
+    public PayloadReader(Action<Memory<byte>> read, long length)
+        : this(ReadOnlyMemory<byte>.Empty) => (_read, _unread) = (read, length);
+
+    public long Left => _rest.Length + _unread;
+
+    public bool IsAtEnd => Left == 0;
+
+    /// <summary>Of all bytes that were consumed.</summary>
+    public ulong Checksum => Crc64.Append(_crcBeforeBlock, _block.Span[..^_rest.Length]);
+
+    /// <summary>The size of the last string that <see cref="Text"/> skipped as too large and returned as empty. The caller resets it.</summary>
+    public long OmittedBytes { get; set; }
+
+    public static RdbFormatException Damaged() => new("The data is damaged. Copy the file again, or save a new one.");
 
     public ReadOnlyMemory<byte> Take(long count)
     {
-        if (count < 0 || count > _rest.Length) throw Damaged();
+        if (count < 0) throw Damaged();
+        if (count > _rest.Length) Fill(count);
         var taken = _rest[..(int)count];
         _rest = _rest[taken.Length..];
         return taken;
@@ -37,29 +68,24 @@ internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, Work? work = nul
     /// <summary>A <see cref="Number"/> that stands for its digits.</summary>
     public ReadOnlyMemory<byte> Digits(int size) => Words.OfInteger(Number(size));
 
-    public int Length() => Length(Byte());
+    /// <summary>A number that is encoded as a length and may use all 64 bits, such as an id.</summary>
+    public ulong Unsigned() => Unsigned(Byte());
 
-    public int Length(byte first) => first switch
-    {
-        < 0x40 => first,
-        < 0x80 => (first & 0x3F) << 8 | Byte(),
-        0x80 when BinaryPrimitives.ReadInt32BigEndian(Take(sizeof(int)).Span) is >= 0 and var length => length,
-        _ => throw Damaged(),
-    };
+    public long Length() => Length(Byte());
+
+    public long Length(byte first) => Unsigned(first) is <= MaxLength and var length ? (long)length : throw Damaged();
 
     public ReadOnlyMemory<byte> Text() => Byte() switch
     {
         >= 0xC0 and <= 0xC2 and var first => Digits(1 << (first - 0xC0)),
-        0xC3 => Expand(compressed: Length(), length: Length()),
-        var first => Take(Length(first)),
+        0xC3 => Compressed(stored: Length(), length: Length()),
+        var first => Plain(Length(first)),
     };
 
     /// <summary>LZF: runs of bytes as they are, and references to what is expanded already.</summary>
-    private byte[] Expand(int compressed, int length)
+    private static byte[] Expand(PayloadReader input, int length)
     {
-        if ((_expanded += length) > CommandLimits.MaxTogether) throw new RefusedException(NewMembers.TooMany);
-        work?.Spend(length / 4);
-        var (input, output, done) = (new PayloadReader(Take(compressed)), new byte[length], 0);
+        var (output, done) = (new byte[length], 0);
         while (!input.IsAtEnd)
         {
             var (high, low) = int.DivRem(input.Byte(), 32);
@@ -73,5 +99,42 @@ internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, Work? work = nul
             for (; done < end; done++) output[done] = output[done - back];
         }
         return done == length ? output : throw Damaged();
+    }
+
+    private ulong Unsigned(byte first) => first switch
+    {
+        < 0x40 => first,
+        < 0x80 => (uint)((first & 0x3F) << 8 | Byte()),
+        0x80 => BinaryPrimitives.ReadUInt32BigEndian(Take(sizeof(uint)).Span),
+        0x81 => BinaryPrimitives.ReadUInt64BigEndian(Take(sizeof(ulong)).Span),
+        _ => throw Damaged(),
+    };
+
+    private ReadOnlyMemory<byte> Plain(long length) => length > MaxStringBytes ? Omit(length, length) : Take(length);
+
+    private ReadOnlyMemory<byte> Compressed(long stored, long length)
+    {
+        if (work is not null && (_expanded += length) > CommandLimits.MaxTogether) throw new RefusedException(NewMembers.TooMany);
+        work?.Spend(length / 4);
+        if (length > stored * MaxCompressionRatio) throw Damaged();
+        return Math.Max(stored, length) > MaxStringBytes ? Omit(stored, Math.Max(stored, length)) : Expand(new PayloadReader(Take(stored)), (int)length);
+    }
+
+    private ReadOnlyMemory<byte> Omit(long stored, long length)
+    {
+        for (; stored > 0; stored -= BlockBytes) Take(Math.Min(stored, BlockBytes));
+        OmittedBytes = length;
+        return default;
+    }
+
+    private void Fill(long count)
+    {
+        if (_read is null) throw Damaged();
+        if (count > Left) throw new RdbFormatException("The file is cut off or damaged. Copy it again, or save a new one.");
+        var block = new byte[Math.Min(Math.Max(count, BlockBytes), Left)];
+        _rest.CopyTo(block);
+        _read(block.AsMemory(_rest.Length));
+        (_crcBeforeBlock, _unread) = (Checksum, Left - block.Length);
+        _block = _rest = block;
     }
 }

@@ -12,6 +12,12 @@ public sealed class DumpsSpec
     private const string ZipList = "2F" + "2F0000002B0000000800" + "000161" + "03F6" + "02FE80" + "03C00080" + "04F0000080" + "05D000000080"
         + "06E00000000000000080" + "0A0137" + "FF";
 
+    /// <summary>A hash of Redis 2.4: a=1, and b=xy with a byte of padding.</summary>
+    private const string ZipMap = "0E" + "02" + "0161010031" + "01620201787900" + "FF";
+
+    /// <summary>A sorted set of Redis 3: a=1.5, b=inf, c=-inf.</summary>
+    private const string TextScores = "03" + "016103312E35" + "0162FE" + "0163FF";
+
     [Fact]
     public async Task Each_restores_what_the_other_has_dumped_in_every_encoding()
     {
@@ -33,7 +39,8 @@ public sealed class DumpsSpec
             }
         }
         Assert.Equal([0, 2, 4, 5, 11, 16, 17, 18], kinds);
-        foreach (var older in new[] { "0C", "0D", "0E01" }.Select(kind => Sealed(Convert.FromHexString(kind + ZipList))))
+        string[] earlier = ["0A" + ZipList, "0C" + ZipList, "0D" + ZipList, "0E01" + ZipList, "09" + ZipMap, "03" + TextScores];
+        foreach (var older in earlier.Select(hex => Sealed(Convert.FromHexString(hex))))
         {
             Assert.Equal("+OK\r\n", redis.Ask("RESTORE", "k", "0", older, "REPLACE"));
             Assert.Equal(Restored(Content(redis.Ask("DUMP", "k"))), Restored(older));
@@ -65,12 +72,13 @@ public sealed class DumpsSpec
     }
 
     [Theory]
-    [InlineData("00C301807FFFFFFF00", "-ERR the result has more than")]
+    [InlineData("00C301807FFFFFFF00", "-ERR The value has more than")]
     [InlineData("01807FFFFFFF0161", "-ERR Bad data format")]
     [InlineData("020201610161", "-ERR Bad data format")]
     [InlineData("0200", "-ERR Bad data format")]
     [InlineData("05010161000000000000F87F", "-ERR Bad data format")]
-    [InlineData("1300", "-ERR Bad data format: only strings")]
+    [InlineData("1300", "-ERR A stream is not supported")]
+    [InlineData("1D00", "-ERR RDB type 29 is not supported")]
     public void What_claims_too_much_or_is_no_object_is_refused(string hex, string error) =>
         Assert.StartsWith(error, Ask(new TestKeys(), "RESTORE", "k", "0", Sealed(Convert.FromHexString(hex))), StringComparison.Ordinal);
 

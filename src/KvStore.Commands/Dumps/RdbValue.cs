@@ -1,0 +1,153 @@
+using KvStore.Commands.Numbers;
+using KvStore.Core.Objects;
+
+namespace KvStore.Commands.Dumps;
+
+/// <summary>
+/// Decodes one value of a DUMP payload or an RDB file. Members are decoded as they are enumerated, so an object need not fit in memory.
+/// <para>One owner; not thread-safe.</para>
+/// </summary>
+public sealed class RdbValue
+{
+    /// <summary>Valkey numbers its formats from here on. Neither server changes what a type number means, so the version matters for nothing else.</summary>
+    internal const int FirstValkeyVersion = 80;
+
+    private const byte KeyMetadata = 243;
+
+    private readonly PayloadReader _reader;
+    private readonly IEnumerator<Member> _members;
+    private string? _refusal;
+
+    internal RdbValue(PayloadReader reader, RdbType type)
+    {
+        _reader = reader;
+        reader.OmittedBytes = 0;
+        if (type == RdbType.String) Bytes = reader.Text();
+        (Type, var members) = Decode(type);
+        _members = members.GetEnumerator();
+    }
+
+    public ObjectType Type { get; }
+
+    /// <summary>The value of a string.</summary>
+    public ReadOnlyMemory<byte> Bytes { get; }
+
+    /// <summary>The members that were not yet read, in the stored order. Elements of a list have no names.</summary>
+    /// <exception cref="RdbFormatException">They are damaged.</exception>
+    public IEnumerable<Member> Members
+    {
+        get
+        {
+            while (_members.MoveNext()) yield return _members.Current;
+        }
+    }
+
+    /// <summary>Why the value cannot be stored, or null. Final only after all <see cref="Members"/> were read, and until the next value is.</summary>
+    public string? Refusal => _refusal ?? (_reader.OmittedBytes == 0 ? null
+        : $"The value has a string of {_reader.OmittedBytes} bytes, and at most {PayloadReader.MaxStringBytes} are read. Split it.");
+
+    /// <summary>False for an unknown type, whose end cannot be found.</summary>
+    internal bool IsSkippable { get; private set; } = true;
+
+    /// <summary>Returns the type that begins with this byte. Metadata that Redis modules attach to the key is skipped.</summary>
+    internal static RdbType ReadType(PayloadReader reader, byte first, int version)
+    {
+        if (version >= FirstValkeyVersion) return first > (byte)RdbType.Stream3 ? RdbType.Valkey + first : (RdbType)first;
+        if (first != KeyMetadata) return (RdbType)first;
+        UnsupportedValues.SkipKeyMetadata(reader);
+        return (RdbType)reader.Byte();
+    }
+
+    internal void SkipRest()
+    {
+        while (_members.MoveNext()) continue;
+    }
+
+    private static IEnumerable<Member> Elements(IEnumerable<ReadOnlyMemory<byte>> texts) => texts.Select(text => new Member(default, text));
+
+    private static IEnumerable<Member> Names(IEnumerable<ReadOnlyMemory<byte>> texts) => texts.Select(text => new Member(text, default));
+
+    private static IEnumerable<Member> Pairs(IEnumerable<ReadOnlyMemory<byte>> texts) =>
+        texts.Chunk(2).Select(pair => pair is [var name, var value] ? new Member(name, value) : throw PayloadReader.Damaged());
+
+    private static IEnumerable<Member> Scored(IEnumerable<ReadOnlyMemory<byte>> texts) =>
+        Pairs(texts).Select(pair => Scored(pair.Name, Fractions.Read(pair.Value.Span)));
+
+    private static Member Scored(ReadOnlyMemory<byte> name, double? score) =>
+        score is { } number && !double.IsNaN(number) ? new Member(name, Score.Write(number)) : throw PayloadReader.Damaged();
+
+    private (ObjectType Type, IEnumerable<Member> Members) Decode(RdbType type) => type switch
+    {
+        RdbType.String => (ObjectType.Bytes, []),
+        RdbType.List => (ObjectType.List, Elements(Counted(_reader.Text))),
+        RdbType.ListZipList => (ObjectType.List, Elements(Packed(Packings.ZipList))),
+        RdbType.ListOfZipLists => (ObjectType.List, Elements(Counted(() => Packed(Packings.ZipList)).SelectMany(node => node))),
+        RdbType.ListOfListPacks => (ObjectType.List, Elements(Counted(ListNode).SelectMany(node => node))),
+        RdbType.Set => (ObjectType.Set, Names(Counted(_reader.Text))),
+        RdbType.SetIntSet => (ObjectType.Set, Names(Packed(Packings.IntSet))),
+        RdbType.SetListPack => (ObjectType.Set, Names(Packed(Packings.ListPack))),
+        RdbType.Hash => (ObjectType.Hash, Counted(Field)),
+        RdbType.HashZipMap => (ObjectType.Hash, Pairs(Packed(Packings.ZipMap))),
+        RdbType.HashZipList => (ObjectType.Hash, Pairs(Packed(Packings.ZipList))),
+        RdbType.HashListPack => (ObjectType.Hash, Pairs(Packed(Packings.ListPack))),
+        RdbType.HashWithExpiry or RdbType.HashListPackWithExpiry => (ObjectType.Hash, RedisFieldsWithExpiry(type)),
+        RdbType.ValkeyHashWithExpiry => (ObjectType.Hash, Counted(() => CheckExpiry(Field(), expires: _reader.Number(sizeof(long)) != -1))),
+        RdbType.SortedSet => (ObjectType.SortedSet, Counted(() => Scored(_reader.Text(), Score.Read(_reader.Take(Score.Size).Span)))),
+        RdbType.SortedSetWithTextScores => (ObjectType.SortedSet, Counted(() => Scored(_reader.Text(), TextScore()))),
+        RdbType.SortedSetZipList => (ObjectType.SortedSet, Scored(Packed(Packings.ZipList))),
+        RdbType.SortedSetListPack => (ObjectType.SortedSet, Scored(Packed(Packings.ListPack))),
+        _ => (ObjectType.Bytes, Unsupported(type)),
+    };
+
+    private IEnumerable<Member> Unsupported(RdbType type)
+    {
+        var (what, skip) = UnsupportedValues.Begin(_reader, type);
+        (_refusal, IsSkippable) = ($"{what} is not supported. Store the data as a string, hash, list, set or sorted set.", skip is not null);
+        return Skipping();
+
+        IEnumerable<Member> Skipping()
+        {
+            skip?.Invoke();
+            yield break;
+        }
+    }
+
+    /// <summary>Each item consumes bytes, so a false count allocates nothing.</summary>
+    private IEnumerable<T> Counted<T>(Func<T> next)
+    {
+        for (var left = _reader.Length(); left > 0; left--) yield return next();
+    }
+
+    private IEnumerable<ReadOnlyMemory<byte>> Packed(Func<ReadOnlyMemory<byte>, IEnumerable<ReadOnlyMemory<byte>>> unpack) =>
+        _reader.Text() is var packed && _reader.OmittedBytes == 0 ? unpack(packed) : [];
+
+    private IEnumerable<ReadOnlyMemory<byte>> ListNode() =>
+        _reader.Length() switch { 1 => [_reader.Text()], 2 => Packed(Packings.ListPack), _ => throw PayloadReader.Damaged() };
+
+    private Member Field() => new(_reader.Text(), _reader.Text());
+
+    private double? TextScore() => _reader.Byte() switch
+    {
+        253 => null,
+        254 => double.PositiveInfinity,
+        255 => double.NegativeInfinity,
+        var length => Fractions.Read(_reader.Take(length).Span),
+    };
+
+    /// <summary>Redis keeps these encodings after the last expiry was removed, so only the fields tell. The leading earliest expiry may be stale.</summary>
+    private IEnumerable<Member> RedisFieldsWithExpiry(RdbType type)
+    {
+        _reader.Take(sizeof(long));
+        return type == RdbType.HashWithExpiry
+            ? Counted(() => CheckExpiry(expires: _reader.Unsigned() != 0, field: Field()))
+            : Packed(Packings.ListPack).Chunk(3).Select(field => field is [var name, var value, var expiry]
+                ? CheckExpiry(new Member(name, value), expires: !expiry.Span.SequenceEqual("0"u8))
+                : throw PayloadReader.Damaged());
+    }
+
+    private Member CheckExpiry(Member field, bool expires)
+    {
+        if (expires) _refusal = "A field of the hash has an expiry, which only keys can have. Remove it with HPERSIST.";
+        return field;
+    }
+}

@@ -1,0 +1,100 @@
+namespace KvStore.Commands.Dumps;
+
+/// <summary>Names the RDB values that cannot be stored, and skips them, so that the keys after them can be read.</summary>
+internal static class UnsupportedValues
+{
+    private const int StreamIdBytes = 16, TimeBytes = 8;
+
+    private const string ModuleNameCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+
+    /// <summary>Returns what the value is, and how to skip the rest of it; null if its layout is unknown.</summary>
+    public static (string What, Action? Skip) Begin(PayloadReader reader, RdbType type) => type switch
+    {
+        RdbType.Stream1 or RdbType.Stream2 or RdbType.Stream3 or RdbType.Stream4 or RdbType.Stream5 => ("A stream", () => SkipStream(reader, type)),
+        RdbType.Array => ("An array", () => SkipArray(reader)),
+        RdbType.Module => ($"The module type '{ModuleName(reader.Unsigned())}'", () => SkipModuleData(reader)),
+        _ => ($"RDB type {(byte)type}", null),
+    };
+
+    /// <summary>A module writes tagged numbers and strings, so that they can be skipped without it.</summary>
+    public static void SkipModuleData(PayloadReader reader)
+    {
+        while (reader.Length() is not 0 and var tag)
+        {
+            if (tag is 1 or 2) reader.Unsigned();
+            else if (tag == 5) reader.Text();
+            else reader.Take(tag switch { 3 => sizeof(float), 4 => sizeof(double), _ => throw PayloadReader.Damaged() });
+        }
+    }
+
+    public static void SkipKeyMetadata(PayloadReader reader) => Repeat(reader, () =>
+    {
+        reader.Take(sizeof(int)); // its class
+        SkipModuleData(reader);
+    });
+
+    public static void SkipNumbers(PayloadReader reader, int count)
+    {
+        for (; count > 0; count--) reader.Unsigned();
+    }
+
+    /// <summary>Nine characters of six bits, above ten bits of version.</summary>
+    private static string ModuleName(ulong id) => string.Concat(Enumerable.Range(0, 9).Select(i => ModuleNameCharacters[(int)(id >> (58 - 6 * i) & 63)]));
+
+    private static void SkipStream(PayloadReader reader, RdbType type)
+    {
+        Repeat(reader, () =>
+        {
+            reader.Text(); // the first id of a node
+            reader.Text(); // its entries
+        });
+        SkipNumbers(reader, type >= RdbType.Stream2 ? 8 : 3); // length and last id; first id, highest deleted id and entries added
+        Repeat(reader, () => SkipConsumerGroup(reader, type));
+        if (type < RdbType.Stream4) return;
+        SkipNumbers(reader, 2); // settings of idempotent producers
+        Repeat(reader, () =>
+        {
+            reader.Text(); // a producer
+            Repeat(reader, () =>
+            {
+                reader.Text(); // its id of an entry
+                SkipNumbers(reader, 2);
+            });
+        });
+        SkipNumbers(reader, 2); // their counters
+    }
+
+    private static void SkipConsumerGroup(PayloadReader reader, RdbType type)
+    {
+        reader.Text();
+        SkipNumbers(reader, type >= RdbType.Stream2 ? 3 : 2); // last id; entries read
+        Repeat(reader, () =>
+        {
+            reader.Take(StreamIdBytes + TimeBytes); // a pending entry
+            reader.Unsigned();
+        });
+        Repeat(reader, () =>
+        {
+            reader.Text(); // a consumer
+            reader.Take(type >= RdbType.Stream3 ? 2 * TimeBytes : TimeBytes);
+            Repeat(reader, () => reader.Take(StreamIdBytes));
+        });
+        if (type >= RdbType.Stream5) Repeat(reader, () => reader.Take(StreamIdBytes)); // entries released by XNACK
+    }
+
+    private static void SkipArray(PayloadReader reader)
+    {
+        var left = reader.Length();
+        if (reader.Length() != 0) reader.Unsigned(); // the insert position
+        for (; left > 0; left--)
+        {
+            reader.Unsigned(); // the index
+            _ = reader.Length() switch { 0 or 3 => reader.Text(), 1 or 2 => reader.Take(sizeof(long)), _ => throw PayloadReader.Damaged() };
+        }
+    }
+
+    private static void Repeat(PayloadReader reader, Action skipOne)
+    {
+        for (var left = reader.Length(); left > 0; left--) skipOne();
+    }
+}
