@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
 using KvStore.Node.Settings;
+using KvStore.Server.Resp.Commands;
 
 namespace KvStore.Server.Resp;
 
@@ -30,6 +31,10 @@ public sealed class RespCommandReader(RespLimits limits)
 
     private long _bytes;
 
+    /// <summary>The size of this command's discarded payload, and how much of it has yet to arrive; null when none is being discarded.</summary>
+    private long _discarded;
+    private long? _toDiscard;
+
     /// <summary>
     /// Takes the next command and moves <paramref name="buffer"/> past what has been taken. False when more bytes are needed: the buffer begins with
     /// what is to be seen again then. An empty line is skipped, as Redis does.
@@ -44,11 +49,11 @@ public sealed class RespCommandReader(RespLimits limits)
             var isWhole = _announced > 0 || reader.IsNext((byte)'*') ? TakeArray(ref reader) : TakeInline(ref reader);
             buffer = buffer.Slice(reader.Position);
             if (!isWhole) return false;
-            var arguments = _taken;
-            (_taken, _announced, _bytes) = ([], 0, 0);
+            var (arguments, discarded) = (_taken, _discarded);
+            (_taken, _announced, _bytes, _discarded) = ([], 0, 0, 0);
             if (arguments.Count == 0) continue;
             var name = NameOf(arguments[0]);
-            command = new RespCommand(name.ToUpperInvariant(), arguments.GetRange(1, arguments.Count - 1)) { NameAsSent = name };
+            command = new RespCommand(name.ToUpperInvariant(), arguments.GetRange(1, arguments.Count - 1)) { NameAsSent = name, DiscardedBytes = discarded };
             return true;
         }
         return false;
@@ -60,12 +65,22 @@ public sealed class RespCommandReader(RespLimits limits)
         if (_announced == 0)
         {
             if (!TryReadLength(ref reader, (byte)'*', "invalid multibulk length", limits.MaxArguments, out var count)) return false;
-            _announced = Math.Max(count, 0);
+            _announced = (int)Math.Max(count, 0);
         }
         while (_taken.Count < _announced)
         {
+            if (_toDiscard is { } left)
+            {
+                if (!Discard(ref reader, left)) return false;
+                continue;
+            }
             var before = reader;
-            if (!TryReadLength(ref reader, (byte)'$', "invalid bulk length", MostInRedis, out var length)) return false;
+            if (!TryReadLength(ref reader, (byte)'$', "invalid bulk length", long.MaxValue, out var length)) return false;
+            if (length > limits.MaxArgumentBytes && length <= limits.MaxDiscardedBytes && IsAtPayload())
+            {
+                _toDiscard = _discarded = length;
+                continue;
+            }
             if (length < 0 || length > limits.MaxArgumentBytes) throw new RespProtocolException($"Protocol error: invalid bulk length{Why(length)}");
             if (_bytes + length > limits.MaxCommandBytes) throw new RespProtocolException("Protocol error: too big multibulk request");
             if (reader.Remaining < length + 2)
@@ -83,11 +98,26 @@ public sealed class RespCommandReader(RespLimits limits)
         return true;
     }
 
-    private static string Why(int length) => length > LimitSettings.LargestString
+    private bool IsAtPayload() => _taken.Count == RestoreCommands.PayloadIndex && RestoreCommands.Includes(NameOf(_taken[0]).ToUpperInvariant());
+
+    /// <summary>Consumes what has arrived of a payload that is not kept. Returns false until all of it has.</summary>
+    private bool Discard(ref SequenceReader<byte> reader, long left)
+    {
+        var arrived = Math.Min(left, reader.Remaining);
+        reader.Advance(arrived);
+        _toDiscard = left - arrived;
+        if (reader.Remaining < 2) return false;
+        if (!reader.IsNext("\r\n"u8, advancePast: true)) throw new RespProtocolException("Protocol error: invalid bulk length");
+        _taken.Add(ReadOnlyMemory<byte>.Empty);
+        _toDiscard = null;
+        return true;
+    }
+
+    private static string Why(long length) => length is > LimitSettings.LargestString and <= MostInRedis
         ? $". The argument has {length} bytes, and no value may have more than {LimitSettings.LargestString}; nothing was changed"
         : "";
 
-    private static bool TryReadLength(ref SequenceReader<byte> reader, byte marker, string what, int max, out int length)
+    private static bool TryReadLength(ref SequenceReader<byte> reader, byte marker, string what, long max, out long length)
     {
         const int maxLine = 32;
         length = 0;

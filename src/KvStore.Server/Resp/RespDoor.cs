@@ -36,7 +36,7 @@ public sealed class RespDoor
         Commands = new RespCommandTable(
         [
             .. ConnectionCommands.All(this), .. TopologyCommands.All(), .. ServerCommands.All(this), .. MonitoringCommands.All(this),
-            .. TypeCommands.All(keys),
+            .. TypeCommands.All(keys), .. RestoreCommands.All(keys),
             .. KeyCommands.All(keys), .. ManyKeyCommands.All(keys), MemoryCommand.Of(keys), .. ListingCommands.All(spaces), .. VersionCommands.All(keys),
             .. TransactionCommands.All(keys), .. new ScriptingCommands(keys).All(), .. RefusedCommands.All(),
         ]);

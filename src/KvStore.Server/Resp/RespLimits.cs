@@ -14,6 +14,7 @@ public sealed record RespLimits
     {
         MaxArguments = 10,
         MaxArgumentBytes = 16 * 1024,
+        MaxDiscardedBytes = 0,
         MaxCommandBytes = 32 * 1024,
         MaxInlineBytes = 16 * 1024,
         MaxBytesUnderWay = 64 * 1024,
@@ -24,6 +25,12 @@ public sealed record RespLimits
 
     /// <summary>Bytes of one argument. Above the largest value, so that a value too large gets its own clear answer.</summary>
     public int MaxArgumentBytes { get; init; } = 16 * 1024 * 1024;
+
+    /// <summary>
+    /// Bytes of a RESTORE payload over <see cref="MaxArgumentBytes"/> that is read and discarded. Closing the connection would lose the keys that MIGRATE has
+    /// sent after it.
+    /// </summary>
+    public long MaxDiscardedBytes { get; init; } = 64L * 1024 * 1024 * 1024;
 
     /// <summary>Bytes of a whole command: what one connection can make the server hold.</summary>
     public int MaxCommandBytes { get; init; } = 64 * 1024 * 1024;

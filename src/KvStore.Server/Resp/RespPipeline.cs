@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Scripts;
+using KvStore.Server.Resp.Commands;
 using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Server.Resp;
@@ -55,7 +56,7 @@ internal sealed class RespPipeline(
     {
         var info = commands.Admit(command, session, out var refused);
         // Whatever waits for room waits without a value that will be refused anyway.
-        refused ??= TooLarge(info!, command.Arguments);
+        refused ??= RestoreCommands.TooLarge(command, limits) ?? TooLarge(info!, command.Arguments);
         var open = session.Transaction is { IsOpen: true } ? session.Transaction : null;
         if ((open?.Take(command, info, refused, session.Database) ?? refused) is { } reply)
         {
@@ -226,7 +227,7 @@ internal sealed class RespPipeline(
     private RespReply.Error? TooLarge(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {
         // The payload of RESTORE holds many values.
-        if (!info.Has(CommandFlags.Write) || info.Name == "RESTORE") return null;
+        if (!info.Has(CommandFlags.Write) || RestoreCommands.Includes(info.Name)) return null;
         for (var i = 0; i < arguments.Count; i++)
         {
             if (arguments[i].Length > limits.MaxValueBytes && !info.Keys.IsKey(i + 1, arguments.Count))

@@ -18,7 +18,7 @@ public sealed class GeneratedCommandsSpec
         {
             "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nvalue\r\n", "*1\r\n$4\r\nPING\r\n*2\r\n$3\r\nGET\r\n$1\r\nk\r\n",
             "*4\r\n$4\r\nMGET\r\n$1\r\na\r\n$0\r\n\r\n$2\r\n\r\n\r\n",
-            "SET \"a key\" 'it\\'s' \"\\x41\\n\"\r\n", "\r\nPING\r\n*0\r\n",
+            "SET \"a key\" 'it\\'s' \"\\x41\\n\"\r\n", "\r\nPING\r\n*0\r\n", "*4\r\n$7\r\nRESTORE\r\n$1\r\nk\r\n$1\r\n0\r\n$1\r\nv\r\n",
         }.Select(Encoding.Latin1.GetBytes),
     ];
 

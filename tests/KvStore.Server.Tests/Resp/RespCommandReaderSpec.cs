@@ -109,6 +109,25 @@ public sealed class RespCommandReaderSpec
     }
 
     [Fact]
+    public void A_RESTORE_payload_over_the_limit_is_discarded_at_any_split()
+    {
+        var bytes = Encoding.Latin1.GetBytes($"*5\r\n$7\r\nrestore\r\n$1\r\nk\r\n$1\r\n0\r\n$65\r\n{new string('\r', 65)}\r\n$1\r\nx\r\nPING\r\n");
+        for (var first = 0; first < bytes.Length; first++)
+            for (var second = first; second < bytes.Length; second++)
+                Assert.Equal(["RESTORE|k|0||x", "PING"], ReadInParts(bytes[..first], bytes[first..second], bytes[second..]));
+    }
+
+    [Fact]
+    public void A_discarded_payload_is_not_buffered_and_needs_the_password()
+    {
+        var start = new ReadOnlySequence<byte>("*4\r\n$7\r\nRESTORE\r\n$1\r\nk\r\n$1\r\n0\r\n$5000000000\r\nabc"u8.ToArray());
+        var buffer = start;
+        Assert.False(new RespCommandReader(Small).TryRead(ref buffer, out _));
+        Assert.True(buffer.IsEmpty);
+        Assert.Throws<RespProtocolException>(() => new RespCommandReader(RespLimits.BeforeAuthentication).TryRead(ref start, out _));
+    }
+
+    [Fact]
     public void A_line_without_end_is_refused() =>
         Assert.Throws<RespProtocolException>(() => Read(new string('x', 65)));
 

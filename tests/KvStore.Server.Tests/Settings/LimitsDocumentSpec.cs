@@ -59,6 +59,8 @@ public sealed class LimitsDocumentSpec
         $"arguments of a command | {Number(Resp.MaxArguments)} |",
         $"names after `COMMAND` | {Number(Private(typeof(CommandCommand), "MaxNames"))} |",
         $"an argument | {Bytes(Resp.MaxArgumentBytes)} |",
+        $"a payload of `RESTORE` | {Bytes(Resp.MaxArgumentBytes)} | an error that names the key, and the connection stays open. "
+            + $"Over {Resp.MaxDiscardedBytes >> 30} GiB",
         $"a command | {Bytes(Resp.MaxCommandBytes)} |",
         $"a command that is typed as a line | {Bytes(Resp.MaxInlineBytes)} |",
         $"a pattern of `KEYS` or `SCAN` | {Number(GlobPattern.MaxBytes)} bytes |",

@@ -7,7 +7,7 @@ internal static class TypeCommands
 {
     public static IEnumerable<RespCommandInfo> All(KeyAccess keys) =>
         from command in CommandList.All
-        where command is { About: not null, Name: not ("KV.MEMBERS" or "MEMORY") }
+        where command is { About: not null, Name: not ("KV.MEMBERS" or "MEMORY" or RestoreCommands.Restore) }
         select Describe(command, keys);
 
     public static RespCommandInfo Describe(CommandDefinition command, KeyAccess keys)

@@ -1,3 +1,5 @@
+using KvStore.Server.Resp.Commands;
+
 namespace KvStore.Server.Resp.Slots;
 
 /// <summary>What a connection to the cluster port has beyond others. Owner: that connection's reader.</summary>
@@ -15,7 +17,7 @@ internal sealed class SlotClient(SlotDirectory directory)
     public RespReply.Error? Redirect(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments, bool isInTransaction)
     {
         // A transaction stays whole: were its WATCH alone sent on, what is on its way behind that would run unguarded.
-        var stays = isInTransaction || info.Name == "WATCH" || IsAsking || (ReadsHere && info.Has(CommandFlags.ReadOnly));
+        var stays = isInTransaction || info.Name is "WATCH" or RestoreCommands.Asking || IsAsking || (ReadsHere && info.Has(CommandFlags.ReadOnly));
         IsAsking = false;
         var ((first, _, _), among) = info.LocateKeys(arguments);
         return stays || first == 0 || first > among.Count ? null : directory.Redirect(among[first - 1].Span);

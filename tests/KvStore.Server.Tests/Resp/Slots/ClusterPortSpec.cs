@@ -17,6 +17,7 @@ public sealed class ClusterPortSpec
     private static readonly RespCommandTable Table = new(
     [
         .. TopologyCommands.All(), OfKey("WATCH", CommandFlags.Fast), OfKey("GET", CommandFlags.ReadOnly), OfKey("DEL", CommandFlags.Write),
+        OfKey("RESTORE-ASKING", CommandFlags.Write),
         OfKey("LMPOP", CommandFlags.Write) with { Arity = -4, Keys = KeyRange.None, MovableKeys = CommandList.Find("LMPOP")!.MovableKeys },
     ]);
 
@@ -67,6 +68,7 @@ public sealed class ClusterPortSpec
     [InlineData("DEL k,WATCH k", "MOVED OK")]
     [InlineData("LMPOP 1 k LEFT,LMPOP 9 k LEFT,ASKING,LMPOP 1 k LEFT", "MOVED OK OK OK")]
     [InlineData("ASKING,DEL k,DEL k", "OK OK MOVED")]
+    [InlineData("RESTORE-ASKING k,DEL k", "OK MOVED")]
     [InlineData("READONLY,GET k,DEL k,GET k,READWRITE,GET k", "OK OK MOVED OK OK MOVED")]
     public async Task A_client_can_ask_to_stay(string commands, string answers)
     {

@@ -1,0 +1,54 @@
+using KvStore.Commands;
+using KvStore.Commands.Dumps;
+using KvStore.Server.Keys;
+
+namespace KvStore.Server.Resp.Commands;
+
+/// <summary>
+/// RESTORE, and RESTORE-ASKING, which a server in cluster mode sends in its place. MIGRATE sends one for each key and passes on an error without saying whose
+/// it is, so errors name the key.
+/// </summary>
+internal static class RestoreCommands
+{
+    public const string Restore = "RESTORE", Asking = "RESTORE-ASKING";
+
+    /// <summary>The index of the payload among the arguments, the command's name included.</summary>
+    public const int PayloadIndex = 3;
+
+    /// <summary>How the errors begin that Redis returns too. They stay as they are, because migration tools compare them.</summary>
+    private static readonly string[] RedisErrors =
+        ["Target key name", "DUMP payload", "Bad data format", "syntax error", "Invalid ", "invalid expire time", "value is not an integer"];
+
+    public static IEnumerable<RespCommandInfo> All(KeyAccess keys)
+    {
+        var restore = TypeCommands.Describe(CommandList.Find(Restore)!, keys) with
+        {
+            Execute = request => Execute(keys, request),
+            Resolve = request => new ValueTask<Outcome<Invocation>>(InvocationOf(request)),
+        };
+        return [restore, restore with { Name = Asking, Summary = "As RESTORE, and never answered with MOVED. MIGRATE sends it from a Redis Cluster." }];
+    }
+
+    public static bool Includes(string name) => name is Restore or Asking;
+
+    /// <summary>Returns the error for a command whose payload was discarded, and null for any other.</summary>
+    public static RespReply.Error? TooLarge(RespCommand command, RespLimits limits) => command.DiscardedBytes == 0 ? null : Named(
+        command.Arguments[0],
+        new RespReply.Error(
+            "ERR",
+            $"The payload has {command.DiscardedBytes} bytes, and RESTORE accepts {limits.MaxArgumentBytes}. This key was not changed. Use kv import for it."));
+
+    /// <summary>Other nodes know only RESTORE.</summary>
+    private static Invocation InvocationOf(RespRequest request) => new(Restore, request.Arguments);
+
+    private static async ValueTask<RespAnswer> Execute(KeyAccess keys, RespRequest request)
+    {
+        var answer = await keys.Run(request, InvocationOf(request));
+        return answer.Reply is RespReply.Error error && !Array.Exists(RedisErrors, start => error.Text.StartsWith(start, StringComparison.Ordinal))
+            ? Named(request.Arguments[0], error)
+            : answer;
+    }
+
+    private static RespReply.Error Named(ReadOnlyMemory<byte> key, RespReply.Error error) =>
+        error with { Text = $"key {KeyNames.Quote(key.Span)}: {error.Text}" };
+}
