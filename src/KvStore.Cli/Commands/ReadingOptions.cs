@@ -11,6 +11,7 @@ internal sealed class ReadingOptions
         [Column.Key] = new("--key-column") { Description = "the column or field with the keys (default: key)" },
         [Column.Value] = new("--value-column") { Description = "the one with the values (default: value)" },
         [Column.Bucket] = new("--bucket-column") { Description = "the one with the buckets (default: bucket)" },
+        [Column.Database] = new("--db-column") { Description = "the one with the numbers of Redis databases (default: db)" },
         [Column.ExpiresAt] = new("--expires-column") { Description = "the one with the times of expiry (default: expires_at)" },
         [Column.Ttl] = new("--ttl-column") { Description = "the one with the seconds to live (default: ttl)" },
     };

@@ -33,6 +33,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     private static readonly ReplicaOptions Limits = new();
 
     private readonly SortedSet<BucketName> _buckets = [];
+    private readonly SortedSet<int> _databases = [];
     private BitArray _repeated = new(0);
 
     public IReadOnlyCollection<BucketName> Buckets => _buckets;
@@ -177,6 +178,8 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     {
         var (name, rows) = entry;
         var isNew = _buckets.Add(name);
+        if (options.Into is not null && rows[0].Database is { } database && _databases.Add(database) && _databases.Count == 2)
+            return $"--into would merge the databases {_databases.Min} and {_databases.Max}. Import one at a time, as with --bucket {rows[0].Bucket}.";
         if (name.IsReserved) return isNew ? $"Bucket '{name}' is the store's own. Use another one." : null;
         if (target.Bucket(name) is not { } bucket)
             return isNew ? $"There is no bucket '{name}'. Create it (kv bucket create {name}), or name another one with --into." : null;

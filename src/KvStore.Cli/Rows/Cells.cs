@@ -50,11 +50,12 @@ internal sealed partial class Cells
     /// <exception cref="BadRowException">The cells make no row.</exception>
     public Row ToRow(long line, long now)
     {
-        var type = Type();
+        var (type, database) = (Type(), Database());
         if (!Key.TryCreate(Bytes(Column.Key, Column.KeyEncoding), out var key, out var wrong)) throw new BadRowException(wrong);
-        return new Row(Bucket(), key, type == ObjectType.Bytes ? Bytes(Column.Value, Column.ValueEncoding) : [], Expiry(now), Sibling())
+        return new Row(Bucket(database), key, type == ObjectType.Bytes ? Bytes(Column.Value, Column.ValueEncoding) : [], Expiry(now), Sibling())
         {
             Line = line,
+            Database = database,
             Mark = Mark(),
             Type = type,
             Members = type == ObjectType.Bytes ? [] : Members(type),
@@ -119,6 +120,18 @@ internal sealed partial class Cells
     private ObjectType Type() => Word(Column.Type) is not { } word ? ObjectType.Bytes
         : Types.TryGetValue(word, out var type) ? type
         : throw Wrong(Column.Type, $"is not known to this release, which has {string.Join(", ", Types.Keys)}");
+
+    private int? Database() => Word(Column.Database) is not { } word ? null
+        : int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
+        : throw Wrong(Column.Database, "must be the number of a database, from 0 on");
+
+    private BucketName? Bucket(int? database)
+    {
+        var named = Bucket();
+        if (database is not { } number) return named;
+        var bucket = Row.BucketOf(number);
+        return named is null || named == bucket ? bucket : throw Wrong(Column.Database, $"is the bucket '{bucket}', and the row names '{named}'");
+    }
 
     private BucketName? Bucket() => Word(Column.Bucket) is not { } word ? null
         : BucketName.TryCreate(word, out var name, out var wrong) ? name

@@ -13,15 +13,16 @@ internal enum Column
     ValueEncoding,
     Export,
     Ttl,
+    Database,
 }
 
 /// <summary>Finds the columns of a file, or the fields of its objects, by their names. Case, spaces, hyphens and underscores do not count.</summary>
 internal sealed class Columns
 {
-    public const int Count = (int)Column.Ttl + 1;
+    public const int Count = (int)Column.Database + 1;
 
     private static readonly string[] Names =
-        ["bucket", "key", "value", "type", "expires_at", "sibling", "key_encoding", "value_encoding", "export", "ttl"];
+        ["bucket", "key", "value", "type", "expires_at", "sibling", "key_encoding", "value_encoding", "export", "ttl", "db"];
 
     private readonly Dictionary<string, Column> _known = [];
     private readonly IReadOnlyDictionary<Column, string> _own;

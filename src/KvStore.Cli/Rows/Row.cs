@@ -1,3 +1,4 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
@@ -15,6 +16,9 @@ internal sealed record Row(BucketName? Bucket, Key Key, ReadOnlyMemory<byte> Val
     /// <summary>So many bytes of members still fit into a cell of a spreadsheet when they are text.</summary>
     public const int UsualBytes = 12 * 1024;
 
+    /// <summary>The Redis database that it comes from, where the file names one.</summary>
+    public int? Database { get; init; }
+
     public ObjectType Type { get; init; }
 
     /// <summary>Of any type but a string, in the place of the value.</summary>
@@ -29,6 +33,10 @@ internal sealed record Row(BucketName? Bucket, Key Key, ReadOnlyMemory<byte> Val
     public long Line { get; init; }
 
     public StreamMark Mark { get; init; }
+
+    /// <summary>Redis may have more than 16 databases. The buckets for the others have to be created.</summary>
+    public static BucketName BucketOf(int database) =>
+        database == 0 ? BucketName.Default : database < Databases.Count ? Databases.NameOf(database) : BucketName.Create($"db{database}");
 
     /// <summary>Rows like this one with about so many bytes of these members each, or with one member that is larger.</summary>
     public IEnumerable<Row> With(IEnumerable<Member> members, int mostBytes)

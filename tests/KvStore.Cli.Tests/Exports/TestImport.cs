@@ -1,0 +1,32 @@
+using KvStore.Cli.Output;
+using KvStore.Cli.Rows;
+using KvStore.Core.Buckets;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>A checked import into a cluster with the default bucket and the databases 1 to 15.</summary>
+internal sealed class TestImport
+{
+    public static readonly ImportOptions Usual = new(new ReadOptions(), KeyFilter.All);
+
+    public TestImport(byte[] file, ImportOptions? options = null, int maxValueBytes = 1 << 20)
+    {
+        var target = new ImportTarget(
+            name => name.Value == "default" || Databases.NumberOf(name) > 0 ? BucketDefinition.Default(3) : null, maxValueBytes, StrongKeysExpire: true);
+        using var progress = new ProgressLine();
+        Plan = new ImportPlan(new MemoryStream(file), options ?? Usual, target);
+        Findings = Plan.Check(progress, default);
+    }
+
+    public ImportPlan Plan { get; }
+
+    public Findings Findings { get; }
+
+    public List<ImportEntry> Entries()
+    {
+        Assert.True(Findings.Mistakes.Count == 0, string.Join('\n', Findings.Mistakes));
+        return [.. Plan.Entries(now: 1_000)];
+    }
+
+    public void AssertMistake(string start) => Assert.StartsWith(start, Assert.Single(Findings.Mistakes), StringComparison.Ordinal);
+}
