@@ -16,7 +16,7 @@ public sealed partial class LayeringSpec
         ["KvStore.Node"] = ["KvStore.Commands", "KvStore.Core", "KvStore.Storage", "KvStore.Data", "KvStore.Transport", "KvStore.Wire"],
         ["KvStore.Client"] = ["KvStore.Commands", "KvStore.Transport", "KvStore.Wire"],
         ["KvStore.Server"] = ["KvStore.Commands", "KvStore.Node"],
-        ["KvStore.Cli"] = ["KvStore.Client", "KvStore.Storage", "KvStore.Data"],
+        ["KvStore.Cli"] = ["KvStore.Client", "KvStore.Commands", "KvStore.Storage", "KvStore.Data"],
         ["KvStore.Console"] = [],
     };
 

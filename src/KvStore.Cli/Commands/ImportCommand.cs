@@ -9,7 +9,7 @@ using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Commands;
 
-/// <summary>kv import: checks a whole file of JSON lines or CSV, and then writes its keys.</summary>
+/// <summary>kv import: checks a whole file, and then writes its keys.</summary>
 internal sealed class ImportCommand
 {
     private readonly Argument<string> _file = new("file") { Description = "what to read; - is stdin" };
@@ -19,14 +19,15 @@ internal sealed class ImportCommand
     private readonly Option<bool> _keep = new("--keep-existing") { Description = "leave keys as they are that have a value" };
     private readonly Option<bool> _latest = new("--latest-sibling") { Description = "of a key's siblings take the latest only" };
     private readonly Option<bool> _unfinished = new("--allow-unfinished") { Description = "take an export to stdout whose last row is missing" };
+    private readonly Option<bool> _skip = new("--skip-refused") { Description = "name and leave out keys of unsupported types or over a limit" };
     private readonly Option<bool> _dry = new("--dry-run") { Description = "check the file, and write nothing" };
 
-    private Symbol[] All => [_file, _into, _keep, _dry, .. _bulk.All, _latest, _unfinished, .. _reading.All];
+    private Symbol[] All => [_file, _into, _keep, _skip, _dry, .. _bulk.All, _latest, _unfinished, .. _reading.All];
 
     public static Command Create()
     {
         var import = new ImportCommand();
-        return NodeVerb.Create("import", "Read keys and values from a file of JSON lines or CSV. They replace what is there.", import.Run, import.All);
+        return NodeVerb.Create("import", "Read keys and values from JSON, CSV or a Redis RDB file. They replace what is there.", import.Run, import.All);
     }
 
     private async Task<int> Run(Visit visit)
@@ -40,6 +41,7 @@ internal sealed class ImportCommand
             KeepsExisting = parsed.GetValue(_keep),
             TakesLatestSibling = parsed.GetValue(_latest),
             AllowsUnfinished = parsed.GetValue(_unfinished),
+            SkipsRefused = parsed.GetValue(_skip),
         };
         await using var client = await DataAccess.Connect(visit, ClusterReader.RequestTimeout);
         Import? import = null;
@@ -50,7 +52,7 @@ internal sealed class ImportCommand
             var ring = await client.GetRingAsync();
             var target = new ImportTarget(ring.Buckets.Find, client.MaxValueBytes, ring.Level >= RingLevel.Commands, ring.Level >= RingLevel.Objects);
             plan = new ImportPlan(file, options, target);
-            Check(plan, name, visit.Cancelled);
+            Check(plan, name, options.SkipsRefused, visit.Cancelled);
             if (!parsed.GetValue(_dry))
             {
                 using var folder = FolderOf(file, options, ring, plan);
@@ -74,16 +76,17 @@ internal sealed class ImportCommand
         return ExitCode.Done;
     }
 
-    private static void Check(ImportPlan plan, string name, CancellationToken cancelled)
+    private static void Check(ImportPlan plan, string name, bool skipsRefused, CancellationToken cancelled)
     {
         Findings findings;
-        using (var progress = new ProgressLine()) findings = plan.Check(progress, cancelled);
+        using (var progress = new ProgressLine()) findings = plan.Check(progress, key => NodeVerb.Remark($"skipping {key}"), cancelled);
         foreach (var note in findings.Notes) NodeVerb.Remark(note);
         if (findings.Mistakes.Count > 0)
             throw new CliException(
                 ExitCode.Failed,
                 $"{name} is refused; nothing was written. Correct this, and import it again:\n  {string.Join("\n  ", findings.Mistakes)}"
-                + (findings.IsFull ? "\nThe rest was not checked." : ""));
+                + (findings.IsFull ? "\nThe rest was not checked." : "")
+                + (findings.HasRefusals && !skipsRefused ? "\nWith --skip-refused, keys that cannot be stored are left out and the others are imported." : ""));
         if (plan is { Keys: 0, Filtered: > 0 })
             throw new CliException(ExitCode.Failed, $"--bucket and --match leave out all keys of {name}; nothing was written. Check these options.");
     }
@@ -93,7 +96,7 @@ internal sealed class ImportCommand
     {
         file.Position = 0;
         var buckets = plan.Buckets.Select(bucket => $"{bucket} {ring.Buckets.Find(bucket)!.CreatedAt}");
-        var job = WorkFolder.Fingerprint(new { content = SHA256.HashData(file), options, cluster = $"{ring.Cluster}", buckets });
+        var job = WorkFolder.Fingerprint(new { content = SHA256.HashData(file), options, cluster = $"{ring.Cluster}", buckets, plan.Refused });
         var state = Environment.GetEnvironmentVariable("XDG_STATE_HOME") is { Length: > 0 } named
             ? named
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".local", "state");
@@ -116,6 +119,7 @@ internal sealed class ImportCommand
                 kept = end?.Kept,
                 repeated = plan.Repeated,
                 filtered = plan.Filtered,
+                refused = plan.Refused,
                 seconds,
             });
             return;
@@ -125,7 +129,10 @@ internal sealed class ImportCommand
             ? $"checked: {ProgressLine.Count(plan.Keys, "key")} for {buckets}; nothing was written"
             : $"imported: {ProgressLine.Count(end.Keys, "key")} with {ProgressLine.Count(end.Rows, "value")} into {buckets} in {seconds:0.0} s");
         (long? Count, string Why)[] left =
-            [(end?.Expired, "expired"), (end?.Kept, "there already"), (plan.Repeated, "again in a later row"), (plan.Filtered, "by --bucket or --match")];
+        [
+            (end?.Expired, "expired"), (end?.Kept, "there already"), (plan.Repeated, "again in a later row"), (plan.Filtered, "by --bucket or --match"),
+            (plan.Refused, "refused"),
+        ];
         foreach (var (count, why) in left)
             if (count > 0) Console.WriteLine($"left out: {ProgressLine.Count(count.Value, "key")}, {why}");
     }

@@ -20,6 +20,8 @@ internal sealed record ImportOptions(ReadOptions Reading, KeyFilter Filter)
     public bool TakesLatestSibling { get; init; }
 
     public bool AllowsUnfinished { get; init; }
+
+    public bool SkipsRefused { get; init; }
 }
 
 /// <summary>What a cluster takes.</summary>
@@ -34,26 +36,33 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 
     private readonly SortedSet<BucketName> _buckets = [];
     private readonly SortedSet<int> _databases = [];
-    private BitArray _repeated = new(0);
+
+    /// <summary>For each wanted key of the file, in order: whether it is repeated or refused.</summary>
+    private BitArray _leftOut = new(0);
 
     public IReadOnlyCollection<BucketName> Buckets => _buckets;
 
-    public long Keys => _repeated.Length - Repeated;
+    public long Keys { get; private set; }
 
     /// <summary>How often a key is passed over because it comes again.</summary>
     public long Repeated { get; private set; }
 
     public long Filtered { get; private set; }
 
-    public Findings Check(ProgressLine progress, CancellationToken cancelled)
+    public long Refused { get; private set; }
+
+    /// <param name="progress">Shows how far it is.</param>
+    /// <param name="skipped">Is told of each key that is left out by <see cref="ImportOptions.SkipsRefused"/>.</param>
+    /// <param name="cancelled">Stops it.</param>
+    public Findings Check(ProgressLine progress, Action<string> skipped, CancellationToken cancelled)
     {
-        var findings = new Findings();
+        var (findings, refused) = (new Findings(options.SkipsRefused ? skipped : null), new List<int>());
         using var keys = new RepeatedKeys();
         foreach (var entry in Groups(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), findings))
         {
             cancelled.ThrowIfCancellationRequested();
             var rows = entry.Rows;
-            if (progress.IsDue) progress.Show($"checking: line {rows[0].Line:N0}, {100 * file.Position / file.Length} %");
+            if (progress.IsDue) progress.Show($"checking: {findings.Unit} {rows[0].Line:N0}, {100 * file.Position / file.Length} %");
             if (rows[0].Bucket is null && !options.Filter.Takes(BucketName.Default))
                 findings.Note("Rows that name no bucket are left out by --bucket. --into says where keys go.");
             if (!IsWanted(entry))
@@ -64,10 +73,18 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             if (rows[0].Key.Span is [(byte)' ', ..] or [.., (byte)' ']) findings.Note("Some keys begin or end with a space. It is a part of the key.");
             if (entry.IsFirst) keys.Add(entry.Bucket, rows[0].Key);
             if (keys.Count > MaxKeys) findings.Mistake(rows[0].Line, $"An import takes at most {MaxKeys:N0} keys. Import parts, by --bucket or --match.");
-            else if (MistakeOf(entry) is { } mistake) findings.Mistake(rows[0].Line, mistake);
+            else if (MistakeOfBucket(entry) is { } mistake) findings.Mistake(rows[0].Line, mistake);
+            else if (refused.LastOrDefault(-1) != keys.Count - 1 && RefusalOf(entry) is { } refusal)
+            {
+                refused.Add(keys.Count - 1);
+                findings.Refuse(rows[0].Line, refusal, Findings.NameOf(rows[0].Bucket ?? BucketName.Default, rows[0].Key.Span));
+            }
         }
-        if (findings.Mistakes.Count == 0) _repeated = keys.Find(cancelled);
-        Repeated = Enumerable.Range(0, _repeated.Length).Count(_repeated.Get);
+        if (findings.Mistakes.Count > 0) return findings;
+        _leftOut = keys.Find(cancelled);
+        foreach (var index in refused) _leftOut[index] = true;
+        Keys = Enumerable.Range(0, _leftOut.Length).Count(index => !_leftOut[index]);
+        (Repeated, Refused) = (_leftOut.Length - Keys - refused.Count, findings.Refused);
         return findings;
     }
 
@@ -75,14 +92,14 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     /// <exception cref="BrokenOffException">The file is not what was checked.</exception>
     public IEnumerable<ImportEntry> Entries(long now)
     {
-        var (findings, index) = (new Findings(), 0);
+        var (findings, index) = (new Findings(options.SkipsRefused ? _ => { } : null), 0);
         foreach (var entry in Groups(now, findings).Where(IsWanted))
         {
-            if (findings.Mistakes.Count > 0 || index == _repeated.Length || MistakeOf(entry) is not null) throw Changed();
-            if (!_repeated[index]) yield return entry;
+            if (findings.Mistakes.Count > 0 || index == _leftOut.Length || !_buckets.Contains(entry.Bucket)) throw Changed();
+            if (!_leftOut[index]) yield return RefusalOf(entry) is null ? entry : throw Changed();
             if (entry.IsLast) index++;
         }
-        if (findings.Mistakes.Count > 0 || index < _repeated.Length) throw Changed();
+        if (findings.Mistakes.Count > 0 || index < _leftOut.Length) throw Changed();
 
         static BrokenOffException Changed() => new("The file was changed after it had been checked.");
     }
@@ -159,7 +176,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 
     private bool IsWanted(ImportEntry entry) => options.Filter.Takes(entry.Rows[0].Bucket ?? BucketName.Default) && options.Filter.Takes(entry.Rows[0].Key);
 
-    private string? MistakeOfObject(ImportEntry entry, BucketDefinition bucket)
+    private string? RefusalOfObject(ImportEntry entry, BucketDefinition bucket)
     {
         var type = entry.Rows[0].Type.Name();
         if (!target.HasObjects) return $"A {type} can be stored only after all nodes have been updated. See kv status.";
@@ -174,16 +191,25 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     }
 
     /// <summary>What is wrong with a bucket is said once.</summary>
-    private string? MistakeOf(ImportEntry entry)
+    private string? MistakeOfBucket(ImportEntry entry)
     {
         var (name, rows) = entry;
         var isNew = _buckets.Add(name);
         if (options.Into is not null && rows[0].Database is { } database && _databases.Add(database) && _databases.Count == 2)
             return $"--into would merge the databases {_databases.Min} and {_databases.Max}. Import one at a time, as with --bucket {rows[0].Bucket}.";
-        if (name.IsReserved) return isNew ? $"Bucket '{name}' is the store's own. Use another one." : null;
-        if (target.Bucket(name) is not { } bucket)
-            return isNew ? $"There is no bucket '{name}'. Create it (kv bucket create {name}), or name another one with --into." : null;
-        if (rows[0].Type != ObjectType.Bytes) return MistakeOfObject(entry, bucket);
+        return !isNew ? null
+            : name.IsReserved ? $"Bucket '{name}' is the store's own. Use another one."
+            : target.Bucket(name) is null ? $"There is no bucket '{name}'. Create it (kv bucket create {name}), or name another one with --into."
+            : null;
+    }
+
+    /// <summary>Why this key cannot be stored, whatever becomes of the others.</summary>
+    private string? RefusalOf(ImportEntry entry)
+    {
+        var (name, rows) = entry;
+        if (rows[^1].Refusal is { } refusal) return refusal;
+        if (name.IsReserved || target.Bucket(name) is not { } bucket) return null;
+        if (rows[0].Type != ObjectType.Bytes) return RefusalOfObject(entry, bucket);
         if (rows.Max(row => row.Value.Length) is var bytes && bytes > target.MaxValueBytes)
             return $"A value has {bytes:N0} bytes, and the cluster takes {target.MaxValueBytes:N0} (kv-store.limits.value-bytes).";
         if (rows.Count > 1 && bucket.Policy != BucketPolicy.Siblings)

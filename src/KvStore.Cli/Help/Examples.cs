@@ -31,7 +31,7 @@ internal static class Examples
         ["delete"] = ["delete fruit"],
         ["increment"] = ["increment visits", "increment stock --by -3"],
         ["export"] = ["export all.jsonl", "export users.csv --bucket default --match \"user:*\""],
-        ["import"] = ["import all.jsonl", "import prices.csv --into prices --key-column Article --value-column Price"],
+        ["import"] = ["import dump.rdb", "import prices.csv --into prices --key-column Article --value-column Price"],
         ["bucket"] = ["bucket list"],
         ["bucket list"] = ["bucket list"],
         ["bucket create"] = ["bucket create sessions --policy lww --ttl 3600", "bucket create locks --policy strong"],

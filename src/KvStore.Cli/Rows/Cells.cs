@@ -51,7 +51,7 @@ internal sealed partial class Cells
     public Row ToRow(long line, long now)
     {
         var (type, database) = (Type(), Database());
-        if (!Key.TryCreate(Bytes(Column.Key, Column.KeyEncoding), out var key, out var wrong)) throw new BadRowException(wrong);
+        if (!Key.TryCreate(Bytes(Column.Key, Column.KeyEncoding), out var key, out var wrong)) throw Refused(wrong);
         return new Row(Bucket(database), key, type == ObjectType.Bytes ? Bytes(Column.Value, Column.ValueEncoding) : [], Expiry(now), Sibling())
         {
             Line = line,
@@ -119,7 +119,7 @@ internal sealed partial class Cells
 
     private ObjectType Type() => Word(Column.Type) is not { } word ? ObjectType.Bytes
         : Types.TryGetValue(word, out var type) ? type
-        : throw Wrong(Column.Type, $"is not known to this release, which has {string.Join(", ", Types.Keys)}");
+        : throw Refused(Wrong(Column.Type, $"is not known to this release, which has {string.Join(", ", Types.Keys)}").Message);
 
     private int? Database() => Word(Column.Database) is not { } word ? null
         : int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
@@ -175,6 +175,9 @@ internal sealed partial class Cells
         decimal.TryParse(word, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && !(number.Scale == 3 && number < 1000)
             ? number
             : null;
+
+    private BadRowException Refused(string why) =>
+        new(this[Column.Key] is { Length: > 0 } key ? $"{why} The key is {Findings.Quote(key)}." : why) { IsRefusal = true };
 
     private BadRowException Wrong(Column column, string rule) => new(
         $"The {Columns.NameOf(column)} {Findings.Quote(this[column]!)} {rule}. If the column means something else, use --ignore-column.");

@@ -29,10 +29,13 @@ internal sealed record Row(BucketName? Bucket, Key Key, ReadOnlyMemory<byte> Val
 
     public long Bytes => Value.Length + Members.Sum(BytesOf);
 
-    /// <summary>Where it begins in the file that it was read from.</summary>
+    /// <summary>Where it begins in the file that it was read from, in the <see cref="Findings.Unit"/> of that file.</summary>
     public long Line { get; init; }
 
     public StreamMark Mark { get; init; }
+
+    /// <summary>Why no cluster can store its key; null if nothing in the file speaks against it.</summary>
+    public string? Refusal { get; init; }
 
     /// <summary>Redis may have more than 16 databases. The buckets for the others have to be created.</summary>
     public static BucketName BucketOf(int database) =>

@@ -1,6 +1,6 @@
 namespace KvStore.Cli.Rows;
 
-/// <summary>Reads the rows of a file in either format. A row with a mistake is left out and told to the findings.</summary>
+/// <summary>Reads the rows of a file in any format. A row with a mistake is left out and told to the findings.</summary>
 internal abstract class RowReader(BoundedText text) : IDisposable
 {
     private const int StartCharacters = 64 * 1024;
@@ -14,17 +14,20 @@ internal abstract class RowReader(BoundedText text) : IDisposable
     /// <param name="options">What the user says about it.</param>
     /// <param name="now">From when a time to live counts, in milliseconds since 1970.</param>
     /// <param name="findings">Takes mistakes and notes.</param>
-    public static IEnumerable<Row> Read(Stream file, ReadOptions options, long now, Findings findings)
-    {
-        using var reader = Open(file, options, findings);
-        while (reader?.NextRow(now, findings) is { } row) yield return row;
-    }
+    public static IEnumerable<Row> Read(Stream file, ReadOptions options, long now, Findings findings) =>
+        options is { Format: null, Header: null } && RdbRows.IsRdb(file) ? RdbRows.Read(file, findings) : ReadText(file, options, now, findings);
 
     public virtual void Dispose() => text.Dispose();
 
     /// <summary>The next row that is not blank; null at the end.</summary>
     /// <exception cref="BadRowException">It cannot be read.</exception>
     protected abstract Cells? Next();
+
+    private static IEnumerable<Row> ReadText(Stream file, ReadOptions options, long now, Findings findings)
+    {
+        using var reader = Open(file, options, findings);
+        while (reader?.NextRow(now, findings) is { } row) yield return row;
+    }
 
     private static RowReader? Open(Stream file, ReadOptions options, Findings findings)
     {
@@ -57,7 +60,8 @@ internal abstract class RowReader(BoundedText text) : IDisposable
             }
             catch (BadRowException problem)
             {
-                findings.Mistake(Line, problem.Message);
+                if (problem.IsRefusal) findings.Refuse(Line, problem.Message);
+                else findings.Mistake(Line, problem.Message);
             }
         }
         return null;

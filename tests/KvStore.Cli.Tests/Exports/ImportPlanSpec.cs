@@ -30,7 +30,7 @@ public sealed class ImportPlanSpec
     public void Spaces_around_a_key_are_pointed_out()
     {
         using var progress = new ProgressLine();
-        var findings = new ImportPlan(new MemoryStream(Utf8("key,value\n a,1\nb ,2\n")), Usual, Target).Check(progress, default);
+        var findings = new ImportPlan(new MemoryStream(Utf8("key,value\n a,1\nb ,2\n")), Usual, Target).Check(progress, Assert.Fail, default);
         Assert.Contains("with a space", Assert.Single(findings.Notes), StringComparison.Ordinal);
     }
 
@@ -44,9 +44,9 @@ public sealed class ImportPlanSpec
     [Theory]
     [InlineData("gone,a,1\ngone,b,1", "line 2: There is no bucket 'gone'")]
     [InlineData("kv.functions,a,1", "line 2: Bucket 'kv.functions' is the store's own")]
-    [InlineData(",a,12345\n,b,123456", "line 3: A value has 6 bytes")]
-    [InlineData("locks,a,1,1\nlocks,a,2,2", "line 2: The key has 2 siblings")]
-    [InlineData("locks,a,1,,60", "line 2: Keys of a strong bucket can expire only")]
+    [InlineData(",a,12345\n,b,123456", "line 3, key 'b' in default: A value has 6 bytes")]
+    [InlineData("locks,a,1,1\nlocks,a,2,2", "line 2, key 'a' in locks: The key has 2 siblings")]
+    [InlineData("locks,a,1,,60", "line 2, key 'a' in locks: Keys of a strong bucket can expire only")]
     [InlineData(",a,1,1\n,b,1\n,a,2,2", "line 4: Sibling 2 must follow")]
     public void What_the_cluster_would_refuse_is_found_first(string rows, string expected) =>
         Assert.StartsWith(expected, Assert.Single(Checked(Utf8(Header + rows), Usual).Mistakes), StringComparison.Ordinal);
@@ -86,7 +86,7 @@ public sealed class ImportPlanSpec
     {
         using var progress = new ProgressLine();
         var plan = new ImportPlan(new MemoryStream(file), options, Target);
-        return (plan, plan.Check(progress, default).Mistakes);
+        return (plan, plan.Check(progress, Assert.Fail, default).Mistakes);
     }
 
     private static IEnumerable<string> Entries(string rows, ImportOptions options) =>

@@ -25,9 +25,9 @@ public sealed class ObjectRowsSpec
     [InlineData("a|set|[1]|2", "line 2: Sibling 2 must follow")]
     [InlineData("a|set|[1]|1\na|list|[1]|2", "line 3: The key is a set in the row before")]
     [InlineData("a|set|[1]|1\na|set|[2]|2|5", "line 3: A set has one expiry")]
-    [InlineData("a|set|[12345678901234567890123456789012345678901]", "line 2: A member has 41 bytes")]
-    [InlineData("a|set|[1,2,3]|||locks", "line 2: In a strong bucket a set has at most 40 bytes")]
-    [InlineData("a|list|[1,2]|||locks", "line 2: In a strong bucket a list has at most 40 bytes")]
+    [InlineData("a|set|[12345678901234567890123456789012345678901]", "line 2, key 'a' in default: A member has 41 bytes")]
+    [InlineData("a|set|[1,2,3]|||locks", "line 2, key 'a' in locks: In a strong bucket a set has at most 40 bytes")]
+    [InlineData("a|list|[1,2]|||locks", "line 2, key 'a' in locks: In a strong bucket a list has at most 40 bytes")]
     public void A_mistake_is_found_before_anything_is_written(string rows, string mistake) =>
         Assert.StartsWith(mistake, Assert.Single(Checked(rows, Target).Mistakes), StringComparison.Ordinal);
 
@@ -67,6 +67,6 @@ public sealed class ObjectRowsSpec
     {
         using var progress = new ProgressLine();
         var plan = new ImportPlan(new MemoryStream(Utf8(Header + rows)), new ImportOptions(new ReadOptions(), KeyFilter.All), target);
-        return (plan, plan.Check(progress, default).Mistakes);
+        return (plan, plan.Check(progress, Assert.Fail, default).Mistakes);
     }
 }

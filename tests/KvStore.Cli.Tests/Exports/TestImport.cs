@@ -15,12 +15,14 @@ internal sealed class TestImport
             name => name.Value == "default" || Databases.NumberOf(name) > 0 ? BucketDefinition.Default(3) : null, maxValueBytes, StrongKeysExpire: true);
         using var progress = new ProgressLine();
         Plan = new ImportPlan(new MemoryStream(file), options ?? Usual, target);
-        Findings = Plan.Check(progress, default);
+        Findings = Plan.Check(progress, Skipped.Add, default);
     }
 
     public ImportPlan Plan { get; }
 
     public Findings Findings { get; }
+
+    public List<string> Skipped { get; } = [];
 
     public List<ImportEntry> Entries()
     {

@@ -1,0 +1,58 @@
+using KvStore.Commands.Dumps;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
+namespace KvStore.Cli.Rows;
+
+/// <summary>The keys of an RDB file as rows. An object becomes numbered rows of the usual size, as in an export, and is never in memory as a whole.</summary>
+internal static class RdbRows
+{
+    public static bool IsRdb(Stream file)
+    {
+        var start = new byte[RdbFile.HeaderBytes];
+        file.Position = 0;
+        return RdbFile.VersionOf(start.AsSpan(0, file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false))) is not null;
+    }
+
+    public static IEnumerable<Row> Read(Stream file, Findings findings)
+    {
+        (findings.Unit, file.Position) = ("byte", 0);
+        var rdb = new RdbFile(buffer => file.ReadExactly(buffer.Span), file.Length);
+        using var rows = rdb.Entries(findings.Note).TakeWhile(_ => !findings.IsFull).SelectMany(entry => RowsOf(entry, findings)).GetEnumerator();
+        while (MoveNext()) yield return rows.Current;
+
+        bool MoveNext()
+        {
+            try
+            {
+                return rows.MoveNext();
+            }
+            catch (RdbFormatException problem)
+            {
+                findings.Mistake(rdb.Position, problem.Message);
+                return false;
+            }
+        }
+    }
+
+    /// <summary>Whether a value is refused is known only at its end, so its last row says it.</summary>
+    private static IEnumerable<Row> RowsOf(RdbEntry entry, Findings findings)
+    {
+        var (bucket, value) = (Row.BucketOf(entry.Database), entry.Value);
+        if (!Key.TryCreate(entry.Key, out var key, out var wrong))
+        {
+            findings.Refuse(entry.Offset, wrong, Findings.NameOf(bucket, entry.Key.Span));
+            yield break;
+        }
+        var whole = new Row(bucket, key, value.Bytes, entry.ExpiresAt) { Line = entry.Offset, Database = entry.Database, Type = value.Type };
+        Row? last = null;
+        foreach (var row in whole.With(value.Members, Row.UsualBytes))
+        {
+            if (last is not null) yield return last;
+            last = row with { Sibling = (last?.Sibling ?? 0) + 1 };
+        }
+        // An object without members is no key in Redis either.
+        if (last is not null || value.Type == ObjectType.Bytes || value.Refusal is not null)
+            yield return (last ?? whole with { Type = ObjectType.Bytes }) with { Refusal = value.Refusal };
+    }
+}
