@@ -13,6 +13,9 @@ internal sealed partial class Cells
 {
     private const string Base64 = "base64", Apostrophe = "apostrophe";
 
+    /// <summary>The expiry of a key that expired while it was being dumped.</summary>
+    private const long Expired = 1;
+
     private static readonly long LastInstant = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
     private static readonly SearchValues<char> NoText = SearchValues.Create(
@@ -22,6 +25,9 @@ internal sealed partial class Cells
         Enum.GetValues<ObjectType>().ToDictionary(ObjectTypes.Name, StringComparer.OrdinalIgnoreCase);
 
     private readonly string?[] _texts = new string?[Columns.Count];
+
+    /// <summary>Whether a Redis dump tool wrote it. Its type and time to live are then the replies to TYPE and TTL.</summary>
+    public bool IsDump { get; init; }
 
     public string? this[Column column]
     {
@@ -50,9 +56,11 @@ internal sealed partial class Cells
     /// <exception cref="BadRowException">The cells make no row.</exception>
     public Row ToRow(long line, long now)
     {
-        var (type, database) = (Type(), Database());
+        var isGone = IsDump && Word(Column.Type) == "none";
+        var (type, database) = (isGone ? ObjectType.Bytes : Type(), Database());
         if (!Key.TryCreate(Bytes(Column.Key, Column.KeyEncoding), out var key, out var wrong)) throw Refused(wrong);
-        return new Row(Bucket(database), key, type == ObjectType.Bytes ? Bytes(Column.Value, Column.ValueEncoding) : [], Expiry(now), Sibling())
+        var value = type == ObjectType.Bytes ? Bytes(Column.Value, Column.ValueEncoding) : [];
+        return new Row(Bucket(database), key, value, isGone ? Expired : Expiry(now), Sibling())
         {
             Line = line,
             Database = database,
@@ -153,10 +161,13 @@ internal sealed partial class Cells
     private long Expiry(long now) => (Word(Column.ExpiresAt), Word(Column.Ttl)) switch
     {
         (null, null or "-1") => 0,
+        (null, "0" or "-2") when IsDump => Expired,
+        (null, { } ttl) when IsDump && decimal.TryParse(ttl, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var left) && left < 1e11m =>
+            now + (long)(left * 1000),
         (null, { } ttl) => Number(ttl) is >= 1 and < 1e9m and var seconds && decimal.IsInteger(seconds)
             ? now + (long)seconds * 1000
             : throw Wrong(Column.Ttl, "must be whole seconds from 1 on, in digits only, or empty for never"),
-        ({ } at, null) => Instant(at)
+        ({ } at, var ttl) when ttl is null || IsDump => Instant(at)
             ?? throw Wrong(Column.ExpiresAt, "must be a time with its zone, such as 2030-01-31T12:00:00Z, or seconds or milliseconds since 1970"),
         _ => throw new BadRowException("There are both expires_at and ttl. Keep one."),
     };

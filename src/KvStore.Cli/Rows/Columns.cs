@@ -26,12 +26,14 @@ internal sealed class Columns
 
     private readonly Dictionary<string, Column> _known = [];
     private readonly IReadOnlyDictionary<Column, string> _own;
+    private readonly HashSet<string> _ignored;
 
     public Columns(ReadOptions options)
     {
         _own = options.OwnNames;
+        _ignored = [.. options.Ignored.Select(Bare)];
         foreach (var column in Enum.GetValues<Column>().Except(_own.Keys)) _known[Bare(NameOf(column))] = column;
-        foreach (var name in options.Ignored) _known.Remove(Bare(name));
+        foreach (var name in _ignored) _known.Remove(name);
         foreach (var (column, name) in _own) _known[Bare(name)] = column;
     }
 
@@ -45,6 +47,8 @@ internal sealed class Columns
         : name;
 
     public string Expected(Column column) => _own.GetValueOrDefault(column) ?? NameOf(column);
+
+    public bool Ignores(string name) => _ignored.Contains(Bare(name));
 
     public Column? Find(string name) => _known.TryGetValue(Bare(name), out var column) ? column : null;
 }

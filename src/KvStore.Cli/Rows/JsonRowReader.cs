@@ -2,12 +2,14 @@ using System.Text.Json;
 
 namespace KvStore.Cli.Rows;
 
-/// <summary>One object a line. A value that is no string is taken as the JSON that is written there.</summary>
-internal sealed class JsonRowReader(BoundedText text, Columns columns, Findings findings) : RowReader(text)
+/// <summary>The rows of a JSON file in any <see cref="JsonLayout"/>. A value that is no string is taken as the JSON that is written there.</summary>
+internal sealed class JsonRowReader(BoundedText text, JsonLayout layout, Columns columns, Findings findings) : RowReader(text)
 {
-    private const string OneALine = "Each line must be one JSON object. jq -c '.[]' makes such lines of an array.";
-
     public static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, MaxDepth = 256 };
+
+    private JsonSplitter? _entries;
+
+    private string Rule => layout == JsonLayout.Lines ? "Each line must be one JSON object." : "Each entry must be a JSON object.";
 
     public static string? TextOf(JsonElement value) => value.ValueKind is JsonValueKind.String or JsonValueKind.Null ? value.GetString() : value.GetRawText();
 
@@ -17,18 +19,20 @@ internal sealed class JsonRowReader(BoundedText text, Columns columns, Findings 
         {
             Line++;
             Text.BeginRow();
-            if (Text.ReadLine() is not { } line) return null;
-            if (string.IsNullOrWhiteSpace(line)) continue;
-            TextEncodings.Check(line);
+            if ((layout == JsonLayout.Lines ? Text.ReadLine() : (_entries ??= new JsonSplitter(Text)).Next()) is not { } row) return null;
+            if (string.IsNullOrWhiteSpace(row)) continue;
+            TextEncodings.Check(row);
             try
             {
                 // Files that were joined have a byte order mark each.
-                using var json = JsonDocument.Parse(line.TrimStart('\uFEFF'), Lenient);
-                return CellsOf(json.RootElement);
+                using var json = JsonDocument.Parse(layout == JsonLayout.Map ? $"{{{row}}}" : row.TrimStart('\uFEFF'), Lenient);
+                if (layout != JsonLayout.Map) return CellsOf(json.RootElement, key: null);
+                var entry = json.RootElement.EnumerateObject().First();
+                return CellsOf(entry.Value, entry.Name);
             }
             catch (JsonException problem)
             {
-                throw new BadRowException($"The JSON is wrong or cut off at byte {problem.BytePositionInLine + 1}. {OneALine}");
+                throw new BadRowException($"The JSON is wrong or cut off at byte {problem.BytePositionInLine + 1}. {Rule}");
             }
             catch (InvalidOperationException)
             {
@@ -37,16 +41,31 @@ internal sealed class JsonRowReader(BoundedText text, Columns columns, Findings 
         }
     }
 
-    private Cells CellsOf(JsonElement row)
+    private Cells CellsOf(JsonElement row, string? key)
     {
-        if (row.ValueKind != JsonValueKind.Object) throw new BadRowException(OneALine);
-        var cells = new Cells();
+        if (row.ValueKind != JsonValueKind.Object) throw new BadRowException(Rule);
+        var cells = new Cells { IsDump = key is not null || DumpFields.IsDump(row), [Column.Key] = key };
+        List<string>? ignored = null;
         foreach (var field in row.EnumerateObject())
         {
-            if (columns.Find(field.Name) is not { } column) findings.Note($"The field {Findings.Quote(field.Name)} is ignored.");
+            if ((columns.Find(field.Name) ?? (cells.IsDump && !columns.Ignores(field.Name) ? DumpFields.Find(field.Name) : null)) is not { } column)
+            {
+                if (!cells.IsDump || !DumpFields.IsStatistic(field.Name)) (ignored ??= []).Add(field.Name);
+            }
             else if (cells[column] is not null) throw new BadRowException($"The field {Findings.Quote(field.Name)} is there twice. Keep one.");
             else cells[column] = TextOf(field.Value);
         }
+        if (layout == JsonLayout.Array && cells[Column.Key] is null && cells[Column.Value] is null)
+            throw new BadRowException(
+                "There is neither a key nor a value. Name their fields with --key-column and --value-column. "
+                + "If rdbtools wrote this, it lacks types, expiries and database numbers: import the RDB file itself.");
+        foreach (var name in ignored ?? []) findings.Note($"The field {Findings.Quote(name)} is ignored.");
+        if (cells.IsDump && (HasReplacement(cells[Column.Key]) || HasReplacement(cells[Column.Value])))
+            findings.Note("Some texts have the character U+FFFD, which dump tools write for bytes that are not UTF-8. An RDB file keeps those bytes.");
         return cells;
     }
+
+    /// <summary>The text of an object is still JSON, in which the character may be escaped.</summary>
+    private static bool HasReplacement(string? cell) =>
+        cell is not null && (cell.Contains('\uFFFD', StringComparison.Ordinal) || cell.Contains(@"\ufffd", StringComparison.OrdinalIgnoreCase));
 }

@@ -48,6 +48,8 @@ internal static class MembersText
                 ObjectType.List => [.. json.RootElement.EnumerateArray().Select(item => new Member(default, Bytes(TextOf(item))))],
                 ObjectType.Set => [.. json.RootElement.EnumerateArray().Select(item => new Member(Bytes(TextOf(item)), default))],
                 ObjectType.Hash => [.. json.RootElement.EnumerateObject().Select(field => new Member(Bytes(field.Name), Bytes(TextOf(field.Value))))],
+                _ when json.RootElement.ValueKind == JsonValueKind.Array => [.. json.RootElement.EnumerateArray().Select(PairOf)
+                    .Select(pair => new Member(Bytes(TextOf(pair.Name)), Score.Write(ScoreOf(TextOf(pair.Score)))))],
                 _ => [.. json.RootElement.EnumerateObject().Select(field => new Member(Bytes(field.Name), Score.Write(ScoreOf(TextOf(field.Value)))))],
             };
             return members.Length > 0 ? members : throw new BadRowException($"A {type.Name()} cannot be empty. Leave the row out.");
@@ -66,6 +68,16 @@ internal static class MembersText
     }
 
     private static bool IsArray(ObjectType type) => type is ObjectType.List or ObjectType.Set;
+
+    /// <summary>Dump tools write a sorted set as an array, and differ in its items. A member is always a string, which tells the order of a pair.</summary>
+    private static (JsonElement Name, JsonElement Score) PairOf(JsonElement item) => item.ValueKind == JsonValueKind.Object
+        ? item.TryGetProperty("member", out var member) && item.TryGetProperty("score", out var number) ? (member, number) : throw new JsonException()
+        : item.EnumerateArray().ToList() switch
+        {
+            [{ ValueKind: JsonValueKind.String } name, var score] => (name, score),
+            [var score, { ValueKind: JsonValueKind.String } name] => (name, score),
+            _ => throw new JsonException(),
+        };
 
     private static string TextOf(JsonElement item) =>
         JsonRowReader.TextOf(item) ?? throw new BadRowException("The value has a null in it. Leave that out, or write a text.");

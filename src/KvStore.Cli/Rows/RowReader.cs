@@ -39,9 +39,11 @@ internal abstract class RowReader(BoundedText text) : IDisposable
             var part = new char[Math.Min(StartCharacters, file.Length)];
             var start = new string(part, 0, text.Read(part, 0, part.Length));
             var isJson = options.Header is null && start.AsSpan().TrimStart() is [] or ['{' or '[', ..];
-            return (options.Format ?? (isJson ? RowFormat.Jsonl : RowFormat.Csv)) == RowFormat.Jsonl
-                ? new JsonRowReader(new BoundedText(file, encoding), new Columns(options), findings)
-                : new CsvRowReader(CsvLayout.Of(start, options, findings), new BoundedText(file, encoding));
+            if ((options.Format ?? (isJson ? RowFormat.Jsonl : RowFormat.Csv)) == RowFormat.Csv)
+                return new CsvRowReader(CsvLayout.Of(start, options, findings), new BoundedText(file, encoding));
+            var layout = JsonLayouts.Of(start);
+            if (layout != JsonLayout.Lines) findings.Unit = "entry";
+            return new JsonRowReader(new BoundedText(file, encoding), layout, new Columns(options), findings);
         }
         catch (BadRowException problem)
         {

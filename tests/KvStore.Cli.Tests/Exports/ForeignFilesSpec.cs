@@ -80,7 +80,7 @@ public sealed class ForeignFilesSpec
     [InlineData("{\"key\":\"a\",\"value\":null}", "line 1: There is no value")]
     [InlineData("{\"key\":\"a\",\"value\":\"\\ud800\"}", "line 1: A \\u escape")]
     [InlineData("{\"key\":\"a\",\"val", "line 1: The JSON is wrong or cut off")]
-    [InlineData("[{\"key\":\"a\",\"value\":1}]", "line 1: Each line must be one JSON object")]
+    [InlineData("{\"key\":\"a\",\"value\":1}\n[1]", "line 2: Each line must be one JSON object")]
     public void A_mistake_is_named_with_its_line(string file, string expected) => AssertMistake(expected, Utf8(file));
 
     [Fact]

@@ -1,0 +1,50 @@
+using System.Text;
+using System.Text.Json;
+
+namespace KvStore.Cli.Rows;
+
+/// <summary>How the rows of a JSON file are arranged.</summary>
+internal enum JsonLayout
+{
+    /// <summary>One object in each line.</summary>
+    Lines,
+
+    /// <summary>One array of objects.</summary>
+    Array,
+
+    /// <summary>One object, in which each name is a key and each value has that key's type and value.</summary>
+    Map,
+}
+
+internal static class JsonLayouts
+{
+    /// <param name="start">The beginning of the file.</param>
+    public static JsonLayout Of(string start) => start.AsSpan().TrimStart() switch
+    {
+        ['[', ..] => JsonLayout.Array,
+        ['{', ..] when IsMap(Encoding.UTF8.GetBytes(start)) => JsonLayout.Map,
+        _ => JsonLayout.Lines,
+    };
+
+    /// <summary>A map has nothing but objects, and they have a type. A row has a key, which is a text or a number.</summary>
+    private static bool IsMap(byte[] start)
+    {
+        var reader = new Utf8JsonReader(start, isFinalBlock: false, state: default);
+        var hasType = false;
+        try
+        {
+            reader.Read();
+            while (reader.Read() && reader.CurrentDepth > 0)
+            {
+                if (reader is { CurrentDepth: 1, TokenType: not (JsonTokenType.PropertyName or JsonTokenType.StartObject or JsonTokenType.EndObject) })
+                    return false;
+                hasType |= reader is { CurrentDepth: 2, TokenType: JsonTokenType.PropertyName } && reader.ValueSpan.SequenceEqual("type"u8);
+            }
+        }
+        catch (JsonException)
+        {
+            // What came before decides. The row's reader reports the mistake with its position.
+        }
+        return hasType || start.AsSpan().Trim(" \t\r\n"u8).SequenceEqual("{}"u8);
+    }
+}
