@@ -129,7 +129,8 @@ internal sealed partial class Cells
         : Types.TryGetValue(word, out var type) ? type
         : throw Refused(Wrong(Column.Type, $"is not known to this release, which has {string.Join(", ", Types.Keys)}").Message);
 
-    private int? Database() => Word(Column.Database) is not { } word ? null
+    /// <summary>Earlier releases ignore this column, so files in which it has names must still import.</summary>
+    private int? Database() => Word(Column.Database) is not { } word || !word.Any(char.IsAsciiDigit) ? null
         : int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
         : throw Wrong(Column.Database, "must be the number of a database, from 0 on");
 

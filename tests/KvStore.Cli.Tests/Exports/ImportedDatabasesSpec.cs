@@ -23,7 +23,8 @@ public sealed class ImportedDatabasesSpec
     {
         var named = new ReadOptions { OwnNames = new Dictionary<Column, string> { [Column.Database] = "database" } };
         Assert.Equal(["db2 a=1"], Keys("database,key,value\n2,a,1", TestImport.Usual with { Reading = named }));
-        Assert.Equal(["default a=1"], Keys("db,key,value\nshop,a,1", TestImport.Usual with { Reading = new ReadOptions { Ignored = ["db"] } }));
+        Assert.Equal(["default a=1"], Keys("db,key,value\nshop,a,1", TestImport.Usual));
+        Assert.Equal(["default a=1"], Keys("db,key,value\n7,a,1", TestImport.Usual with { Reading = new ReadOptions { Ignored = ["db"] } }));
     }
 
     [Fact]
