@@ -212,7 +212,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     {
         if (_doorkeeper.Objection(connection) is not { } reason)
         {
-            if (connection.Theirs is null) _log.Debug("{0} is no node of this cluster, and reached for an actor that only nodes reach", connection.Peer);
+            if (connection.Theirs is null) _log.Debug("{0} is no node of this cluster, and sent a message that only nodes may send", connection.Peer);
             return;
         }
         connection.Refuse();

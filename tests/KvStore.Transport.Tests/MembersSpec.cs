@@ -65,6 +65,30 @@ public sealed class MembersSpec
         else await Assert.ThrowsAsync<AskTimeoutException>(() => asked);
     }
 
+    [Fact]
+    public async Task A_non_member_can_watch_an_actor_but_cannot_stop_it()
+    {
+        await using var here = Of("ours", "1");
+        await using var guest = new TestSystem(Kind.DotNetty);
+        await guest.Reaches(here);
+        var watched = here.System.ActorOf(Props.Empty, "echo-watched");
+        using var watcher = Inbox.Create(guest.System);
+        watcher.Watch(await guest.At(here, "echo-watched").ResolveOne(TestSystem.Patience));
+        here.System.Stop(watched);
+        Assert.False(Assert.IsType<Terminated>(await watcher.ReceiveAsync(TestSystem.Patience)).AddressTerminated);
+
+        var echo = await guest.At(here, "echo").ResolveOne(TestSystem.Patience);
+        foreach (var message in new object[] { PoisonPill.Instance, Kill.Instance })
+        {
+            echo.Tell(message);
+            guest.At(here, "echo").Tell(message);
+        }
+        ((IInternalActorRef)echo).Stop();
+
+        // The question follows those messages on the same connection.
+        await guest.Asks(here, TestSystem.Patience);
+    }
+
     private static TestSystem Of(string cluster, string node)
     {
         var system = new TestSystem();

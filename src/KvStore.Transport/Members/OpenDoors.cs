@@ -6,16 +6,17 @@ namespace KvStore.Transport.Members;
 
 /// <summary>
 /// The actors that somebody reaches who has not shown that he belongs here. Pure.
-/// <para>Invariant: a selection counts by where it leads, whatever it begins at; one that goes up or matches by pattern leads nowhere.</para>
+/// <para>Invariants: (1) a selection counts by where it leads, whatever it begins at; one that goes up or matches by pattern leads nowhere; (2) of the
+/// messages that Akka.NET handles for an actor, only those that identify or watch it pass. The others stop, suspend or restart it.</para>
 /// </summary>
 /// <param name="paths">What an actor's path begins with: "/user/a" is also "/user/a/b" and "/user/a-1".</param>
 internal sealed class OpenDoors(IReadOnlyList<string> paths)
 {
-    private const int Payload = 1, Envelope = 2, Recipient = 1, Path = 1, Message = 2, Content = 1, Serializer = 2;
-    private const int Pattern = 2, Kind = 1, ChildName = 2, Matcher = 2;
+    private const int Payload = 1, Envelope = 2, Recipient = 1, Path = 1, Message = 2, Content = 1, Serializer = 2, Manifest = 3;
+    private const int Selected = 1, Pattern = 2, Kind = 1, ChildName = 2, Matcher = 2;
 
-    /// <summary>The serializer that Akka.NET has for selections; the number is on the wire.</summary>
-    private const ulong OfSelections = 6;
+    /// <summary>Akka.NET's serializers for selections, for PoisonPill, Identify and the like, and for system messages; the numbers are on the wire.</summary>
+    private const ulong OfSelections = 6, OfMiscellaneous = 16, OfSystemMessages = 22;
 
     /// <param name="frame">One of Akka.Remote's.</param>
     /// <exception cref="InvalidProtocolBufferException">It is no message.</exception>
@@ -25,8 +26,21 @@ internal sealed class OpenDoors(IReadOnlyList<string> paths)
         if (Field(frame, Payload) is not ByteString payload || Field(payload, Envelope) is not ByteString envelope) return true;
         return Field(envelope, Recipient) is ByteString recipient && Field(recipient, Path) is ByteString path
             && TargetOf(PathOf(path.ToStringUtf8()), Field(envelope, Message) as ByteString) is { } target
-            && paths.Any(door => target.StartsWith(door, StringComparison.Ordinal));
+            && paths.Any(door => target.StartsWith(door, StringComparison.Ordinal))
+            && IsHarmless(Field(envelope, Message) as ByteString, isSelected: false);
     }
+
+    private static bool IsHarmless(ByteString? message, bool isSelected) => message is null || Field(message, Serializer) switch
+    {
+        OfSelections => !isSelected && Field(message, Content) is ByteString selection
+            && IsHarmless(Field(selection, Selected) as ByteString, isSelected: true),
+        OfMiscellaneous => ManifestOf(message) is "ID" or "AID" or "RWHB" or "RWHR", // Identify, the remote watcher's heartbeat, and their answers
+        OfSystemMessages => ManifestOf(message).Split(',')[0]
+            is "Akka.Dispatch.SysMsg.Watch" or "Akka.Dispatch.SysMsg.Unwatch" or "Akka.Dispatch.SysMsg.DeathWatchNotification",
+        _ => true,
+    };
+
+    private static string ManifestOf(ByteString message) => (Field(message, Manifest) as ByteString)?.ToStringUtf8() ?? "";
 
     private static string? TargetOf(string path, ByteString? message)
     {
