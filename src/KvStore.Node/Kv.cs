@@ -40,10 +40,10 @@ public sealed class Kv : IExtension
     public static Kv Get(ActorSystem system) => system.WithExtension<Kv, KvProvider>();
 
     /// <summary>
-    /// What the configuration of the actor system needs under the owner's own: every setting of the store with its default, its messages'
-    /// serializers, and timers and a downing provider that suit a store. Whatever the owner sets stands.
+    /// What the configuration of the actor system needs under the owner's own: every setting of the store with its default, and the few
+    /// settings of Akka.NET that a node cannot work without (docs/clients/embedding.md lists them). The program's own settings take precedence.
     /// </summary>
-    public static Config DefaultConfig() => ConfigurationFiles.Reference;
+    public static Config DefaultConfig() => EmbeddedConfiguration.Defaults;
 
     /// <summary>
     /// For the setup of the actor system, beside <see cref="KvSetup"/>: has Akka.NET say once what it would say each second while a node is down.

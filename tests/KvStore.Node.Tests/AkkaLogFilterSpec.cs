@@ -5,6 +5,7 @@ using Akka.TestKit.Xunit2;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Links;
+using KvStore.Node.Settings;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests;
@@ -17,7 +18,7 @@ public sealed class AkkaLogFilterSpec() : TestKit(ConfigurationFactory.ParseStri
       actor.provider = remote
       remote { retry-gate-closed-for = 50ms, dot-netty.tcp.port = 0 }
     }
-    """).WithFallback(Kv.DefaultConfig()), "kv")
+    """).WithFallback(ConfigurationFiles.Reference), "kv")
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
 

@@ -57,6 +57,9 @@ internal sealed class ClusterSeatActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         if (IsOwnersTask) return;
+        if (_cluster.DowningProvider is EmbeddedDowning { UsesSplitBrainResolver: true })
+            _log.Warning("This node forms the Akka cluster, and the split-brain resolver will terminate actor systems that are cut off from the majority. "
+                + "To prevent that, pass the NodeStartup in a KvSetup when the actor system is created, and start the node with Kv.Get");
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickEvery);
         Join();

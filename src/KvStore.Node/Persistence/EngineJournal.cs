@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using KvStore.Node.Disk;
@@ -9,8 +10,8 @@ using KvStore.Storage;
 namespace KvStore.Node.Persistence;
 
 /// <summary>
-/// A journal of Akka.Persistence in the node's engine (<c>kv-store.persistence.journal</c>). Every acknowledged write is on disk, whatever
-/// the node's sync setting says.
+/// A journal of Akka.Persistence in the node's engine (<c>akka.persistence.journal.kv</c>), for the ring. It is local to this node and not
+/// replicated. Every acknowledged write is on disk, whatever the node's sync setting says.
 /// <para>Invariants: (1) the events of one atomic write are there all or not at all; (2) the highest sequence number is written with the
 /// events and outlives them; (3) what is replayed was written before the replay was asked for.</para>
 /// </summary>
@@ -22,6 +23,7 @@ public sealed class EngineJournal : AsyncWriteJournal
     private readonly ActorSystem _system = Context.System;
     private readonly LsmStore _store;
     private readonly EngineWrites _writes;
+    private readonly NotReplicatedWarning _warning = new(Context.GetLogger(), PluginId);
 
     public EngineJournal()
     {
@@ -29,8 +31,11 @@ public sealed class EngineJournal : AsyncWriteJournal
         _writes = new EngineWrites(_store, _system.Scheduler, Self);
     }
 
-    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        Task.FromResult(HighestOf(persistenceId));
+    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+    {
+        _warning.OnUsedBy(persistenceId); // every persistent actor asks this when it starts
+        return Task.FromResult(HighestOf(persistenceId));
+    }
 
     public override Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
 using KvStore.Node.Disk;
@@ -7,7 +8,7 @@ using KvStore.Storage;
 namespace KvStore.Node.Persistence;
 
 /// <summary>
-/// A snapshot store of Akka.Persistence in the node's engine (<c>kv-store.persistence.snapshots</c>), beside the journal.
+/// A snapshot store of Akka.Persistence in the node's engine (<c>akka.persistence.snapshot-store.kv</c>), beside the journal and as local as that.
 /// </summary>
 public sealed class EngineSnapshotStore : SnapshotStore
 {
@@ -17,6 +18,7 @@ public sealed class EngineSnapshotStore : SnapshotStore
     private readonly ActorSystem _system = Context.System;
     private readonly LsmStore _store;
     private readonly EngineWrites _writes;
+    private readonly NotReplicatedWarning _warning = new(Context.GetLogger(), PluginId);
 
     public EngineSnapshotStore()
     {
@@ -27,6 +29,7 @@ public sealed class EngineSnapshotStore : SnapshotStore
     protected override Task<SelectedSnapshot> LoadAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
+        _warning.OnUsedBy(persistenceId);
         using var snapshots = All(persistenceId);
         for (snapshots.SeekToLast(); snapshots.Valid; snapshots.Prev())
         {

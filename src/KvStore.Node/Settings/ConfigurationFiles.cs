@@ -12,13 +12,14 @@ namespace KvStore.Node.Settings;
 /// </summary>
 public static class ConfigurationFiles
 {
+    /// <summary>Marks the configuration of a standalone node. It is not a setting for users.</summary>
+    private const string Standalone = "kv-standalone";
+
     /// <summary>
-    /// With the defaults of those parts of Akka.NET that bring theirs along when they are first used: until then a node that starts cannot read what the
-    /// others' parts say to it.
+    /// The defaults of a standalone node, whose actor system exists only for it and terminates when it stops. A program that embeds a node uses
+    /// <see cref="Kv.DefaultConfig"/>.
     /// </summary>
-    public static Config Reference { get; } = ConfigurationFactory.FromResource("reference.conf", typeof(ConfigurationFiles).Assembly)
-        .WithFallback(ClusterSharding.DefaultConfig()).WithFallback(DistributedData.DefaultConfig()).WithFallback(DistributedPubSub.DefaultConfig())
-        .WithFallback(ClusterClientReceptionist.DefaultConfig());
+    public static Config Reference { get; } = WithAkkaExtensions(ParseReference().WithFallback(ConfigurationFactory.ParseString($"{Standalone} = on")));
 
     /// <exception cref="SettingsException">The file is not there, or is no HOCON; the message says where.</exception>
     public static Config Load(string file) =>
@@ -27,6 +28,20 @@ public static class ConfigurationFiles
     /// <summary>What a text says, read as a node's file is.</summary>
     /// <exception cref="FormatException">It is no HOCON.</exception>
     public static Config Parse(string text) => HoconReader.ReadText(text).ToConfig();
+
+    /// <summary>Whether the configuration is based on <see cref="Reference"/>.</summary>
+    internal static bool IsStandalone(Config config) => config.HasPath(Standalone);
+
+    /// <summary>Returns a new copy of hocon/reference.conf.</summary>
+    internal static Config ParseReference() => ConfigurationFactory.FromResource("reference.conf", typeof(ConfigurationFiles).Assembly);
+
+    /// <summary>
+    /// Adds the defaults of the Akka.NET extensions that a node uses. They load these themselves only at first use, and until then a starting node cannot
+    /// deserialize their messages from other nodes.
+    /// </summary>
+    internal static Config WithAkkaExtensions(Config config) => config
+        .WithFallback(ClusterSharding.DefaultConfig()).WithFallback(DistributedData.DefaultConfig()).WithFallback(DistributedPubSub.DefaultConfig())
+        .WithFallback(ClusterClientReceptionist.DefaultConfig());
 
     /// <summary>What the file says, without any default.</summary>
     /// <exception cref="SettingsException">As of <see cref="Load"/>.</exception>
