@@ -32,6 +32,10 @@ public sealed class SmallCluster : IAsyncLifetime
     /// <summary>As a program has it that embeds the node.</summary>
     public IActorRef Coordinator(int node) => _nodes[node].Coordinator;
 
+    public ActorSystem System(int node) => _systems[node];
+
+    public KvNode Node(int node) => _nodes[node];
+
     public async Task InitializeAsync()
     {
         for (var i = 0; i < _ports.Count; i++) await Start(i, init: true);

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using Akka;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Membership;
+using KvStore.Node.Settings;
 using KvStore.Wire;
 
 namespace KvStore.Node.Keeping;
@@ -34,6 +36,7 @@ internal sealed class KeepersActor : ReceiveActor, IWithTimers
         Receive<Started>(started =>
         {
             _region = started.Region;
+            if (!ConfigurationFiles.IsStandalone(Context.System.Settings.Config)) StopEarlyAtShutdown(started.Region);
             Timers.StartPeriodicTimer(Wake.Instance, Wake.Instance, TimeSpan.Zero, _interval);
         });
         Receive<Status.Failure>(failure => _log.Warning("The helpers of partitions do not start. Nothing depends on them: {0}", failure.Cause.Message));
@@ -53,6 +56,22 @@ internal sealed class KeepersActor : ReceiveActor, IWithTimers
         PartitionKeeping.Start(Context.System, Ring.PartitionCount, _orders, _interval, allocation)
             .PipeTo(Self, success: region => new Started(region));
     }
+
+    /// <summary>A restart keeps the region.</summary>
+    protected override void PreRestart(Exception reason, object message)
+    {
+    }
+
+    /// <summary>The region is a system actor, so it would outlive an embedded node that stops.</summary>
+    protected override void PostStop() => _region?.Tell(PoisonPill.Instance);
+
+    /// <summary>Keepers have nothing to hand over. Without this, the program's shutdown would wait for their coordinator, which may not be running.</summary>
+    private static void StopEarlyAtShutdown(IActorRef region) =>
+        CoordinatedShutdown.Get(Context.System).AddTask(CoordinatedShutdown.PhaseServiceStop, "kv-keepers-stop", () =>
+        {
+            region.Tell(PoisonPill.Instance, ActorRefs.NoSender);
+            return Task.FromResult(Done.Instance);
+        });
 
     private IEnumerable<PartitionId> KeptFromHere() =>
         Ring.PartitionsOf(_node.Self.Id, Ring.Replicas)
