@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using KvStore.Client.Json;
+
 namespace KvStore.Client;
 
 /// <summary>
@@ -11,12 +14,14 @@ public readonly struct CausalToken : IEquatable<CausalToken>
 
     private readonly ReadOnlyMemory<byte> _bytes;
 
+    [JsonConstructor, Newtonsoft.Json.JsonConstructor]
     private CausalToken(ReadOnlyMemory<byte> bytes) => _bytes = bytes;
 
     /// <summary>Whether nothing has been seen.</summary>
     public bool IsNone => _bytes.IsEmpty;
 
     /// <summary>The bytes, to keep and to hand to another program.</summary>
+    [Newtonsoft.Json.JsonConverter(typeof(NewtonsoftBytesConverter))]
     public ReadOnlyMemory<byte> Bytes => _bytes;
 
     /// <summary>A token that was kept as bytes. Whether it is one is found out by the node that it is sent to.</summary>

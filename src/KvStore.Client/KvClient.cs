@@ -21,9 +21,10 @@ namespace KvStore.Client;
 /// <para>A failure of the cluster is a result; an exception is a mistake of the caller's, or a cluster that was never found.</para>
 /// <example><code>
 /// await using var client = await KvClient.ConnectAsync(["127.0.0.1:4053"]);
-/// await client.OverwriteAsync("fruit", "apple");
+/// var written = await client.OverwriteAsync("fruit", "apple");
+/// if (!written.IsDone) Console.WriteLine(written.Problem);
 /// var fruit = await client.GetAsync("fruit");
-/// Console.WriteLine(fruit.Text);
+/// Console.WriteLine(fruit.Siblings.Count == 1 ? fruit.Text : fruit.ToString());
 /// </code></example>
 /// </summary>
 public sealed partial class KvClient : IAsyncDisposable, IDisposable
@@ -34,8 +35,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     /// <summary>Its actor waits for nothing; a machine that is busy may leave it waiting for a thread.</summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromMinutes(1);
 
-    /// <summary>Nodes answer on this client's own connections; only one without lines may have to dial it.</summary>
-    private static readonly Config OnlyDials = ConfigurationFactory.ParseString("akka.remote.dot-netty.tcp.listen-at-once = off");
+    private static readonly Config OwnSystem = ConfigurationFactory.FromResource<KvClient>("own-system.conf");
 
     private readonly ActorSystem _system;
     private readonly bool _ownsSystem;
@@ -214,7 +214,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     {
         try
         {
-            return ActorSystem.Create("kv-client", OnlyDials.WithFallback(WithCertificate(certificateFile)));
+            return ActorSystem.Create("kv-client", OwnSystem.WithFallback(WithCertificate(certificateFile)));
         }
         catch (Exception problem) when (StartFailure.Of(problem) is ConfigurationException why)
         {

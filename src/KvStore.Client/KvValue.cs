@@ -1,13 +1,17 @@
 using System.Text;
+using System.Text.Json.Serialization;
+using KvStore.Client.Json;
 using KvStore.Commands;
 
 namespace KvStore.Client;
 
 /// <summary>A field, value, element or member: any bytes. A text converts to it as UTF-8. Two are equal if their bytes are.</summary>
 /// <param name="bytes">They are not copied.</param>
+[method: JsonConstructor, Newtonsoft.Json.JsonConstructor]
 public readonly struct KvValue(ReadOnlyMemory<byte> bytes) : IEquatable<KvValue>
 {
     /// <summary>As it is stored.</summary>
+    [Newtonsoft.Json.JsonConverter(typeof(NewtonsoftBytesConverter))]
     public ReadOnlyMemory<byte> Bytes => bytes;
 
     /// <summary>As UTF-8 text.</summary>

@@ -11,7 +11,8 @@ namespace KvStore.Client;
 /// <example><code>
 /// var locks = client.Strong(BucketName.Create("locks"));
 /// var door = await locks.GetAsync("door");
-/// var mine = await locks.CompareAndSetAsync("door", door.Version, "anna");     // mine.Status is Mismatch if somebody was faster
+/// if (door is { IsDone: true, Data: null })
+///     Console.WriteLine((await locks.CompareAndSetAsync("door", door.Version, "anna")).Status);   // Mismatch if somebody was faster
 /// </code></example>
 /// </summary>
 public sealed class StrongBucket

@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Client.Json;
 
 namespace KvStore.Client;
 
@@ -9,11 +10,12 @@ public sealed record StrongResult
     public required StrongStatus Status { get; init; }
 
     /// <summary>What is there after it; null for nothing. Of use only when it is done, or met a mismatch.</summary>
+    [Newtonsoft.Json.JsonConverter(typeof(NewtonsoftBytesConverter))]
     public ReadOnlyMemory<byte>? Data { get; init; }
 
     /// <summary>
     /// Grows with each change of the key, deletes too. It is what a compare-and-set compares. 0 for a key that was never written, or that is forgotten,
-    /// which happens ten minutes or more after its delete.
+    /// which happens ten minutes or more after its delete. After a mismatch it is the version that another client wrote: do not release a lock with it.
     /// </summary>
     public ulong Version { get; init; }
 

@@ -7,18 +7,22 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace KvStore.Client.Tests;
 
-/// <summary>The programs of docs/clients/dotnet.md, run against nodes. They stand here as they stand there, but for the addresses.</summary>
+/// <summary>The examples of docs/clients/dotnet.md, run when requests succeed and when they fail. They are as in the manual, but for the addresses.</summary>
 public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFixture<SmallCluster>
 {
+    /// <summary>A bucket that does not exist: every request fails, and its problem names the bucket.</summary>
+    private const string Missing = "missing";
+
+    /// <summary>Hides <see cref="System.Console"/>, to capture what the examples print.</summary>
+    private Output Console { get; } = new();
+
     [Fact]
     public async Task The_first_program_writes_and_reads()
     {
         string[] nodes = [cluster.ContactPoint(0), cluster.ContactPoint(1)];
         await using var client = await KvClient.ConnectAsync(nodes);
-        await client.OverwriteAsync("fruit", "apple");
-        var fruit = await client.GetAsync("fruit");
-        Console.WriteLine(fruit.Text);
-        await client.PutAsync("fruit", "pear", fruit.Context);      // replaces what was read, and nothing else
+        await FirstProgram(client);
+        Printed("apple", "Done");
         Assert.Equal("pear", (await client.GetAsync("fruit")).Text);
     }
 
@@ -35,72 +39,72 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     [Fact]
     public async Task Siblings_are_merged()
     {
-        await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)]);
+        await using var client = await Connect();
         await client.PutAsync("cart", "milk");
         await client.PutAsync("cart", "tea");
-        var cart = await client.GetAsync("cart");
-        if (cart.Siblings.Count > 1)
-        {
-            var values = cart.Siblings.Select(value => Encoding.UTF8.GetString(value.Span));
-            await client.PutAsync("cart", string.Join(",", values), cart.Context);
-        }
+        await MergeSiblings(client);
         Assert.Equal(["milk", "tea"], (await client.GetAsync("cart")).Text!.Split(',').Order());
     }
 
     [Fact]
     public async Task A_counter_counts_and_conditions_hold()
     {
-        await cluster.LevelRisen();
-        await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.Patient);
-        var visits = await client.IncrementAsync("visits");                         // visits.Value is the sum
-        var first = await client.PutIfAbsentAsync("owner", "anna");                 // Mismatch if there is a value
-        var owner = await client.GetAsync("owner");
-        var next = await client.PutIfUnchangedAsync("owner", "ben", owner.Context); // Mismatch if somebody has written since
-        Assert.Equal((1, true, true), (visits.Value, first.IsDone, next.IsDone));
+        await using var client = await Connect();
+        await CountAndCompare(client);
+        Printed("1 visits", "Done", "Done");
+        await CountAndCompare(client);
+        Printed("2 visits", "Mismatch", "Done");
     }
 
     [Fact]
     public async Task A_hash_and_a_leaderboard_are_kept()
     {
-        await cluster.LevelRisen();
-        await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.Patient);
-        var user = client.Hash("user:1");
-        await user.SetManyAsync([("name", "Anna"), ("city", "Oslo")]);
-        var name = await user.GetAsync("name");                     // name.Value is null if there is no such field
-        await user.ExpireAsync(TimeSpan.FromHours(1));
-        await foreach (var (field, value) in user.ReadAllAsync()) Console.WriteLine($"{field}: {value}");
-
-        var board = client.SortedSet("scores");
-        await board.IncrementAsync("anna", 10);
-        var best = await board.RangeAsync(0, 9, descending: true);
-        Assert.Equal("Anna", name.Value?.Text);
-        Assert.Equal([("anna", 10)], best.Value);
+        await using var client = await Connect();
+        await UseObjects(client);
+        Printed("Done", "Anna", "Done", "anna: 10");
     }
 
     [Fact]
-    public async Task A_lock_is_taken_once()
+    public async Task A_key_is_claimed_once()
     {
-        await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)]);
-        await client.CreateBucketAsync(BucketName.Create("locks"), BucketPolicy.Strong);
-        var locks = client.Strong(BucketName.Create("locks"));
-        var door = await locks.GetAsync("door");
-        var mine = await locks.CompareAndSetAsync("door", door.Version, "anna");     // Mismatch if somebody was faster
-        Assert.True(mine.IsDone);
+        await using var client = await Connect();
+        var locks = await Locks(client);
+        await CompareAndSet(locks);
+        Printed("Done");
+        Assert.True((await locks.PutAsync("door", "ben")).IsDone);
+        await CompareAndSet(locks);
+        Assert.Equal("ben", (await locks.GetAsync("door")).Text);
     }
 
     [Fact]
-    public async Task A_lock_goes_by_itself_or_with_who_has_it()
+    public async Task A_lock_is_released_by_its_holder_and_by_nobody_else()
     {
-        await cluster.LevelRisen();
-        await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)]);
-        await client.CreateBucketAsync(BucketName.Create("gates"), BucketPolicy.Strong);
-        var locks = client.Strong(BucketName.Create("gates"));
-        var terms = new StrongPutOptions { OnlyIfAbsent = true, ExpiresAt = DateTimeOffset.UtcNow.AddSeconds(30) };
-        var held = await locks.WriteAsync(Key.Of("gate"), "anna"u8.ToArray(), terms);  // Mismatch if somebody has it
-        Assert.True(held.IsDone);
-        Assert.False((await locks.WriteAsync(Key.Of("gate"), "ben"u8.ToArray(), terms)).IsDone);
-        await locks.DeleteAsync("gate", held.Version);                              // only if it is still that one
-        Assert.True((await locks.WriteAsync(Key.Of("gate"), "ben"u8.ToArray(), terms)).IsDone);
+        await using var client = await Connect();
+        var locks = await Locks(client);
+        await Lock(locks);
+        Assert.Equal(["acquired"], Console.Lines);
+        Assert.True((await locks.WriteAsync(Key.Of("gate"), "ben"u8.ToArray(), new StrongPutOptions { OnlyIfAbsent = true })).IsDone);
+        await Lock(locks);
+        Assert.Equal(["acquired", "not acquired: Mismatch"], Console.Lines);
+        Assert.Equal("ben", (await locks.GetAsync("gate")).Text);
+    }
+
+    [Fact]
+    public async Task When_requests_fail_every_example_says_so_and_bases_no_write_on_a_failed_read()
+    {
+        await using var client = await Connect(Missing);
+        await FirstProgram(client);
+        Printed(Missing, "Refused");
+        await MergeSiblings(client);
+        Printed(Missing);
+        await CountAndCompare(client);
+        Printed(Missing, "NotDone");
+        await UseObjects(client);
+        Printed(Missing, "NotDone", Missing);
+        await CompareAndSet(client.Strong(BucketName.Create(Missing)));
+        Printed(Missing);
+        await Lock(client.Strong(BucketName.Create(Missing)));
+        Printed("not acquired: NotDone");
     }
 
     [Fact]
@@ -114,6 +118,103 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
         Assert.Empty(shown.Except(here).Except(["using KvStore.Client;"]));
     }
 
+    private async Task FirstProgram(KvClient client)
+    {
+        var written = await client.OverwriteAsync("fruit", "apple");
+        if (!written.IsDone) Console.WriteLine(written.Problem);    // a failure is a result, not an exception
+        var fruit = await client.GetAsync("fruit");
+        Console.WriteLine(fruit.Siblings.Count == 1 ? fruit.Text : fruit.ToString());
+        if (fruit.IsKnown)                                          // replaces what was read, and nothing else
+            Console.WriteLine((await client.PutAsync("fruit", "pear", fruit.Context)).Status);
+    }
+
+    private async Task MergeSiblings(KvClient client)
+    {
+        var cart = await client.GetAsync("cart");
+        if (!cart.IsKnown) Console.WriteLine(cart.Problem);
+        else if (cart.Siblings.Count > 1)
+        {
+            var values = cart.Siblings.Select(value => Encoding.UTF8.GetString(value.Span));
+            Console.WriteLine((await client.PutAsync("cart", string.Join(",", values), cart.Context)).Status);
+        }
+    }
+
+    private async Task CountAndCompare(KvClient client)
+    {
+        var visits = await client.IncrementAsync("visits");
+        Console.WriteLine(visits.IsDone ? $"{visits.Value} visits" : visits.Problem);
+        Console.WriteLine((await client.PutIfAbsentAsync("owner", "anna")).Status);     // Mismatch if there is a value
+        var owner = await client.GetAsync("owner");
+        if (owner.IsKnown)                                                              // Mismatch if somebody has written since
+            Console.WriteLine((await client.PutIfUnchangedAsync("owner", "ben", owner.Context)).Status);
+    }
+
+    private async Task UseObjects(KvClient client)
+    {
+        var user = client.Hash("user:1");
+        var saved = await user.SetManyAsync([("name", "Anna"), ("city", "Oslo")]);
+        if (saved.IsDone) Console.WriteLine((await user.ExpireAsync(TimeSpan.FromHours(1))).Status);
+        var name = await user.GetAsync("name");                     // Value is null if there is no such field
+        Console.WriteLine(name.IsDone ? name.Value?.Text : name.Problem);
+
+        var board = client.SortedSet("scores");
+        Console.WriteLine((await board.IncrementAsync("anna", 10)).Status);
+        try
+        {
+            await foreach (var (player, score) in board.ReadAllAsync()) Console.WriteLine($"{player}: {score}");
+        }
+        catch (KvReadException failure)                             // an enumeration has no result to check
+        {
+            Console.WriteLine(failure.Message);
+        }
+    }
+
+    private async Task CompareAndSet(StrongBucket locks)
+    {
+        var door = await locks.GetAsync("door");
+        if (!door.IsDone) Console.WriteLine(door.Problem);          // a failed read has no version to compare
+        else if (door.Data is null)                                 // Mismatch if somebody was faster
+            Console.WriteLine((await locks.CompareAndSetAsync("door", door.Version, "anna")).Status);
+    }
+
+    private async Task Lock(StrongBucket locks)
+    {
+        var terms = new StrongPutOptions { OnlyIfAbsent = true, ExpiresAt = DateTimeOffset.UtcNow.AddSeconds(30) };
+        var held = await locks.WriteAsync(Key.Of("gate"), "anna"u8.ToArray(), terms);
+        if (!held.IsDone) Console.Error.WriteLine($"not acquired: {held.Status}");
+        else
+        {
+            try
+            {
+                Console.WriteLine("acquired");                      // do the work here, and finish before the expiry
+            }
+            finally
+            {
+                await locks.DeleteAsync("gate", held.Version);      // does nothing if the lock has a new holder by now
+            }
+        }
+    }
+
+    private async Task<KvClient> Connect(string bucket = "default")
+    {
+        await cluster.LevelRisen();
+        return await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.Patient with { Bucket = BucketName.Create(bucket) });
+    }
+
+    private static async Task<StrongBucket> Locks(KvClient client)
+    {
+        await client.CreateBucketAsync(BucketName.Create("locks"), BucketPolicy.Strong);
+        var locks = client.Strong(BucketName.Create("locks"));
+        return locks;
+    }
+
+    /// <summary>Checks that the examples have printed as many lines since the last call, each containing its part.</summary>
+    private void Printed(params string[] parts)
+    {
+        Assert.Collection(Console.Lines, [.. parts.Select<string, Action<string>>(part => line => Assert.Contains(part, line, StringComparison.Ordinal))]);
+        Console.Lines.Clear();
+    }
+
     private static string Here([CallerFilePath] string here = "") => here;
 
     [GeneratedRegex("^```csharp\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
@@ -121,4 +222,13 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
 
     [GeneratedRegex(@"\[""127[^\]]*\]")]
     private static partial Regex Addresses();
+
+    private sealed class Output
+    {
+        public List<string> Lines { get; } = [];
+
+        public Output Error => this;
+
+        public void WriteLine(object? line) => Lines.Add($"{line}");
+    }
 }

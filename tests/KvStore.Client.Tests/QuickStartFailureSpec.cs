@@ -1,0 +1,26 @@
+using System.Diagnostics;
+
+namespace KvStore.Client.Tests;
+
+/// <summary>examples/QuickStart as a process of its own, when a request fails.</summary>
+public sealed class QuickStartFailureSpec(SmallCluster cluster) : IClassFixture<SmallCluster>
+{
+    [Fact]
+    public async Task It_reports_the_problem_and_exits_with_1()
+    {
+        await cluster.LevelRisen();
+        await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.Patient);
+        Assert.True((await client.Hash("fruit").SetAsync("kind", "plum")).IsDone);
+
+        using var process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "QuickStart.dll"), cluster.ContactPoint(1)])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+
+        Assert.Equal((1, "overwrite: WrongType\n"), (process.ExitCode, await output));
+        Assert.StartsWith("The key holds a hash", await errors, StringComparison.Ordinal);
+    }
+}
