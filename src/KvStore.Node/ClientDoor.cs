@@ -1,10 +1,11 @@
 using Akka.Actor;
-using Akka.Cluster.Tools.Client;
 using Akka.Event;
 using KvStore.Core.Identity;
 using KvStore.Node.Coordination;
 using KvStore.Node.Links;
+using KvStore.Node.Membership;
 using KvStore.Transport;
+using KvStore.Transport.Lines;
 using KvStore.Wire;
 
 namespace KvStore.Node;
@@ -20,15 +21,23 @@ internal static class ClientDoor
 
     public static void Open(ActorSystem system, IActorRef coordinator, ClusterId cluster, NodeId node)
     {
-        if (system.Settings.HasCluster) ClusterClientReceptionist.Get(system).RegisterService(new ReceptionistDoor(coordinator, cluster));
-        if (SocketTransport.Of(system) is not { } transport) return;
+        var transport = SocketTransport.Of(system);
+        if (transport is null && !system.Settings.HasCluster) return;
+        var stopped = coordinator.WatchAsync();
+        if (system.Settings.HasCluster) Receptionist.Offer(system, new ReceptionistDoor(coordinator, cluster), stopped);
+        if (transport is null) return;
         var log = Logging.GetLogger(system, typeof(ClientDoor));
         Answer(ClientCalls.ForRing, message => message is ClientProtocol.GetRing);
         Answer(ClientCalls.For(cluster, node),
             message => message is ClientProtocol.GetRing or ClientProtocol.IClientRequest or ClientProtocol.ChangeBucket);
 
-        void Answer(string name, Func<IWireMessage, bool> takes) =>
-            transport.Lines.Answer(name, Room, line => _ = new ClientLine(line, coordinator, takes, log).Read());
+        void Answer(string name, Func<IWireMessage, bool> takes) => transport.Lines.Answer(name, Room, line => _ = Serve(line, takes));
+
+        // The transport outlives an embedded node. Closing the connection makes the client turn to another node without waiting for a timeout.
+        async Task Serve(Line line, Func<IWireMessage, bool> takes)
+        {
+            if (await Task.WhenAny(new ClientLine(line, coordinator, takes, log).Read(), stopped) == stopped) line.End();
+        }
     }
 
     /// <summary>The coordinator, as the receptionist has it: who asks there is far away, though a helper of the receptionist's is the sender.</summary>
