@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 
 namespace KvStore.Wire;
 
@@ -6,4 +7,5 @@ namespace KvStore.Wire;
 /// A message that never leaves its process. No serializer has to know it, not even in an actor system that tries one on every message
 /// (<c>akka.actor.serialize-messages</c>, which many programs have on in their tests).
 /// </summary>
-public interface ILocalMessage : INoSerializationVerificationNeeded;
+/// <remarks>A late answer to a finished request is normal, so it stays out of the dead-letter log of a program that embeds a node.</remarks>
+public interface ILocalMessage : INoSerializationVerificationNeeded, IDeadLetterSuppression;
