@@ -5,7 +5,7 @@ namespace KvStore.Core.Causality;
 
 /// <summary>
 /// One version of an object: a value or a tombstone, under the dot that names its write. Immutable. Two siblings with one dot
-/// are the same write; only an expired one may have lost its bytes since.
+/// are the same write. Releases before 0.3.0 store an expired one as a tombstone that keeps its expiry.
 /// </summary>
 public sealed class Sibling
 {

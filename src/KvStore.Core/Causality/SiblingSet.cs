@@ -206,7 +206,10 @@ public sealed class SiblingSet
     /// <summary>The versions that a context does not cover: those that a write based on it leaves in place.</summary>
     public IEnumerable<Sibling> Discard(VersionVector context) => _siblings.Where(sibling => !context.Covers(sibling.Dot));
 
-    /// <summary>The same state without the bytes of versions that expired by now; this instance when there are none.</summary>
+    /// <summary>
+    /// The same state without the bytes of versions that expired by now; this instance when there are none. Never store or replicate the result: it has the
+    /// hash of the original, so anti-entropy could not repair what a wrong clock has removed.
+    /// </summary>
     public SiblingSet DropExpiredBytes(long wallMilliseconds)
     {
         var any = false;

@@ -99,7 +99,7 @@ public sealed partial class Replica
         last.StoredWith = [.. changed[..^1].Select(i => keys[i])];
         var ticket = Issue(last, lastMinted, effects);
         foreach (var i in changed)
-            effects.Add(StoreOf(ticket, keys[i], next[i].DropExpiredBytes(time.WallMilliseconds), last.StandsFor) with { IsFollowed = keys[i] != last });
+            effects.Add(StoreOf(ticket, keys[i], next[i], last.StandsFor) with { IsFollowed = keys[i] != last });
     }
 
     /// <summary>A call that was refused at one of its keys waits at none any more.</summary>

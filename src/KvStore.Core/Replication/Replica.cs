@@ -156,7 +156,7 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Removes a deleted key that every owner has agreed to forget, if it is still in that state. No holding is broken: whatever
+    /// Removes a deleted or expired key that every owner has agreed to forget, if it is still in that state. No holding is broken: whatever
     /// its clock knew is below the watermarks. Answered with Stored or Refused.
     /// </summary>
     public void OnReap(
@@ -396,7 +396,7 @@ public sealed partial class Replica
         if (parked > 0)
             _tenure.Ask(effects);
         if (!ReferenceEquals(next, held) || pending.InFlight.Exists(static call => call.StandsFor is not null))
-            effects.Add(StoreOf(Issue(pending, lastMinted, effects), pending, next.DropExpiredBytes(time.WallMilliseconds), pending.StandsFor));
+            effects.Add(StoreOf(Issue(pending, lastMinted, effects), pending, next, pending.StandsFor));
         else
             AcknowledgeUnchanged(pending, time, effects);
         _tenure.Extend(effects);
@@ -466,7 +466,7 @@ public sealed partial class Replica
         return true;
     }
 
-    /// <summary>Whether a state may be forgotten, for all this replica knows: deleted, and below the watermarks.</summary>
+    /// <summary>Whether a state may be forgotten, for all this replica knows: deleted or expired, and below the watermarks.</summary>
     public bool CanReap(SiblingSet set, ReplicaTime time) =>
         Role == ReplicaRole.Primary && Meta.IsWhole && set.IsDeadAt(time.WallMilliseconds)
         && (Seen.Covers(set.Context) || (Bugs & PlantedBugs.TombstoneReapedEarly) != 0);
