@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using KvStore.Core.Deletes;
 using KvStore.Core.Handoff;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
@@ -30,6 +31,7 @@ public static class DataKeys
     private const byte PageArea = 0x12;
     private const byte AsideArea = 0x13;
     private const byte FloorArea = 0x16;
+    private const byte DueArea = 0x17;
     private const byte StateCountsArea = 0x1C;
     private const byte RegisterCountsArea = 0x1D;
     private const int PartitionHeader = 4;
@@ -198,6 +200,45 @@ public static class DataKeys
     /// <summary>All pages of a partition that are in none of these buckets, which are sorted.</summary>
     public static IEnumerable<(byte[] Begin, byte[] End)> PagesOfOthers(PartitionId partition, IReadOnlyList<BucketName> buckets) =>
         OfOthers(partition, PageArea, buckets);
+
+    /// <summary>The due index of one partition: by bucket, so that a bucket's entries are one range, then by due time.</summary>
+    public static byte[] DueIndex(PartitionId partition) => InPartition(partition, DueArea);
+
+    /// <summary>An entry of the due index. Its value is empty.</summary>
+    public static byte[] Due(PartitionId partition, DueKey entry)
+    {
+        var (bucket, name) = (entry.Key.Bucket.Value, entry.Key.Key);
+        var key = new byte[PartitionHeader + NameSize(entry.Key) + sizeof(long)];
+        (key[0], key[3]) = (PartitionSpace, DueArea);
+        BinaryPrimitives.WriteUInt16BigEndian(key.AsSpan(1), (ushort)partition.Value);
+        Encoding.ASCII.GetBytes(bucket, key.AsSpan(PartitionHeader));
+        BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(PartitionHeader + bucket.Length + 1), entry.Second);
+        name.Span.CopyTo(key.AsSpan(key.Length - name.Length));
+        return key;
+    }
+
+    /// <summary>Reads a <see cref="Due"/> key; false when it is none. The name has bytes of its own.</summary>
+    public static bool TryReadDue(ReadOnlySpan<byte> key, out DueKey entry)
+    {
+        entry = default;
+        if (key.Length <= PartitionHeader || key[0] != PartitionSpace || key[3] != DueArea)
+            return false;
+        var rest = key[PartitionHeader..];
+        var end = rest.IndexOf((byte)0);
+        if (end < 0 || rest.Length < end + 1 + sizeof(long) || !TryReadBucket(rest[..end], out var bucket)
+            || !Core.Identity.Key.TryCreate(rest[(end + 1 + sizeof(long))..].ToArray(), out var name, out _))
+            return false;
+        entry = new DueKey(new BucketKey(bucket, name), BinaryPrimitives.ReadInt64BigEndian(rest[(end + 1)..]));
+        return true;
+    }
+
+    /// <summary>All due entries of one bucket in a partition: from the first key to before the second.</summary>
+    public static (byte[] Begin, byte[] End) DueOf(PartitionId partition, BucketName bucket) =>
+        (BucketStart(partition, DueArea, bucket, 0), BucketStart(partition, DueArea, bucket, 1));
+
+    /// <summary>All due entries of a partition that are in none of these buckets, which are sorted.</summary>
+    public static IEnumerable<(byte[] Begin, byte[] End)> DueOfOthers(PartitionId partition, IReadOnlyList<BucketName> buckets) =>
+        OfOthers(partition, DueArea, buckets);
 
     /// <summary>The states of one bucket in a partition, in the order of their keys.</summary>
     public static byte[] States(PartitionId partition, BucketName bucket) => BucketStart(partition, StateArea, bucket, 0);

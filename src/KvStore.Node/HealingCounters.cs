@@ -18,7 +18,7 @@ public sealed class HealingCounters
     private static readonly Counter<long> Keys = Meter.CreateCounter<long>(
         "kv.exchanges.keys", "{key}", "Keys that differed and were brought over, by direction");
     private static readonly Counter<long> Reaped = Meter.CreateCounter<long>(
-        "kv.tombstones.reaped", "{key}", "Deleted keys forgotten, in rounds begun by this node");
+        "kv.tombstones.reaped", "{key}", "Deleted and expired keys forgotten, in rounds begun by this node");
 
     private long _hints;
     private long _hintBytes;
@@ -30,7 +30,7 @@ public sealed class HealingCounters
     /// <summary>The size of what they stand for.</summary>
     public long HintBytes => Volatile.Read(ref _hintBytes);
 
-    /// <summary>Deleted keys that were not forgotten yet when last looked at.</summary>
+    /// <summary>Deleted and expired keys that were not forgotten yet when last looked at.</summary>
     public long Tombstones => Volatile.Read(ref _tombstones);
 
     internal void SetHints(long hints, long bytes)

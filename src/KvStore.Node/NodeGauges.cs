@@ -24,7 +24,7 @@ internal static class NodeGauges
         Gauge("kv.members.unreachable", "{node}", "Members that this node cannot reach", Unreachable);
         Gauge("kv.hints.waiting", "{hint}", "Hints kept here for others", n => n.Healing.Hints);
         Gauge("kv.hints.size", "By", "The size of what they stand for", n => n.Healing.HintBytes);
-        Gauge("kv.tombstones.waiting", "{key}", "Deleted keys that are not forgotten yet", n => n.Healing.Tombstones);
+        Gauge("kv.tombstones.waiting", "{key}", "Deleted and expired keys that are not forgotten yet", n => n.Healing.Tombstones);
         return meter;
 
         void Gauge(string name, string unit, string description, Func<NodeContext, long> value) => meter.CreateObservableGauge(

@@ -1,3 +1,4 @@
+using KvStore.Core.Deletes;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Storage;
@@ -22,6 +23,21 @@ public sealed class DataKeysSpec
         Assert.True(DataKeys.TryReadHint(DataKeys.Hint(hint), out var readHint));
         Assert.Equal(hint, readHint);
         Assert.True(DataKeys.Hint(hint).Length <= DataKeys.MaxLength);
+        var due = new DueKey(name, 1L << 40);
+        Assert.True(DataKeys.TryReadDue(DataKeys.Due(partition, due), out var readDue));
+        Assert.Equal(due, readDue);
+    }
+
+    [Fact]
+    public void The_due_entries_of_a_bucket_are_one_range_in_the_order_of_their_times()
+    {
+        var (partition, bucket) = (new PartitionId(3), BucketName.Create("a"));
+        byte[] Due(BucketName of, string key, long second) => DataKeys.Due(partition, new DueKey(new BucketKey(of, Key.Of(key)), second));
+        var (begin, end) = DataKeys.DueOf(partition, bucket);
+        byte[][] keys = [begin, Due(bucket, "z", 0), Due(bucket, "y", 255), Due(bucket, "x", 256), end, Due(BucketName.Create("a-b"), "a", 0)];
+        Assert.Equal(keys, keys.Order(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y))));
+        Assert.All(keys, key => Assert.False(DataKeys.TryReadState(key, out _, out _)));
+        Assert.False(DataKeys.TryReadDue(begin, out _));
     }
 
     [Fact]

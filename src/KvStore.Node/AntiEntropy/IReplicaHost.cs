@@ -1,4 +1,5 @@
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Node.Disk;
@@ -31,6 +32,15 @@ internal interface IReplicaHost
 
     /// <summary>Reads a part of what is stored; what cannot be read has been told to the replica by then.</summary>
     void List(ListingWanted wanted, Action<IReadOnlyList<KeyHash>> done);
+
+    /// <summary>Reads a page as <see cref="StorageProtocol.ListDue"/> describes it; what cannot be read has been told to the replica by then.</summary>
+    void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done);
+
+    /// <summary>Adds at least one entry to the due index, in order with the stores.</summary>
+    void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null);
+
+    /// <summary>Removes an entry from the due index, in order with the stores.</summary>
+    void RemoveDue(DueKey entry);
 
     /// <summary>To the other node's replica of this partition, or its answer back here.</summary>
     void Send(NodeId node, IWireMessage message);

@@ -6,131 +6,141 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
-using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
 namespace KvStore.Node.AntiEntropy;
 
 /// <summary>
-/// How one replica forgets deleted keys: remembers which it has stored, proposes to the other owners those that lie below its watermarks, and
-/// says which of theirs it may forget. Carries out what <see cref="ReapRound"/> says. Owner: the replica's actor; its thread.
-/// <para>Invariants: (1) at most <see cref="MaxRemembered"/> keys are remembered; the storage is looked through for the others, at the start
-/// and once in <see cref="LookEvery"/>, which finds those that expired as well; (2) one round at a time; (3) a round that storage takes with
-/// it when it starts again has ended.</para>
+/// Removes one replica's deleted and expired keys. A <see cref="ReapPass"/> reads the due index page by page and runs a <see cref="ReapRound"/> for each batch,
+/// until nothing is due or a primary does not answer. Also answers the rounds of the other primaries. Runs on the thread of the replica's actor.
+/// <para>Invariants: (1) one pass and one round at a time; (2) the index is only a hint: the record decides, and a scan adds missing entries after the start
+/// and once in <see cref="ScanEvery"/>; (3) no round begins or is answered while removals wait for the disk, so the slowest primary sets the pace.</para>
 /// </summary>
 internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings settings)
 {
-    private const int MaxRemembered = 10_000;
-    private const int MaxProposed = 1_000;
-    private static readonly TimeSpan LookEvery = TimeSpan.FromHours(24);
+    private static readonly TimeSpan ScanEvery = TimeSpan.FromHours(24);
 
-    private readonly HashSet<BucketKey> _deleted = [];
-    private TimeSpan? _lookedAt;
-    private ReapRound? _round;
-    private bool _isLooking;
-    private long _looks;
+    private readonly Queue<Action> _afterRemovals = new();
     private IActorRef _replyTo = ActorRefs.Nobody;
+    private ReapPass? _pass;
+    private ReapRound? _round;
+    private byte[]? _nextPage;
+    private TimeSpan? _scannedAt;
+    private int _removing;
 
-    /// <summary>The replica stores this.</summary>
-    public void OnStored(BucketKey key, SiblingSet set)
-    {
-        if (set.IsEmpty || !set.IsDeadAt(host.Now.WallMilliseconds)) _deleted.Remove(key);
-        else if (_deleted.Count < MaxRemembered) _deleted.Add(new BucketKey(key.Bucket, Key.Create(key.Key.Span.ToArray())));
-        else _lookedAt = null;
-    }
-
-    /// <summary>Begins a round; <see cref="Ended"/> follows.</summary>
+    /// <summary>Begins a pass; <see cref="Ended"/> follows.</summary>
     public void Begin(Start start)
     {
-        if (_round is not null)
+        if (_pass is not null)
         {
-            start.ReplyTo.Tell(new Ended(host.Partition, 0, _deleted.Count));
+            start.ReplyTo.Tell(new Ended(host.Partition, 0, _pass.Waiting));
             return;
         }
-        _replyTo = start.ReplyTo;
-        if (_lookedAt is { } looked && host.Now.Now - looked < LookEvery)
-        {
-            Choose();
-            return;
-        }
-        _lookedAt = host.Now.Now;
-        _isLooking = true;
-        var look = ++_looks;
-        host.List(ListingWanted.Dead(host.Now.WallMilliseconds, MaxRemembered), entries =>
-        {
-            if (look != _looks) return;
-            _isLooking = false;
-            foreach (var entry in entries) _deleted.Add(entry.Key);
-            Choose();
-        });
+        (_pass, _replyTo) = (new ReapPass(host.Now.WallMilliseconds), start.ReplyTo);
+        if (_scannedAt is { } scanned && host.Now.Now - scanned < ScanEvery) ReadIndex(_pass, from: null);
+        else Scan(_pass, from: null);
     }
 
-    /// <summary>Storage has started again: what it was to list will not come, and is asked for in the next round.</summary>
-    public void OnStorageLost()
+    /// <summary>The replica takes no more calls for now: it stops, opens again, or deletes a bucket. Ends the pass and drops unanswered proposals.</summary>
+    public void Abort()
     {
-        if (!_isLooking) return;
-        (_isLooking, _lookedAt) = (false, null);
-        End(reaped: 0);
+        _afterRemovals.Clear();
+        End();
     }
 
-    /// <summary>The replica goes, and its round with it.</summary>
-    public void OnStopped() => End(reaped: 0);
-
-    /// <summary>An owner asks which of these it may forget for all this replica knows.</summary>
-    public void OnAsked(ReplicaProtocol.AskReap ask, IActorRef asker) =>
-        Judge(ask.Keys.Select(entry => entry.Key).ToList(), judged =>
+    /// <summary>Another primary asks which of these keys this replica can reap in the same state.</summary>
+    public void OnAsked(ReplicaProtocol.AskReap ask, IActorRef asker) => AfterRemovals(() =>
+    {
+        var agreed = new List<BucketKey>();
+        Read(ask.Keys, static proposed => proposed.Key, (proposed, state) =>
         {
-            var agreed = ask.Keys.Where(entry => judged.GetValueOrDefault(entry.Key) == entry.Hash).Select(entry => entry.Key);
-            asker.Tell(new ReplicaProtocol.ReapAgreed(host.Self, host.Partition, [.. agreed]));
-        });
+            if (state.Hash == proposed.Hash && host.Replica.CanReap(state, host.Now)) agreed.Add(proposed.Key);
+        }, () => asker.Tell(new ReplicaProtocol.ReapAgreed(host.Self, host.Partition, [.. agreed])));
+    });
 
     /// <summary>All owners agreed.</summary>
     public void OnCommitted(ReplicaProtocol.CommitReap commit) => Reap(commit.Epoch, commit.Keys);
 
-    public void OnAgreed(ReplicaProtocol.ReapAgreed agreed) => Run(effects => _round!.OnAgreed(agreed.Node, agreed.Keys, effects));
-
-    /// <summary>An owner refused, or could not be asked.</summary>
-    public void OnRefused() => Run(effects => _round!.OnFailed(effects));
-
-    private void Choose() => Judge(_deleted.Take(MaxProposed).ToList(), candidates =>
+    private void Scan(ReapPass pass, byte[]? from) => host.ListDue(dueBy: null, from, page =>
     {
-        _round = new ReapRound(host.Replica.Fence, host.OtherOwners, candidates.Select(entry => new KeyHash(entry.Key, entry.Value)));
-        host.StartTimer(this, settings.Timeout, OnRefused);
-        Run(_round.Start);
+        if (pass != _pass) return;
+        if (page.Entries.Count > 0) host.AddDue(page.Entries, () => OnScanned(pass, page.Next));
+        else OnScanned(pass, page.Next);
     });
 
-    /// <summary>Of these keys those that this replica may forget, with what it holds of each.</summary>
-    private void Judge(List<BucketKey> keys, Action<Dictionary<BucketKey, ulong>> done)
+    private void OnScanned(ReapPass pass, byte[]? next)
     {
-        var (judged, waiting) = (new Dictionary<BucketKey, ulong>(), keys.Count);
-        foreach (var key in keys)
+        if (pass != _pass) return;
+        if (next is not null)
         {
-            var call = host.Call(answer =>
-            {
-                if (answer is ReplicaEffect.Answered { Answer: { Kind: AnswerKind.Found } read } && host.Replica.CanReap(read.Set, host.Now))
-                    judged.Add(key, read.Set.Hash);
-                if (--waiting == 0) done(judged);
-            });
-            host.Replica.OnRead(call, host.Replica.Fence, key, host.Now, host.Effects);
+            Scan(pass, next);
+            return;
         }
-        if (keys.Count == 0) done(judged);
+        _scannedAt = host.Now.Now;
+        ReadIndex(pass, from: null);
     }
 
-    private void Run(Action<List<ReapEffect>> step)
+    private void ReadIndex(ReapPass pass, byte[]? from) => host.ListDue(pass.DueBy, from, page =>
     {
-        if (_round is null) return;
+        if (pass != _pass) return;
+        _nextPage = page.Next;
+        Read(page.Entries, static entry => entry.Key, (entry, state) => Check(pass, entry, state), () => Continue(pass));
+    });
+
+    private void Check(ReapPass pass, DueKey entry, SiblingSet state)
+    {
+        var actual = DueKey.Of(entry.Key, state);
+        if (actual == entry) pass.Add(entry.Key, state, host.Replica.CanReap(state, host.Now));
+        // A store that is under way may just have written this entry.
+        else if (pass == _pass && !host.Replica.IsStoring(entry.Key))
+        {
+            host.RemoveDue(entry);
+            if (actual is { } moved) host.AddDue([moved]);
+        }
+    }
+
+    private void Continue(ReapPass pass) => AfterRemovals(() =>
+    {
+        if (pass != _pass) return;
+        if (pass.TakeBatch() is { Count: > 0 } batch) Propose(batch);
+        else if (_nextPage is { } next) ReadIndex(pass, next);
+        else End();
+    });
+
+    private void Propose(List<KeyHash> batch)
+    {
+        var round = _round = new ReapRound(host.Replica.Fence, host.OtherOwners, batch);
+        host.StartTimer(this, settings.Timeout, () =>
+        {
+            if (round != _round) return;
+            host.ForgetAsked();
+            End();
+        });
+        Run(round, round.Start);
+    }
+
+    /// <summary>A round can end before all have answered. A late answer must not count for the next one.</summary>
+    private void OnAnswer(ReapRound round, object answer)
+    {
+        if (round != _round) return;
+        if (answer is ReplicaProtocol.ReapAgreed agreed) Run(round, effects => round.OnAgreed(agreed.Node, agreed.Keys, effects));
+        else End();
+    }
+
+    private void Run(ReapRound round, Action<List<ReapEffect>> step)
+    {
         var effects = new List<ReapEffect>();
         step(effects);
-        foreach (var effect in effects) Perform(effect);
+        foreach (var effect in effects) Perform(round, effect);
     }
 
-    private void Perform(ReapEffect effect)
+    private void Perform(ReapRound round, ReapEffect effect)
     {
         switch (effect)
         {
             case ReapEffect.Ask ask:
-                host.Send(ask.Node, new ReplicaProtocol.AskReap(ask.Epoch, host.Partition, [.. ask.Keys]));
+                host.Ask(ask.Node, new ReplicaProtocol.AskReap(ask.Epoch, host.Partition, [.. ask.Keys]), answer => OnAnswer(round, answer));
                 break;
             case ReapEffect.Reap reap:
                 Reap(host.Replica.Fence, reap.Keys);
@@ -141,27 +151,60 @@ internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings sett
             case ReapEffect.End end:
                 _round = null;
                 host.StopTimer(this);
-                End(end.Reaped);
+                _pass!.OnRoundEnded(end.Reaped);
+                Continue(_pass);
                 break;
             default:
                 throw new UnreachableException();
         }
     }
 
-    private void End(int reaped)
+    private void End()
     {
-        if (!_replyTo.IsNobody()) _replyTo.Tell(new Ended(host.Partition, reaped, _deleted.Count));
-        _replyTo = ActorRefs.Nobody;
+        if (_pass is { } pass) _replyTo.Tell(new Ended(host.Partition, pass.Reaped, pass.Waiting));
+        (_pass, _round, _replyTo) = (null, null, ActorRefs.Nobody);
+    }
+
+    /// <summary>Reads the state of each item's key. One whose state the replica cannot vouch for is left out.</summary>
+    private void Read<T>(IReadOnlyList<T> items, Func<T, BucketKey> keyOf, Action<T, SiblingSet> found, Action done)
+    {
+        var waiting = items.Count;
+        foreach (var item in items)
+        {
+            var call = host.Call(answer =>
+            {
+                if (answer is ReplicaEffect.Answered { Answer: { Kind: AnswerKind.Found or AnswerKind.NotFound } read }) found(item, read.Set);
+                if (--waiting == 0) done();
+            });
+            host.Replica.OnRead(call, host.Replica.Fence, keyOf(item), host.Now, host.Effects);
+        }
+        if (items.Count == 0) done();
     }
 
     private void Reap(RingEpoch epoch, IEnumerable<KeyHash> keys)
     {
-        foreach (var (key, hash) in keys) host.Replica.OnReap(CallId.None, epoch, key, hash, host.Now, host.Effects);
+        foreach (var (key, hash) in keys)
+        {
+            _removing++;
+            host.Replica.OnReap(host.Call(OnRemoved), epoch, key, hash, host.Now, host.Effects);
+        }
     }
 
-    /// <summary>Begin a round in this partition. Answered with <see cref="Ended"/>.</summary>
+    private void OnRemoved(ReplicaEffect answer)
+    {
+        _removing--;
+        while (_removing == 0 && _afterRemovals.TryDequeue(out var next)) next();
+    }
+
+    private void AfterRemovals(Action action)
+    {
+        if (_removing == 0) action();
+        else _afterRemovals.Enqueue(action);
+    }
+
+    /// <summary>Begin a pass in this partition. Answered with <see cref="Ended"/>.</summary>
     public sealed record Start(PartitionId Partition, IActorRef ReplyTo) : ILocalMessage;
 
-    /// <summary>A round has ended: so many were agreed on, and so many deleted keys are known that may still be here.</summary>
+    /// <summary>A pass has ended: so many keys were agreed on, and so many due keys were found that are still here.</summary>
     public sealed record Ended(PartitionId Partition, int Reaped, int Waiting) : ILocalMessage;
 }

@@ -36,7 +36,7 @@ internal static class PartitionListing
         if (!wanted.Range.Contains(name)) return !wanted.Range.IsBeyond(name);
         if (wanted.Leaves is { } leaves && !leaves.Contains(HashTree.PlaceOf(Token.Of(name), wanted.Level))) return true;
         if (!SiblingSetCodec.TryRead(at.Value.ToArray(), out var set)) unreadable.Add(name);
-        else if ((wanted.DeadAt == 0 || set.IsDeadAt(wanted.DeadAt)) && wanted.If?.Invoke(set) != false) entries.Add(new KeyHash(name, set.Hash));
+        else if (wanted.If?.Invoke(set) != false) entries.Add(new KeyHash(name, set.Hash));
         return true;
     }
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
+using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
@@ -92,6 +93,17 @@ public static class StorageProtocol
     /// <param name="HasHoles">Whether parts of the partition could not be read, so that not even the names are known.</param>
     public sealed record Listed(
         long Life, long Tag, IReadOnlyList<KeyHash> Entries, IReadOnlyList<BucketKey> Unreadable, bool HasHoles) : ILocalMessage;
+
+    /// <summary>List a page of a partition's due index. Answered by <see cref="DueListed"/>.</summary>
+    /// <param name="DueBy">Lists the entries that are due at this time. Null scans the states instead, and lists the entries that the index lacks.</param>
+    /// <param name="From">Where the page before ended; null for the first.</param>
+    public sealed record ListDue(IActorRef ReplyTo, long Life, long Tag, PartitionId Partition, long? DueBy, byte[]? From) : ILocalMessage;
+
+    /// <param name="Next">Where the next page begins; null after the last.</param>
+    /// <param name="Unreadable">States that are there and cannot be read.</param>
+    /// <param name="HasHoles">Whether states could not be read, so that not even their names are known.</param>
+    public sealed record DueListed(
+        long Life, long Tag, IReadOnlyList<DueKey> Entries, byte[]? Next, IReadOnlyList<BucketKey> Unreadable, bool HasHoles) : ILocalMessage;
 
     /// <summary>
     /// Answer this listing of a bucket's keys with <see cref="ReplicaProtocol.ReplicaListed"/>, or with

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Coordination;
+using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Node.AntiEntropy;
@@ -14,6 +15,7 @@ public sealed partial class ReplicaActor
 {
     private readonly Dictionary<CallId, Action<ReplicaEffect>> _ownCalls = [];
     private readonly Dictionary<long, Action<IReadOnlyList<KeyHash>>> _listings = [];
+    private readonly Dictionary<long, Action<StorageProtocol.DueListed>> _dueListings = [];
     private readonly Dictionary<long, Action<object>> _asked = [];
     private readonly Dictionary<long, Action> _whenStored = [];
     private long _lastListing;
@@ -28,14 +30,13 @@ public sealed partial class ReplicaActor
         Receive<ReplicaProtocol.ExchangeStep>(step => WhenOpen(() => _exchanges.OnStep(step)));
         Receive<ReplicaReaping.Start>(OnStartReaping);
         Receive<ReplicaProtocol.AskReap>(ask => WhenOpen(() => _reaping.OnAsked(ask, Sender)));
-        Receive<ReplicaProtocol.ReapAgreed>(agreed => WhenOpen(() => _reaping.OnAgreed(agreed)));
-        Receive<ReplicaProtocol.ReplicaRefused>(_ => WhenOpen(_reaping.OnRefused));
         Receive<ReplicaProtocol.CommitReap>(commit => WhenOpen(() => _reaping.OnCommitted(commit)));
         Receive<DropCopy>(drop => WhenOpen(() => _retirement.Drop(drop, Sender)));
         Receive<ReplicaProtocol.AskSeen>(ask => WhenOpen(() => _retirement.OnAskedSeen(ask, Sender)));
         Receive<ReplicaProtocol.AdoptOrigins>(adopt => WhenOpen(() => _retirement.OnAdopt(adopt, Sender)));
         Receive<Tagged>(OnAnswered);
         Receive<StorageProtocol.Listed>(OnListed, m => m.Life == _disk.Life);
+        Receive<StorageProtocol.DueListed>(OnDueListed, m => m.Life == _disk.Life);
         Receive<Due>(due => WhenOpen(due.Action));
         Receive<AntiEntropyActor.SayIfNotWhole>(_ => WhenOpen(() => _wasWhole = true));
     }
@@ -71,10 +72,25 @@ public sealed partial class ReplicaActor
     private void OnListed(StorageProtocol.Listed listed)
     {
         if (!_listings.Remove(listed.Tag, out var done)) return;
-        foreach (var key in listed.Unreadable) _replica!.OnDamageFound(key, _effects);
-        if (listed.HasHoles) _replica!.OnDamageFound(ReplicaDisk.Hole, _effects);
+        ReportDamage(listed.Unreadable, listed.HasHoles);
         done(listed.Entries);
         Perform();
+    }
+
+    private void OnDueListed(StorageProtocol.DueListed listed)
+    {
+        if (!_dueListings.Remove(listed.Tag, out var done)) return;
+        WhenOpen(() =>
+        {
+            ReportDamage(listed.Unreadable, listed.HasHoles);
+            done(listed);
+        });
+    }
+
+    private void ReportDamage(IReadOnlyList<BucketKey> unreadable, bool hasHoles)
+    {
+        foreach (var key in unreadable) _replica!.OnDamageFound(key, _effects);
+        if (hasHoles) _replica!.OnDamageFound(ReplicaDisk.Hole, _effects);
     }
 
     private void OnAnswered(Tagged answer)
@@ -135,6 +151,20 @@ public sealed partial class ReplicaActor
             actor._context.Storage.Tell(
                 new StorageProtocol.ListStates(actor.Self, actor._disk.Life, actor._lastListing, Partition, wanted));
         }
+
+        public void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done)
+        {
+            actor._dueListings.Add(++actor._lastListing, done);
+            actor._context.Storage.Tell(new StorageProtocol.ListDue(actor.Self, actor._disk.Life, actor._lastListing, Partition, dueBy, from));
+        }
+
+        public void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null)
+        {
+            var tag = actor._disk.WriteDue(entries, arePresent: true);
+            if (stored is not null) actor._whenStored.Add(tag, stored);
+        }
+
+        public void RemoveDue(DueKey entry) => actor._disk.WriteDue([entry], arePresent: false);
 
         public void Send(NodeId node, IWireMessage message) => actor._context.Peers.Link(node).Tell(message, actor.Self);
 

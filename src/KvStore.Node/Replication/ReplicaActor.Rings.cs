@@ -30,6 +30,7 @@ public sealed partial class ReplicaActor
         {
             _deletion = new Deletion(ring, gone);
             _exchanges.EndAll();
+            _reaping.Abort();
             EndFetches();
         }
         else RaiseFence(ring);

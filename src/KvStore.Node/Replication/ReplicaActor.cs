@@ -91,7 +91,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         _exchanges.OnStopped();
-        _reaping.OnStopped();
+        _reaping.Abort();
         _sources.ReleaseAll();
         base.PostStop();
     }
@@ -102,9 +102,10 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         _deletion = null;
         _whenStored.Clear();
         _listings.Clear();
+        _dueListings.Clear();
         _fetches.Forget();
         _sources.ReleaseAll();
-        _reaping.OnStorageLost();
+        _reaping.Abort();
         _counts.OnOpening();
         _disk.Open();
     }
@@ -295,6 +296,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
             Context.Stop(Self);
             return;
         }
+        _reaping.Abort();
         EndFetches();
         Perform();
     }
@@ -335,7 +337,6 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
             case ReplicaEffect.Store store:
                 _counts.OnChange(store.Key, store.Before, store.Set);
                 _disk.Store(store, _replica!.AwaitsLogged(store.Ticket), Now.WallMilliseconds);
-                _reaping.OnStored(store.Key, store.Set);
                 break;
             case ReplicaEffect.Fetch fetch:
                 OnFetch(fetch.Cells);

@@ -4,6 +4,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
+using KvStore.Core.Deletes;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
@@ -90,6 +91,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         ReadOnlyMemory<byte>? bytes = null;
         if (!store.Set.IsEmpty) bytes = BytesOf(store.Set);
         _batch.Add(new StorageProtocol.DataWrite(DataKeys.State(partition, store.Key), bytes));
+        var (wasDue, due) = (DueKey.Of(store.Key, store.Before ?? SiblingSet.Empty), DueKey.Of(store.Key, store.Set));
+        if (wasDue is { } removed && wasDue != due) _batch.Add(DueRecord(removed, isPresent: false));
+        if (due is { } added && wasDue != due) _batch.Add(DueRecord(added, isPresent: true));
         if (store.Pages is { } pages) _batch.AddRange(WritesOf(store.Key, pages));
         for (var i = 0; i < store.StandsFor.Count; i++)
         {
@@ -113,6 +117,13 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         // Storage answers no empty batch, and there is never a page 0.
         var nothing = new StorageProtocol.DataWrite(DataKeys.Page(partition, name, 0), Value: null);
         Send(--_lastTag, [.. WritesOf(name, pages).DefaultIfEmpty(nothing)], synced: false);
+        return _lastTag;
+    }
+
+    /// <summary>Changes the due index in order with the stores; returns the tag of the Committed that follows.</summary>
+    public long WriteDue(IEnumerable<DueKey> entries, bool arePresent)
+    {
+        Send(--_lastTag, [.. entries.Select(entry => DueRecord(entry, arePresent))], synced: false);
         return _lastTag;
     }
 
@@ -173,9 +184,10 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// </summary>
     public void DeleteBuckets(GoneBuckets gone)
     {
+        var names = gone.Names;
         var ranges = gone.AllButThese
-            ? DataKeys.StatesOfOthers(partition, gone.Names).Concat(DataKeys.PagesOfOthers(partition, gone.Names))
-            : gone.Names.SelectMany(bucket => new[] { DataKeys.StatesOf(partition, bucket), DataKeys.PagesOf(partition, bucket) });
+            ? DataKeys.StatesOfOthers(partition, names).Concat(DataKeys.PagesOfOthers(partition, names)).Concat(DataKeys.DueOfOthers(partition, names))
+            : names.SelectMany(name => new[] { DataKeys.StatesOf(partition, name), DataKeys.PagesOf(partition, name), DataKeys.DueOf(partition, name) });
         Send(
             DeletingTag = --_lastTag, [.. ranges.Select(range => new StorageProtocol.DataWrite(range.Begin, Value: null, range.End))],
             synced: true);
@@ -211,6 +223,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         var bytes = new byte[(int)size];
         return bytes.AsMemory(0, SiblingSetCodec.Write(bytes, set));
     }
+
+    private StorageProtocol.DataWrite DueRecord(DueKey entry, bool isPresent) =>
+        new(DataKeys.Due(partition, entry), isPresent ? ReadOnlyMemory<byte>.Empty : default(ReadOnlyMemory<byte>?));
 
     private StorageProtocol.DataWrite MetaRecord(ReplicaMeta meta) => new(DataKeys.Meta(partition), ReplicaMetaCodec.Write(meta));
 

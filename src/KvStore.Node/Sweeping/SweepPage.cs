@@ -18,6 +18,9 @@ internal sealed record SweepPage(IReadOnlyList<(BucketKey Key, PreferenceList Li
     private const int MaxRead = 2048;
     private const int MaxBytes = 1 << 20;
 
+    /// <summary>Whether it ended because it has as many due keys as are swept at a time.</summary>
+    public bool IsFull => Due.Count == MaxDue;
+
     /// <summary>Waits for the disk. A record that is damaged stays: its acceptor says so when it is asked.</summary>
     /// <exception cref="StorageException">The disk does not give them.</exception>
     public static SweepPage Read(LsmStore store, Ring ring, NodeId self, PartitionId partition, byte[]? from, long wall)

@@ -17,7 +17,7 @@ namespace KvStore.Node.Sweeping;
 /// /user/kv/sweeper: goes through this node's partitions now and then, and runs a <see cref="RegisterSweep"/> for each strong key that is due. What fails is
 /// left for the next pass. Parent: the node supervisor; restarted with nothing remembered.
 /// <para>Invariants: (1) a pass works with one ring, in which nothing moves; (2) before a key is swept, every member that does not own its partition has said
-/// that it holds nothing of it; (3) one <see cref="SweepPage"/> at a time, with a pause after it, and none while the disk is behind.</para>
+/// that it holds nothing of it; (3) one <see cref="SweepPage"/> at a time, and none while the disk is behind.</para>
 /// </summary>
 internal sealed class SweeperActor : ReceiveActor, IWithTimers
 {
@@ -175,9 +175,11 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
 
     private void EndPage()
     {
-        (_from, _page, _tries) = (_page!.Next, null, 0);
+        // The pause only slows the search. With a backlog it would cap the rate of removal below that of writes.
+        var pause = _page!.IsFull ? TimeSpan.Zero : Pace;
+        (_from, _page, _tries) = (_page.Next, null, 0);
         if (_from is null) _partition = null;
-        StepIn(Pace);
+        StepIn(pause);
     }
 
     private void GivePartitionUp()

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Node.AntiEntropy;
@@ -49,14 +50,14 @@ public sealed class WhatBeganEndsSpec(ITestOutputHelper output) : TestKit(TestNo
         reaping.Begin(new ReplicaReaping.Start(Partition, TestActor));
         Assert.Equal(1, host.Listings);
 
-        reaping.OnStorageLost();
+        reaping.Abort();
         Assert.Equal(Partition, ExpectMsg<ReplicaReaping.Ended>().Partition);
 
         reaping.Begin(new ReplicaReaping.Start(Partition, TestActor));
         Assert.Equal(2, host.Listings);
-        reaping.OnStopped();
+        reaping.Abort();
         ExpectMsg<ReplicaReaping.Ended>();
-        reaping.OnStopped();
+        reaping.Abort();
         ExpectNoMsg(TimeSpan.FromMilliseconds(100));
     }
 
@@ -77,7 +78,13 @@ public sealed class WhatBeganEndsSpec(ITestOutputHelper output) : TestKit(TestNo
 
         public List<ReplicaEffect> Effects => throw new NotSupportedException();
 
-        public void List(ListingWanted wanted, Action<IReadOnlyList<KeyHash>> done) => Listings++;
+        public void List(ListingWanted wanted, Action<IReadOnlyList<KeyHash>> done) => throw new NotSupportedException();
+
+        public void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done) => Listings++;
+
+        public void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null) => throw new NotSupportedException();
+
+        public void RemoveDue(DueKey entry) => throw new NotSupportedException();
 
         public ulong NewNumber() => throw new NotSupportedException();
 

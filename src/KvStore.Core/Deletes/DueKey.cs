@@ -1,0 +1,40 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
+namespace KvStore.Core.Deletes;
+
+/// <summary>
+/// An entry of the due index: a key, and when nothing of it is visible any more. It depends on the stored state and not on the time, so each write can
+/// replace exactly the entry of the state before it.
+/// </summary>
+/// <param name="Key">The key.</param>
+/// <param name="Second">Seconds since 1970 (UTC), rounded up so that frequent rewrites share an entry; 0 for a deleted key.</param>
+public readonly record struct DueKey(BucketKey Key, long Second)
+{
+    /// <summary>Returns the entry of a state; null if it is empty or never expires.</summary>
+    public static DueKey? Of(BucketKey key, SiblingSet state)
+    {
+        if (!MayBecomeDue(state)) return null;
+        long last = 0;
+        foreach (var sibling in ObjectView.Flatten(state).Siblings)
+        {
+            if (sibling.IsTombstone) continue;
+            if (sibling.ExpiresAt == 0) return null;
+            last = Math.Max(last, sibling.ExpiresAt);
+        }
+        return new DueKey(key, last == 0 ? 0 : (last - 1) / 1000 + 1);
+    }
+
+    public bool IsDueAt(long wallMilliseconds) => Second <= wallMilliseconds / 1000;
+
+    /// <summary>Spares most writes the flattening of their state. An object can be empty without a tombstone, after concurrent removals.</summary>
+    private static bool MayBecomeDue(SiblingSet state)
+    {
+        foreach (var sibling in state.Siblings)
+        {
+            if (sibling.IsTombstone || sibling.ExpiresAt != 0 || (sibling.Type != ObjectType.Bytes && state.Cells.CountOf(sibling.Type) == 0)) return true;
+        }
+        return false;
+    }
+}
