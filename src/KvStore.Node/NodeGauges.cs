@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using KvStore.Core.Clocks;
 using KvStore.Core.Placement;
 
 namespace KvStore.Node;
@@ -10,6 +11,7 @@ namespace KvStore.Node;
 internal static class NodeGauges
 {
     private static readonly Measurement<long>[] Nothing = [];
+    private static readonly Measurement<double>[] NoSeconds = [];
 
     /// <summary>Shows them until disposed.</summary>
     public static IDisposable Observe(NodeContext node)
@@ -25,6 +27,11 @@ internal static class NodeGauges
         Gauge("kv.hints.waiting", "{hint}", "Hints kept here for others", n => n.Healing.Hints);
         Gauge("kv.hints.size", "By", "The size of what they stand for", n => n.Healing.HintBytes);
         Gauge("kv.tombstones.waiting", "{key}", "Deleted and expired keys that are not forgotten yet", n => n.Healing.Tombstones);
+        Gauge("kv.clock.corrected", "{node}", "1 while this node uses the cluster's median instead of its own clock",
+            n => n.Clock.Cluster.State == ClockState.Corrected ? 1 : 0);
+        meter.CreateObservableGauge<double>(
+            "kv.clock.offset", () => shown.TryGetTarget(out var target) ? [new Measurement<double>(target.Clock.Cluster.Offset / 1000.0, tag)] : NoSeconds,
+            "s", "How far this node's clock is ahead of the cluster's median; negative if behind");
         return meter;
 
         void Gauge(string name, string unit, string description, Func<NodeContext, long> value) => meter.CreateObservableGauge(

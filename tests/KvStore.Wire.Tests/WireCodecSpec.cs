@@ -159,6 +159,7 @@ public sealed class WireCodecSpec
         ReplicaProtocol.RegisterAnswered { Reply: AcceptorReply<RegisterValue>.Accepted accepted } answered =>
             answered with { Reply = accepted with { Next = default } },
         ClientProtocol.Get or ClientProtocol.Put => message,
+        GossipProtocol.Gossip gossip => gossip with { Clock = null },
         ClientProtocol.ListKeys list => list with { Only = null },
         ReplicaProtocol.ListReplica list => list with { Only = null },
         ReplicaProtocol.ReplicaCounted counted => counted with { Vacant = default },

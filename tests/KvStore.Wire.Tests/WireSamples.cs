@@ -3,6 +3,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
+using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Handoff;
@@ -261,6 +262,8 @@ internal static class WireSamples
             ("offer", new GossipProtocol.Gossip(A, new GossipMessage.Offer(Cluster, [beat.Digest]))),
             ("exchange", new GossipProtocol.Gossip(A, new GossipMessage.Exchange(Cluster, [beat], [B]))),
             ("rest", new GossipProtocol.Gossip(A, new GossipMessage.Rest(Cluster, [beat]))),
+            ("offer-with-clock", new GossipProtocol.Gossip(A, new GossipMessage.Offer(Cluster, [])) { Clock = new ClockStamp(1_900_000_000_000, 70, null) }),
+            ("rest-with-clock", new GossipProtocol.Gossip(A, new GossipMessage.Rest(Cluster, [])) { Clock = new ClockStamp(1_900_000_000_000, 70, 0) }),
         ];
     }
 

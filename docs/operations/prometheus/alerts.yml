@@ -58,3 +58,9 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "the nodes do not agree on the ring" }
+
+      - alert: KvClockOff
+        expr: max by (instance) (abs(kv_clock_offset_seconds)) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "the clock of {{ $labels.instance }} is {{ $value }} s away from those of the other nodes" }

@@ -77,9 +77,15 @@ public sealed class GossipTable
             Count = _own.Count + 1,
             Suspects = [.. _reachability.Unreachable.Order().Take(Heartbeat.MaxSuspects)],
         };
-        var offer = new GossipMessage.Offer(Cluster, [.. Heartbeats.Select(heard => heard.Digest)]);
-        foreach (var peer in Choose(random))
-            effects.Add(new GossipEffect.Send(peer, offer));
+        OfferTo(Choose(random), effects);
+    }
+
+    /// <summary>Begins an exchange with each of these peers.</summary>
+    public void OfferTo(IEnumerable<NodeId> peers, List<GossipEffect> effects)
+    {
+        GossipMessage.Offer? offer = null;
+        foreach (var peer in peers)
+            effects.Add(new GossipEffect.Send(peer, offer ??= new GossipMessage.Offer(Cluster, [.. Heartbeats.Select(heard => heard.Digest)])));
     }
 
     /// <summary>A message of a peer.</summary>

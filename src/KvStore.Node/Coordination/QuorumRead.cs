@@ -5,6 +5,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Node.Clocks;
 using KvStore.Node.Membership;
 using KvStore.Wire;
 
@@ -139,7 +140,7 @@ public sealed class QuorumRead : UntypedActor
 
     private IWireMessage AnswerOf(GetOutcome outcome)
     {
-        var state = _get.KnowsObjects ? outcome.State : ObjectView.PlainAt(outcome.State, Context.System.Scheduler.Now.ToUnixTimeMilliseconds());
+        var state = _get.KnowsObjects ? outcome.State : ObjectView.PlainAt(outcome.State, NodeClock.Get(Context.System).Now);
         if (state is null && outcome.Result == GetResult.Done) return ClientProtocol.BadRequest.WrongType(_get.Request, ObjectView.HeadOf(outcome.State)?.Type);
         return new ClientProtocol.GetDone(_get.Request, outcome.Result, state ?? SiblingSet.Empty, outcome.Tally)
         {

@@ -5,10 +5,11 @@ using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Node.Membership;
 using KvStore.Core.Replication;
 using KvStore.Node.AntiEntropy;
+using KvStore.Node.Clocks;
 using KvStore.Node.Hints;
+using KvStore.Node.Membership;
 using KvStore.Node.Replication;
 using KvStore.Wire;
 
@@ -152,7 +153,7 @@ public sealed class QuorumWrite : UntypedActor
         Context = _write.Context,
         Policy = _write.Bucket.Conflicts,
         Until = _put.Until ?? _began + _put.Budget,
-        ExpiresAt = _write.Bucket.ExpiryOf(_put.ExpiresAt, Context.System.Scheduler.Now.ToUnixTimeMilliseconds()),
+        ExpiresAt = _write.Bucket.ExpiryOf(_put.ExpiresAt, NodeClock.Get(Context.System).Now),
     };
 
     private IWireMessage AnswerOf(PutOutcome outcome) => outcome.Refusal == Refusal.WrongType

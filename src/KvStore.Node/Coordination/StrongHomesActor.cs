@@ -6,6 +6,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Node.Clocks;
 using KvStore.Node.Membership;
 using KvStore.Wire;
 
@@ -270,7 +271,7 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
     {
         var random = unchecked(_seed + ++_draws * 0x9E37_79B9_7F4A_7C15);
         random = (random ^ random >> 30) * 0xBF58_476D_1CE4_E5B9;
-        return new HomeMoment(Now, Context.System.Scheduler.Now.ToUnixTimeMilliseconds(), random ^ random >> 31);
+        return new HomeMoment(Now, NodeClock.Get(Context.System).Now, random ^ random >> 31);
     }
 
     /// <summary>Who waits for an answer, of which kind, and since when.</summary>

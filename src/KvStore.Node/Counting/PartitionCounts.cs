@@ -6,6 +6,7 @@ using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
 using KvStore.Node.Replication;
 using KvStore.Wire;
@@ -26,7 +27,7 @@ namespace KvStore.Node.Counting;
 /// <param name="record">The key under which a stop leaves the counts.</param>
 /// <param name="write">Writes a record, in order with the owner's other writes.</param>
 internal sealed class PartitionCounts(
-    ReplicaContext context, PartitionId partition, IActorRef self, ITimeProvider clock, byte[] record, Action<StorageProtocol.DataWrite> write)
+    ReplicaContext context, PartitionId partition, IActorRef self, NodeClock clock, byte[] record, Action<StorageProtocol.DataWrite> write)
 {
     /// <summary>Questions that wait for a recount; for one more the oldest is refused.</summary>
     private const int MaxWaiting = 256;
@@ -37,7 +38,7 @@ internal sealed class PartitionCounts(
     private bool _isOpen;
     private bool _isSaved;
 
-    private long Now => clock.Now.ToUnixTimeMilliseconds();
+    private long Now => clock.Now;
 
     /// <summary>The owner begins a life: what became of its last writes is unknown.</summary>
     public void OnOpening()

@@ -36,6 +36,8 @@ public sealed class NodeDisk : IExtension
 
     public LsmStore Store => Data.Store;
 
+    internal ActorSystem ActorSystem => _system;
+
     public StorageSettings Settings { get; private set; } = null!;
 
     /// <summary>Whether what is acknowledged is on disk.</summary>

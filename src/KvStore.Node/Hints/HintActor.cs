@@ -5,6 +5,7 @@ using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Node.AntiEntropy;
+using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
 using KvStore.Node.Replication;
 using KvStore.Wire;
@@ -223,7 +224,7 @@ public sealed class HintActor : ReceiveActor, IWithTimers
     private void Write(HintId id, ReadOnlyMemory<byte>? record) => _context.Storage.Tell(new StorageProtocol.Commit(
         new StorageProtocol.Claim(ActorRefs.Nobody, _life, _generation, 0), [new StorageProtocol.DataWrite(DataKeys.Hint(id), record)], Synced: false));
 
-    private static long WallNow() => Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
+    private static long WallNow() => NodeClock.Get(Context.System).Now;
 
     private static int SizeOf(long valueBytes) => (int)Math.Min(int.MaxValue, valueBytes + 64);
 

@@ -3,17 +3,19 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
+using KvStore.Node.Clocks;
 using KvStore.Wire;
 
 namespace KvStore.Node.Membership;
 
 /// <summary>
 /// /user/kv/gossip: beats, hears the others beat, and publishes whom this node can reach. A connection that breaks counts at once; silence
-/// counts when it has lasted too long for that peer. Parent: the node supervisor; restarted with nothing remembered but the count of its
-/// beats, which is safe: nobody is suspected then until it has been silent anew.
+/// counts when it has lasted too long for that peer. Its messages also carry the nodes' clocks. Parent: the node supervisor; restarted with nothing
+/// remembered but those and the count of its beats, which is safe: nobody is suspected then until it has been silent anew.
 /// </summary>
 internal sealed class GossipActor : ReceiveActor, IWithTimers
 {
@@ -26,11 +28,13 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     private readonly TimeSpan _interval;
     private readonly List<GossipEffect> _effects = [];
     private readonly BeatCount _beats;
+    private readonly ClockExchange _clocks;
 
     public GossipActor(NodeContext node, IActorRef ringOwner, BeatCount beats)
     {
         (_beats, _descriptions) = (beats, node.Descriptions);
         (_peers, _reachability, _interval, _ringOwner) = (node.Peers, node.Reachability, node.Settings.Timeouts.GossipInterval, ringOwner);
+        _clocks = new ClockExchange(node.Clock, node.Ring, node.Peers, _log);
         var ring = node.Ring.Value!;
         var heartbeat = new Heartbeat(node.Self.Id, node.Start.Number, beats.Last, node.Self.Address, ring.Epoch, Load: 0, Suspects: [])
         {
@@ -43,10 +47,16 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         {
             _table.OnDescribed(_descriptions.Own, _effects);
             _table.OnTick(Now, NextRandom(), _effects);
+            _table.OfferTo(_clocks.Unread, _effects);
+            _clocks.Compare(_table.Reachability);
         }));
-        Receive<GossipProtocol.Gossip>(m => Do(() => _table.OnMessage(m.From, m.Message, Now, _effects)));
+        Receive<GossipProtocol.Gossip>(OnGossip);
         Receive<GetHeard>(_ => Sender.Tell(_table.Heartbeats.Select(Heard).ToImmutableArray()));
-        Receive<Connected>(m => Do(() => _table.OnConnected(m.Peer, Now, _effects)));
+        Receive<Connected>(m => Do(() =>
+        {
+            _table.OnConnected(m.Peer, Now, _effects);
+            _table.OfferTo(_clocks.Unread.Where(peer => peer == m.Peer), _effects);
+        }));
         Receive<ConnectionLost>(m => Do(() => _table.OnConnectionLost(m.Peer, Now, _effects)));
     }
 
@@ -73,19 +83,25 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     /// <summary>Phi has no upper bound, and far beyond the threshold it says nothing more.</summary>
     private ReportProtocol.Heard Heard(Heartbeat beat) => new(beat.Node, beat.Count, (long)(100 * Math.Clamp(_table.Phi(beat.Node, Now), 0, 99)));
 
-    private void Do(Action step)
+    private void OnGossip(GossipProtocol.Gossip gossip)
+    {
+        Do(() => _table.OnMessage(gossip.From, gossip.Message, Now, _effects), answered: gossip.Clock);
+        _clocks.OnMessage(gossip.From, gossip.Clock, _table.Reachability);
+    }
+
+    private void Do(Action step, ClockStamp? answered = null)
     {
         step();
-        foreach (var effect in _effects) Perform(effect);
+        foreach (var effect in _effects) Perform(effect, answered);
         _effects.Clear();
     }
 
-    private void Perform(GossipEffect effect)
+    private void Perform(GossipEffect effect, ClockStamp? answered)
     {
         switch (effect)
         {
             case GossipEffect.Send send:
-                _peers.Link(send.To).Tell(new GossipProtocol.Gossip(_peers.Self, send.Message));
+                _peers.Link(send.To).Tell(new GossipProtocol.Gossip(_peers.Self, send.Message) { Clock = _clocks.Stamp(answered) });
                 break;
             case GossipEffect.ReachabilityChanged changed:
                 _reachability.Publish(changed.Reachability);

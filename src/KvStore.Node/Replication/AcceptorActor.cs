@@ -6,6 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Data;
+using KvStore.Node.Clocks;
 using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Wire;
@@ -52,7 +53,7 @@ public sealed partial class AcceptorActor : ReceiveActor
     public AcceptorActor(ReplicaContext context, PartitionId partition, IActorRef replica)
     {
         (_context, _partition, _replica, _servedAt) = (context, partition, replica, context.Ring.Epoch);
-        _counts = new PartitionCounts(context, partition, Self, Context.System.Scheduler, DataKeys.RegisterCounts(partition), record =>
+        _counts = new PartitionCounts(context, partition, Self, NodeClock.Get(Context.System), DataKeys.RegisterCounts(partition), record =>
             context.Storage.Tell(new StorageProtocol.Commit(new StorageProtocol.Claim(Self, _life, _generation, 0), [record], Synced: false)));
         Receive<ReplicaProtocol.PrepareRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.AcceptRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));

@@ -134,7 +134,7 @@ public sealed partial class ReplicaActor
 
         public List<ReplicaEffect> Effects => actor._effects;
 
-        public ReplicaTime Now => ReplicaActor.Now;
+        public ReplicaTime Now => actor.Now;
 
         public ulong NewNumber() => (ulong)actor._context.Start.Number << 40 | (ulong)actor._context.Disk.NextLife();
 

@@ -11,6 +11,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.AntiEntropy;
+using KvStore.Node.Clocks;
 using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Wire;
@@ -42,6 +43,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     private readonly List<ReplicaEffect> _effects = [];
     private readonly List<(IActorRef Sender, object Request)> _waiting = [];
     private readonly ReplicaDisk _disk;
+    private readonly NodeClock _clock = NodeClock.Get(Context.System);
     private readonly PartitionCounts _counts;
     private Replica? _replica;
     private Incarnation? _lastTenure;
@@ -55,7 +57,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     {
         (_context, _partition) = (context, partition);
         _disk = new ReplicaDisk(context, partition, Self);
-        _counts = new PartitionCounts(context, partition, Self, Context.System.Scheduler, DataKeys.StateCounts(partition), _disk.Write);
+        _counts = new PartitionCounts(context, partition, Self, NodeClock.Get(Context.System), DataKeys.StateCounts(partition), _disk.Write);
         _exchanges = new ReplicaExchanges(new Host(this), context.Settings.AntiEntropy);
         _reaping = new ReplicaReaping(new Host(this), context.Settings.AntiEntropy);
         _retirement = new ReplicaRetirement(new Host(this), context.Settings.AntiEntropy);
@@ -81,7 +83,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         ReceiveHealing();
     }
 
-    private static ReplicaTime Now => new(Context.System.Scheduler.MonotonicClock, Context.System.Scheduler.Now.ToUnixTimeMilliseconds());
+    private ReplicaTime Now => new(_clock.Elapsed, _clock.Now);
 
     public static Props Props(ReplicaContext context, PartitionId partition) =>
         LocalProps.Of(() => new ReplicaActor(context, partition));

@@ -5,6 +5,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
@@ -56,7 +57,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private static long Wall => Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
+    private static long Wall => NodeClock.Get(Context.System).Now;
 
     private TimeSpan Interval => _replicas.Settings.AntiEntropy.ReapInterval;
 

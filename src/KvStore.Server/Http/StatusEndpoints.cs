@@ -1,8 +1,10 @@
 using Akka.Actor;
+using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
+using KvStore.Node.Clocks;
 using KvStore.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -51,6 +53,7 @@ internal static class StatusEndpoints
         max_value = node.Settings.Limits.ValueBytes,
         quorum = NumbersOf(QuorumOf(node.Ring)),
         quorum_now = NumbersOf(node.Ring.InForce(QuorumOf(node.Ring))),
+        clock = ClockOf(NodeClock.Of(node).Cluster),
         members = node.Ring.Members.Select(member => new
         {
             node_id = member.Id.ToString(),
@@ -72,6 +75,9 @@ internal static class StatusEndpoints
 
     /// <summary>That of the default bucket.</summary>
     private static Quorum QuorumOf(Ring ring) => ring.Buckets.Find(BucketName.Default)!.Quorum;
+
+    private static object ClockOf(ClusterTime time) =>
+        new { state = time.State.ToString().ToLowerInvariant(), offset_ms = time.Offset, compared = time.Clocks };
 
     private static object NumbersOf(Quorum quorum) => new { n = quorum.N, r = quorum.R, w = quorum.W };
 

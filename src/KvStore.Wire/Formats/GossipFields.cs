@@ -1,3 +1,4 @@
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
@@ -9,6 +10,7 @@ internal static class GossipFields
 {
     private const int MinDigest = NodeId.Size + 2;
     private const int MinHeartbeat = NodeId.Size + 11;
+    private const ulong MaxTime = Core.Clocks.ClockStamp.Max;
 
     public static void Gossip(this WireWriter writer, GossipMessage message)
     {
@@ -49,6 +51,22 @@ internal static class GossipFields
         _ => new GossipMessage.Rest(
             reader.Cluster(), reader.List(Ring.MaxMembers, MinHeartbeat, static (ref WireReader source) => source.Enclosed(Heartbeat))),
     };
+
+    public static void ClockStamp(this WireWriter writer, ClockStamp? stamp)
+    {
+        writer.Flag(stamp is not null);
+        if (stamp is null)
+            return;
+        writer.Number((ulong)stamp.Wall);
+        writer.Number((ulong)stamp.SentAt);
+        writer.Flag(stamp.Echo is not null);
+        if (stamp.Echo is { } echo)
+            writer.Number((ulong)echo);
+    }
+
+    public static ClockStamp? ClockStamp(this ref WireReader reader) => reader.HasMore && reader.Flag()
+        ? new ClockStamp((long)reader.Number(MaxTime), (long)reader.Number(MaxTime), reader.Flag() ? (long)reader.Number(MaxTime) : null)
+        : null;
 
     public static void RingLog(this WireWriter writer, RingLogMessage message)
     {

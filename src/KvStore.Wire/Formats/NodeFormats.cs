@@ -118,8 +118,9 @@ internal static class NodeFormats
             {
                 writer.Node(message.From);
                 writer.Gossip(message.Message);
+                writer.ClockStamp(message.Clock);
             },
-            static (ref WireReader reader) => new(reader.Node(), reader.Gossip())),
+            static (ref WireReader reader) => new(reader.Node(), reader.Gossip()) { Clock = reader.ClockStamp() }),
     ];
 
     private static IEnumerable<MessageFormat> Transfers() =>

@@ -1,0 +1,14 @@
+namespace KvStore.Core.Clocks;
+
+/// <summary>How a node's wall clock compares with those of the nodes that it reaches.</summary>
+public enum ClockState
+{
+    /// <summary>It is close to their median, or there is no other clock.</summary>
+    Ok = 0,
+
+    /// <summary>It is far from the median of at least three clocks. The node uses the median.</summary>
+    Corrected = 1,
+
+    /// <summary>It is far from the only other clock. Either could be wrong, so the node uses its own.</summary>
+    Disputed = 2,
+}

@@ -1,0 +1,75 @@
+using System.Collections.Immutable;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Clocks;
+
+/// <summary>
+/// What one node knows of the other nodes' wall clocks, and the time that it uses as a result. In all methods <c>wall</c> is the node's raw wall clock and
+/// <c>now</c> its monotonic clock, in milliseconds. Immutable; any thread.
+/// <para>Invariants: (1) a correction begins only if more than half of at least three clocks are far away on the same side; (2) clocks are never averaged;
+/// (3) with fewer than three clocks a correction continues on the monotonic clock, until the wall clock agrees with it or with the only other node.</para>
+/// </summary>
+public sealed record ClusterTime
+{
+    /// <summary>How far a clock may be from the median, in milliseconds. A correction ends at half of this, so that it does not flap.</summary>
+    public const long Tolerance = 1000;
+
+    /// <summary>No other clock is known.</summary>
+    public static readonly ClusterTime Alone = new();
+
+    private ClusterTime()
+    {
+    }
+
+    public ClockState State { get; private init; }
+
+    /// <summary>Milliseconds by which the wall clock was ahead of the median, or of the only other clock, at the last comparison; negative if behind.</summary>
+    public long Offset { get; private init; }
+
+    /// <summary>How many clocks the last comparison had, this node's included.</summary>
+    public int Clocks { get; private init; } = 1;
+
+    /// <summary>The last reading of each member, whether or not it can be reached now.</summary>
+    private ImmutableDictionary<NodeId, ClockReading> Readings { get; init; } = ImmutableDictionary<NodeId, ClockReading>.Empty;
+
+    /// <summary>A wall clock outside of these bounds is outvoted.</summary>
+    private ClockReading? Median { get; init; }
+
+    private long Allowed => State == ClockState.Ok ? Tolerance : Tolerance / 2;
+
+    public bool Knows(NodeId peer) => Readings.ContainsKey(peer);
+
+    /// <summary>The time that the node uses. A jump of its wall clock is corrected at once, without waiting for the next comparison.</summary>
+    public long Correct(long wall, long now) => Median?.OffsetOf(wall, now) is { } offset && Math.Abs(offset) > Allowed ? wall - offset : wall;
+
+    /// <summary>Records the stamp of a peer's message. A peer that sends none runs an older release, and its clock is unknown.</summary>
+    public ClusterTime With(NodeId peer, ClockStamp? stamp, long now)
+    {
+        if (stamp is null) return Knows(peer) ? this with { Readings = Readings.Remove(peer) } : this;
+        // An echo from the future answers an earlier process of this node.
+        if (stamp.Echo is not { } askedAt || askedAt > now) return this;
+        var reading = ClockReading.Of(stamp.Wall, askedAt, now);
+        return this with { Readings = Readings.SetItem(peer, Readings.TryGetValue(peer, out var known) ? known.Refine(reading) : reading) };
+    }
+
+    /// <summary>Compares the wall clock with those of the members that can be reached.</summary>
+    public ClusterTime Compare(Func<NodeId, bool> isMember, Func<NodeId, bool> isReachable, long wall, long now)
+    {
+        var readings = Readings.RemoveRange(Readings.Keys.Where(peer => !isMember(peer)));
+        var others = readings.Where(peer => isReachable(peer.Key)).Select(peer => peer.Value.AsOf(now)).ToList();
+        var median = others.Count >= 2 ? MedianOf(others, now) : KeptCorrection(others, wall, now);
+        var offset = median?.OffsetOf(wall, now) ?? (others is [var only] ? only.OffsetOf(wall, now) : 0);
+        var state = Math.Abs(offset) <= Allowed ? ClockState.Ok : median is null ? ClockState.Disputed : ClockState.Corrected;
+        return this with { Readings = readings, Median = median, Offset = offset, State = state, Clocks = others.Count + 1 };
+    }
+
+    private static ClockReading MedianOf(List<ClockReading> others, long now)
+    {
+        var majority = (others.Count + 1) / 2 + 1;
+        var low = others.Select(other => other.Low).OrderDescending().ElementAt(majority - 1);
+        return new ClockReading(low, others.Select(other => other.High).Order().ElementAt(majority - 1), now);
+    }
+
+    private ClockReading? KeptCorrection(List<ClockReading> others, long wall, long now) =>
+        Correct(wall, now) == wall || (others is [var only] && Math.Abs(only.OffsetOf(wall, now)) <= Allowed) ? null : Median;
+}

@@ -1,0 +1,43 @@
+using Akka.Actor;
+using KvStore.Core.Clocks;
+
+namespace KvStore.Node.Clocks;
+
+/// <summary>
+/// The time that a node uses for expiry and timestamps: its wall clock, or the cluster's median while that is far off. One for each actor system, like the
+/// scheduler that it reads. Updated by the gossip actor alone; read from any thread.
+/// </summary>
+public sealed class NodeClock : IExtension
+{
+    private readonly ITimeProvider _machine;
+    private volatile ClusterTime _cluster = ClusterTime.Alone;
+
+    internal NodeClock(ITimeProvider machine) => _machine = machine;
+
+    /// <summary>In milliseconds since 1970 (UTC).</summary>
+    public long Now => _cluster.Correct(Wall, Monotonic);
+
+    /// <summary>The last comparison with the other nodes' clocks.</summary>
+    public ClusterTime Cluster
+    {
+        get => _cluster;
+        internal set => _cluster = value;
+    }
+
+    /// <summary>The machine's own wall clock, in milliseconds since 1970 (UTC).</summary>
+    internal long Wall => _machine.Now.ToUnixTimeMilliseconds();
+
+    internal TimeSpan Elapsed => _machine.MonotonicClock;
+
+    internal long Monotonic => Elapsed.Ticks / TimeSpan.TicksPerMillisecond;
+
+    public static NodeClock Get(ActorSystem system) => system.WithExtension<NodeClock, NodeClockProvider>();
+
+    public static NodeClock Of(KvNode node) => Get(node.Disk.ActorSystem);
+}
+
+/// <summary>Makes and finds an actor system's <see cref="NodeClock"/>.</summary>
+public sealed class NodeClockProvider : ExtensionIdProvider<NodeClock>
+{
+    public override NodeClock CreateExtension(ExtendedActorSystem system) => new(system.Scheduler);
+}

@@ -1,0 +1,142 @@
+using KvStore.Core.Clocks;
+using KvStore.Core.Identity;
+using static KvStore.Core.Tests.Nodes;
+
+namespace KvStore.Core.Tests.Clocks;
+
+/// <summary>Node A compares its clock with the others'. All offsets are from the true time.</summary>
+public sealed class ClusterTimeSpec
+{
+    private const long Hour = 3_600_000;
+    private const long Boot = 1_900_000_000_000;
+
+    /// <summary>Rounding, and the drift that is allowed for in these tests.</summary>
+    private const long Precision = 5;
+
+    private ClusterTime _time = ClusterTime.Alone;
+    private long _now = 100_000;
+    private long _own;
+
+    private long Wall => Boot + _now + _own;
+
+    /// <summary>How far the time that A uses is from the true time.</summary>
+    private long Error => _time.Correct(Wall, _now) - Boot - _now;
+
+    [Theory]
+    [InlineData(2 * Hour)]
+    [InlineData(-2 * Hour)]
+    public void A_clock_that_jumps_is_corrected_at_once_and_used_again_when_it_is_right(long jump)
+    {
+        Hear((B, 0), (C, 0));
+        _own = jump;
+        Assert.InRange(Error, -Precision, Precision);
+        Compare();
+        Assert.Equal((ClockState.Corrected, 3), (_time.State, _time.Clocks));
+        Assert.InRange(_time.Offset, jump - Precision, jump + Precision);
+
+        _own = 0;
+        Assert.Equal(0, Error);
+        Compare();
+        Assert.Equal((ClockState.Ok, 0), (_time.State, _time.Offset));
+    }
+
+    [Fact]
+    public void A_right_clock_is_not_moved_unless_more_than_half_of_all_clocks_are_against_it()
+    {
+        Hear((B, Hour), (C, 0));
+        Assert.Equal((ClockState.Ok, 0), (_time.State, Error));
+        Hear((C, -Hour));
+        Assert.Equal((ClockState.Ok, 0), (_time.State, Error));
+        Hear((C, Hour), (D, 0));
+        Assert.Equal((ClockState.Ok, 0), (_time.State, Error));
+        Hear((E, 2 * Hour));
+        Assert.InRange(Error, Hour - Precision, Hour + Precision);
+    }
+
+    [Fact]
+    public void Two_clocks_that_differ_are_reported_and_neither_is_moved()
+    {
+        Hear((B, Hour));
+        Assert.Equal((ClockState.Disputed, 0), (_time.State, Error));
+        Hear((C, 0));
+        Compare(unreachable: C);
+        Assert.Equal((ClockState.Disputed, 0), (_time.State, Error));
+    }
+
+    [Fact]
+    public void With_fewer_than_three_clocks_the_last_correction_stays_until_the_clock_is_right()
+    {
+        _own = Hour;
+        Hear((B, 0), (C, 0));
+        Compare(unreachable: C);
+        Assert.Equal(ClockState.Corrected, _time.State);
+        Compare(B, C);
+        (_now, _own) = (_now + Hour, -Hour);
+        Assert.InRange(Error, -Precision, Precision);
+
+        _own = 0;
+        Compare(B, C);
+        Assert.Equal((ClockState.Ok, 0), (_time.State, Error));
+    }
+
+    [Fact]
+    public void When_all_reachable_clocks_are_set_the_node_follows_them()
+    {
+        Hear((B, 0), (C, 0));
+        _own = Hour;
+        Compare(unreachable: C);
+        _time = _time.With(B, new ClockStamp(Boot + _now + Hour, SentAt: 0, Echo: _now), _now);
+        Compare(unreachable: C);
+        Assert.Equal((ClockState.Ok, Hour), (_time.State, Error));
+    }
+
+    [Fact]
+    public void Answers_that_waited_for_a_paused_node_do_not_make_its_clock_look_fast()
+    {
+        var late = new ClockStamp(Wall, SentAt: 0, Echo: _now);
+        _now += 30_000;
+        _time = _time.With(B, late, _now).With(C, late, _now);
+        Compare();
+        Assert.Equal((ClockState.Ok, 0), (_time.State, Error));
+    }
+
+    [Fact]
+    public void A_slow_answer_does_not_blur_a_precise_reading()
+    {
+        _own = Hour;
+        Hear((B, 0), (C, 0));
+        _time = _time.With(B, new ClockStamp(Boot + _now, SentAt: 0, Echo: _now - 20_000), _now);
+        Compare();
+        Assert.InRange(Error, -Precision, Precision);
+    }
+
+    [Fact]
+    public void A_correction_does_not_flap_around_the_tolerance()
+    {
+        Hear((B, 0), (C, 0));
+        var states = new long[] { 900, 1100, 900, 400, 900 }.Select(offset =>
+        {
+            _own = offset;
+            Compare();
+            return _time.State;
+        });
+        Assert.Equal([ClockState.Ok, ClockState.Corrected, ClockState.Corrected, ClockState.Ok, ClockState.Ok], states.ToList());
+    }
+
+    [Fact]
+    public void A_node_that_has_left_or_sends_no_stamps_has_no_vote()
+    {
+        Hear((B, Hour), (C, Hour));
+        _time = _time.With(B, stamp: null, _now).Compare(node => node != C, AllReachable, Wall, _now);
+        Assert.Equal(1, _time.Clocks);
+        Assert.False(_time.With(B, new ClockStamp(Wall, SentAt: 0, Echo: _now + 1), _now).Knows(B));
+    }
+
+    private void Hear(params (NodeId Peer, long Offset)[] clocks)
+    {
+        foreach (var (peer, offset) in clocks) _time = _time.With(peer, new ClockStamp(Boot + _now + offset, SentAt: 0, Echo: _now), _now);
+        Compare();
+    }
+
+    private void Compare(params NodeId[] unreachable) => _time = _time.Compare(AllReachable, Without(unreachable), Wall, _now);
+}

@@ -1,0 +1,92 @@
+using System.Globalization;
+using System.Text;
+using Akka.Actor;
+using KvStore.Core.Causality;
+using KvStore.Core.Clocks;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Node.Clocks;
+using KvStore.Wire;
+
+namespace KvStore.Simulator.Tests;
+
+/// <summary>One node's clock is wrong by hours, and no confirmed write is lost.</summary>
+public sealed class WrongClockSpec
+{
+    private const string ReapedOften = "kv-store.anti-entropy { interval = 8s, reap-interval = 3s }";
+
+    /// <summary>With two nodes no clock is corrected.</summary>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(2)]
+    public void Keys_written_while_one_clock_is_fast_are_on_every_node_afterwards(int nodes) => ExpiryCluster.Run(async test =>
+    {
+        BucketKey[] keys = [.. Enumerable.Range(0, 30).Select(number => ExpiryCluster.KeyOf("siblings", $"session{number}"))];
+        var expiresAt = NodeClock.Get(test.Cluster.System(0)).Now + 3_600_000;
+        SetClock(test, nodes - 1, hours: 2);
+        foreach (var (number, key) in keys.Index())
+        {
+            var put = new ClientProtocol.Put(new RequestId(999, (ulong)number + 1), key, "v"u8.ToArray(), TimeSpan.FromSeconds(3)) { ExpiresAt = expiresAt };
+            Assert.Equal(PutResult.Done, (await test.Cluster.Coordinator(0)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan)).Result);
+        }
+        await test.Wait(20);
+        SetClock(test, nodes - 1, hours: 0);
+
+        foreach (var (node, key) in test.Nodes.SelectMany(node => keys.Select(key => (node, key))))
+        {
+            var ring = test.Cluster.Ring(node)!;
+            var read = new ReplicaProtocol.ReadReplica(ring.Epoch, ring.PartitionOf(key), key, TimeSpan.FromSeconds(3));
+            var copy = await test.Cluster.Replicas(node).Ask<ReplicaProtocol.ReplicaRead>(read, Timeout.InfiniteTimeSpan);
+            Assert.Equal("v", Encoding.UTF8.GetString(Assert.Single(SiblingView.Shown(copy.Answer.Set, ConflictPolicy.Siblings, expiresAt - 1)).Value.Span));
+        }
+    }, nodes, ReapedOften);
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(-2)]
+    public void A_leader_with_a_wrong_clock_uses_the_median_for_expiries(int hours) => ExpiryCluster.Run(async test =>
+    {
+        foreach (var bucket in new[] { "siblings", "lww", "strong" })
+        {
+            var leader = test.PrimariesOf(ExpiryCluster.KeyOf(bucket, "{t}"))[0];
+            await test.Send(leader, bucket, "SET {t}lock a EX 1");
+            SetClock(test, leader, hours);
+            await test.Send(leader, bucket, "HSET {t}h f 1");
+            await test.Send(leader, bucket, "EXPIRE {t}h 3600");
+            await test.Wait(2);
+            Assert.Equal("1", await test.Send(leader, bucket, "SETNX {t}lock b"));
+            Assert.Equal(test.Nodes.Select(node => node == leader ? ClockState.Corrected : ClockState.Ok), test.Nodes.Select(node => StateOf(test, node)));
+
+            SetClock(test, leader, hours: 0);
+            Assert.InRange(int.Parse(await test.Send(leader, bucket, "TTL {t}h"), CultureInfo.InvariantCulture), 3590, 3600);
+            await test.Wait(1.5);
+            Assert.Equal(ClockState.Ok, StateOf(test, leader));
+        }
+    });
+
+    [Fact]
+    public void A_fast_clock_does_not_win_an_lww_conflict_against_a_later_write() => ExpiryCluster.Run(async test =>
+    {
+        var key = ExpiryCluster.KeyOf("lww", "k");
+        var (fast, other) = (test.PrimariesOf(key)[0], test.PrimariesOf(key)[1]);
+        SetClock(test, fast, hours: 2);
+        test.Cluster.Isolate(fast);
+        await test.Wait(15);
+        var put = new ClientProtocol.Put(new RequestId(999, 1), key, "earlier"u8.ToArray(), TimeSpan.FromSeconds(3))
+        {
+            Quorum = Quorum.Create(3, 1, 1, sloppy: false),
+        };
+        Assert.Equal(PutResult.Done, (await test.Cluster.Coordinator(fast)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan)).Result);
+        await test.Wait(1);
+        await test.Send(other, "lww", "GETSET k later");
+
+        test.Cluster.HealAll();
+        await test.Cluster.Connected();
+        await test.Compare(test.Cluster.Ring(0)!.PartitionOf(key));
+        Assert.Equal("later", await test.Send(fast, "lww", "GETDEL k"));
+    });
+
+    private static void SetClock(ExpiryCluster test, int node, int hours) => test.Cluster.Machine(node).ClockOffset = TimeSpan.FromHours(hours);
+
+    private static ClockState StateOf(ExpiryCluster test, int node) => NodeClock.Get(test.Cluster.System(node)).Cluster.State;
+}
