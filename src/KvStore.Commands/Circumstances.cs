@@ -1,4 +1,5 @@
 using KvStore.Commands.Objects;
+using KvStore.Core.Clocks;
 using KvStore.Core.Placement;
 
 namespace KvStore.Commands;
@@ -12,6 +13,12 @@ public readonly record struct Circumstances(long Now, ulong Random, int MaxValue
 {
     /// <summary>The ring's: nothing is made that a node of this level could not read.</summary>
     public int Level { get; init; } = RingLevel.Highest;
+
+    /// <summary>What the other primaries of the keys have reached.</summary>
+    public MajorityTime Majority { get; init; }
+
+    /// <summary>Values count as expired by this time. New expiries are counted from <see cref="Now"/>, which is never earlier.</summary>
+    public long ExpiryTime => Majority.ExpiryTime(Now);
 
     /// <summary>The node's. Without them a scan of an object has one page.</summary>
     public MemberCursors? Cursors { get; init; }

@@ -38,7 +38,7 @@ public abstract record KeyCommand : Command
     public Decision Run(Held held, Circumstances at)
     {
         if (Level > at.Level) return Decision.Only(CommandErrors.NotYet);
-        if (held.IsPast(at.Now)) held = held.Emptied();
+        if (held.IsPast(at.ExpiryTime)) held = held.Emptied();
         if (held.Exists && WorksOn is { } type && held.Type != type) return Decision.Only(CommandErrors.WrongType);
         var decision = Decide(held, at);
         return decision.Change is { Longest: var bytes } && bytes > at.MaxValueBytes

@@ -6,6 +6,7 @@ using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Node.Clocks;
+using KvStore.Simulator.Machines;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests;
@@ -85,6 +86,49 @@ public sealed class WrongClockSpec
         await test.Compare(test.Cluster.Ring(0)!.PartitionOf(key));
         Assert.Equal("later", await test.Send(fast, "lww", "GETDEL k"));
     });
+
+    [Theory]
+    [InlineData("siblings")]
+    [InlineData("lww")]
+    [InlineData("strong")]
+    public void Commands_on_a_fast_leader_that_cannot_be_corrected_keep_what_has_not_expired(string bucket) => ExpiryCluster.Run(async test =>
+    {
+        var leader = await Fill(test, bucket);
+        SetClock(test, leader, hours: 2);
+        // Long enough for reap passes and sweeps.
+        await test.Wait(12);
+        Assert.Equal([ClockState.Disputed, ClockState.Disputed], test.Nodes.Select(node => StateOf(test, node)));
+        await AssertKept(test, leader, bucket);
+    }, nodes: 2, ReapedOften);
+
+    [Theory]
+    [InlineData("siblings")]
+    [InlineData("strong")]
+    public void A_leader_that_starts_with_a_fast_clock_keeps_what_has_not_expired(string bucket) => ExpiryCluster.Run(async test =>
+    {
+        var leader = await Fill(test, bucket);
+        test.Cluster.Crash(leader, CrashKind.Reset);
+        SetClock(test, leader, hours: 2);
+        await test.Cluster.Start(leader);
+        await AssertKept(test, leader, bucket);
+    });
+
+    /// <summary>Writes a hash, a counter and a lock that expire in an hour, and returns their leader.</summary>
+    private static async Task<int> Fill(ExpiryCluster test, string bucket)
+    {
+        foreach (var command in new[] { "HSET {t}h f 1", "EXPIRE {t}h 3600", "INCRBY {t}n 100", "EXPIRE {t}n 3600", "SET {t}lock a NX EX 3600" })
+            await test.Send(0, bucket, command);
+        return test.PrimariesOf(ExpiryCluster.KeyOf(bucket, "{t}"))[0];
+    }
+
+    private static async Task AssertKept(ExpiryCluster test, int leader, string bucket)
+    {
+        await test.Send(leader, bucket, "HSET {t}h g 2");
+        Assert.Equal("101", await test.Send(leader, bucket, "INCR {t}n"));
+        Assert.Equal("0", await test.Send(leader, bucket, "SETNX {t}lock b"));
+        SetClock(test, leader, hours: 0);
+        Assert.Equal("f 1 g 2", await test.Send(leader, bucket, "HGETALL {t}h"));
+    }
 
     private static void SetClock(ExpiryCluster test, int node, int hours) => test.Cluster.Machine(node).ClockOffset = TimeSpan.FromHours(hours);
 

@@ -11,5 +11,5 @@ internal sealed record Expire(Expiry Expiry, ExpireCondition Condition, string N
     private protected override Decision Decide(Held held, Circumstances at) =>
         !Expiry.TryAt(at.Now, out var time) ? Decision.Only(CommandErrors.ExpireTime(Name))
         : !held.Exists || !Condition.Allows(held.ExpiresAt, time) ? Decision.Only(Answer.Zero)
-        : new Decision(time <= at.Now ? Change.Deletion : new Change.Expire(time), Answer.One);
+        : new Decision(time <= (Expiry.IsRelative ? at.Now : at.ExpiryTime) ? Change.Deletion : new Change.Expire(time), Answer.One);
 }

@@ -9,7 +9,7 @@ public readonly record struct Expiry(ExpiryUnit Unit, long Number)
 
     private bool IsInSeconds => Unit is ExpiryUnit.Seconds or ExpiryUnit.SecondsSince1970;
 
-    private bool IsRelative => Unit is ExpiryUnit.Seconds or ExpiryUnit.Milliseconds;
+    internal bool IsRelative => Unit is ExpiryUnit.Seconds or ExpiryUnit.Milliseconds;
 
     /// <summary>What EX, PX, EXAT and PXAT stand for; null for any other word.</summary>
     public static ExpiryUnit? UnitOf(string option) => option switch

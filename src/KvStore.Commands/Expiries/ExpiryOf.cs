@@ -14,10 +14,11 @@ internal sealed record ExpiryOf(ExpiryUnit Unit) : KeyCommand
     private protected override Decision Decide(Held held, Circumstances at) =>
         Decision.Only(!held.Exists ? NoKey : held.ExpiresAt == 0 ? Never : new Answer.Integer(Shown(held.ExpiresAt, at.Now)));
 
+    /// <summary>A key can outlive its expiry on this node's clock, until a majority has reached it.</summary>
     private long Shown(long at, long now) => Unit switch
     {
-        ExpiryUnit.Seconds => Rounded(at - now),
-        ExpiryUnit.Milliseconds => at - now,
+        ExpiryUnit.Seconds => Rounded(Math.Max(0, at - now)),
+        ExpiryUnit.Milliseconds => Math.Max(0, at - now),
         ExpiryUnit.SecondsSince1970 => Rounded(at),
         ExpiryUnit.MillisecondsSince1970 => at,
         _ => throw new UnreachableException(),

@@ -43,7 +43,7 @@ internal static class AnyTypeCommands
             var time = terms.Integer(1) is >= 0 and var given ? given : throw new RefusedException("Invalid TTL value, must be >= 0");
             if (!isAbsolute && time > long.MaxValue - at.Now) return Decision.Only(CommandErrors.ExpireTime(terms.Name));
             var made = Payload.Read(terms[2], at) with { ExpiresAt = time == 0 || isAbsolute ? time : at.Now + time };
-            return new Decision(!made.IsPast(at.Now) ? Change.CopyOf(made) : held.Exists ? Change.Deletion : null, Answer.Ok);
+            return new Decision(!made.IsPast(at.ExpiryTime) ? Change.CopyOf(made) : held.Exists ? Change.Deletion : null, Answer.Ok);
         };
     }
 

@@ -34,7 +34,7 @@ internal sealed record Copy(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To, 
     {
         if (Database is { } into && into != at.Database) return Apart;
         if (From.Span.SequenceEqual(To.Span)) return Same;
-        if (keys.Find(From, at.Now) is not { Exists: true } held || (!Replaces && keys.Find(To, at.Now).Exists)) return Answer.Zero;
+        if (keys.Find(From, at.ExpiryTime) is not { Exists: true } held || (!Replaces && keys.Find(To, at.ExpiryTime).Exists)) return Answer.Zero;
         keys.Apply(To, Change.CopyOf(held));
         return Answer.One;
     }

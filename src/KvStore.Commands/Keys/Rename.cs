@@ -12,8 +12,8 @@ internal sealed record Rename(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To
 
     public override Answer Run(HeldKeys keys, Circumstances at)
     {
-        if (keys.Find(From, at.Now) is not { Exists: true } held) return NoSuchKey;
-        if (IfNone && keys.Find(To, at.Now).Exists) return Answer.Zero;
+        if (keys.Find(From, at.ExpiryTime) is not { Exists: true } held) return NoSuchKey;
+        if (IfNone && keys.Find(To, at.ExpiryTime).Exists) return Answer.Zero;
         if (!From.Span.SequenceEqual(To.Span))
         {
             keys.Apply(To, Change.CopyOf(held));

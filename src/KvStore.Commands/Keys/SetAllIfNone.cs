@@ -11,7 +11,7 @@ internal sealed record SetAllIfNone(IReadOnlyList<ReadOnlyMemory<byte>> Pairs) :
         for (var i = 0; i < Pairs.Count; i += 2)
         {
             if (Pairs[i + 1].Length > at.MaxValueBytes) return CommandErrors.TooLarge(Pairs[i + 1].Length, at.MaxValueBytes);
-            if (keys.Find(Pairs[i], at.Now).Exists) return Answer.Zero;
+            if (keys.Find(Pairs[i], at.ExpiryTime).Exists) return Answer.Zero;
         }
         for (var i = 0; i < Pairs.Count; i += 2) keys.Apply(Pairs[i], new Change.Put(Pairs[i + 1]));
         return Answer.One;

@@ -10,7 +10,7 @@ internal sealed class Drafts(HeldKeys keys, Circumstances at)
 
     public Work Work => keys.Work;
 
-    public Held Find(ReadOnlyMemory<byte> key) => keys.Find(key, at.Now);
+    public Held Find(ReadOnlyMemory<byte> key) => keys.Find(key, at.ExpiryTime);
 
     public Draft Open(ReadOnlyMemory<byte> key, ObjectType type) =>
         _open.TryGetValue(key, out var draft) ? draft : _open[key] = new Draft(Find(key), type, at with { Work = Work });

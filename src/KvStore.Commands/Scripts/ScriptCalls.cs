@@ -36,12 +36,12 @@ internal sealed class ScriptCalls(HeldKeys keys, Circumstances at, bool onlyRead
         {
             if (!keys.Has(key))
                 return Wrong($"the key '{Encoding.UTF8.GetString(key.Span[..Math.Min(key.Length, 128)])}' is not in KEYS; this call did nothing, add it");
-            before.Add((key, keys.Find(key, at.Now).Bytes));
+            before.Add((key, keys.Find(key, at.ExpiryTime).Bytes));
         }
         var worked = keys.Work.Steps;
         var answer = keys.Run(command, invocation, at with { Random = _dice.Next() });
         steps = keys.Work.Steps - worked;
-        foreach (var (key, value) in before) steps += keys.Find(key, at.Now).Bytes is var after && after.Equals(value) ? 0 : after.Length / 16;
+        foreach (var (key, value) in before) steps += keys.Find(key, at.ExpiryTime).Bytes is var after && after.Equals(value) ? 0 : after.Length / 16;
         return answer;
     }
 

@@ -41,7 +41,7 @@ public sealed record Transaction : JointCommand
 
     public override Answer Run(HeldKeys keys, Circumstances at)
     {
-        if (_watched.Exists(watched => !watched.IsStill(keys.Find(watched.Key, at.Now)))) return Answer.None;
+        if (_watched.Exists(watched => !watched.IsStill(keys.Find(watched.Key, at.ExpiryTime)))) return Answer.None;
         var (draft, answers) = (keys.Draft(_keys), new GatheredAnswers());
         foreach (var (invocation, (command, wrong)) in _steps)
         {

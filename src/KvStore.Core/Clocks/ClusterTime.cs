@@ -63,6 +63,31 @@ public sealed record ClusterTime
         return this with { Readings = readings, Median = median, Offset = offset, State = state, Clocks = others.Count + 1 };
     }
 
+    /// <summary>
+    /// What a majority of a partition's primaries has reached. One that cannot be reached counts with its last reading, so a clock that jumps on an isolated
+    /// node expires nothing. If too few were ever read, the slowest known clock decides.
+    /// </summary>
+    /// <param name="primaries">The partition's.</param>
+    /// <param name="self">This node.</param>
+    /// <param name="willReport">Whether a reading of a peer can be expected soon.</param>
+    /// <param name="now">The monotonic clock.</param>
+    public MajorityTime MajorityOf(ImmutableArray<NodeId> primaries, NodeId self, Func<NodeId, bool> willReport, long now)
+    {
+        var needed = primaries.Length / 2 + (primaries.Contains(self) ? 0 : 1);
+        Span<long> offsets = stackalloc long[primaries.Length];
+        var (known, expected) = (0, 0);
+        foreach (var peer in primaries)
+        {
+            // The upper bound: a clock that may equal this node's delays no expiry.
+            if (Readings.TryGetValue(peer, out var reading)) offsets[known++] = reading.AsOf(now).High;
+            else if (peer != self && willReport(peer)) expected++;
+        }
+        if (known < needed && known + expected >= needed) return MajorityTime.Unknown;
+        if (known == 0) return default;
+        offsets[..known].Sort();
+        return new MajorityTime { Reached = now + offsets[Math.Max(0, known - needed)] };
+    }
+
     private static ClockReading MedianOf(List<ClockReading> others, long now)
     {
         var majority = (others.Count + 1) / 2 + 1;

@@ -1,6 +1,7 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Core.Replication;
 using KvStore.Core.Restoring;
 
 namespace KvStore.Core.Homes;
@@ -57,7 +58,7 @@ public interface IKeyFunction
 
     /// <param name="found">What its keys hold, in the order in which they came with the call.</param>
     /// <param name="made">For what they are to hold; left null where the command writes nothing.</param>
-    /// <param name="wallMilliseconds">The turn's time, in milliseconds since 1970 (UTC).</param>
+    /// <param name="time">One for the whole batch.</param>
     /// <returns>The answer, in the bytes that answers travel in; never empty.</returns>
-    ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds);
+    ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time);
 }

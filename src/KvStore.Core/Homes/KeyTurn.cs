@@ -65,7 +65,7 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
     internal void Run(ReadOnlySpan<SiblingSet> held, AnswerMemory memory, ReplicaTime time)
     {
         for (var i = 0; i < Keys.Length; i++)
-            (Keys[i].Content, Keys[i].Cells, Keys[i].IsChanged) = (KeyContent.Of(held[i], Bucket.Conflicts, time.WallMilliseconds), held[i].Cells, false);
+            (Keys[i].Content, Keys[i].Cells, Keys[i].IsChanged) = (KeyContent.Of(held[i], Bucket.Conflicts, time.ExpiryTime), held[i].Cells, false);
         _allowance = null;
         foreach (var key in Keys) key.Cells.Pages?.Allowance = _allowance ??= new PageAllowance(MostRead);
         try
@@ -85,9 +85,9 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
         foreach (var call in Calls)
         {
             memory.Settle(call.Request.Session, call.Settled);
-            if (call.Function.OnlyReads) TryRun(call, time.WallMilliseconds);
+            if (call.Function.OnlyReads) TryRun(call, time);
             else if (call.IsRepeat && (Bugs & PlantedHomeBugs.RepeatRuns) == 0) Recall(call, memory, _answers.AsSpan(0, ran), time.Now);
-            else if (TryRun(call, time.WallMilliseconds)) _answers[ran++] = new RememberedAnswer(call.Request, AnswerMemory.Kept(call.Answer));
+            else if (TryRun(call, time)) _answers[ran++] = new RememberedAnswer(call.Request, AnswerMemory.Kept(call.Answer));
         }
         if (ran < _answers.Length) Array.Resize(ref _answers, ran);
     }
@@ -104,16 +104,16 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
         States = states.DrainToImmutable();
     }
 
-    private bool TryRun(TurnCall call, long wall)
+    private bool TryRun(TurnCall call, ReplicaTime time)
     {
         var places = call.Places;
         for (var i = 0; i < places.Length; i++) (_found[i], _made[i]) = (Keys[places[i]].Content, null);
-        if (Decide(call, wall) is not { } answer || !TryTakeRoom(call)) return false;
+        if (Decide(call, time) is not { } answer || !TryTakeRoom(call)) return false;
         for (var i = 0; i < places.Length; i++)
         {
             if (_made[i] is not { } made) continue;
             var key = Keys[places[i]];
-            var expiresAt = !made.Exists ? 0 : made.Restored is null ? Bucket.ExpiryOf(made.ExpiresAt, wall) : made.ExpiresAt;
+            var expiresAt = !made.Exists ? 0 : made.Restored is null ? Bucket.ExpiryOf(made.ExpiresAt, time.WallMilliseconds) : made.ExpiresAt;
             key.Content = made with { ExpiresAt = expiresAt, Stamp = key.Content.Stamp + 1, Mark = made.MarkAfter(key.Content) };
             key.IsChanged = true;
         }
@@ -122,12 +122,12 @@ public sealed class KeyTurn(ImmutableArray<TurnKey> keys, BucketDefinition bucke
     }
 
     /// <summary>Null where the command has read more pages than the turn had left. Unless it had all of them, it gets another turn.</summary>
-    private ReadOnlyMemory<byte>? Decide(TurnCall call, long wall)
+    private ReadOnlyMemory<byte>? Decide(TurnCall call, ReplicaTime time)
     {
         var hasAll = _allowance?.Left == MostRead;
         try
         {
-            return call.Function.Run(_found.AsSpan(0, call.Places.Length), _made.AsSpan(0, call.Places.Length), wall);
+            return call.Function.Run(_found.AsSpan(0, call.Places.Length), _made.AsSpan(0, call.Places.Length), time);
         }
         catch (CellsException unread) when (unread.Problem == CellsProblem.TooMuch)
         {

@@ -1,3 +1,4 @@
+using KvStore.Core.Clocks;
 using KvStore.Core.Objects;
 
 namespace KvStore.Core.Registers;
@@ -44,7 +45,8 @@ public readonly record struct RegisterContent(ReadOnlyMemory<byte>? Data, long E
 /// <summary>What a function may know besides the register.</summary>
 /// <param name="Wall">The time, in milliseconds since 1970 (UTC); one for a whole turn.</param>
 /// <param name="Random">Different for each request of a turn.</param>
-public readonly record struct RegisterMoment(long Wall, ulong Random);
+/// <param name="Majority">What the other primaries have reached.</param>
+public readonly record struct RegisterMoment(long Wall, ulong Random, MajorityTime Majority = default);
 
 /// <summary>What a function makes of a register.</summary>
 /// <param name="Changes">Whether it is changed; else what follows is not looked at.</param>

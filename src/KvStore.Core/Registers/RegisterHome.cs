@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -225,6 +226,8 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
             return;
         }
 
+        if (WaitsForClocks(_known!, at))
+            return;
         var turn = Run(_known!, at, out var isOpen);
         if (turn.IsChanged || isOpen)
         {
@@ -334,6 +337,8 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
         if (reading.ValueAt != _knownAt)
             _next = Ballot.None;
         (_knownAt, _known) = (reading.ValueAt, reading.Value);
+        if (WaitsForClocks(reading.Value, at))
+            return;
         var turn = Run(reading.Value, at, out _);
         if (turn.IsChanged)
         {
@@ -355,6 +360,8 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
     private void OnPromised(PaxosRound<RegisterValue> round, in HomeMoment at, List<RegisterHomeEffect> effects)
     {
         var found = round.Value ?? RegisterValue.Blank(_floor);
+        if (WaitsForClocks(found, at))
+            return;
         var turn = Run(found, at, out var isOpen);
         if (!turn.IsChanged && !isOpen && !_hasOpenProposal && round.IsUnanimous)
         {
@@ -373,10 +380,20 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
         Propose(round, turn, effects);
     }
 
+    /// <summary>Pauses if it is not known yet whether the value has expired. The round then begins again.</summary>
+    private bool WaitsForClocks(RegisterValue found, in HomeMoment at)
+    {
+        if (!at.Majority.CannotJudge(found.ExpiresAt, at.Wall))
+            return false;
+        Stop();
+        Pause(at);
+        return true;
+    }
+
     /// <summary>Runs all of the turn; <paramref name="isOpen"/> when one of them may have been proposed before, and has changed nothing now.</summary>
     private RegisterTurn Run(RegisterValue found, in HomeMoment at, out bool isOpen)
     {
-        var turn = new RegisterTurn(found, at.Wall, Bugs);
+        var turn = new RegisterTurn(found, at.Wall, Bugs, at.Majority);
         isOpen = false;
         for (var i = 0; i < _turn.Count; i++)
         {
@@ -462,6 +479,7 @@ public sealed class RegisterHome(BallotSource ballots, RegisterOptions options)
 
 /// <summary>When something happens to a <see cref="RegisterHome"/>.</summary>
 /// <param name="Now">On the clock of the deadlines.</param>
-/// <param name="Wall">The time, in milliseconds since 1970 (UTC): what is due is due by the home's clock.</param>
+/// <param name="Wall">The time, in milliseconds since 1970 (UTC).</param>
 /// <param name="Random">New each time.</param>
-public readonly record struct HomeMoment(TimeSpan Now, long Wall, ulong Random);
+/// <param name="Majority">What the other primaries have reached: a value expires only by then.</param>
+public readonly record struct HomeMoment(TimeSpan Now, long Wall, ulong Random, MajorityTime Majority = default);

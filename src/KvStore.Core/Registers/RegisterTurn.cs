@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Registers;
@@ -14,19 +15,21 @@ internal sealed class RegisterTurn
     private readonly RegisterValue _before;
     private readonly PlantedRingBugs _bugs;
     private readonly long _wall;
+    private readonly MajorityTime _majority;
     private readonly bool _keepsMemory;
     private readonly List<RecentRequest> _made = [];
     private readonly List<RequestId> _settled;
     private RegisterContent _content;
     private bool _isNoted;
 
-    public RegisterTurn(RegisterValue before, long wall, PlantedRingBugs bugs)
+    public RegisterTurn(RegisterValue before, long wall, PlantedRingBugs bugs, MajorityTime majority = default)
     {
-        (_before, _wall, _bugs) = (before, wall, bugs);
+        (_before, _wall, _bugs, _majority) = (before, wall, bugs, majority);
+        var reached = majority.ExpiryTime(wall);
         _content = new RegisterContent(before.Data, before.ExpiresAt, before.Version, before.Floor) { Packed = PackedMembers.Of(before.Type, before.Data) };
-        if (before.ExpiresAt != 0 && before.ExpiresAt <= wall)
+        if (before.ExpiresAt != 0 && before.ExpiresAt <= reached)
             _content = new RegisterContent(null, 0, before.Version + (IsExpiryOnlyTold ? 0u : 1u));
-        _keepsMemory = before.Memory is not { } memory || wall - memory.ChangedAt < RegisterMemory.Window.TotalMilliseconds;
+        _keepsMemory = before.Memory is not { } memory || reached - memory.ChangedAt < RegisterMemory.Window.TotalMilliseconds;
         _settled = before.Memory is { } known && _keepsMemory ? [.. known.Settled] : [];
     }
 
@@ -57,7 +60,7 @@ internal sealed class RegisterTurn
             }
         }
 
-        var decision = request.Function.Decide(_content, new RegisterMoment(_wall, random));
+        var decision = request.Function.Decide(_content, new RegisterMoment(_wall, random, _majority));
         request.Result = new RegisterResult.Done(decision.Answer);
         if (!decision.Changes)
         {

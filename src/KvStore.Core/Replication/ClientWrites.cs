@@ -41,8 +41,8 @@ internal sealed class ClientWrites(ReplicaOptions options)
             return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOn;
         if (time.Now > write.Until)
             return Refusal.Expired;
-        if ((write.SparesObjects || write.Mode != WriteMode.Overwrite) && ObjectView.HeadOf(held)?.IsDeadAt(time.WallMilliseconds) == false)
-            return Refusal.WrongType;
+        if ((write.SparesObjects || write.Mode != WriteMode.Overwrite) && ObjectView.HeadOf(held)?.IsDeadAt(time.ExpiryTime) == false)
+            return time.CannotJudge(held) ? Refusal.NotReady : Refusal.WrongType;
         Dot second = default;
         if (!tenure.TryMint(out dot) || ((write.History.Added is not null || !held.IsPlain) && !tenure.TryMint(out second)))
             return Refusal.NotReady;

@@ -39,6 +39,7 @@ public sealed partial class Replica
         {
             foreach (var reading in turn.Keys[i].Readings)
                 next[i] = Receive(turn.Keys[i].Name, next[i], reading, SeenEvents.None, time);
+            if (time.CannotJudge(next[i])) return Refuse(call, Refusal.NotReady, effects);
         }
 
         turn.Run(next, Answers, time);

@@ -1,6 +1,26 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Clocks;
+
 namespace KvStore.Core.Replication;
 
 /// <summary>The time of an event, as the driver read it.</summary>
 /// <param name="Now">The node's monotonic clock.</param>
 /// <param name="WallMilliseconds">Milliseconds since 1970 (UTC), for expiry and timestamps only.</param>
-public readonly record struct ReplicaTime(TimeSpan Now, long WallMilliseconds);
+public readonly record struct ReplicaTime(TimeSpan Now, long WallMilliseconds)
+{
+    /// <summary>What the partition's other primaries have reached.</summary>
+    public MajorityTime Majority { get; init; }
+
+    /// <summary>A write treats a value as expired by this time.</summary>
+    public long ExpiryTime => Majority.ExpiryTime(WallMilliseconds);
+
+    /// <summary>Whether a write to this state has to wait for the other primaries' clocks.</summary>
+    public bool CannotJudge(SiblingSet state)
+    {
+        foreach (var sibling in state.Siblings)
+        {
+            if (Majority.CannotJudge(sibling.ExpiresAt, WallMilliseconds)) return true;
+        }
+        return false;
+    }
+}

@@ -4,6 +4,7 @@ using KvStore.Core.Homes;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Core.Replication;
 
 namespace KvStore.Core.Restoring;
 
@@ -49,13 +50,13 @@ public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replace
         return null;
     }
 
-    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds)
+    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time)
     {
         var fates = new byte[Keys.Length];
         for (var i = 0; i < Keys.Length; i++)
         {
             var key = Keys[i];
-            if (Latest(key, wallMilliseconds) is not { } latest) continue;
+            if (Latest(key, time.ExpiryTime) is not { } latest) continue;
             if (key.Part is not null)
             {
                 fates[i] = (byte)WritePart(key, found[i], ref made[i]);
@@ -72,7 +73,7 @@ public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replace
     public RegisterDecision Decide(in RegisterContent content, RegisterMoment at)
     {
         var key = Keys[0];
-        if (Latest(key, at.Wall) is not { } value)
+        if (Latest(key, at.Majority.ExpiryTime(at.Wall)) is not { } value)
         {
             // An expiry is a change, and has a version of its own.
             var last = key.Version + (ulong)key.Values.Length;

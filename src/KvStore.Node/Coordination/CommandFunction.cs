@@ -3,6 +3,7 @@ using KvStore.Commands.Objects;
 using KvStore.Core.Homes;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Core.Replication;
 
 namespace KvStore.Node.Coordination;
 
@@ -14,11 +15,12 @@ internal sealed class CommandFunction(SentCommand command, ulong random, int max
 
     public bool OnlyReads => command.Command.IsRead;
 
-    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds)
+    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time)
     {
         var keys = new Held?[found.Length];
         for (var i = 0; i < keys.Length; i++) keys[i] = HeldOf(found[i]);
-        var answer = command.Run(keys, new Circumstances(wallMilliseconds, random, maxValueBytes, clock) { Level = level, Cursors = cursors });
+        var at = new Circumstances(time.WallMilliseconds, random, maxValueBytes, clock) { Level = level, Cursors = cursors, Majority = time.Majority };
+        var answer = command.Run(keys, at);
         for (var i = 0; i < keys.Length; i++)
         {
             if (keys[i] is { } after) made[i] = ContentOf(after);

@@ -22,7 +22,8 @@ internal sealed class RegisterFunction(SentCommand command, int maxValueBytes, F
             return Refuse($"the key's {content.Type.Name()} is damaged; nothing was changed. Restore the key from a backup, or replace it with SET.");
         var before = HeldOf(content);
         Span<Held?> key = [before];
-        var answer = command.Run(key, new Circumstances(at.Wall, at.Random, maxValueBytes, clock) { Level = level, Cursors = cursors }).ToArray();
+        var circumstances = new Circumstances(at.Wall, at.Random, maxValueBytes, clock) { Level = level, Cursors = cursors, Majority = at.Majority };
+        var answer = command.Run(key, circumstances).ToArray();
         if (key[0] is not { } after) return RegisterDecision.Only(answer, answer);
         if (after.Members is not { } members) return new RegisterDecision(Changes: true, after.BytesOrNull, after.ExpiresAt, answer, answer);
         // What was written under a higher limit can still shrink.

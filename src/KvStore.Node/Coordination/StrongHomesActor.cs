@@ -25,6 +25,7 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
     private readonly Func<NodeId, bool> _isReachable;
     private readonly Dictionary<BucketKey, StrongHome> _busy = [];
     private readonly Dictionary<long, StrongHome> _askers = [];
+    private readonly Dictionary<PartitionId, PartitionClock> _clocks = [];
     private readonly RestingHomes _resting = new();
     private readonly List<RegisterHomeEffect> _effects = [];
     private readonly ulong _seed;
@@ -125,7 +126,7 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
             _busy.Add(key, home);
         }
         home.Copies = bucket.Quorum.N;
-        home.Register.Add(request, _context.Ring.PreferenceList(key, home.Copies), At(), _effects);
+        home.Register.Add(request, _context.Ring.PreferenceList(key, home.Copies), At(home), _effects);
         Perform(home);
         if (_isTicking) return;
         _isTicking = true;
@@ -137,13 +138,13 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
         switch (answer)
         {
             case ReplicaProtocol.RegisterAnswered m:
-                home.Register.OnReply(m.Node, m.Reply, At(), _effects);
+                home.Register.OnReply(m.Node, m.Reply, At(home), _effects);
                 break;
             case ReplicaProtocol.ReplicaRefused { Refusal: Refusal.StaleEpoch } m:
                 home.Register.OnStaleRing(m.Node, m.Epoch, _effects);
                 break;
             case ReplicaProtocol.ReplicaRefused m:
-                home.Register.OnRefused(m.Node, At(), _effects);
+                home.Register.OnRefused(m.Node, At(home), _effects);
                 break;
         }
         Perform(home);
@@ -154,7 +155,7 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
         _isTicking = false;
         foreach (var home in _busy.Values.ToList())
         {
-            home.Register.OnTick(At(), _effects);
+            home.Register.OnTick(At(home), _effects);
             Perform(home);
         }
         if (_busy.Count == 0) return;
@@ -170,7 +171,7 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
         foreach (var home in _busy.Values.ToList())
         {
             var isEmptied = !ring.Buckets.Admits(home.Key.Bucket, _servedAt);
-            home.Register.OnPlan(ring.PreferenceList(home.Key, home.Copies), isEmptied, At(), _effects);
+            home.Register.OnPlan(ring.PreferenceList(home.Key, home.Copies), isEmptied, At(home), _effects);
             Perform(home);
         }
         _servedAt = ring.Epoch;
@@ -267,11 +268,15 @@ public sealed class StrongHomesActor : UntypedActor, IWithTimers
     };
 
     /// <summary>The random number is another one each time, and the same in every repetition of a run.</summary>
-    private HomeMoment At()
+    private HomeMoment At(StrongHome home)
     {
+        var partition = _context.Ring.PartitionOf(home.Key);
+        if (!_clocks.TryGetValue(partition, out var clock))
+            _clocks.Add(partition, clock = new PartitionClock(NodeClock.Get(Context.System), _context.Current, _context.Peers, partition));
+        var time = clock.Now;
         var random = unchecked(_seed + ++_draws * 0x9E37_79B9_7F4A_7C15);
         random = (random ^ random >> 30) * 0xBF58_476D_1CE4_E5B9;
-        return new HomeMoment(Now, NodeClock.Get(Context.System).Now, random ^ random >> 31);
+        return new HomeMoment(time.Now, time.WallMilliseconds, random ^ random >> 31, time.Majority);
     }
 
     /// <summary>Who waits for an answer, of which kind, and since when.</summary>

@@ -43,7 +43,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     private readonly List<ReplicaEffect> _effects = [];
     private readonly List<(IActorRef Sender, object Request)> _waiting = [];
     private readonly ReplicaDisk _disk;
-    private readonly NodeClock _clock = NodeClock.Get(Context.System);
+    private readonly PartitionClock _clock;
     private readonly PartitionCounts _counts;
     private Replica? _replica;
     private Incarnation? _lastTenure;
@@ -56,6 +56,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     public ReplicaActor(ReplicaContext context, PartitionId partition)
     {
         (_context, _partition) = (context, partition);
+        _clock = new PartitionClock(NodeClock.Get(Context.System), context.Current, context.Peers, partition);
         _disk = new ReplicaDisk(context, partition, Self);
         _counts = new PartitionCounts(context, partition, Self, NodeClock.Get(Context.System), DataKeys.StateCounts(partition), _disk.Write);
         _exchanges = new ReplicaExchanges(new Host(this), context.Settings.AntiEntropy);
@@ -83,7 +84,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         ReceiveHealing();
     }
 
-    private ReplicaTime Now => new(_clock.Elapsed, _clock.Now);
+    private ReplicaTime Now => _clock.Now;
 
     public static Props Props(ReplicaContext context, PartitionId partition) =>
         LocalProps.Of(() => new ReplicaActor(context, partition));

@@ -39,6 +39,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
     private readonly Queue<PartitionId> _ahead = new();
     private Ring _ring;
     private PartitionId? _partition;
+    private PartitionClock? _clock;
     private SweepPage? _page;
     private byte[]? _from;
     private int _tries;
@@ -114,6 +115,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
             if (!_replicas.Sweeps.TryTake(partition, Wall)) continue;
             _mayHoldCopies.Clear();
             _mayHoldCopies.UnionWith(_ring.Members.Select(member => member.Id).Except(_ring.PreferenceList(partition, _ring.Replicas).Primaries));
+            _clock = new PartitionClock(NodeClock.Get(Context.System), _replicas.Current, _replicas.Peers, partition);
             return _partition = partition;
         }
         return null;
@@ -121,9 +123,11 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
 
     private bool TryRead(PartitionId partition)
     {
+        var time = _clock!.Now;
+        if (time.Majority.IsUnknown) return false;
         try
         {
-            _page = SweepPage.Read(_replicas.Disk.Store, _ring, _replicas.Self, partition, _from, Wall);
+            _page = SweepPage.Read(_replicas.Disk.Store, _ring, _replicas.Self, partition, _from, time.ExpiryTime);
             _replicas.Sweeps.Note(partition, _page.Earliest);
             return true;
         }
@@ -154,7 +158,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
                 if (_mayHoldCopies.Remove(done.Node) && _mayHoldCopies.Count == 0) BeginSweeps();
                 break;
             case ReplicaProtocol.RegisterAnswered m when _sweeps.TryGetValue(m.Key, out var sweep):
-                if (sweep.OnReply(m.Node, m.Reply, Wall) is { } step) Send(m.Key, sweep.List, step);
+                if (sweep.OnReply(m.Node, m.Reply, _clock!.Now.ExpiryTime) is { } step) Send(m.Key, sweep.List, step);
                 if (sweep.IsEnded && _sweeps.Remove(m.Key) && _sweeps.Count == 0) EndPage();
                 break;
         }

@@ -132,6 +132,47 @@ public sealed class ClusterTimeSpec
         Assert.False(_time.With(B, new ClockStamp(Wall, SentAt: 0, Echo: _now + 1), _now).Knows(B));
     }
 
+    [Theory]
+    [InlineData(0, 0, 0, 0)]
+    [InlineData(Hour, 0, 0, 0)]
+    [InlineData(0, -Hour, 0, 0)]
+    [InlineData(0, Hour, Hour, 0)]
+    [InlineData(Hour, 0, -Hour, 0)]
+    [InlineData(-Hour, 0, 0, -Hour)]
+    public void Values_expire_by_the_time_that_this_node_and_a_majority_have_reached(long own, long b, long c, long expected)
+    {
+        _own = own;
+        Hear((B, b), (C, c), (D, 5 * Hour), (E, 5 * Hour));
+        Assert.InRange(Majority(A, B, C).ExpiryTime(Wall) - Boot - _now, expected, expected + (own > expected ? Precision : 0));
+    }
+
+    [Fact]
+    public void Of_two_clocks_the_slower_decides_and_a_fallback_needs_a_majority_of_others()
+    {
+        Hear((B, -Hour), (C, 0), (D, -2 * Hour));
+        Assert.InRange(Majority(A, B).ExpiryTime(Wall) - Wall, -Hour, -Hour + Precision);
+        Assert.InRange(Majority(B, C, D).ExpiryTime(Wall) - Wall, -Hour, -Hour + Precision);
+    }
+
+    [Fact]
+    public void A_clock_that_jumps_on_an_isolated_node_expires_nothing()
+    {
+        Hear((B, 0), (C, 0));
+        Compare(B, C);
+        _own = Hour;
+        Assert.InRange(Majority(A, B, C).ExpiryTime(Wall) - Boot - _now, 0, Precision);
+    }
+
+    [Fact]
+    public void After_a_start_the_majority_is_unknown_unless_no_other_clock_can_be_expected()
+    {
+        Assert.True(Majority(A, B, C).IsUnknown);
+        Assert.Equal(Wall, _time.MajorityOf([A, B, C], A, Without(B, C), _now).ExpiryTime(Wall));
+        Assert.Equal(Wall, Majority(A).ExpiryTime(Wall));
+    }
+
+    private MajorityTime Majority(params NodeId[] primaries) => _time.MajorityOf([.. primaries], A, AllReachable, _now);
+
     private void Hear(params (NodeId Peer, long Offset)[] clocks)
     {
         foreach (var (peer, offset) in clocks) _time = _time.With(peer, new ClockStamp(Boot + _now + offset, SentAt: 0, Echo: _now), _now);

@@ -1,5 +1,7 @@
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
+using KvStore.Core.Clocks;
+using KvStore.Core.Coordination;
 using KvStore.Core.Deletes;
 using KvStore.Core.Homes;
 using KvStore.Core.Tests.Objects;
@@ -103,6 +105,42 @@ public sealed class ExpirySpec
         Second.Merge(First.Run(IncrBy(1)));
         Second.ClockAhead = 0;
         Assert.Equal("101", _owners.Heal());
+    }
+
+    [Theory]
+    [InlineData("counter", "101")]
+    [InlineData("hash", "f=1 g=2")]
+    public void A_command_on_a_leader_with_a_fast_clock_finds_what_the_majority_still_shows(string type, string expected)
+    {
+        Replicate(type);
+        (First.ClockAhead, First.Majority) = (2 * Hour, new MajorityTime { Reached = _owners.Wall });
+        First.Run(type == "hash" ? HSet("g", "2") : IncrBy(1));
+        First.ClockAhead = 0;
+        Assert.Equal(expected, _owners.Heal());
+    }
+
+    [Fact]
+    public void A_write_with_a_context_does_not_replace_a_hash_that_only_a_fast_clock_hides()
+    {
+        Replicate("hash");
+        (First.ClockAhead, First.Majority) = (2 * Hour, new MajorityTime { Reached = _owners.Wall });
+        First.Put("text", read: SiblingSet.Empty);
+        Assert.Equal(Refusal.WrongType, First.Refusal);
+    }
+
+    [Fact]
+    public void Until_the_other_clocks_are_known_only_writes_that_meet_an_expired_value_are_refused()
+    {
+        Replicate("hash");
+        First.Majority = MajorityTime.Unknown;
+        First.Run(HSet("g", "2"));
+        First.ClockAhead = 2 * Hour;
+        First.Turn(HSet("h", "3"));
+        Assert.Equal(Refusal.NotReady, First.Refusal);
+        First.Put("text", read: SiblingSet.Empty);
+        Assert.Equal(Refusal.NotReady, First.Refusal);
+        First.ClockAhead = 0;
+        Assert.Equal("f=1 g=2", _owners.Heal());
     }
 
     private static Func<KeyContent, KeyContent?> Create(string type) => type switch

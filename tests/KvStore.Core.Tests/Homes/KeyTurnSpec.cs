@@ -166,7 +166,7 @@ public sealed class KeyTurnSpec
     {
         public static readonly Count One = new();
 
-        public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds)
+        public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time)
         {
             byte[] after = [(byte)(found[0].Exists ? found[0].Bytes.Span[0] + 1 : 1)];
             made[0] = new KeyContent(true, after, 0);

@@ -3,6 +3,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
+using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Homes;
 using KvStore.Core.Identity;
@@ -52,7 +53,9 @@ internal sealed class Owner : IPageStore
 
     public long ClockAhead { get; set; }
 
-    public ReplicaTime Now => new(TimeSpan.FromMilliseconds(_all.Wall), _all.Wall + ClockAhead);
+    public MajorityTime Majority { get; set; }
+
+    public ReplicaTime Now => new(TimeSpan.FromMilliseconds(_all.Wall), _all.Wall + ClockAhead) { Majority = Majority };
 
     public Refusal Refusal => Effects.OfType<ReplicaEffect.Refused>().LastOrDefault()?.Refusal ?? Refusal.None;
 
@@ -188,7 +191,7 @@ internal sealed class Owner : IPageStore
 
     private sealed class Function(Func<KeyContent, KeyContent?> command) : IKeyFunction
     {
-        public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds)
+        public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time)
         {
             made[0] = command(found[0]);
             return new byte[1];

@@ -1,3 +1,4 @@
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
 using static KvStore.Core.Tests.Nodes;
@@ -15,6 +16,7 @@ public sealed class RegisterHomeSpec
     private readonly HashSet<NodeId> _away = [];
     private TimeSpan _now;
     private long _wall = 1_000;
+    private MajorityTime _majority;
     private ulong _requests;
 
     [Fact]
@@ -142,11 +144,37 @@ public sealed class RegisterHomeSpec
         Assert.Equal([0L], Answers([.. effects.Where(effect => effect is not RegisterHomeEffect.Reply)]));
     }
 
+    [Fact]
+    public void A_value_expires_only_when_a_majority_has_reached_its_time()
+    {
+        Answers(Begin(new TestFunction(CallKindOf.Set, 7, Lives: 100)));
+        (_wall, _majority) = (5_000, new MajorityTime { Reached = 1_099 });
+        Assert.Equal([7L], Answers(Begin(Get())));
+        _majority = _majority.After(1);
+        Assert.Equal([0L], Answers(Begin(Get())));
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, true)]
+    [InlineData(2, false)]
+    public void A_request_that_meets_an_expired_value_waits_for_the_other_clocks(ulong epoch, bool isRead)
+    {
+        Answers(Begin(new TestFunction(CallKindOf.Set, 7, Lives: 100)));
+        (_wall, _majority) = (5_000, MajorityTime.Unknown);
+        Assert.Empty(Answers(Begin(isRead ? Get() : Add(), epoch)));
+
+        (_now, _majority) = (_now + TimeSpan.FromSeconds(1), new MajorityTime { Reached = 1_000 });
+        var effects = new List<RegisterHomeEffect>();
+        _home.OnTick(At(), effects);
+        Assert.Equal([isRead ? 7L : 8L], Answers(effects));
+    }
+
     private static TestFunction Add() => new(CallKindOf.Add, 1);
 
     private static TestFunction Get() => new(CallKindOf.Get);
 
-    private HomeMoment At() => new(_now, _wall, Random: 1);
+    private HomeMoment At() => new(_now, _wall, Random: 1, _majority);
 
     private RegisterRequest Request(TestFunction function) =>
         new(new RequestId(1, ++_requests), function, _now + TimeSpan.FromSeconds(5)) { Settled = _requests - 1 };

@@ -142,7 +142,7 @@ public sealed class TogetherSpec
 
     private sealed class Transfer : IKeyFunction
     {
-        public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, long wallMilliseconds)
+        public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time)
         {
             made[0] = new KeyContent(true, BitConverter.GetBytes(NumberOf(found[0]) - 1), 0);
             made[1] = new KeyContent(true, BitConverter.GetBytes(NumberOf(found[1]) + 1), 0);

@@ -139,7 +139,7 @@ public sealed class RestoredObjectsSpec
         var (made, fate) = (new KeyContent?[1], RestoreFate.Gone);
         home.Run(found =>
         {
-            fate = (RestoreFate)new RestoreBatch([key], replaces) { RunId = run }.Run([found], made, home.Now.WallMilliseconds).Span[0];
+            fate = (RestoreFate)new RestoreBatch([key], replaces) { RunId = run }.Run([found], made, home.Now).Span[0];
             return made[0];
         });
         return fate;
