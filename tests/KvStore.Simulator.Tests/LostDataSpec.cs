@@ -32,10 +32,11 @@ public sealed class LostDataSpec
         {
             await cluster.StartAll();
             await world.Delay(TimeSpan.FromSeconds(5));
-            Assert.Equal("old", await Do(cluster, node: 0, new RegisterCommand.Put(Encoding.UTF8.GetBytes("old"))));
+            Assert.Equal("old", await Do(world, cluster, node: 0, new RegisterCommand.Put(Encoding.UTF8.GetBytes("old"))));
             cluster.Isolate(0);
             await world.Delay(TimeSpan.FromSeconds(5));
-            Assert.Equal("new", await Do(cluster, node: 1, new RegisterCommand.Put(Encoding.UTF8.GetBytes("new"))));
+            while (cluster.Node(1)!.IsReachable(cluster.Node(0)!.Settings.Id)) await world.Delay(TimeSpan.FromMilliseconds(100));
+            Assert.Equal("new", await Do(world, cluster, node: 1, new RegisterCommand.Put(Encoding.UTF8.GetBytes("new"))));
             cluster.Crash(2, CrashKind.Reset);
             cluster.Wipe(2);
             cluster.HealAll();
@@ -44,18 +45,20 @@ public sealed class LostDataSpec
             {
                 await cluster.TryStart(2, init: start > 0);
                 await world.Delay(TimeSpan.FromSeconds(5));
-                shown ??= await Do(cluster, node: 0, new RegisterCommand.Get());
+                shown ??= await Do(world, cluster, node: 0, new RegisterCommand.Get());
                 cluster.Crash(2, CrashKind.Reset);
             }
         });
         Assert.Null(shown);
     }
 
-    /// <summary>Null when it was not done.</summary>
-    private async Task<string?> Do(SimulatedCluster cluster, int node, RegisterCommand command)
+    /// <summary>Null when it was not done, or not answered in time: a request that is forwarded to a silent node gets no answer.</summary>
+    private async Task<string?> Do(World world, SimulatedCluster cluster, int node, RegisterCommand command)
     {
         var request = new ClientProtocol.DoRegister(new RequestId(9, ++_requests), Strong, command, Budget);
-        var answer = await cluster.Coordinator(node)!.Ask<IWireMessage>(request, Timeout.InfiniteTimeSpan);
+        var asking = cluster.Coordinator(node)!.Ask<IWireMessage>(request, Timeout.InfiniteTimeSpan);
+        if (await Task.WhenAny(asking, world.Delay(2 * Budget)) != asking) return null;
+        var answer = await asking;
         var value = Assert.IsType<ClientProtocol.RegisterDone>(answer).Outcome switch
         {
             RegisterOutcome.Done done => done.Value,
