@@ -5,6 +5,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
+using KvStore.Node.Clocks;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -32,9 +33,15 @@ public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings
     /// <summary>The budget of a request that names none, and the most that one may name.</summary>
     public TimeSpan Longest => settings.Timeouts.Request;
 
+    /// <summary>The node's time, which is corrected while its clock is far off. Null for the machine's clock.</summary>
+    public NodeClock? Clock { get; init; }
+
+    /// <summary>The time for expiry, in milliseconds since 1970 (UTC).</summary>
+    public long Now => Clock?.Now ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
     /// <summary>For a command that is run now.</summary>
     public Circumstances CircumstancesNow() => new(
-        DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), (ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes,
+        Now, (ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes,
         () => TimeSpan.FromMilliseconds(Environment.TickCount64));
 
     public ClientProtocol.Get Get(BucketKey key) => new(NextRequest(), key, settings.Timeouts.Request) { KnowsObjects = true };

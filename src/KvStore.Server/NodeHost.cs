@@ -6,6 +6,7 @@ using Akka.Actor.Setup;
 using Akka.Remote;
 using KvStore.Data.Backups;
 using KvStore.Node;
+using KvStore.Node.Clocks;
 using KvStore.Node.Settings;
 using KvStore.Server.Http;
 using KvStore.Server.Keys;
@@ -140,7 +141,7 @@ internal static class NodeHost
             .WithMetrics(metrics => metrics.AddMeter("KvStore.*").AddRuntimeInstrumentation().AddPrometheusExporter());
         builder.Services.AddSingleton(new RespConnections(doors.Resp.MaxConnections, doors.Resp.Password.Length > 0) { FirstBucket = doors.Resp.Bucket });
         builder.Services.AddSingleton(services => new KeySpaces(
-            new KeyValueGateway(node.Coordinator, node.Settings), new BucketChanges(node.RingOwner), () => node.Ring,
+            new KeyValueGateway(node.Coordinator, node.Settings) { Clock = NodeClock.Of(node) }, new BucketChanges(node.RingOwner), () => node.Ring,
             services.GetRequiredService<DoorMetrics>()));
         builder.Services.AddSingleton(services => new RespDoor(
             services.GetRequiredService<KeySpaces>(), services.GetRequiredService<RespConnections>(), doors.Resp.Password, () => Facts(node)));

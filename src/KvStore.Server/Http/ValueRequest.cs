@@ -27,7 +27,7 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
         var (query, isRead) = (request.Query, HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method));
         var known = isRead ? OfReads : HttpMethods.IsPut(request.Method) ? OfWrites : HttpMethods.IsPost(request.Method) ? OfIncrements : OfDeletes;
         if (!Find(request, bucketName, spaces, known).TryGet(out var found, out var problem)) return problem;
-        if (!OptionsOf(query, found.Options).TryGet(out var options, out problem)) return problem;
+        if (!OptionsOf(query, found.Options, spaces.Gateway.Now).TryGet(out var options, out problem)) return problem;
         if (known == OfIncrements && request.Headers.IfMatch.Count + request.Headers.IfNoneMatch.Count > 0)
             return Problem.Wrong("An increment cannot have a condition. Nothing was changed. Leave out If-Match and If-None-Match.");
         if (!isRead && !Preconditions.Read(request.Headers, options).TryGet(out options, out problem)) return problem;
@@ -66,7 +66,7 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
         return named is null && hex is null ? inPath : Problem.Wrong("The key is in the path and in a parameter. Nothing was done. Give it once.");
     }
 
-    private static Outcome<VersionOptions> OptionsOf(IQueryCollection query, VersionOptions options)
+    private static Outcome<VersionOptions> OptionsOf(IQueryCollection query, VersionOptions options, long now)
     {
         var bucket = options.Bucket;
         var given = query.Where(pair => RequestQuorum.Numbers.Contains(pair.Key.ToUpperInvariant()))
@@ -79,7 +79,7 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
         var isSloppy = sloppy == Flag.Yes || strict == Flag.No || (sloppy == Flag.None && strict == Flag.None && bucket.Quorum.Sloppy);
         if (!RequestQuorum.Read(given, isSloppy, bucket.Quorum).TryGet(out var quorum, out problem)) return problem;
 
-        var (expiresAt, now) = (0L, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var expiresAt = 0L;
         if (query.TryGetValue("ttl", out var ttl)
             && !(TryNumber(ttl.ToString(), out var seconds) && seconds > 0 && new Expiry(ExpiryUnit.Seconds, seconds).TryAt(now, out expiresAt)))
             return Problem.Wrong($"The ttl must be in whole seconds, 1 or more, and '{ttl}' is not. Nothing was done.");

@@ -22,7 +22,7 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
         var get = gateway.Get(key) with { Quorum = options.Quorum, Monotonic = options.IsMonotonic, WantsContext = true };
         var answer = await gateway.Ask(get with { Budget = options.Budget ?? get.Budget }, cancelled);
         if (answer is not ClientProtocol.GetDone { Result: GetResult.Done } done) return Problems.OfRead(answer);
-        var shown = SiblingView.Shown(done.State, options.Bucket.Conflicts, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var shown = SiblingView.Shown(done.State, options.Bucket.Conflicts, gateway.Now);
         if (shown is [{ Type: not ObjectType.Bytes } head]) return Problem.NoValue(head.Type);
         return new Versions([.. shown.Select(version => version.Value)], done.Context, Version: null, done.Tally);
     }
