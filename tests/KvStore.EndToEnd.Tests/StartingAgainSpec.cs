@@ -40,7 +40,27 @@ public sealed class StartingAgainSpec
 
         await cluster.Down();
         Assert.Equal(0, (await cluster.Kv("up", "--detach")).ExitCode);
-        Assert.Equal(0, (await cluster.Kv("status")).ExitCode);
+        var status = await cluster.Kv("status");
+        Assert.True(status.ExitCode == 0, $"{status}");
         Assert.Equal("ripe", await cluster.Redis(1, "GET", "pear"));
+    }
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public async Task Kv_up_leaves_out_a_node_that_does_not_know_of_its_removal()
+    {
+        await using var cluster = await RealCluster.Up(nodes: 3, Offset);
+        var removed = (await cluster.Door(1).Get("status")).GetProperty("node_id").GetString();
+        await cluster.Kill(1);
+        await cluster.Door(2).Post($"ring/remove?id={removed}");
+        await RingChanges.Commit(cluster.Door(2));
+        await RingChanges.UntilSettled(cluster.Door(2));
+        await cluster.Down();
+
+        var up = await cluster.Kv("up", "--detach");
+
+        Assert.True(up.ExitCode == 0 && up.Errors.Contains("node 1 has left the ring", StringComparison.Ordinal), $"{up}");
+        var status = await cluster.Kv("status");
+        Assert.True(status.ExitCode == 0, $"{status}");
     }
 }

@@ -15,6 +15,7 @@ internal static class UpCommand
 
     private const int DefaultNodes = 3;
     private static readonly TimeSpan AcquaintedWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StopsWithin = TimeSpan.FromSeconds(5);
 
     public static Command Create()
     {
@@ -105,7 +106,7 @@ internal static class UpCommand
             // A cluster that did not come up whole is taken down again: no half of it is left behind. What ran before is as it was.
             foreach (var node in started)
             {
-                NodeProcess.Stop(node, TimeSpan.FromSeconds(5));
+                NodeProcess.Stop(node, StopsWithin);
                 cluster = cluster.With(node with { Pid = 0, ProcessStarted = 0 });
             }
             directory.Save(cluster);
@@ -118,7 +119,8 @@ internal static class UpCommand
     }
 
     /// <summary>
-    /// Waits for all that are members. One that has left the ring by a way that the files here know nothing of ends by itself; whether it is so the others say.
+    /// Waits until the members are ready. A node may have left the ring without the files here knowing it. It then exits, or, if it was
+    /// stopped before it learned that, becomes ready with its old ring. The other nodes' ring tells both cases from a failure.
     /// </summary>
     private static async Task<ClusterLayout> UntilReady(
         ClusterDirectory directory, ClusterLayout cluster, List<LocalNode> started, CancellationToken cancelled)
@@ -137,11 +139,13 @@ internal static class UpCommand
                 ended.Add((node, problem));
             }
         }
-        if (ended.Count == 0) return cluster;
-        cluster = await LocalRing.Follow(directory, cluster, cancelled);
-        foreach (var (node, problem) in ended)
+        if (ended.Count == 0 && !cluster.IsFounded) return cluster;
+        cluster = await LocalRing.FollowNewest(directory, cluster, cancelled);
+        var members = cluster.Active.Select(node => node.Id).ToHashSet();
+        if (ended.Find(end => members.Contains(end.Node.Id)).Problem is { } failure) throw failure;
+        foreach (var node in started.Where(node => !members.Contains(node.Id)))
         {
-            if (cluster.Active.Any(active => active.Id == node.Id)) throw problem;
+            if (NodeProcess.IsRunning(node)) NodeProcess.Stop(node, StopsWithin);
             await Console.Error.WriteLineAsync($"node {node.Index} has left the ring and was not started; its data was not changed");
         }
         return cluster;

@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Text.Json;
 using KvStore.Cli.LocalCluster;
+using KvStore.Core.Identity;
 
 namespace KvStore.Cli.Nodes;
 
@@ -16,10 +18,16 @@ internal static class LocalRing
     {
         foreach (var node in layout.Nodes.Where(NodeProcess.IsRunning))
         {
-            using var door = new NodeDoor($"127.0.0.1:{node.HttpPort}", directory.KeysOf(layout));
-            if (await door.TryGet("/v1/ring", Glance, cancelled) is { } ring) return Follow(directory, layout, ring);
+            if (await RingOf(node, directory.KeysOf(layout), cancelled) is { } ring) return Follow(directory, layout, ring);
         }
         return layout;
+    }
+
+    /// <summary>The layout as the newest ring of the running nodes has it. Just after a start, some may not know that ring yet.</summary>
+    public static async Task<ClusterLayout> FollowNewest(ClusterDirectory directory, ClusterLayout layout, CancellationToken cancelled)
+    {
+        var rings = await Task.WhenAll(layout.Nodes.Where(NodeProcess.IsRunning).Select(node => RingOf(node, directory.KeysOf(layout), cancelled)));
+        return rings.Where(ring => ring is not null).MaxBy(ring => EpochOf(ring!.Value)) is { } newest ? Follow(directory, layout, newest) : layout;
     }
 
     /// <summary>The layout as this ring has it.</summary>
@@ -28,5 +36,17 @@ internal static class LocalRing
         var followed = layout.Following(ring);
         if (!followed.Nodes.SequenceEqual(layout.Nodes)) directory.Save(followed);
         return followed;
+    }
+
+    private static async Task<JsonElement?> RingOf(LocalNode node, DoorKeys keys, CancellationToken cancelled)
+    {
+        using var door = new NodeDoor($"127.0.0.1:{node.HttpPort}", keys);
+        return await door.TryGet("/v1/ring", Glance, cancelled);
+    }
+
+    private static RingEpoch EpochOf(JsonElement ring)
+    {
+        var parts = ring.GetProperty("epoch").GetString()!.Split('.');
+        return new RingEpoch(uint.Parse(parts[0], CultureInfo.InvariantCulture), ulong.Parse(parts[1], CultureInfo.InvariantCulture));
     }
 }
