@@ -9,7 +9,8 @@ public sealed class MovePaceSpec
     [Fact]
     public void A_node_that_joins_an_empty_cluster_waits_for_no_timer_of_those_who_direct_the_move()
     {
-        using var world = new World(SimulationOptions.Draw(1, "pace"));
+        // On a fast network, so that the round trips of the move do not count.
+        using var world = new World(SimulationOptions.Draw(1, "pace") with { MeanDelay = TimeSpan.FromMicroseconds(500) });
         var cluster = new SimulatedCluster(world, nodes: 1, PlantedBugs.None);
         var took = TimeSpan.Zero;
         world.Run(async () =>
@@ -22,6 +23,6 @@ public sealed class MovePaceSpec
             await cluster.Settled();
             took = world.Now - begun;
         });
-        Assert.True(took < TimeSpan.FromSeconds(3), $"it took {took}");
+        Assert.True(took < TimeSpan.FromSeconds(2), $"it took {took}");
     }
 }
