@@ -59,7 +59,7 @@ internal static class Examples
         ["cert node"] = ["cert node --name node1 --host 192.0.2.2 --host localhost"],
         ["cert client"] = ["cert client --name app"],
         ["completion"] = ["completion bash > ~/.local/share/bash-completion/completions/kv", "completion zsh > ~/.zfunc/_kv"],
-        ["test"] = ["test --fast", "test --release", "test KvStore.Core.Tests"],
+        ["test"] = ["test --release", "test KvStore.Core.Tests"],
         ["bench"] = ["bench engine"],
         ["sim"] = ["sim --count 10"],
         ["pack"] = ["pack", "pack ~/packages"],
