@@ -7,7 +7,7 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
 {
     private const int WrongConfiguration = 3;
     private static readonly int Offset = TestPorts.OffsetOf(nameof(SecuredListenersSpec));
-    private readonly string _folder = Directory.CreateTempSubdirectory("kv-test-doors-").FullName;
+    private readonly string _folder = Directory.CreateTempSubdirectory("kv-test-listeners-").FullName;
     private readonly NodePorts _ports = NodePorts.Of(Offset, 1);
 
     public async Task InitializeAsync()

@@ -24,11 +24,14 @@ public static class EnvironmentSettings
             ? value
             : null;
 
-    /// <summary>Returns an error for each setting with conflicting values in variables whose names differ only in case.</summary>
+    /// <summary>
+    /// Returns an error for each setting with conflicting values: in variables whose names differ only in case, or under its
+    /// current and its former name.
+    /// </summary>
     public static IEnumerable<string> Contradictions(IEnumerable<KeyValuePair<string, string>> environment) =>
         from variable in environment
         where variable.Value.Length > 0 && IsSetting(variable.Key.ToUpperInvariant())
-        group variable by variable.Key.ToUpperInvariant() into same
+        group variable by RenamedSettings.CurrentNameOf(PathOf(variable.Key)) into same
         where same.Select(variable => variable.Value).Distinct().Count() > 1
         select "environment variables "
             + $"{string.Join(" and ", same.Select(variable => variable.Key).Order(StringComparer.Ordinal))}: "
@@ -59,11 +62,14 @@ public static class EnvironmentSettings
         variable is "CLUSTER_IP" or "CLUSTER_PORT" or "CLUSTER_SEEDS"
         || Prefixes.Any(prefix => variable.StartsWith(prefix, StringComparison.Ordinal));
 
+    private static string PathOf(string variable) =>
+        variable.Replace("__", ".", StringComparison.Ordinal).Replace('_', '-').ToLowerInvariant();
+
     private static void Add(
         string variable, string value, List<SettingOverride> single,
         SortedDictionary<string, SortedDictionary<int, (string, string)>> lists)
     {
-        var path = variable.Replace("__", ".", StringComparison.Ordinal).Replace('_', '-').ToLowerInvariant();
+        var path = PathOf(variable);
         var dot = path.LastIndexOf('.');
         if (int.TryParse(path[(dot + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var place))
         {

@@ -26,8 +26,9 @@ public static class KnownSettings
     {
         foreach (var name in own.Root.GetObject().Items.Keys.Where(IsSlip))
             reader.Mistake(name, $"is not a section. Use {Section}");
-        foreach (var path in PathsOf(own).Where(path => !All.Contains(path) && !IsOfTheRuntime(path)))
-            reader.Mistake(path, $"is not a setting{Meant(path)}");
+        foreach (var path in PathsOf(own)
+            .Where(path => !All.Contains(RenamedSettings.CurrentNameOf(path)) && !IsOfTheRuntime(path)))
+            reader.Mistake(path, $"is not a setting{Meant(RenamedSettings.CurrentNameOf(path))}");
     }
 
     /// <summary>The paths of all values under the section.</summary>
