@@ -69,11 +69,6 @@ public sealed partial class KvClient
         BucketKey key, int count, ReadOnlyMemory<byte>? after, CancellationToken cancelled) =>
         Invoke(key, MemberPage.Ask(key.Key, count, after), MemberPage.Read, cancelled);
 
-    /// <inheritdoc cref="ObjectCalls.Add"/>
-    internal Task<ObjectResult<long>> AddMembers(
-        BucketKey key, ObjectType type, IReadOnlyList<Member> members, CancellationToken cancelled) =>
-        Invoke(key, ObjectCalls.Add(key.Key, type, members), ObjectCalls.Number, cancelled);
-
     /// <summary>Enumerates all pages of an object. The caller may supply the first page if it has already read it.</summary>
     internal async IAsyncEnumerable<IReadOnlyList<Member>> PagesOf(
         BucketKey key, ObjectType type, MemberPage? first, [EnumeratorCancellation] CancellationToken cancelled)

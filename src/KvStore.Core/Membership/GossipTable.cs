@@ -56,9 +56,6 @@ public sealed class GossipTable
             _peers.Add(member.Id, new Peer(new PhiDetector(_options), new PeerBreaker(_breakers), now));
     }
 
-    /// <summary>Sets the load that this node reports.</summary>
-    public void OnLoad(byte load) => _own = _own with { Load = load };
-
     /// <summary>Sets the description that this node reports.</summary>
     public void OnDescribed(NodeDescription description, List<GossipEffect> effects)
     {

@@ -12,7 +12,7 @@ namespace KvStore.Core.Membership;
 /// <param name="Count">A counter that is incremented in each gossip round.</param>
 /// <param name="Address">Its current address.</param>
 /// <param name="Epoch">The epoch of its ring.</param>
-/// <param name="Load">Its load, from 0 (idle) to 255 (refusing work).</param>
+/// <param name="Load">Always 0. It remains because it is part of the wire format.</param>
 /// <param name="Suspects">The nodes that it considers unreachable; at most <see cref="MaxSuspects"/>.</param>
 public sealed record Heartbeat(
     NodeId Node, uint Start, ulong Count, string Address, RingEpoch Epoch, byte Load, ImmutableArray<NodeId> Suspects)

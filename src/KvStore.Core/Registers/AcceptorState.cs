@@ -57,13 +57,6 @@ public sealed record AcceptorState<TValue>(Ballot Promised, Ballot Accepted, TVa
         new AcceptorReply<TValue>.Holds(Accepted, Accepted == known ? null : Value);
 
     /// <summary>
-    /// Merges another acceptor's value from a handoff or exchange. It is treated as a late phase 2 of that ballot, and accepted
-    /// under the same condition. Returns this instance if nothing changes.
-    /// </summary>
-    public AcceptorState<TValue> Absorb(Ballot accepted, TValue value) =>
-        accepted > Accepted && accepted >= Promised ? new AcceptorState<TValue>(accepted, accepted, value) : this;
-
-    /// <summary>
     /// Returns the part of the state that belongs to a bucket created or flushed in this epoch. Ballots of earlier epochs belong
     /// to deleted data, so a register of the same name starts empty without an explicit delete.
     /// </summary>

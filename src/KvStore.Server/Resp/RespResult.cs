@@ -4,6 +4,4 @@ namespace KvStore.Server.Resp;
 public readonly record struct RespResult(RespReply Reply, bool CloseAfter = false)
 {
     public static implicit operator RespResult(RespReply reply) => new(reply);
-
-    public static RespResult FromReply(RespReply reply) => new(reply);
 }

@@ -59,15 +59,6 @@ internal sealed class RangeTombstoneSet
         return SequenceNumber.Zero;
     }
 
-    /// <summary>
-    /// Returns whether the key is covered by a tombstone newer than <paramref name="written"/> and not newer than
-    /// <paramref name="limit"/>.
-    /// </summary>
-    internal bool Hides(ReadOnlySpan<byte> userKey, SequenceNumber written, SequenceNumber limit)
-    {
-        return Covering(userKey, limit) > written;
-    }
-
     private int Find(ReadOnlySpan<byte> userKey)
     {
         int low = 0, high = _fragments.Length;

@@ -26,7 +26,6 @@ internal static partial class PosixCalls
     internal const int FileTooLarge = 27;
     internal const int NoSpace = 28;
     internal const int NameTooLong = 36;
-    internal const int NotSupported = 95;
     internal const int QuotaExceeded = 122;
 
     /// <summary>The posix_fadvise values for sequential and normal access.</summary>
