@@ -7,7 +7,6 @@ using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Persistence;
-using KvStore.Node.Replication;
 using KvStore.Storage;
 using KvStore.Wire;
 
@@ -48,7 +47,7 @@ public sealed class FillActor : ReceiveActor, IWithTimers
         Receive<ProgressSaved>(saved => Do(receiver => receiver.OnStored(saved.Session, saved.Number, saved.Progress, _effects)),
             saved => saved.Handoff == _receiver?.Handoff);
         Receive<StreamTimer>(timer => Do(receiver => receiver.OnTimer(timer.Number, NextRandom(), _effects)));
-        Receive<ReplicaActor.FilledNoted>(
+        Receive<HandoffMessages.FilledNoted>(
             _ => _context.Storage.Tell(new StorageProtocol.Settle(Self, _life = _context.Disk.NextLife())));
         Receive<StorageProtocol.Settled>(_ => OnFilled(), settled => settled.Life == _life);
         Receive<EngineWrites.Again>(_ => _writes.GoOn());
@@ -87,7 +86,7 @@ public sealed class FillActor : ReceiveActor, IWithTimers
     /// <summary>
     /// Repeated until the replica replies, because the replica or the storage actor may have restarted meanwhile.
     /// </summary>
-    private void NoteFilled() => _context.Replicas.Tell(new ReplicaActor.NoteFilled(_fill.Partition, _fill.Epoch, _seen));
+    private void NoteFilled() => _context.Replicas.Tell(new HandoffMessages.NoteFilled(_fill.Partition, _fill.Epoch, _seen));
 
     private void Do(Action<HandoffReceiver> step)
     {

@@ -5,7 +5,6 @@ using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
-using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Storage.Iterators;
@@ -72,7 +71,7 @@ internal sealed class HandoffBatchActor : ReceiveActor, IWithTimers
         if (ring.PhaseOf(partition) != MovePhase.WriteBothReadOld) return; // the stream is stopping, and this actor with it
         (_isRefused, _unanswered) = (false, _page.Count);
         foreach (var (key, set) in _page)
-            _context.Replicas.Tell(new ReplicaActor.StoreStreamed(ring.Epoch, partition, key, set, _store.Seen));
+            _context.Replicas.Tell(new HandoffMessages.StoreStreamed(ring.Epoch, partition, key, set, _store.Seen));
         if (_unanswered == 0) NextPage();
     }
 

@@ -7,7 +7,6 @@ using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Node.Disk;
-using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Wire;
@@ -39,7 +38,7 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
         (_context, _handoff, _pace) = (context, handoff, pace);
         _sender = new HandoffSender(handoff, context.Options);
         Receive<NodeProtocol.HandoffEnvelope>(envelope => Do(() => _sender.OnMessage(envelope.Message, _effects)));
-        Receive<ReplicaActor.SourceReady>(OnReady);
+        Receive<HandoffMessages.SourceReady>(OnReady);
         Receive<ReadOn>(OnReadOn);
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
         SetReceiveTimeout(Silence);
@@ -71,7 +70,7 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
             case HandoffEffect.TakeSnapshot take:
                 Release();
                 _generation = take.Generation;
-                _context.Replicas.Tell(new ReplicaActor.PrepareSource(_handoff.Partition, _handoff.Epoch, take.Generation));
+                _context.Replicas.Tell(new HandoffMessages.PrepareSource(_handoff.Partition, _handoff.Epoch, take.Generation));
                 break;
             case HandoffEffect.Read read:
                 var wait = _pace.Take(read.Bytes, Context.System.Scheduler.MonotonicClock);
@@ -85,7 +84,7 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnReady(ReplicaActor.SourceReady ready)
+    private void OnReady(HandoffMessages.SourceReady ready)
     {
         if (ready.Generation != _generation || _snapshot is not null) return;
         _snapshot = _context.Disk.Store.Snapshot();

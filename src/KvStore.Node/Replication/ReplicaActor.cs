@@ -1,9 +1,8 @@
-using System.Collections.Immutable;
-using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
@@ -14,60 +13,57 @@ using KvStore.Node.AntiEntropy;
 using KvStore.Node.Clocks;
 using KvStore.Node.Counting;
 using KvStore.Node.Disk;
+using KvStore.Node.Handoff;
 using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
 
 /// <summary>
-/// /user/kv/replicas/p-N: this node's replica of one partition. It passes each message to its <see cref="Replica"/> and performs
-/// the effects. Reads that need no disk access run inline, and all other I/O goes to the storage actor. A child of
-/// <see cref="ReplicasActor"/>.
+/// /user/kv/replicas/p-N: this node's replica of one partition. It admits each message and passes it to its
+/// <see cref="Core.Replication.Replica"/>, whose effects <see cref="ReplicaDriver"/> performs. Reads that need no disk access run
+/// inline, and all other I/O goes to the storage actor. A child of <see cref="ReplicasActor"/>.
 /// <para>A bounded number of requests wait while the metadata is loaded or the keys of a dropped bucket are deleted. Further
 /// requests, and all requests once the actor is closing, are rejected as "not ready".</para>
 /// <para>A restart of this actor or of the storage actor ends the calls in flight with an unknown outcome, and reloads the
 /// metadata after all earlier storage requests. Storage replies to requests from before the restart are ignored.</para>
 /// </summary>
-public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
+public sealed class ReplicaActor : ReceiveActor, IWithTimers
 {
-    /// <summary>
-    /// The maximum number of requests that wait for the replica to open, or for a deletion. Each takes one read and at most one
-    /// sync.
-    /// </summary>
-    private const int MaxWaiting = 256;
+    /// <summary>The number of pages in which a large partition is listed.</summary>
+    private const int PagesOfLarge = 16;
 
-    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ReplicaContext _context;
     private readonly PartitionId _partition;
-    private readonly Dictionary<CallId, IActorRef> _callers = [];
-    private readonly Dictionary<CallId, ImmutableArray<RequestId>> _repeats = [];
+    private readonly ReplicaCalls _calls = new();
+    private readonly ReplicaLifecycle _lifecycle;
+    private readonly ReplicaDisk _disk;
+    private readonly PartitionCounts _counts;
+    private readonly ReplicaDriver _driver;
+    private readonly ReplicaReporter _reporter;
+    private readonly ReplicaHost _host;
     private readonly ReplicaExchanges _exchanges;
     private readonly ReplicaReaping _reaping;
     private readonly ReplicaRetirement _retirement;
-    private readonly List<ReplicaEffect> _effects = [];
-    private readonly List<(IActorRef Sender, object Request)> _waiting = [];
-    private readonly ReplicaDisk _disk;
-    private readonly PartitionClock _clock;
-    private readonly PartitionCounts _counts;
-    private Replica? _replica;
-    private Incarnation? _lastIncarnation;
-    private long _recoveryScan;
-    private long _lastCall;
-    private bool _saidReady;
-    private bool _isOpening;
-    private bool _isClosing;
+    private readonly ReplicaFetches _fetches;
+    private readonly CellSources _sources;
 
     public ReplicaActor(ReplicaContext context, PartitionId partition)
     {
         (_context, _partition) = (context, partition);
-        _clock = new PartitionClock(NodeClock.Get(Context.System), context.Current, context.Peers, partition);
+        var (nodeClock, events) = (NodeClock.Get(Context.System), Context.System.EventStream);
+        var clock = new PartitionClock(nodeClock, context.Current, context.Peers, partition);
+        _lifecycle = new ReplicaLifecycle(Self);
         _disk = new ReplicaDisk(context, partition, Self);
-        _counts = new PartitionCounts(
-            context, partition, Self, NodeClock.Get(Context.System), DataKeys.StateCounts(partition), _disk.Write);
-        _exchanges = new ReplicaExchanges(new Host(this), context.Settings.AntiEntropy);
-        _reaping = new ReplicaReaping(new Host(this), context.Settings.AntiEntropy);
-        _retirement = new ReplicaRetirement(new Host(this), context.Settings.AntiEntropy);
-        _fetches = new ReplicaFetches(new Host(this), context, Self, WritePages);
-        _sources = new CellSources(new Host(this), context.Disk.Store);
+        _counts = new PartitionCounts(context, partition, Self, nodeClock, DataKeys.StateCounts(partition), _disk.Write);
+        _driver = new ReplicaDriver(context, partition, _disk, _counts, _calls, clock, BeginFetch, Context.GetLogger());
+        _reporter = new ReplicaReporter(partition, context.Disk, Context.Parent, events);
+        _host = new ReplicaHost(
+            context, partition, _driver, _disk, _calls, new ReplicaHost.Owner(Self, Timers, events, Perform, WhenOpen));
+        _exchanges = new ReplicaExchanges(_host, context.Settings.AntiEntropy);
+        _reaping = new ReplicaReaping(_host, context.Settings.AntiEntropy);
+        _retirement = new ReplicaRetirement(_host, context.Settings.AntiEntropy);
+        _fetches = new ReplicaFetches(_host, context, Self, _host.WritePages);
+        _sources = new CellSources(_host, context.Disk.Store);
         Receive<MintReplica>(OnMint);
         Receive<RunBatch>(OnBatch);
         Receive<ReplicaProtocol.StoreReplica>(OnStore);
@@ -80,15 +76,37 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         Receive<StorageProtocol.ReplicaOpened>(OnOpened, m => m.Life == _disk.Life);
         Receive<StorageProtocol.StorageRestarted>(_ => Open());
         Receive<CloseReplica>(_ => OnClose());
-        Receive<FollowRing>(_ => WhenOpen(Follow));
+        Receive<FollowRing>(_ => WhenOpen(ApplyRing));
         Receive<ReplicaProtocol.CountReplica>(OnCount);
         Receive<CountMessage>(_counts.Handle);
         Receive<ReplicaProtocol.AskCells>(OnAskedCells);
-        TakePartInMoves();
-        ReceiveHealing();
+        Receive<ReplicaProtocol.FenceReplica>(OnFence);
+        Receive<HandoffMessages.PrepareSource>(OnPrepareSource);
+        Receive<HandoffMessages.StoreStreamed>(OnStoreStreamed);
+        Receive<HandoffMessages.NoteFilled>(OnNoteFilled);
+        Receive<ReplicaExchanges.Start>(OnStartExchange);
+        Receive<ReplicaProtocol.ExchangeStep>(step => WhenOpen(() => _exchanges.OnStep(step)));
+        Receive<ReplicaReaping.Start>(OnStartReaping);
+        Receive<ReplicaProtocol.AskReap>(ask => WhenOpen(() => _reaping.OnAsked(ask, Sender)));
+        Receive<ReplicaProtocol.CommitReap>(commit => WhenOpen(() => _reaping.OnCommitted(commit)));
+        Receive<DropCopy>(drop => WhenOpen(() => _retirement.Drop(drop, Sender)));
+        Receive<ReplicaProtocol.AskSeen>(ask => WhenOpen(() => _retirement.OnAskedSeen(ask, Sender)));
+        Receive<ReplicaProtocol.AdoptOrigins>(adopt => WhenOpen(() => _retirement.OnAdopt(adopt, Sender)));
+        Receive<Tagged>(reply => WhenOpen(() => _fetches.OnAnswer(reply)), reply => reply.Tag < 0);
+        Receive<Tagged>(_host.OnReply);
+        Receive<StorageProtocol.Listed>(_host.OnListed, m => m.Life == _disk.Life);
+        Receive<StorageProtocol.DueListed>(_host.OnDueListed, m => m.Life == _disk.Life);
+        Receive<ReplicaHost.Due>(due => WhenOpen(due.Action));
+        Receive<AntiEntropyActor.ReportIfIncomplete>(_ => WhenOpen(_reporter.RepeatIncomplete));
     }
 
-    private ReplicaTime Now => _clock.Now;
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private Replica Replica => _driver.Replica;
+
+    private List<ReplicaEffect> Effects => _driver.Effects;
+
+    private ReplicaTime Now => _driver.Now;
 
     public static Props Props(ReplicaContext context, PartitionId partition) =>
         LocalProps.Of(() => new ReplicaActor(context, partition));
@@ -105,11 +123,8 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
 
     private void Open()
     {
-        _isOpening = true;
-        _deletion = null;
-        _whenStored.Clear();
-        _listings.Clear();
-        _dueListings.Clear();
+        _lifecycle.BeginOpening();
+        _host.OnOpening();
         _fetches.Forget();
         _sources.ReleaseAll();
         _reaping.Abort();
@@ -119,23 +134,18 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
 
     private void OnOpened(StorageProtocol.ReplicaOpened opened)
     {
-        _isOpening = false;
-        var meta = opened.Meta ?? Absent();
+        _lifecycle.EndOpening();
+        var meta = opened.Meta ?? _context.Ring.InitialMeta(_partition, _context.Self);
         _disk.Generation = opened.Generation;
         foreach (var write in opened.Tidying) _disk.Write(write);
         _counts.OnOpened(opened.Counts);
-        if (_replica is null) Begin(meta, opened);
-        else
-        {
-            _lastIncarnation = null;
-            _replica.OnStorageLost(meta, _effects);
-            foreach (var promised in _disk.TakePromised()) _effects.Add(promised);
-        }
+        if (_driver.IsStarted) _driver.Reopen(meta);
+        else Begin(meta, opened);
         Perform();
         // Apply a ring from a disaster recovery (a new generation) that arrived while the replica was not open, because no second
         // notification is sent.
-        if (_context.Ring.Epoch.Generation > _replica!.Fence.Generation) IfOpen(Follow);
-        ReleaseWaiting();
+        if (_context.Ring.Epoch.Generation > Replica.Fence.Generation) WhenOpen(ApplyRing);
+        _lifecycle.ReleaseQueued();
     }
 
     private void Begin(ReplicaMeta meta, StorageProtocol.ReplicaOpened opened)
@@ -143,35 +153,21 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         var unbroken = opened.Meta is not null && _context.Disk.TakesOver(_partition);
         var tree = ReplicaDisk.TreeOf(opened.Tree, unbroken);
         var pages = new StoredPages(_context.Disk.Store, _context.Self, _partition);
-        _replica = new Replica(_partition, meta, unbroken, tree, _context.Options) { Bugs = _context.Bugs, Pages = pages };
-        if (!unbroken) _lastIncarnation = meta.Tenure;
-        _replica.Start(_effects);
-    }
-
-    /// <summary>
-    /// Returns the metadata of a partition that has no record. Any data that this node has of it predates its assignment to this
-    /// node. The only survivor of a disaster recovery has no peer to fill it, so its partition starts empty.
-    /// </summary>
-    private ReplicaMeta Absent()
-    {
-        var ring = _context.Ring;
-        var meta = !_context.IsPrimary(_partition) ? ReplicaMeta.StandIn
-            : ring.Epoch.Generation > RingEpoch.First.Generation && IsOnlyPrimary(ring) ? ReplicaMeta.New
-            : ReplicaMeta.ToBeFilled;
-        return meta with { Fence = ring.Epoch };
+        var replica = new Replica(_partition, meta, unbroken, tree, _context.Options) { Bugs = _context.Bugs, Pages = pages };
+        _driver.Start(replica, unbroken ? null : meta.Tenure);
     }
 
     private void OnMint(MintReplica m)
     {
         if (!Admits(m, isWrite: true, m.Write.IsDelete)) return;
-        _replica!.OnCoordinate(NewCall(), m.Epoch, m.Key, m.Write, m.FallbackFor, Now, _effects);
+        Replica.OnCoordinate(_calls.Add(Sender), m.Epoch, m.Key, m.Write, m.FallbackFor, Now, Effects);
         Perform();
     }
 
     private void OnBatch(RunBatch m)
     {
         if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && !m.Batch.MayStoreValue)) return;
-        _replica!.OnBatch(NewCall(), m.Epoch, m.Batch, Now, _effects);
+        Replica.OnBatch(_calls.Add(Sender), m.Epoch, m.Batch, Now, Effects);
         Perform();
     }
 
@@ -179,25 +175,109 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     {
         if (!Admits(m, isWrite: true, m.OnlyRemoves || (IsDeleted(m.Set) && m.Others.All(static other => IsDeleted(other.Set)))))
             return;
-        if (m.Others.IsEmpty) _replica!.OnMerge(NewCall(), m.Epoch, m.Key, m.Set, m.FallbackFor, Now, _effects, m.Answers);
+        var call = _calls.Add(Sender);
+        if (m.Others.IsEmpty) Replica.OnMerge(call, m.Epoch, m.Key, m.Set, m.FallbackFor, Now, Effects, m.Answers);
         else
-            _replica!.OnMergeTogether(
-                NewCall(), m.Epoch, [new KeyState(m.Key, m.Set), .. m.Others], m.FallbackFor, m.Answers, Now, _effects);
+            Replica.OnMergeTogether(
+                call, m.Epoch, [new KeyState(m.Key, m.Set), .. m.Others], m.FallbackFor, m.Answers, Now, Effects);
         Perform();
     }
 
     private void OnRead(ReplicaProtocol.ReadReplica m)
     {
         if (!Admits(m, isWrite: false)) return;
-        if (m.Repeats.IsEmpty && _replica!.IsReadAlone(m.Epoch, m.Key) && _disk.TryRead(m.Key) is { } held)
+        if (m.Repeats.IsEmpty && Replica.IsReadAlone(m.Epoch, m.Key) && _disk.TryRead(m.Key) is { } held)
         {
-            Sender.Tell(new ReplicaProtocol.ReplicaRead(_context.Self, _replica.AnswerOf(held)));
+            Sender.Tell(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.AnswerOf(held)));
             return;
         }
-        var call = NewCall();
-        if (!m.Repeats.IsEmpty && !_replica!.Answers.Doubted.Contains(m.Key, Now.Now)) _repeats.Add(call, m.Repeats);
-        _replica!.OnRead(call, m.Epoch, m.Key, Now, _effects);
+        var call = _calls.Add(Sender);
+        if (!m.Repeats.IsEmpty && !Replica.Answers.Doubted.Contains(m.Key, Now.Now)) _calls.AddRepeats(call, m.Repeats);
+        Replica.OnRead(call, m.Epoch, m.Key, Now, Effects);
         Perform();
+    }
+
+    /// <summary>Lists keys if this replica is a complete primary. A reader does the scan and replies.</summary>
+    private void OnList(ReplicaProtocol.ListReplica m)
+    {
+        if (!Admits(m, isWrite: false)) return;
+        if (Replica.RefusesListing(m.Epoch) is var refusal and not Refusal.None) Refuse(refusal);
+        else if (_context.Ring.Buckets.Find(m.Bucket) is not { } bucket) Refuse(Refusal.StaleEpoch);
+        else
+        {
+            // Each page scans the partition, so a large partition is listed in few pages, however small the requested size.
+            var max = (int)Math.Clamp(Replica.Tree.Keys / PagesOfLarge, m.Max, WireLimits.MaxPage);
+            _context.Storage.Tell(new StorageProtocol.ListNames(Sender, _context.Self, m, bucket, max, Now.WallMilliseconds));
+        }
+    }
+
+    /// <summary>
+    /// Counts keys if this replica is a complete primary. For strong keys, the parent passes the request to the acceptors.
+    /// </summary>
+    private void OnCount(ReplicaProtocol.CountReplica m)
+    {
+        if (!Admits(m, isWrite: false)) return;
+        if (Replica.RefusesListing(m.Epoch) is var refusal and not Refusal.None) Refuse(refusal);
+        else if (_context.Ring.Buckets.Find(m.Bucket) is { IsStrong: true })
+            Context.Parent.Tell(new CountMessage.Asked(m, Sender));
+        else _counts.Handle(new CountMessage.Asked(m, Sender));
+    }
+
+    private void OnAskedCells(ReplicaProtocol.AskCells ask)
+    {
+        var requester = Sender;
+        if (!_lifecycle.IsOpen) Refuse(Refusal.NotReady);
+        // A change is replicated once it is logged, but a snapshot contains it only once it is stored.
+        else if (ask.Hash == 0 && Replica.IsStoring(ask.Key)) _host.WritePages(ask.Key, new PageBatch(), Reply);
+        else WhenOpen(Reply);
+
+        void Reply() => requester.Tell(_sources.Answer(ask));
+    }
+
+    private void OnFence(ReplicaProtocol.FenceReplica m)
+    {
+        if (_lifecycle.IsClosing || _context.Ring.Epoch < m.Epoch) return; // this node's role in that epoch is not known yet
+        if (!_lifecycle.IsOpening) ApplyRing();
+        if (!_lifecycle.IsOpen)
+        {
+            // A joining node's replica is created by its first fence. The move coordinator would retry only at its next tick.
+            _lifecycle.TryQueue(m, Sender);
+            return;
+        }
+        Replica.OnFence(_calls.Add(Sender), m.Epoch, _context.Ring.RoleOf(_partition, _context.Self), Effects);
+        Perform();
+    }
+
+    private void OnPrepareSource(HandoffMessages.PrepareSource m)
+    {
+        if (_lifecycle.IsOpen && Replica.ConfirmedFence >= m.Epoch && Replica.Meta.IsWhole)
+            Sender.Tell(new HandoffMessages.SourceReady(m.Generation, Replica.Meta.Watermarks.Join(Replica.Origins)));
+    }
+
+    private void OnStoreStreamed(HandoffMessages.StoreStreamed m)
+    {
+        if (!Admits(m, isWrite: true)) return;
+        Replica.OnStreamed(_calls.Add(Sender), m.Epoch, m.Key, m.Set, m.SeenBySource, Now, Effects);
+        Perform();
+    }
+
+    private void OnNoteFilled(HandoffMessages.NoteFilled m)
+    {
+        if (!_lifecycle.IsOpen || Replica.Fence < m.Epoch || Replica.Role != ReplicaRole.Primary) return;
+        var isFilled = Replica.OnFilled(m.Seen, Effects);
+        Perform();
+        if (isFilled) Sender.Tell(new HandoffMessages.FilledNoted(m.Epoch));
+    }
+
+    private void OnStartExchange(ReplicaExchanges.Start start)
+    {
+        if (!IfOpen(() => _exchanges.Begin(start)))
+            _host.Publish(new ReplicaExchanges.Ended(new ExchangePair(_partition, start.Peer), true, ExchangeEnd.Failed, 0, 0));
+    }
+
+    private void OnStartReaping(ReplicaReaping.Start start)
+    {
+        if (!IfOpen(() => _reaping.Begin(start))) start.ReplyTo.Tell(new ReplicaReaping.Ended(_partition, 0, 0));
     }
 
     /// <summary>
@@ -205,12 +285,11 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
     /// </summary>
     private bool Admits(object request, bool isWrite, bool isDelete = false)
     {
-        if (_isClosing) return Refuse(Refusal.NotReady);
-        if (!_isOpening) Follow();
-        if (_isOpening || _deletion is not null)
+        if (_lifecycle.IsClosing) return Refuse(Refusal.NotReady);
+        if (!_lifecycle.IsOpening) ApplyRing();
+        if (!_lifecycle.IsOpen)
         {
-            if (_waiting.Count >= MaxWaiting) return Refuse(Refusal.NotReady);
-            _waiting.Add((Sender, request));
+            if (!_lifecycle.TryQueue(request, Sender)) Refuse(Refusal.NotReady);
             return false;
         }
         if (!isWrite || !_context.Disk.IsBehind || (isDelete && _context.Disk.IsFull)) return true;
@@ -232,87 +311,108 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
 
     private bool Refuse(Refusal refusal)
     {
-        Sender.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, _replica?.Fence ?? RingEpoch.None));
+        var fence = _driver.IsStarted ? Replica.Fence : RingEpoch.None;
+        Sender.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, fence));
         return false;
+    }
+
+    /// <summary>
+    /// Like <see cref="IfOpen"/>, for messages that may be ignored while the replica is not open. A handler that returned false
+    /// would mark the message as unhandled.
+    /// </summary>
+    private void WhenOpen(Action action) => IfOpen(action);
+
+    /// <summary>
+    /// Runs an action if the replica is open, and returns false otherwise. It first applies the current ring, because a replica
+    /// without client requests learns of a new ring only here. It would otherwise reject exchanges, and keep data that it does
+    /// not own, forever.
+    /// </summary>
+    private bool IfOpen(Action action)
+    {
+        if (!_lifecycle.IsOpen) return false;
+        ApplyRing();
+        if (!_lifecycle.IsOpen) return false;
+        action();
+        Perform();
+        return true;
+    }
+
+    /// <summary>
+    /// Applies the current ring; earlier epochs are rejected from then on. Called for each request, at the cost of a comparison.
+    /// If the ring has dropped or emptied buckets, new requests wait, requests in flight finish, and the keys are deleted on
+    /// disk. The fence is raised last, so the deletion is repeated after a crash.
+    /// </summary>
+    private void ApplyRing()
+    {
+        var ring = _context.Ring;
+        if (_lifecycle.IsDeleting || ring.Epoch <= Replica.Fence) return;
+        if (ring.Buckets.GoneSince(Replica.Fence) is { } gone)
+        {
+            _lifecycle.BeginDeletion(ring, gone);
+            _exchanges.EndAll();
+            _reaping.Abort();
+            EndFetches();
+        }
+        else RaiseFence(ring);
+        Perform();
+    }
+
+    private void RaiseFence(Ring ring) => Replica.OnFence(
+        CallId.None, ring.Epoch, ring.RoleOf(_partition, _context.Self), Effects, ring.IsOnlyPrimary(_partition, _context.Self));
+
+    private void OnBucketsDeleted()
+    {
+        var ring = _lifecycle.EndDeletion();
+        Replica.OnBucketsGone(Effects);
+        RaiseFence(ring);
+        Perform();
+        _lifecycle.ReleaseQueued();
+    }
+
+    private void BeginFetch(CellFetch fetch)
+    {
+        if (_lifecycle.IsOpen) _fetches.Begin(fetch);
+        else Replica.OnFetchFailed(fetch, Now, Effects);
+    }
+
+    /// <summary>Ends all fetches and releases all snapshots. Neither may outlive a bucket's keys or this actor.</summary>
+    private void EndFetches()
+    {
+        _fetches.EndAll();
+        _sources.ReleaseAll();
     }
 
     private void OnLogged(long tag)
     {
         if (!ReplicaDisk.IsStore(tag)) return;
-        _replica!.OnLogged(new StoreTicket(tag), _effects);
+        Replica.OnLogged(new StoreTicket(tag), Effects);
         Perform();
     }
 
     private void OnCommitted(long tag)
     {
-        if (ReplicaDisk.IsStore(tag)) _replica!.OnStored(new StoreTicket(tag), Now, _effects);
-        else if (tag == _disk.ClosingTag) Closed();
+        if (ReplicaDisk.IsStore(tag)) Replica.OnStored(new StoreTicket(tag), Now, Effects);
+        else if (tag == _disk.ClosingTag) OnClosed();
         else if (tag == _disk.DeletingTag) OnBucketsDeleted();
-        else if (_whenStored.Remove(tag, out var done)) done();
-        else OnPromised(_disk.Kept(tag));
+        else if (!_host.OnCommitted(tag)) _driver.OnPromiseCommitted(tag);
         Perform();
-    }
-
-    private void OnPromised(ReplicaEffect? promised)
-    {
-        switch (promised)
-        {
-            case ReplicaEffect.BeginIncarnation begin:
-                _replica!.OnIncarnationBegun(_disk.BegunIncarnation, begin.LeaseBlock, Now, _effects);
-                break;
-            case ReplicaEffect.ExtendLease extend:
-                _replica!.OnLeaseExtended(extend.Incarnation, extend.End);
-                break;
-            case ReplicaEffect.SaveFence fence:
-                _replica!.OnFenceSaved(fence.Epoch, _effects);
-                break;
-        }
-    }
-
-    private void Closed()
-    {
-        Context.Parent.Tell(new ReplicaClosed(_partition));
-        Context.Stop(Self);
     }
 
     private void OnLoaded(StorageProtocol.Loaded m)
     {
-        _replica!.OnLoaded(m.Name, m.Result, Now, _effects);
+        Replica.OnLoaded(m.Name, m.Result, Now, Effects);
         Perform();
     }
 
-    /// <summary>Adds a part of a scan to its tree. Unreadable keys are reported before the scan is marked complete.</summary>
     private void OnScanned(StorageProtocol.Scanned piece)
     {
-        if (_disk.TreeOfScan(piece.Tag) is not { } tree) return;
-        foreach (var (token, hash) in piece.Entries) tree.AddScanned(new Token(token), hash);
-        if (piece.HasHoles || piece.Unreadable.Count > 0) _lastIncarnation = null;
-        foreach (var key in piece.Unreadable) _replica!.OnDamageFound(key, _effects);
-        if (piece.HasHoles) _replica!.OnDamageFound(ReplicaDisk.Hole, _effects);
-        if (piece.IsLast)
-        {
-            _disk.EndScan(piece.Tag);
-            tree.CompleteScan();
-            OnRecovered(piece);
-        }
-        Perform();
-    }
-
-    /// <summary>
-    /// Recovers the previous incarnation's counter from the first scan, which precedes all writes of this start. Unless something
-    /// was unreadable, the replica has all writes of that incarnation up to the highest counter found.
-    /// </summary>
-    private void OnRecovered(StorageProtocol.Scanned last)
-    {
-        if (last.Tag != _recoveryScan || _lastIncarnation is not { } earlier) return;
-        if (last.Highest > 0) _replica!.OnRecovered(earlier, last.Highest, _effects);
-        _lastIncarnation = null;
+        if (_driver.OnScanned(piece)) Perform();
     }
 
     private void OnClose()
     {
-        _isClosing = true;
-        if (_replica is null || _isOpening)
+        _lifecycle.BeginClosing();
+        if (_lifecycle.IsOpening)
         {
             // Nothing has changed since the replica began to open, so there is nothing to save.
             Context.Stop(Self);
@@ -323,121 +423,28 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         Perform();
     }
 
-    private void CloseWhenIdle()
+    private void OnClosed()
     {
-        if (!_isClosing || _deletion is not null || _disk.ClosingTag != 0 || _replica!.PendingCalls > 0) return;
-        _counts.Save();
-        _disk.Close(_replica);
+        Context.Parent.Tell(new ReplicaClosed(_partition));
+        Context.Stop(Self);
     }
 
-    /// <summary>Performs the effects, including those that they cause, until none remain.</summary>
+    /// <summary>Performs the pending effects. Once no call is in flight, starts the pending deletion or the close.</summary>
     private void Perform()
     {
-        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
-        _effects.Clear();
-        ReportIfIncomplete();
-        _context.Disk.Keys[_partition.Value] = _replica!.Tree.Keys;
-        if (!_saidReady && !_disk.HasPromises) SayReady();
-        DeleteWhenIdle();
-        CloseWhenIdle();
-    }
-
-    /// <summary>
-    /// Notifies the parent that the replica can assign write IDs (dots): its incarnation and a reserved range of counters (the
-    /// lease) are on disk.
-    /// </summary>
-    private void SayReady()
-    {
-        _saidReady = true;
-        Context.Parent.Tell(new ReplicaReady(_partition));
-    }
-
-    private void Perform(ReplicaEffect effect)
-    {
-        switch (effect)
+        _driver.Perform();
+        _reporter.Report(Replica, isReady: !_disk.HasPromises);
+        if (_lifecycle.IsOpen || Replica.PendingCalls > 0) return;
+        if (_lifecycle.TakeDeletion() is { } gone)
         {
-            case ReplicaEffect.Load load:
-                if (_disk.TryLoad(load.Key, out var held)) _replica!.OnLoaded(load.Key, held, Now, _effects);
-                break;
-            case ReplicaEffect.Store store:
-                _counts.OnChange(store.Key, store.Before, store.Set);
-                _disk.Store(store, _replica!.AwaitsLogged(store.Ticket), Now.WallMilliseconds);
-                break;
-            case ReplicaEffect.Fetch fetch:
-                OnFetch(fetch.Cells);
-                break;
-            case ReplicaEffect.WritePages write:
-                _disk.Write(write.Key, write.Pages);
-                break;
-            case ReplicaEffect.PageLost lost:
-                OnPageLost(lost.Key);
-                break;
-            case ReplicaEffect.SaveMeta save:
-                _disk.SaveMeta(save.Meta);
-                break;
-            case ReplicaEffect.BeginIncarnation or ReplicaEffect.ExtendLease or ReplicaEffect.SaveFence:
-                _disk.Promise(effect, _replica!.Meta);
-                break;
-            case ReplicaEffect.RebuildTree rebuild:
-                var scan = _disk.Scan(rebuild.Tree, _lastIncarnation);
-                if (_recoveryScan == 0) _recoveryScan = scan;
-                break;
-            case ReplicaEffect.Minted minted:
-                _callers[minted.Call].Tell(new ReplicaMinted(minted.Dot, minted.Set));
-                break;
-            case ReplicaEffect.Stored stored:
-                if (EndOwnCall(stored.Call, effect)) break;
-                Answer(stored.Call, new ReplicaProtocol.ReplicaStored(_context.Self, _context.Disk.AcknowledgesDurable));
-                break;
-            case ReplicaEffect.Answered answered:
-                if (EndOwnCall(answered.Call, effect)) break;
-                Answer(
-                    answered.Call,
-                    new ReplicaProtocol.ReplicaRead(_context.Self, answered.Answer) { Answers = AnswersFor(answered.Call) });
-                break;
-            case ReplicaEffect.Refused refused:
-                if (EndOwnCall(refused.Call, effect)) break;
-                _repeats.Remove(refused.Call);
-                Answer(refused.Call, new ReplicaProtocol.ReplicaRefused(_context.Self, refused.Refusal, refused.Fence));
-                break;
-            case ReplicaEffect.Damaged damaged:
-                _counts.Forget();
-                StorageMetrics.CountDamage();
-                _log.Error(
-                    "The key {Key} in {Partition} cannot be read. The copies on other nodes replace it", damaged.Key, _partition);
-                break;
-            case ReplicaEffect.Fenced fenced:
-                Answer(fenced.Call, new ReplicaProtocol.ReplicaFenced(_context.Self, _partition, fenced.Epoch));
-                break;
-            default:
-                throw new UnreachableException();
+            _counts.Forget(gone);
+            _disk.DeleteBuckets(gone);
         }
-    }
-
-    /// <summary>
-    /// Returns the cached replies to the repeated commands that a read names, as of the state that the read returns.
-    /// </summary>
-    private ImmutableArray<CachedReply> AnswersFor(CallId read)
-    {
-        if (_repeats.Count == 0 || !_repeats.Remove(read, out var repeats)) return [];
-        var answers = ImmutableArray.CreateBuilder<CachedReply>();
-        foreach (var request in repeats)
+        else if (_lifecycle.IsClosing && !_lifecycle.IsDeleting && _disk.ClosingTag == 0)
         {
-            if (_replica!.Answers.TryFind(request, out var answer)) answers.Add(new CachedReply(request, answer));
+            _counts.Save();
+            _disk.Close(Replica);
         }
-        return answers.DrainToImmutable();
-    }
-
-    private CallId NewCall()
-    {
-        var call = new CallId(++_lastCall);
-        _callers.Add(call, Sender);
-        return call;
-    }
-
-    private void Answer(CallId call, object answer)
-    {
-        if (_callers.Remove(call, out var caller)) caller.Tell(answer);
     }
 
     /// <summary>
@@ -466,4 +473,16 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
 
     /// <summary>To the parent: the replica has saved its state.</summary>
     public sealed record ReplicaClosed(PartitionId Partition) : ILocalMessage;
+
+    /// <summary>
+    /// Makes the replica apply the current ring now, so that the keys of dropped buckets are deleted without waiting for a
+    /// request.
+    /// </summary>
+    public sealed class FollowRing : ILocalMessage
+    {
+        public static readonly FollowRing Instance = new();
+    }
+
+    /// <summary>Drops a copy that was stored for a primary, unless it has changed since it was delivered.</summary>
+    public sealed record DropCopy(PartitionId Partition, BucketKey Key, ulong Hash) : ILocalMessage;
 }

@@ -4,6 +4,7 @@ using KvStore.Core.Placement;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Counting;
 using KvStore.Node.Disk;
+using KvStore.Node.Handoff;
 using KvStore.Node.Membership;
 using KvStore.Wire;
 
@@ -58,9 +59,9 @@ public sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<TooLong>(_ => ReleaseHeld());
         Receive<ReplicaProtocol.FenceReplica>(_ => { }, IsTooEarly);
         Receive<ReplicaProtocol.IReplicaRequest>(request => TargetOf(request).Forward(request), IsOfRing);
-        Receive<ReplicaActor.PrepareSource>(request => ReplicaOf(request.Partition).Forward(request));
-        Receive<ReplicaActor.StoreStreamed>(request => ReplicaOf(request.Partition).Forward(request));
-        Receive<ReplicaActor.NoteFilled>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<HandoffMessages.PrepareSource>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<HandoffMessages.StoreStreamed>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<HandoffMessages.NoteFilled>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaActor.DropCopy>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaReaping.Start>(request => ReplicaOf(request.Partition).Forward(request));

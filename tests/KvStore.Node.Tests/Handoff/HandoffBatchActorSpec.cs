@@ -10,7 +10,6 @@ using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Handoff;
 using KvStore.Node.Membership;
-using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
@@ -44,10 +43,10 @@ public sealed class HandoffBatchActorSpec : TestKit
     public void A_batch_is_offered_again_under_the_epoch_that_another_partitions_move_has_made()
     {
         var batch = Offer();
-        var first = ExpectMsg<ReplicaActor.StoreStreamed>();
+        var first = ExpectMsg<HandoffMessages.StoreStreamed>();
         Advance(_ring.Partitions.First(IsWaiting), MovePhase.WriteBothReadOld);
         batch.Tell(new ReplicaProtocol.ReplicaRefused(JoiningNode, Refusal.StaleEpoch, _ring.Epoch));
-        var second = ExpectMsg<ReplicaActor.StoreStreamed>();
+        var second = ExpectMsg<HandoffMessages.StoreStreamed>();
         Assert.Equal((first.Epoch.Next(), first.Key), (second.Epoch, second.Key));
         batch.Tell(new ReplicaProtocol.ReplicaStored(JoiningNode, Durable: true));
         ExpectMsg<HandoffBatchActor.BatchStored>();
@@ -57,7 +56,7 @@ public sealed class HandoffBatchActorSpec : TestKit
     public void Nothing_is_offered_once_the_partition_is_not_being_filled_any_more()
     {
         var batch = Offer(timeout: TimeSpan.FromMilliseconds(200));
-        ExpectMsg<ReplicaActor.StoreStreamed>();
+        ExpectMsg<HandoffMessages.StoreStreamed>();
         Advance(_partition, MovePhase.WriteBothReadNew);
         batch.Tell(new ReplicaProtocol.ReplicaRefused(JoiningNode, Refusal.StaleEpoch, _ring.Epoch));
         ExpectMsg<HandoffBatchActor.BatchLost>();
@@ -67,7 +66,7 @@ public sealed class HandoffBatchActorSpec : TestKit
     public void A_replica_that_never_answers_ends_the_fill()
     {
         Offer(timeout: TimeSpan.FromMilliseconds(200));
-        ExpectMsg<ReplicaActor.StoreStreamed>();
+        ExpectMsg<HandoffMessages.StoreStreamed>();
         ExpectMsg<HandoffBatchActor.BatchLost>();
     }
 
@@ -75,7 +74,7 @@ public sealed class HandoffBatchActorSpec : TestKit
     public void A_batch_that_is_refused_again_and_again_ends_the_fill()
     {
         var batch = Offer(timeout: TimeSpan.FromMinutes(1), pause: TimeSpan.FromMinutes(1));
-        ExpectMsg<ReplicaActor.StoreStreamed>();
+        ExpectMsg<HandoffMessages.StoreStreamed>();
         batch.Tell(new ReplicaProtocol.ReplicaRefused(JoiningNode, Refusal.Busy, _ring.Epoch));
         ExpectMsg<HandoffBatchActor.BatchLost>();
     }
@@ -90,7 +89,7 @@ public sealed class HandoffBatchActorSpec : TestKit
         var offered = new List<BucketKey>();
         while (offered.Count < held.Length)
         {
-            var offer = ExpectMsg<ReplicaActor.StoreStreamed>();
+            var offer = ExpectMsg<HandoffMessages.StoreStreamed>();
             offered.Add(offer.Key);
             batch.Tell(new ReplicaProtocol.ReplicaStored(JoiningNode, Durable: true));
         }

@@ -1,0 +1,32 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Replication;
+
+/// <summary>
+/// A node's role in a partition, as pure functions of a ring. They use the ring's replica count, not the node's settings, so all
+/// nodes agree on the roles. While a partition moves, both its old and its new primaries count.
+/// </summary>
+internal static class PartitionRoles
+{
+    public static ReplicaRole RoleOf(this Ring ring, PartitionId partition, NodeId node) =>
+        ring.PreferenceList(partition, ring.Replicas).IsPrimary(node) ? ReplicaRole.Primary : ReplicaRole.Fallback;
+
+    public static IEnumerable<NodeId> OtherPrimaries(this Ring ring, PartitionId partition, NodeId node) =>
+        ring.PreferenceList(partition, ring.Replicas).WriteTargets.Where(primary => primary != node);
+
+    public static bool IsOnlyPrimary(this Ring ring, PartitionId partition, NodeId node) =>
+        !ring.OtherPrimaries(partition, node).Any();
+
+    /// <summary>
+    /// Returns the metadata of a replica that has no record. Any data that the node has of the partition predates its assignment
+    /// to the node. The only survivor of a disaster recovery has no peer to fill it, so its replica starts empty and complete.
+    /// </summary>
+    public static ReplicaMeta InitialMeta(this Ring ring, PartitionId partition, NodeId node)
+    {
+        var meta = ring.RoleOf(partition, node) != ReplicaRole.Primary ? ReplicaMeta.StandIn
+            : ring.Epoch.Generation > RingEpoch.First.Generation && ring.IsOnlyPrimary(partition, node) ? ReplicaMeta.New
+            : ReplicaMeta.ToBeFilled;
+        return meta with { Fence = ring.Epoch };
+    }
+}

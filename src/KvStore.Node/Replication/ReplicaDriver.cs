@@ -1,0 +1,189 @@
+using System.Diagnostics;
+using Akka.Event;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Node.Clocks;
+using KvStore.Node.Counting;
+using KvStore.Node.Disk;
+using KvStore.Wire;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>
+/// Holds a partition's <see cref="Core.Replication.Replica"/>, performs its effects, and passes the replies of storage back to
+/// it. Owned by the replica actor, and used only on its thread.
+/// <para>Invariants: (1) effects are performed in the order in which they were produced; (2) a change is counted before it is
+/// sent to storage; (3) the previous incarnation's counter is recovered only from the first scan, and only if everything was
+/// readable.</para>
+/// </summary>
+/// <param name="context">The node's replica context.</param>
+/// <param name="partition">The replica's partition.</param>
+/// <param name="disk">Receives the loads and writes.</param>
+/// <param name="counts">Counts the changes.</param>
+/// <param name="calls">Receives the results of calls.</param>
+/// <param name="clock">The partition's clock.</param>
+/// <param name="beginFetch">Starts the fetch of a large object.</param>
+/// <param name="log">The actor's log.</param>
+internal sealed class ReplicaDriver(
+    ReplicaContext context, PartitionId partition, ReplicaDisk disk, PartitionCounts counts, ReplicaCalls calls,
+    PartitionClock clock, Action<CellFetch> beginFetch, ILoggingAdapter log)
+{
+    private Replica? _replica;
+    private Incarnation? _lastIncarnation;
+    private long _recoveryScan;
+
+    public bool IsStarted => _replica is not null;
+
+    /// <summary>The replica. Valid after <see cref="Start"/>.</summary>
+    public Replica Replica => _replica!;
+
+    /// <summary>The effects that await <see cref="Perform()"/>.</summary>
+    public List<ReplicaEffect> Effects { get; } = [];
+
+    public ReplicaTime Now => clock.Now;
+
+    /// <param name="replica">The new replica.</param>
+    /// <param name="interrupted">The incarnation whose counter must be recovered, if it did not end in a clean shutdown.</param>
+    public void Start(Replica replica, Incarnation? interrupted)
+    {
+        (_replica, _lastIncarnation) = (replica, interrupted);
+        replica.Start(Effects);
+    }
+
+    /// <summary>Resumes after a restart of storage, and repeats the promises that were not confirmed as durable.</summary>
+    public void Reopen(ReplicaMeta meta)
+    {
+        _lastIncarnation = null;
+        Replica.OnStorageLost(meta, Effects);
+        Effects.AddRange(disk.TakePromised());
+    }
+
+    /// <summary>Performs the effects, including those that they cause, until none remain.</summary>
+    public void Perform()
+    {
+        for (var i = 0; i < Effects.Count; i++) Perform(Effects[i]);
+        Effects.Clear();
+    }
+
+    /// <summary>Notifies the replica of the promise that a commit has made durable, if there is one.</summary>
+    public void OnPromiseCommitted(long tag)
+    {
+        switch (disk.Kept(tag))
+        {
+            case ReplicaEffect.BeginIncarnation begin:
+                Replica.OnIncarnationBegun(disk.BegunIncarnation, begin.LeaseBlock, Now, Effects);
+                break;
+            case ReplicaEffect.ExtendLease extend:
+                Replica.OnLeaseExtended(extend.Incarnation, extend.End);
+                break;
+            case ReplicaEffect.SaveFence fence:
+                Replica.OnFenceSaved(fence.Epoch, Effects);
+                break;
+        }
+    }
+
+    /// <summary>
+    /// Adds a part of a scan to its tree. Unreadable keys are reported before the scan is marked complete. Returns false for an
+    /// unknown scan.
+    /// </summary>
+    public bool OnScanned(StorageProtocol.Scanned piece)
+    {
+        if (disk.TreeOfScan(piece.Tag) is not { } tree) return false;
+        foreach (var (token, hash) in piece.Entries) tree.AddScanned(new Token(token), hash);
+        if (piece.HasHoles || piece.Unreadable.Count > 0) _lastIncarnation = null;
+        ReportDamage(piece.Unreadable, piece.HasHoles);
+        if (!piece.IsLast) return true;
+        disk.EndScan(piece.Tag);
+        tree.CompleteScan();
+        RecoverCounter(piece);
+        return true;
+    }
+
+    public void ReportDamage(IReadOnlyList<BucketKey> unreadable, bool hasHoles)
+    {
+        foreach (var key in unreadable) Replica.OnDamageFound(key, Effects);
+        if (hasHoles) Replica.OnDamageFound(ReplicaDisk.Hole, Effects);
+    }
+
+    /// <summary>
+    /// Recovers the previous incarnation's counter from the first scan, which precedes all writes of this start. Unless something
+    /// was unreadable, the replica has all writes of that incarnation up to the highest counter found.
+    /// </summary>
+    private void RecoverCounter(StorageProtocol.Scanned last)
+    {
+        if (last.Tag != _recoveryScan || _lastIncarnation is not { } earlier) return;
+        if (last.Highest > 0) Replica.OnRecovered(earlier, last.Highest, Effects);
+        _lastIncarnation = null;
+    }
+
+    private void Perform(ReplicaEffect effect)
+    {
+        switch (effect)
+        {
+            case ReplicaEffect.Load load:
+                if (disk.TryLoad(load.Key, out var held)) Replica.OnLoaded(load.Key, held, Now, Effects);
+                break;
+            case ReplicaEffect.Store store:
+                counts.OnChange(store.Key, store.Before, store.Set);
+                disk.Store(store, Replica.AwaitsLogged(store.Ticket), Now.WallMilliseconds);
+                break;
+            case ReplicaEffect.Fetch fetch:
+                beginFetch(fetch.Cells);
+                break;
+            case ReplicaEffect.WritePages write:
+                disk.Write(write.Key, write.Pages);
+                break;
+            case ReplicaEffect.PageLost lost:
+                OnPageLost(lost.Key);
+                break;
+            case ReplicaEffect.SaveMeta save:
+                disk.SaveMeta(save.Meta);
+                break;
+            case ReplicaEffect.BeginIncarnation or ReplicaEffect.ExtendLease or ReplicaEffect.SaveFence:
+                disk.Promise(effect, Replica.Meta);
+                break;
+            case ReplicaEffect.RebuildTree rebuild:
+                var scan = disk.Scan(rebuild.Tree, _lastIncarnation);
+                if (_recoveryScan == 0) _recoveryScan = scan;
+                break;
+            case ReplicaEffect.Minted minted:
+                calls.Notify(minted.Call, new ReplicaActor.ReplicaMinted(minted.Dot, minted.Set));
+                break;
+            case ReplicaEffect.Stored stored:
+                if (calls.TryCallBack(stored.Call, effect)) break;
+                calls.Reply(stored.Call, new ReplicaProtocol.ReplicaStored(context.Self, context.Disk.AcknowledgesDurable));
+                break;
+            case ReplicaEffect.Answered read:
+                if (calls.TryCallBack(read.Call, effect)) break;
+                var cached = calls.CachedReplies(read.Call, Replica.Answers);
+                calls.Reply(read.Call, new ReplicaProtocol.ReplicaRead(context.Self, read.Answer) { Answers = cached });
+                break;
+            case ReplicaEffect.Refused refused:
+                if (calls.TryCallBack(refused.Call, effect)) break;
+                calls.Reply(refused.Call, new ReplicaProtocol.ReplicaRefused(context.Self, refused.Refusal, refused.Fence));
+                break;
+            case ReplicaEffect.Damaged damaged:
+                counts.Forget();
+                StorageMetrics.CountDamage();
+                log.Error(
+                    "The key {Key} in {Partition} cannot be read. The copies on other nodes replace it", damaged.Key, partition);
+                break;
+            case ReplicaEffect.Fenced fenced:
+                calls.Reply(fenced.Call, new ReplicaProtocol.ReplicaFenced(context.Self, partition, fenced.Epoch));
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    private void OnPageLost(BucketKey key)
+    {
+        if (!context.Ring.IsOnlyPrimary(partition, context.Self)) Replica.OnPageLost(key, Now, Effects);
+        else
+            log.Error(
+                "A part of the key {Key} cannot be read, and there is no other copy. Delete the key, or restore it from a backup",
+                key);
+    }
+}

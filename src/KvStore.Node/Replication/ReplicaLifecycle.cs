@@ -1,0 +1,69 @@
+using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Placement;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>
+/// Tracks whether a replica is open, and queues the requests that arrive while it loads its metadata or deletes the keys of
+/// dropped buckets. Owned by the replica actor, and used only on its thread.
+/// <para>Invariants: (1) at most <see cref="MaxQueued"/> requests are queued, and they are released in order; (2) a deletion is
+/// sent to storage once, and reopening discards it; (3) a replica that is closing never opens again.</para>
+/// </summary>
+internal sealed class ReplicaLifecycle(IActorRef self)
+{
+    /// <summary>The queue is short, because opening or deleting takes one read and at most one sync.</summary>
+    private const int MaxQueued = 256;
+
+    private readonly List<(IActorRef Sender, object Request)> _queued = [];
+    private Ring? _ringAfterDeletion;
+    private GoneBuckets? _unsentDeletion;
+
+    public bool IsOpening { get; private set; } = true;
+
+    public bool IsClosing { get; private set; }
+
+    public bool IsDeleting => _ringAfterDeletion is not null;
+
+    public bool IsOpen => !IsOpening && !IsClosing && !IsDeleting;
+
+    public void BeginOpening() => (IsOpening, _ringAfterDeletion, _unsentDeletion) = (true, null, null);
+
+    public void EndOpening() => IsOpening = false;
+
+    public void BeginClosing() => IsClosing = true;
+
+    /// <summary>Closes the replica to new requests until the keys of the buckets that a ring has dropped are deleted.</summary>
+    public void BeginDeletion(Ring ring, GoneBuckets gone) => (_ringAfterDeletion, _unsentDeletion) = (ring, gone);
+
+    /// <summary>Returns the buckets to delete, once for each deletion; otherwise null.</summary>
+    public GoneBuckets? TakeDeletion()
+    {
+        var gone = _unsentDeletion;
+        _unsentDeletion = null;
+        return gone;
+    }
+
+    /// <summary>Returns the ring that caused the deletion.</summary>
+    public Ring EndDeletion()
+    {
+        var ring = _ringAfterDeletion!;
+        _ringAfterDeletion = null;
+        return ring;
+    }
+
+    /// <summary>Queues a request. Returns false if the queue is full.</summary>
+    public bool TryQueue(object request, IActorRef sender)
+    {
+        if (_queued.Count >= MaxQueued) return false;
+        _queued.Add((sender, request));
+        return true;
+    }
+
+    /// <summary>Sends the queued requests to the actor again, with their original senders.</summary>
+    public void ReleaseQueued()
+    {
+        foreach (var (sender, request) in _queued) self.Tell(request, sender);
+        _queued.Clear();
+    }
+}

@@ -1,0 +1,35 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Identity;
+using KvStore.Core.Replication;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.Disk;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>
+/// Reports a replica's key count, completeness and readiness to the rest of the node. Owned by the replica actor, and used only
+/// on its thread.
+/// <para>Invariants: (1) an event is published each time the replica becomes incomplete, because it must then exchange with every
+/// other primary; (2) the parent is notified once, when the replica can mint dots: its incarnation and lease are on disk.</para>
+/// </summary>
+internal sealed class ReplicaReporter(PartitionId partition, NodeDisk disk, IActorRef parent, EventStream events)
+{
+    private bool _wasComplete = true;
+    private bool _wasReady;
+
+    public void Report(Replica replica, bool isReady)
+    {
+        var isComplete = replica.Role != ReplicaRole.Primary || replica.Meta.IsWhole;
+        if (!isComplete && _wasComplete) events.Publish(new ReplicaExchanges.ReplicaIncomplete(partition));
+        _wasComplete = isComplete;
+        disk.Incomplete[partition.Value] = !isComplete;
+        disk.Keys[partition.Value] = replica.Tree.Keys;
+        if (_wasReady || !isReady) return;
+        _wasReady = true;
+        parent.Tell(new ReplicaActor.ReplicaReady(partition));
+    }
+
+    /// <summary>Makes the next report publish the event again if the replica is still incomplete.</summary>
+    public void RepeatIncomplete() => _wasComplete = true;
+}
