@@ -17,6 +17,17 @@ public sealed class StagedChanges
     /// <summary>The staged changes, in the order in which they were added.</summary>
     public ImmutableArray<RingChange> Changes => [.. _changes];
 
+    /// <summary>Returns true if a change is staged. A join also counts as staged once it has become a replacement.</summary>
+    public bool Contains(RingChange change) =>
+        _changes.Contains(change)
+        || (change is RingChange.Join && _changes.OfType<RingChange.Replace>().Any(replace => replace.Member.Id == change.Node));
+
+    /// <summary>Returns a node's staged join, or null if there is none.</summary>
+    public RingChange.Join? JoinOf(NodeId node) => _changes.OfType<RingChange.Join>().FirstOrDefault(join => join.Node == node);
+
+    public bool HasReplacement(NodeId lost, NodeId joiningNode) =>
+        _changes.OfType<RingChange.Replace>().Any(replace => replace.Lost == lost && replace.Member.Id == joiningNode);
+
     /// <summary>Stages one change. Returns null on success, or the reason for a refusal, which changes nothing.</summary>
     /// <param name="ring">The current ring.</param>
     /// <param name="change">The requested change.</param>
@@ -35,6 +46,23 @@ public sealed class StagedChanges
         _plan = null;
         return null;
     }
+
+    /// <summary>
+    /// Turns a staged join into the replacement of a lost node. Returns null on success, or the reason for a refusal, after which
+    /// the join remains staged.
+    /// </summary>
+    public RingRefusal? StageReplacement(Ring ring, NodeId lost, RingChange.Join join)
+    {
+        var before = Changes;
+        Remove(ring, join);
+        var refusal = Stage(ring, new RingChange.Replace(lost, join.Member) { Level = join.Level });
+        if (refusal is not null)
+            Restage(ring, before);
+        return refusal;
+    }
+
+    /// <summary>Discards one change and the plan. The other changes are validated again.</summary>
+    public void Remove(Ring ring, RingChange change) => Restage(ring, Changes.Remove(change));
 
     /// <summary>Plans the staged changes. Returns null on success, or the reason for a refusal.</summary>
     public RingRefusal? Plan(Ring ring, IReadOnlyList<long>? partitionBytes, out RingPlan? plan)
@@ -83,6 +111,13 @@ public sealed class StagedChanges
     {
         _changes.Clear();
         _plan = null;
+    }
+
+    private void Restage(Ring ring, ImmutableArray<RingChange> changes)
+    {
+        Clear();
+        foreach (var change in changes)
+            Stage(ring, change);
     }
 
     private static bool HasSameResult(Ring one, Ring other) =>

@@ -209,6 +209,22 @@ public sealed class RingLogSpec
         Assert.Null(staged.Commit(ring, acceptRisk: true, out _));
     }
 
+    [Fact]
+    public void A_staged_join_becomes_a_replacement_unless_that_is_refused()
+    {
+        var ring = Rings.Of(4, 64);
+        var staged = new StagedChanges();
+        var join = new RingChange.Join(Rings.Member(5));
+        Assert.Null(staged.Stage(ring, join));
+        Assert.Equal(RingRefusal.NotMember, staged.StageReplacement(ring, Rings.Node(9), join));
+        Assert.Equal(join, staged.JoinOf(join.Node));
+
+        Assert.Null(staged.StageReplacement(ring, Rings.Node(1), join));
+        Assert.True(staged.HasReplacement(Rings.Node(1), join.Node));
+        Assert.Null(staged.JoinOf(join.Node));
+        Assert.True(staged.Contains(join));
+    }
+
     private static RingLog Log(int node, Ring ring)
     {
         var log = new RingLog(Rings.Node(node), ring.Cluster, new BallotSource(Rings.Node(node), 1), new RegisterOptions());
