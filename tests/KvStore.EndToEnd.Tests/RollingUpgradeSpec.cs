@@ -254,12 +254,13 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         node.Build = build;
         node.Start();
         Assert.NotEqual(0, await node.Ended());
-        var why = build.MaxLevel is { } held
-            ? $"kv-store.node.max-level holds this node at level {held}"
-            : $"this release of KvStore can do level {Released} at most";
-        Assert.True(
-            node.Log[logged..].Contains($"The cluster is at level {ClusterVersion.Highest}, and {why}", StringComparison.Ordinal),
-            node.Log[logged..]);
+        var why = build.Server == NodeBuild.Today.Server
+            ? $"The cluster version is {ClusterVersion.Highest}, and kv-store.node.max-level holds this node at version "
+            : $"The cluster is at level {ClusterVersion.Highest}, and "
+                + (build.MaxLevel is null ? "this release of KvStore can do level "
+                    : "kv-store.node.max-level holds this node at level ");
+        why += $"{build.MaxLevel ?? Released}";
+        Assert.True(node.Log[logged..].Contains(why, StringComparison.Ordinal), node.Log[logged..]);
         Assert.NotEqual(0, DataDumps.AssertAlike([before, await DataDumps.Of(node.Data)], replicas: 2));
     }
 

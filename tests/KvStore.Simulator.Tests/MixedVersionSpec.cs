@@ -120,7 +120,7 @@ public sealed class MixedVersionSpec
         Assert.Same(start, await Task.WhenAny(start, world.Delay(Longest)));
         var refusal = await Assert.ThrowsAsync<NodeStoppedException>(() => start);
         Assert.StartsWith(
-            $"The cluster is at level {Later}, and this release of KvStore can do level 1 at most.", refusal.Message,
+            $"The cluster version is {Later}, and this release of KvStore supports version 1 at most.", refusal.Message,
             StringComparison.Ordinal);
         cluster.Crash(node, Machines.CrashKind.Reset);
     }

@@ -109,8 +109,8 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
                 break;
             case GossipEffect.ReachabilityChanged changed:
                 _reachability.Publish(changed.Reachability);
-                _log.Info("Out of reach now: {Nodes}", changed.Reachability.Unreachable.IsEmpty
-                    ? "nobody" : string.Join(", ", changed.Reachability.Unreachable.Order()));
+                _log.Info("Unreachable nodes: {Nodes}", changed.Reachability.Unreachable.IsEmpty
+                    ? "none" : string.Join(", ", changed.Reachability.Unreachable.Order()));
                 break;
             case GossipEffect.DescriptionsChanged changed:
                 _descriptions.Publish(changed.Descriptions);
