@@ -66,7 +66,7 @@ internal sealed class CommandSender(IActorRef coordinator, TimeSpan budget, Time
             request = request with
             {
                 Budget = rest,
-                IsRepeat = request.IsRepeat || answer is ClientProtocol.CommandDone { Result: CommandResult.Unknown },
+                IsRepeat = request.IsRepeat || answer is ClientProtocol.CommandDone { Result: RequestResult.Unknown },
             };
         }
     }
@@ -74,17 +74,17 @@ internal sealed class CommandSender(IActorRef coordinator, TimeSpan budget, Time
     /// <summary>Turns a refusal into an unknown outcome if an earlier attempt may have run.</summary>
     private static IWireMessage UnknownIfRetried(IWireMessage answer, bool isRepeat) => answer switch
     {
-        ClientProtocol.CommandDone { Result: CommandResult.NotDone } done when isRepeat =>
-            done with { Result = CommandResult.Unknown },
+        ClientProtocol.CommandDone { Result: RequestResult.NotDone } done when isRepeat =>
+            done with { Result = RequestResult.Unknown },
         ClientProtocol.Busy busy when isRepeat =>
-            new ClientProtocol.CommandDone(busy.Request, CommandResult.Unknown, CommandFailure.Unreachable, default),
+            new ClientProtocol.CommandDone(busy.Request, RequestResult.Unknown, CommandFailure.Unreachable, default),
         _ => answer,
     };
 
     private static bool IsRetryable(IWireMessage answer) =>
         answer is ClientProtocol.CommandDone
         {
-            Result: not CommandResult.Done,
+            Result: not RequestResult.Done,
             Failure: CommandFailure.Unreachable or CommandFailure.StaleRing,
         };
 }

@@ -99,7 +99,7 @@ public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings
                     if (IsUnknown(answer)) unknownOutcome = answer;
                     continue;
                 }
-                return answer is ClientProtocol.PutDone { Result: PutResult.Done } ? answer : unknownOutcome ?? answer;
+                return answer is ClientProtocol.PutDone { Result: RequestResult.Done } ? answer : unknownOutcome ?? answer;
             }
         }
         catch (TimeoutException)
@@ -108,10 +108,10 @@ public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings
         }
     }
 
-    private static bool IsUnknown(IWireMessage answer) => answer is ClientProtocol.PutDone { Result: PutResult.Unknown };
+    private static bool IsUnknown(IWireMessage answer) => answer is ClientProtocol.PutDone { Result: RequestResult.Unknown };
 
     private static bool IsRetryable(IWireMessage answer) =>
-        answer is ClientProtocol.PutDone { Result: not PutResult.Done, Refusal: Refusal.Unreachable or Refusal.StaleEpoch };
+        answer is ClientProtocol.PutDone { Result: not RequestResult.Done, Refusal: Refusal.Unreachable or Refusal.StaleEpoch };
 
     private RequestId NextRequest() => new(_session, Interlocked.Increment(ref _lastRequest));
 }

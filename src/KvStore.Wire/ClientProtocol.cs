@@ -95,7 +95,7 @@ public static class ClientProtocol
 
     /// <summary>The result of a write. <paramref name="Dot"/> identifies the write; it is null if no dot was assigned.</summary>
     public sealed record PutDone(
-        RequestId Request, PutResult Result, PutReason Reason, Refusal Refusal, OperationTally Tally, Dot? Dot) : IWireMessage
+        RequestId Request, RequestResult Result, PutReason Reason, Refusal Refusal, OperationTally Tally, Dot? Dot) : IWireMessage
     {
         /// <summary>
         /// The sealed causal context after the write; empty if the write was not done or no context was requested.
@@ -172,7 +172,7 @@ public static class ClientProtocol
     /// <param name="Result">Done, not done or unknown.</param>
     /// <param name="Failure">The reason why the command was not done, or why its outcome is unknown.</param>
     /// <param name="Answer">The encoded reply. Empty if the command is not done, or if only its completion is remembered.</param>
-    public sealed record CommandDone(RequestId Request, CommandResult Result, CommandFailure Failure, ReadOnlyMemory<byte> Answer)
+    public sealed record CommandDone(RequestId Request, RequestResult Result, CommandFailure Failure, ReadOnlyMemory<byte> Answer)
         : IWireMessage;
 
     /// <summary>

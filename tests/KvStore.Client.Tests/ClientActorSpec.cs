@@ -206,7 +206,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         var session = new KvSession();
         AllAnswer(message => message is ClientProtocol.Put put
             ? new ClientProtocol.PutDone(
-                put.Request, PutResult.Unknown, PutReason.Timeout, Refusal.None, default, new Dot(Writer, 9))
+                put.Request, RequestResult.Unknown, PutReason.Timeout, Refusal.None, default, new Dot(Writer, 9))
             : Got(message, 1));
         var written = await client.Ask<WriteResult>(NewWrite(new PutOptions { Session = session }, Options.RequestTimeout));
 
@@ -294,7 +294,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
             if (message is not ClientProtocol.RunCommand run) return null;
             asked.Enqueue(run);
             return new ClientProtocol.CommandDone(
-                run.Request, run.IsRepeat ? CommandResult.NotDone : CommandResult.Unknown, CommandFailure.StaleRing, default);
+                run.Request, run.IsRepeat ? RequestResult.NotDone : RequestResult.Unknown, CommandFailure.StaleRing, default);
         });
 
         Assert.Equal(WriteStatus.Unknown, (await Run(client)).Status);
@@ -369,7 +369,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         (await client.Ask<ClientActor.RingKnown>(ClientActor.AwaitRing.Instance, Options.RequestTimeout)).Ring;
 
     private static ClientProtocol.PutDone Stored(IWireMessage message) => new(
-        ((ClientProtocol.Put)message).Request, PutResult.Done, PutReason.None, Refusal.None, default, new Dot(Writer, 9));
+        ((ClientProtocol.Put)message).Request, RequestResult.Done, PutReason.None, Refusal.None, default, new Dot(Writer, 9));
 
     private static ClientProtocol.GetDone Unreachable(IWireMessage message) => new(
         ((ClientProtocol.Get)message).Request, GetResult.QuorumImpossible, SiblingSet.Empty, default);

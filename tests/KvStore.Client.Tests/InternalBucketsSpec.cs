@@ -31,7 +31,7 @@ public sealed class InternalBucketsSpec(SmallCluster cluster) : IClassFixture<Sm
             Assert.Contains("reserved", refused.Text, StringComparison.Ordinal);
             var done = await cluster.Coordinator(node)
                 .Ask<ClientProtocol.CommandDone>(new InternalCommand(command), command.Budget);
-            Assert.Equal(CommandResult.Done, done.Result);
+            Assert.Equal(RequestResult.Done, done.Result);
         }
 
         var written = await client.OverwriteAsync("count", "0", new PutOptions { Bucket = FunctionBucket.Name });

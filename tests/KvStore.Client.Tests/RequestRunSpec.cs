@@ -263,10 +263,10 @@ public sealed class RequestRunSpec
     }
 
     private static ReplyVerdict Done { get; } = Of(
-        new ClientProtocol.PutDone(Id, PutResult.Done, PutReason.None, Refusal.None, default, null));
+        new ClientProtocol.PutDone(Id, RequestResult.Done, PutReason.None, Refusal.None, default, null));
 
     private static ReplyVerdict RefusedFinally { get; } =
-        Of(new ClientProtocol.PutDone(Id, PutResult.NotDone, PutReason.Refused, Refusal.TooLarge, default, null));
+        Of(new ClientProtocol.PutDone(Id, RequestResult.NotDone, PutReason.Refused, Refusal.TooLarge, default, null));
 
     private static ReplyVerdict BusyAnswer { get; } = Of(new ClientProtocol.Busy(Id));
 

@@ -140,7 +140,7 @@ public sealed class BucketsSpec(ITestOutputHelper output) : TestKit(TestNodes.Co
         _node.Coordinator.Tell(
             new ClientProtocol.Put(Next(), new BucketKey(bucket, Key.Of(key)), value, Budget) { ExpiresAt = expiresAt },
             TestActor);
-        Assert.Equal(PutResult.Done, ExpectMsg<ClientProtocol.PutDone>(Soon).Result);
+        Assert.Equal(RequestResult.Done, ExpectMsg<ClientProtocol.PutDone>(Soon).Result);
     }
 
     private ClientProtocol.GetDone Get(BucketName bucket, string key)

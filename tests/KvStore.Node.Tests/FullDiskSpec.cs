@@ -23,16 +23,16 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
     {
         var files = new MemoryFileSystem { CapacityBytes = 256 << 20 };
         var node = await TestNodes.Start(Sys, init: true, files);
-        for (var i = 0; i < Old; i++) Assert.Equal(PutResult.Done, (await Put(node, $"old{i}", [1])).Result);
+        for (var i = 0; i < Old; i++) Assert.Equal(RequestResult.Done, (await Put(node, $"old{i}", [1])).Result);
 
         files.CapacityBytes -= files.FreeBytes("/data");
         for (var i = 0; !node.Disk.IsFull; i++) await Put(node, $"new{i}", new byte[500_000]);
 
-        for (var i = 1; i < Old; i++) Assert.Equal(PutResult.Done, (await Put(node, $"old{i}", null)).Result);
-        Assert.Equal(CommandResult.Done, (await Run(node, "DEL", "old0")).Result);
-        Assert.Equal(CommandResult.NotDone, (await Run(node, "INCR", "refused")).Result);
+        for (var i = 1; i < Old; i++) Assert.Equal(RequestResult.Done, (await Put(node, $"old{i}", null)).Result);
+        Assert.Equal(RequestResult.Done, (await Run(node, "DEL", "old0")).Result);
+        Assert.Equal(RequestResult.NotDone, (await Run(node, "INCR", "refused")).Result);
         Assert.True(node.Disk.IsFull);
-        Assert.NotEqual(PutResult.Done, (await Put(node, "refused", [1])).Result);
+        Assert.NotEqual(RequestResult.Done, (await Put(node, "refused", [1])).Result);
     }
 
     private Task<ClientProtocol.CommandDone> Run(KvNode node, string command, string key) =>

@@ -40,7 +40,7 @@ public sealed class HostSettingsSpec
             var node = await TestNodes.Start(system, init: start == 0, files).WaitAsync(Timeout);
             var (request, budget) = (new RequestId(1, (ulong)start + 1), TimeSpan.FromSeconds(10));
             var put = new ClientProtocol.Put(request, Fruit, "apple"u8.ToArray(), budget);
-            Assert.Equal(PutResult.Done, (await node.Coordinator.Ask<ClientProtocol.PutDone>(put, Timeout)).Result);
+            Assert.Equal(RequestResult.Done, (await node.Coordinator.Ask<ClientProtocol.PutDone>(put, Timeout)).Result);
             var get = new ClientProtocol.Get(request, Fruit, budget);
             Assert.Equal(GetResult.Done, (await node.Coordinator.Ask<ClientProtocol.GetDone>(get, Timeout)).Result);
             var list = new ClientProtocol.ListKeys(

@@ -19,11 +19,11 @@ public sealed class KvNodeSpec(ITestOutputHelper output) : TestKit(TestNodes.Con
     {
         var node = await Start(init: true);
 
-        Assert.Equal(PutResult.Done, Put(node, 1, "apple").Result);
+        Assert.Equal(RequestResult.Done, Put(node, 1, "apple").Result);
         Assert.Equal("apple", Shown(Get(node, 2)));
-        Assert.Equal(PutResult.Done, Put(node, 3, "pear").Result);
+        Assert.Equal(RequestResult.Done, Put(node, 3, "pear").Result);
         Assert.Equal("pear", Shown(Get(node, 4)));
-        Assert.Equal(PutResult.Done, Put(node, 5, null).Result);
+        Assert.Equal(RequestResult.Done, Put(node, 5, null).Result);
         Assert.Equal("(nothing)", Shown(Get(node, 6)));
     }
 

@@ -43,7 +43,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     public async Task What_was_put_is_there_after_a_clean_stop_and_the_incarnation_goes_on()
     {
         var first = await Start(init: true);
-        for (var i = 0; i < 50; i++) Assert.Equal(PutResult.Done, (await Put(first, $"k{i}", $"v{i}")).Result);
+        for (var i = 0; i < 50; i++) Assert.Equal(RequestResult.Done, (await Put(first, $"k{i}", $"v{i}")).Result);
         await StopInOrder();
 
         var second = await Start();
@@ -58,7 +58,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     public async Task What_was_acknowledged_is_there_after_a_power_cut_and_another_incarnation_begins()
     {
         var first = await Start(init: true);
-        for (var i = 0; i < 50; i++) Assert.Equal(PutResult.Done, (await Put(first, $"k{i}", $"v{i}")).Result);
+        for (var i = 0; i < 50; i++) Assert.Equal(RequestResult.Done, (await Put(first, $"k{i}", $"v{i}")).Result);
         _files = _files.AfterCrash(new CrashPlan(0, 512, 1));
 
         var second = await Start();
@@ -93,7 +93,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
                 .ThrowIfRefused();
         var empty = await Start(more: sloppy);
         Assert.Equal(GetResult.QuorumImpossible, (await Ask<ClientProtocol.GetDone>(empty, GetOf("fruit"))).Result);
-        Assert.Equal(PutResult.Done, (await Put(empty, "fruit", "apple")).Result);
+        Assert.Equal(RequestResult.Done, (await Put(empty, "fruit", "apple")).Result);
         Assert.Equal("apple", await Get(empty, "fruit"));
     }
 
@@ -136,9 +136,9 @@ public sealed class NodeRestartSpec : IAsyncLifetime
             new StorageProtocol.Claim(ActorRefs.Nobody, 0, settled.Generation, 0), [impossible], Synced: false));
 
         Assert.Equal("apple", await Get(node, "fruit"));
-        PutResult result;
+        RequestResult result;
         do result = (await Put(node, "fruit", "pear")).Result;
-        while (result != PutResult.Done);
+        while (result != RequestResult.Done);
         Assert.Equal("pear", await Get(node, "fruit"));
         // The key count is known again when the scan that rebuilds the tree has finished.
         using var tooLong = new CancellationTokenSource(Timeout);
@@ -195,11 +195,11 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     {
         var faulty = new FaultyFileSystem(_files);
         var node = await Start(init: true, files: faulty);
-        Assert.Equal(PutResult.Done, (await Put(node, "fruit", "apple")).Result);
+        Assert.Equal(RequestResult.Done, (await Put(node, "fruit", "apple")).Result);
         faulty.Plan = call => call.Operation == FileOperation.Sync ? Fault.IOError : Fault.None;
         var put = Ask<ClientProtocol.PutDone>(node, PutOf("fruit", "pear"));
         await _systems[^1].WhenTerminated.WaitAsync(Timeout);
-        Assert.True(put.IsFaulted || !put.IsCompleted || (await put).Result != PutResult.Done);
+        Assert.True(put.IsFaulted || !put.IsCompleted || (await put).Result != RequestResult.Done);
         Assert.True(node.Disk.IsBroken);
     }
 

@@ -18,31 +18,31 @@ public sealed class CommandSenderSpec : TestKit
     public async Task What_surely_has_not_run_is_sent_again_as_new()
     {
         var sent = Send();
-        var first = Answer(CommandResult.NotDone, CommandFailure.Unreachable);
-        var second = Answer(CommandResult.Done, CommandFailure.None);
+        var first = Answer(RequestResult.NotDone, CommandFailure.Unreachable);
+        var second = Answer(RequestResult.Done, CommandFailure.None);
         Assert.Equal((first.Request, false), (second.Request, second.IsRepeat));
-        Assert.Equal(CommandResult.Done, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
+        Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 
     [Fact]
     public async Task What_may_have_run_is_sent_again_as_a_repetition_under_the_same_number()
     {
         var sent = Send();
-        var first = Answer(CommandResult.Unknown, CommandFailure.Unreachable);
-        var second = Answer(CommandResult.NotDone, CommandFailure.Unreachable);
-        var third = Answer(CommandResult.Done, CommandFailure.None);
+        var first = Answer(RequestResult.Unknown, CommandFailure.Unreachable);
+        var second = Answer(RequestResult.NotDone, CommandFailure.Unreachable);
+        var third = Answer(RequestResult.Done, CommandFailure.None);
         Assert.Equal(
             (first.Request, true, first.Request, true), (second.Request, second.IsRepeat, third.Request, third.IsRepeat));
-        Assert.Equal(CommandResult.Done, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
+        Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 
     [Fact]
     public async Task What_may_have_run_is_not_called_undone_by_a_later_answer()
     {
         var sent = Send();
-        Answer(CommandResult.Unknown, CommandFailure.Unreachable);
-        Answer(CommandResult.NotDone, CommandFailure.TooFewPrimaries);
-        Assert.Equal(CommandResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
+        Answer(RequestResult.Unknown, CommandFailure.Unreachable);
+        Answer(RequestResult.NotDone, CommandFailure.TooFewPrimaries);
+        Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class CommandSenderSpec : TestKit
 
     private Task<IWireMessage?> Send() => new CommandSender(TestActor, Long, Long).Send(Hits, Increment(), default);
 
-    private ClientProtocol.RunCommand Answer(CommandResult result, CommandFailure failure)
+    private ClientProtocol.RunCommand Answer(RequestResult result, CommandFailure failure)
     {
         var request = ExpectMsg<ClientProtocol.RunCommand>();
         LastSender.Tell(new ClientProtocol.CommandDone(request.Request, result, failure, default));

@@ -29,7 +29,7 @@ public sealed class CleanupSpec
                 var key = new BucketKey(BucketName.Default, Key.Of($"k{i}"));
                 var put = new ClientProtocol.Put(new RequestId(9, i), key, Encoding.UTF8.GetBytes($"v{i}"), Budget);
                 var answer = await cluster.Coordinator(0)!.Ask<IWireMessage>(put, Timeout.InfiniteTimeSpan);
-                Assert.Equal(PutResult.Done, Assert.IsType<ClientProtocol.PutDone>(answer).Result);
+                Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.PutDone>(answer).Result);
             }
             cluster.Add();
             await cluster.CommitStaged(0, ring => ring.Members.Length == 4);

@@ -141,7 +141,7 @@ public sealed class CountsSpec : IDisposable
             {
                 ExpiresAt = expiresAt,
             };
-            Assert.Equal(PutResult.Done, (await Ask<ClientProtocol.PutDone>(put)).Result);
+            Assert.Equal(RequestResult.Done, (await Ask<ClientProtocol.PutDone>(put)).Result);
             await Ask<ClientProtocol.RegisterDone>(
                 new ClientProtocol.DoRegister(new RequestId(9, ++_requests), KeyOf(Buckets[1], i), command, Budget));
         }

@@ -62,7 +62,7 @@ internal sealed class ExpiryCluster
         string[][] steps = [.. commands.Select(command => command.Split(' '))];
         var (result, answers) = await new CommandSession(World, Cluster, ++_sessions) { Node = node }
             .Send(KeyOf(bucket, steps[0][1]), steps);
-        Assert.Equal(CommandResult.Done, result);
+        Assert.Equal(RequestResult.Done, result);
         return answers![^1] is Commands.Reply.Status status ? status.Word : string.Join(' ', CommandSession.TextsOf(answers[^1]));
     }
 

@@ -29,7 +29,7 @@ public sealed class HistoryCheckerSpec
     [Fact]
     public void A_write_that_may_or_may_not_be_applied_may_or_may_not_be_read() =>
         Assert.Empty(Check(
-            Written("a", First, 0, 1), Written("b", null, 2, 3) with { Result = PutResult.Unknown }, Got("a", First, 4, 5),
+            Written("a", First, 0, 1), Written("b", null, 2, 3) with { Result = RequestResult.Unknown }, Got("a", First, 4, 5),
             Got("b", Second, 6, 7)));
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class HistoryCheckerSpec
 
     [Fact]
     public void A_refused_write_that_is_read_is_a_phantom() =>
-        Assert.Contains(Check(Written("a", null, 0, 1) with { Result = PutResult.NotDone }, Got("a", First, 2, 3)),
+        Assert.Contains(Check(Written("a", null, 0, 1) with { Result = RequestResult.NotDone }, Got("a", First, 2, 3)),
             v => v.StartsWith("phantom: a", StringComparison.Ordinal));
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class HistoryCheckerSpec
     }
 
     private static Write Written(string value, Dot? dot, int sent, int answered) =>
-        new(1, 1, Fruit, TimeSpan.FromSeconds(sent), TimeSpan.FromSeconds(answered), value, PutResult.Done, dot);
+        new(1, 1, Fruit, TimeSpan.FromSeconds(sent), TimeSpan.FromSeconds(answered), value, RequestResult.Done, dot);
 
     private static Read Got(string value, Dot dot, int sent, int answered) =>
         new(1, 2, Fruit, TimeSpan.FromSeconds(sent), TimeSpan.FromSeconds(answered),

@@ -175,7 +175,7 @@ public sealed class InterruptedChangeSpec
     {
         var put = new ClientProtocol.Put(new RequestId(9, ++_requests), KeyOf(key), Encoding.UTF8.GetBytes($"v{key}"), Budget);
         var answer = await cluster.Coordinator(0)!.Ask<IWireMessage>(put, Timeout.InfiniteTimeSpan);
-        Assert.Equal(PutResult.Done, Assert.IsType<ClientProtocol.PutDone>(answer).Result);
+        Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.PutDone>(answer).Result);
     }
 
     /// <summary>These keys had three copies before the change, so they survive the loss of two nodes.</summary>

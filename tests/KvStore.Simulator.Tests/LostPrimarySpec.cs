@@ -87,6 +87,6 @@ public sealed class LostPrimarySpec
         var key = new BucketKey(BucketName.Default, Key.Of($"k{number}"));
         var put = new ClientProtocol.Put(new RequestId(9, ++_requests), key, Encoding.UTF8.GetBytes($"v{number}"), Budget);
         var answer = await cluster.Coordinator(0)!.Ask<IWireMessage>(put, Timeout.InfiniteTimeSpan);
-        Assert.Equal(PutResult.Done, Assert.IsType<ClientProtocol.PutDone>(answer).Result);
+        Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.PutDone>(answer).Result);
     }
 }

@@ -139,6 +139,6 @@ public sealed class MixedVersionSpec
     {
         var put = new ClientProtocol.Put(new RequestId(9, ++_requests), Key, Encoding.UTF8.GetBytes("v"), Budget);
         var answer = await cluster.Coordinator(node)!.Ask<IWireMessage>(put, Timeout.InfiniteTimeSpan);
-        Assert.Equal(PutResult.Done, Assert.IsType<ClientProtocol.PutDone>(answer).Result);
+        Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.PutDone>(answer).Result);
     }
 }

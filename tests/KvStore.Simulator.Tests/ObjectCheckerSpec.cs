@@ -52,7 +52,7 @@ public sealed class ObjectCheckerSpec
         var change = new ObjectChange(call) { Adds = [.. words['+'].Select(ItemOf)], Removes = [.. words['-']] };
         return new ObjectCall(
             new BucketKey(BucketName.Default, Key.Of("k")), ObjectType.List, change, TimeSpan.FromSeconds(second),
-            TimeSpan.FromSeconds(second + 0.5), words.Contains('?') ? CommandResult.Unknown : CommandResult.Done,
+            TimeSpan.FromSeconds(second + 0.5), words.Contains('?') ? RequestResult.Unknown : RequestResult.Done,
             words.Contains('?') ? null : [.. words[' '].Select(ItemOf)]);
     });
 

@@ -60,7 +60,7 @@ public sealed class ObjectSimulationSpec
             {
                 var field = (i % 4) switch { 0 => $"f{i}", 1 => $"f{i + side}", _ => $"side{side}-{i}" };
                 Assert.Equal(
-                    CommandResult.Done,
+                    RequestResult.Done,
                     (await client.Send(Hash, i % 4 == 1 ? ["HDEL", "h", field] : new[] { "HSET", "h", field, $"{side}" }))
                         .Result);
                 if (i % 4 == 1) expected.Remove(field);
@@ -103,8 +103,8 @@ public sealed class ObjectSimulationSpec
     {
         var session = new CommandSession(world, cluster, 3) { Node = primaries[0] };
         foreach (var node in Enumerable.Range(0, cluster.Count)) cluster.ReportFullDisk(node);
-        Assert.Equal(CommandResult.Done, (await session.Send(Hash, ["HDEL", "h", "f1"])).Result);
-        Assert.Equal(CommandResult.NotDone, (await session.Send(Hash, ["HSET", "h", "f1", "new"])).Result);
+        Assert.Equal(RequestResult.Done, (await session.Send(Hash, ["HDEL", "h", "f1"])).Result);
+        Assert.Equal(RequestResult.NotDone, (await session.Send(Hash, ["HSET", "h", "f1", "new"])).Result);
     });
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class ObjectSimulationSpec
             await cluster.StartAll();
             await world.Delay(TimeSpan.FromSeconds(10));
             string[] fill = ["HSET", "h", .. Enumerable.Range(0, 1000).SelectMany(i => new[] { $"f{i}", "old" })];
-            Assert.Equal(CommandResult.Done, (await new CommandSession(world, cluster, 1).Send(Hash, fill)).Result);
+            Assert.Equal(RequestResult.Done, (await new CommandSession(world, cluster, 1).Send(Hash, fill)).Result);
             await world.Delay(TimeSpan.FromSeconds(2));
             var nodes = Enumerable.Range(0, cluster.Count).ToDictionary(node => cluster.Node(node)!.Settings.Id);
             await test(world, cluster, [.. cluster.Ring(0)!.PreferenceList(Hash, 3).Primaries.Select(primary => nodes[primary])]);

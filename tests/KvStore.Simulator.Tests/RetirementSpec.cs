@@ -65,7 +65,7 @@ public sealed class RetirementSpec
         var put = new ClientProtocol.Put(new RequestId(9, ++_requests), key, bytes, Budget);
         var answer = await cluster.Coordinator(node)!.Ask<IWireMessage>(put, Timeout.InfiniteTimeSpan);
         var done = Assert.IsType<ClientProtocol.PutDone>(answer);
-        Assert.Equal(PutResult.Done, done.Result);
+        Assert.Equal(RequestResult.Done, done.Result);
         return cluster.Ring(node)!.PreferenceList(key, 3).IsPrimary(done.Dot!.Value.Incarnation.Node) ? 0 : 1;
     }
 }

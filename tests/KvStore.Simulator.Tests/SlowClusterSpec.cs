@@ -151,7 +151,7 @@ public sealed class SlowClusterSpec : IDisposable
         var command = InvocationCodec.Encode(new Invocation(name, [Encoding.UTF8.GetBytes(key)]));
         var request = new ClientProtocol.RunCommand(new RequestId(1, ++_requests), KeyOf(bucket, key), command, RequestTimeout);
         var reply = await _cluster.Coordinator(node)!.Ask<ClientProtocol.CommandDone>(request, Timeout.InfiniteTimeSpan);
-        Assert.True(reply.Result == CommandResult.Done, $"{name} {key} in {bucket}: {reply.Result}, {reply.Failure}");
+        Assert.True(reply.Result == RequestResult.Done, $"{name} {key} in {bucket}: {reply.Result}, {reply.Failure}");
         Assert.True(ReplyCodec.TryRead(reply.Answer, out var answer));
         return CommandSession.TextsOf(answer);
     }

@@ -169,12 +169,12 @@ public sealed partial class StrongCommandsSpec
             for (var i = 0; i < cluster.Count; i++)
             {
                 var answer = await Ask(cluster.Coordinator((node + i) % cluster.Count), request);
-                if (answer is ClientProtocol.CommandDone { Result: CommandResult.Done } done
+                if (answer is ClientProtocol.CommandDone { Result: RequestResult.Done } done
                     && ReplyCodec.TryRead(done.Answer, out var said))
                     return said;
                 request = request with
                 {
-                    IsRepeat = request.IsRepeat || answer is null or ClientProtocol.CommandDone { Result: CommandResult.Unknown },
+                    IsRepeat = request.IsRepeat || answer is null or ClientProtocol.CommandDone { Result: RequestResult.Unknown },
                 };
             }
             return null;

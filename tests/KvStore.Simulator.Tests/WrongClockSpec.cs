@@ -32,7 +32,7 @@ public sealed class WrongClockSpec
                 ExpiresAt = expiresAt,
             };
             Assert.Equal(
-                PutResult.Done,
+                RequestResult.Done,
                 (await test.Cluster.Coordinator(0)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan)).Result);
         }
         await test.Wait(20);
@@ -88,7 +88,7 @@ public sealed class WrongClockSpec
             Quorum = Quorum.Create(3, 1, 1, sloppy: false),
         };
         Assert.Equal(
-            PutResult.Done,
+            RequestResult.Done,
             (await test.Cluster.Coordinator(fast)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan)).Result);
         await test.Wait(1);
         await test.Send(other, "lww", "GETSET k later");

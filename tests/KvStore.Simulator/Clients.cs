@@ -73,11 +73,11 @@ public sealed class Clients(World world, SimulatedCluster cluster, int clients, 
         History.Add(new Write(client, node, key, sent, world.Now, $"delete {sent}", result, dot) { Deletes = shown.State });
     }
 
-    private static (PutResult Result, Dot? Dot) OutcomeOf(IWireMessage? answer) => answer switch
+    private static (RequestResult Result, Dot? Dot) OutcomeOf(IWireMessage? answer) => answer switch
     {
         ClientProtocol.PutDone done => (done.Result, done.Dot),
-        ClientProtocol.Busy => (PutResult.NotDone, null),
-        _ => (PutResult.Unknown, null),
+        ClientProtocol.Busy => (RequestResult.NotDone, null),
+        _ => (RequestResult.Unknown, null),
     };
 
     private async Task<ClientProtocol.GetDone?> Get(int client, int node, BucketKey key)

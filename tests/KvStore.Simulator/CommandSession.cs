@@ -38,7 +38,7 @@ public sealed class CommandSession(World world, SimulatedCluster cluster, ulong 
     /// Sends a command, or a transaction if there are several steps. Returns one reply per step if it succeeded and the replies
     /// are still known.
     /// </summary>
-    public async Task<(CommandResult Result, IReadOnlyList<Reply>? Answers)> Send(
+    public async Task<(RequestResult Result, IReadOnlyList<Reply>? Answers)> Send(
         BucketKey first, params IReadOnlyList<string[]> steps)
     {
         var (sent, mayHaveRun, id) = (world.Now, false, new RequestId(session, _settled + 1));
@@ -50,18 +50,18 @@ public sealed class CommandSession(World world, SimulatedCluster cluster, ulong 
         {
             var answer = cluster.Coordinator(Node ?? world.Random.Next(cluster.Count)) is { } coordinator
                 ? await Ask(coordinator, request with { IsRepeat = mayHaveRun })
-                : new ClientProtocol.CommandDone(id, CommandResult.NotDone, CommandFailure.Unreachable, default);
+                : new ClientProtocol.CommandDone(id, RequestResult.NotDone, CommandFailure.Unreachable, default);
             var done = answer as ClientProtocol.CommandDone;
-            if (done?.Result == CommandResult.Done)
+            if (done?.Result == RequestResult.Done)
             {
-                if (!ReplyCodec.TryRead(done.Answer, out var said)) return (CommandResult.Done, null);
+                if (!ReplyCodec.TryRead(done.Answer, out var said)) return (RequestResult.Done, null);
                 return said is Reply.Error
-                    ? (CommandResult.NotDone, null)
-                    : (CommandResult.Done, steps.Count > 1 ? ((Reply.List)said).Items : [said]);
+                    ? (RequestResult.NotDone, null)
+                    : (RequestResult.Done, steps.Count > 1 ? ((Reply.List)said).Items : [said]);
             }
-            mayHaveRun |= answer is null || done?.Result == CommandResult.Unknown;
+            mayHaveRun |= answer is null || done?.Result == RequestResult.Unknown;
             if (world.Now - sent > MaxWait || done?.Failure is CommandFailure.Forgotten)
-                return (mayHaveRun ? CommandResult.Unknown : CommandResult.NotDone, null);
+                return (mayHaveRun ? RequestResult.Unknown : RequestResult.NotDone, null);
             await world.Delay(Pause);
         }
     }

@@ -252,7 +252,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private static WriteResult WriteResultOf(PendingCall pending, WriteCall call, ReplyVerdict? last)
     {
-        if (last?.Answer is ClientProtocol.PutDone { Dot: { } dot, Result: PutResult.Done })
+        if (last?.Answer is ClientProtocol.PutDone { Dot: { } dot, Result: RequestResult.Done })
             call.Session?.Memory.OnWritten(call.Key, dot);
         return WriteResults.Of(last, pending.Run.MayBeApplied, call.IsRepeatable, pending.Attempts);
     }

@@ -35,7 +35,7 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
     /// <param name="attempts">The number of attempts made.</param>
     public static CommandOutcome Of(ReplyVerdict? last, bool mayBeApplied, int attempts) => last?.Answer switch
     {
-        ClientProtocol.CommandDone { Result: CommandResult.Done } done =>
+        ClientProtocol.CommandDone { Result: RequestResult.Done } done =>
             (ReplyCodec.TryRead(done.Answer, out var said) ? said : null) switch
             {
                 Reply.Error { Code: ObjectCalls.WrongType } => new(WriteStatus.WrongType, ObjectCalls.OtherType, attempts),

@@ -14,12 +14,12 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
     public static ReplyVerdict? Of(IWireMessage answer) => answer switch
     {
         ClientProtocol.GetDone get => new ReplyVerdict(get, get.Result == GetResult.Done, MayBeApplied: false),
-        ClientProtocol.PutDone put => new ReplyVerdict(put, IsFinalWrite(put), put.Result == PutResult.Unknown),
+        ClientProtocol.PutDone put => new ReplyVerdict(put, IsFinalWrite(put), put.Result == RequestResult.Unknown),
         ClientProtocol.RegisterDone register => new ReplyVerdict(
             register, IsFinalChange(register.Outcome), register.Outcome is RegisterOutcome.Unknown),
         ClientProtocol.CommandDone command => new ReplyVerdict(
-            command, command is { Result: CommandResult.Done } or { Failure: CommandFailure.TooLarge or CommandFailure.TooMuch },
-            command.Result == CommandResult.Unknown),
+            command, command is { Result: RequestResult.Done } or { Failure: CommandFailure.TooLarge or CommandFailure.TooMuch },
+            command.Result == RequestResult.Unknown),
         ClientProtocol.BucketChanged bucket => new ReplyVerdict(
             bucket, IsFinal: true, bucket.Outcome == ClientProtocol.BucketOutcome.Unknown),
         ClientProtocol.KeysListed listed => new ReplyVerdict(listed, IsFinal: true, MayBeApplied: false),
@@ -36,7 +36,7 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
     private static bool IsFinalChange(RegisterOutcome outcome) => outcome is RegisterOutcome.Done or RegisterOutcome.Mismatch
         or RegisterOutcome.Unknown { Reason: RegisterFailure.TooManyChangesSince };
 
-    private static bool IsFinalWrite(ClientProtocol.PutDone put) => put.Result == PutResult.Done
-        || (put is { Result: PutResult.NotDone, Reason: PutReason.Refused }
+    private static bool IsFinalWrite(ClientProtocol.PutDone put) => put.Result == RequestResult.Done
+        || (put is { Result: RequestResult.NotDone, Reason: PutReason.Refused }
             && put.Refusal is Refusal.TooManySiblings or Refusal.TooLarge or Refusal.ContextFromFuture);
 }

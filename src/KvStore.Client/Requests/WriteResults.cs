@@ -13,7 +13,7 @@ internal static class WriteResults
     /// <param name="attempts">The number of attempts made.</param>
     public static WriteResult Of(ReplyVerdict? last, bool mayBeApplied, bool isRepeatable, int attempts)
     {
-        if (last?.Answer is ClientProtocol.PutDone { Result: PutResult.Done } done)
+        if (last?.Answer is ClientProtocol.PutDone { Result: RequestResult.Done } done)
         {
             return new WriteResult
             {

@@ -88,7 +88,7 @@ public sealed class PutOperation
     {
         if (!CanStart())
         {
-            Reply(PutResult.NotDone, PutReason.QuorumImpossible, Refusal.None, effects);
+            Reply(RequestResult.NotDone, PutReason.QuorumImpossible, Refusal.None, effects);
             Finish(effects);
             return;
         }
@@ -156,7 +156,7 @@ public sealed class PutOperation
 
         if (from == _self && _set is null)
         {
-            var result = refusal is Refusal.StorageLost or Refusal.HandedOn ? PutResult.Unknown : PutResult.NotDone;
+            var result = refusal is Refusal.StorageLost or Refusal.HandedOn ? RequestResult.Unknown : RequestResult.NotDone;
             Reply(result, PutReason.Refused, refusal, effects);
             Finish(effects);
             return;
@@ -219,7 +219,7 @@ public sealed class PutOperation
     {
         if (_finished)
             return;
-        Reply(PutResult.Unknown, PutReason.Timeout, Refusal.None, effects);
+        Reply(RequestResult.Unknown, PutReason.Timeout, Refusal.None, effects);
         foreach (var slot in _slots)
         {
             if (!slot.Filled && !slot.Hinted && _set is not null)
@@ -361,7 +361,7 @@ public sealed class PutOperation
     /// </summary>
     private void GiveUpAfterMove(List<PutEffect> effects)
     {
-        Reply(_set is null ? PutResult.NotDone : PutResult.Unknown, PutReason.Refused, Refusal.StaleEpoch, effects);
+        Reply(_set is null ? RequestResult.NotDone : RequestResult.Unknown, PutReason.Refused, Refusal.StaleEpoch, effects);
         Finish(effects);
     }
 
@@ -370,9 +370,9 @@ public sealed class PutOperation
         if (!_replied && Meets(static (put, slot) => put.IsFilled(slot), static quorum => quorum.W)
             && Meets(static (_, slot) => slot.PrimaryAcked, static quorum => quorum.PW)
             && Meets(static (put, slot) => slot.Durable && put.IsFilled(slot), static quorum => quorum.DW))
-            Reply(PutResult.Done, PutReason.None, Refusal.None, effects);
+            Reply(RequestResult.Done, PutReason.None, Refusal.None, effects);
         else if (!_replied && !StillPossible())
-            Reply(PutResult.Unknown, PutReason.QuorumImpossible, _lastRefusal, effects);
+            Reply(RequestResult.Unknown, PutReason.QuorumImpossible, _lastRefusal, effects);
         if (_slots.TrueForAll(static slot => !slot.Pending) && _awaitedRing <= _plan.Epoch)
             Finish(effects);
     }
@@ -438,7 +438,7 @@ public sealed class PutOperation
         return count;
     }
 
-    private void Reply(PutResult result, PutReason reason, Refusal refusal, List<PutEffect> effects)
+    private void Reply(RequestResult result, PutReason reason, Refusal refusal, List<PutEffect> effects)
     {
         if (_replied)
             return;

@@ -2,19 +2,6 @@ using KvStore.Core.Causality;
 
 namespace KvStore.Core.Coordination;
 
-/// <summary>The result of a write.</summary>
-public enum PutResult : byte
-{
-    /// <summary>It is applied: as many replicas as asked for have it.</summary>
-    Done = 0,
-
-    /// <summary>It is definitely not applied, and never will be.</summary>
-    NotDone = 1,
-
-    /// <summary>It may be on some replicas and then spreads, or be lost. A retry with the same request id is safe.</summary>
-    Unknown = 2,
-}
-
 /// <summary>The reason that a write was not done, or that its outcome is unknown.</summary>
 public enum PutReason : byte
 {
@@ -39,4 +26,4 @@ public enum PutReason : byte
 /// <param name="Dot">The write's dot; null if none was minted.</param>
 /// <param name="State">The coordinating replica's new state, for the context and sibling count; null if not done.</param>
 public sealed record PutOutcome(
-    PutResult Result, PutReason Reason, Refusal Refusal, OperationTally Tally, Dot? Dot, SiblingSet? State);
+    RequestResult Result, PutReason Reason, Refusal Refusal, OperationTally Tally, Dot? Dot, SiblingSet? State);

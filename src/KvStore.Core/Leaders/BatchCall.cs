@@ -28,7 +28,7 @@ public class BatchCall(RequestId request, IKeyFunction function, TimeSpan deadli
     public ImmutableArray<int> Places { get; internal set; } = [0];
 
     /// <summary>The outcome, valid once the batch's change is acknowledged.</summary>
-    public CommandResult Result { get; internal set; } = CommandResult.Unknown;
+    public RequestResult Result { get; internal set; } = RequestResult.Unknown;
 
     /// <summary>The reason that there is no reply.</summary>
     public CommandFailure Failure { get; internal set; }

@@ -131,7 +131,7 @@ public sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition
             key.Content = made with { ExpiresAt = expiresAt, Stamp = key.Content.Stamp + 1, Mark = made.MarkAfter(key.Content) };
             key.IsChanged = true;
         }
-        (call.Result, call.Answer) = (CommandResult.Done, answer);
+        (call.Result, call.Answer) = (RequestResult.Done, answer);
         return true;
     }
 
@@ -148,7 +148,7 @@ public sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition
         }
         catch (CellsException unread) when (unread.Problem == CellsProblem.TooMuch)
         {
-            (call.Result, call.Failure) = (CommandResult.NotDone, hasAll ? CommandFailure.TooMuch : CommandFailure.Unreachable);
+            (call.Result, call.Failure) = (RequestResult.NotDone, hasAll ? CommandFailure.TooMuch : CommandFailure.Unreachable);
             return default(ReadOnlyMemory<byte>?);
         }
     }
@@ -168,7 +168,7 @@ public sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition
         if (fits) _written += own - replaced;
         else
             (call.Result, call.Failure) =
-                (CommandResult.NotDone, own - replaced > MaxWritten ? CommandFailure.TooMuch : CommandFailure.Unreachable);
+                (RequestResult.NotDone, own - replaced > MaxWritten ? CommandFailure.TooMuch : CommandFailure.Unreachable);
         return fits;
     }
 
@@ -177,9 +177,9 @@ public sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition
         var isSure = !call.Places.Any(place => memory.Doubted.Contains(Keys[place].Name, now));
         if (TryFind(ofBatch, call.Request, out var answer)
             || (isSure && (memory.TryFind(call.Request, out answer) || TryFindPeerReply(call, out answer))))
-            (call.Result, call.Answer, HasRecalled) = (CommandResult.Done, answer, true);
+            (call.Result, call.Answer, HasRecalled) = (RequestResult.Done, answer, true);
         else
-            (call.Result, call.Failure) = (CommandResult.Unknown, CommandFailure.Forgotten);
+            (call.Result, call.Failure) = (RequestResult.Unknown, CommandFailure.Forgotten);
     }
 
     /// <summary>

@@ -187,7 +187,7 @@ public sealed class CoordinatorActor : ReceiveActor
             Context.Watch(Context.ActorOf(LeaderActor.Props(_context, partition), $"home-{partition.Value}-{++_started}")));
 
     private static ClientProtocol.CommandDone NotRun(ClientProtocol.RunCommand request, CommandFailure why) =>
-        new(request.Request, CommandResult.NotDone, why, default);
+        new(request.Request, RequestResult.NotDone, why, default);
 
     private void OnClose()
     {
@@ -293,7 +293,7 @@ public sealed class CoordinatorActor : ReceiveActor
     private PreferenceList PlanOf(BucketKey key, Quorum quorum) => _context.Ring.PreferenceList(key, quorum.N);
 
     private static ClientProtocol.PutDone NoneReachable(ClientProtocol.Put put) =>
-        new(put.Request, PutResult.NotDone, PutReason.QuorumImpossible, Refusal.None, default, Dot: null);
+        new(put.Request, RequestResult.NotDone, PutReason.QuorumImpossible, Refusal.None, default, Dot: null);
 
     private void StartChild(Props props, string kind)
     {

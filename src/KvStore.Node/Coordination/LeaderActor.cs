@@ -155,7 +155,7 @@ public sealed class LeaderActor : UntypedActor
                 QuorumBatch.Props(_context, _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N), commandBatch, reads));
             return;
         }
-        foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(CommandResult.NotDone, CommandFailure.StaleRing);
+        foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);
         Leave(commandBatch.Calls.Count);
         _leader.OnBatchEnded(commandBatch, isDone: false, readAt: null, View(), _effects);
     }
@@ -169,7 +169,7 @@ public sealed class LeaderActor : UntypedActor
                 break;
             case LeaderEffect.Refuse refuse:
                 Leave(1);
-                ((LeaderCall)refuse.Call).Tell(CommandResult.NotDone, refuse.Failure);
+                ((LeaderCall)refuse.Call).Tell(RequestResult.NotDone, refuse.Failure);
                 break;
             case LeaderEffect.Ask ask:
                 _context.Peers.Link(ask.Node).Tell(

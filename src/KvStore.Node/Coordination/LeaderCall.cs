@@ -11,6 +11,6 @@ internal sealed class LeaderCall(ClientProtocol.RunCommand request, IKeyFunction
 {
     public void Tell() => client.Tell(new ClientProtocol.CommandDone(Request, Result, Failure, Answer));
 
-    public void Tell(CommandResult result, CommandFailure failure) =>
+    public void Tell(RequestResult result, CommandFailure failure) =>
         client.Tell(new ClientProtocol.CommandDone(Request, result, failure, default));
 }

@@ -125,7 +125,7 @@ public sealed class QuorumBatch : UntypedActor
         _plan = _reading.Plan;
         _reading = null;
         if (outcome == CommandFailure.None) Write();
-        else Fail(CommandResult.NotDone, outcome);
+        else Fail(RequestResult.NotDone, outcome);
     }
 
     private void Write()
@@ -133,7 +133,7 @@ public sealed class QuorumBatch : UntypedActor
         // The read phase may have seen a ring in which this node, which is leaving, is not responsible for the keys.
         if (!_plan.IsPrimary(_context.Self) && !_plan.Fallbacks.Contains(_context.Self))
         {
-            Fail(CommandResult.NotDone, CommandFailure.StaleRing);
+            Fail(RequestResult.NotDone, CommandFailure.StaleRing);
             return;
         }
         _sentAt = Now;
@@ -210,20 +210,20 @@ public sealed class QuorumBatch : UntypedActor
 
     private void Answer(PutOutcome outcome)
     {
-        if (outcome.Result == PutResult.Done)
+        if (outcome.Result == RequestResult.Done)
             Tell(outcome.Tally.Primaries >= _quorum.Among(_plan.Primaries.Length).R ? _sentAt : null);
-        else Tell(outcome.Result == PutResult.NotDone ? CommandResult.NotDone : CommandResult.Unknown, FailureOf(outcome));
+        else Tell(outcome.Result, FailureOf(outcome));
     }
 
     private static CommandFailure FailureOf(PutOutcome outcome) => outcome.Refusal switch
     {
         Refusal.TooLarge => CommandFailure.TooLarge,
         Refusal.StaleEpoch => CommandFailure.StaleRing,
-        Refusal.NotReady or Refusal.Busy when outcome.Result == PutResult.NotDone => CommandFailure.Unreachable,
+        Refusal.NotReady or Refusal.Busy when outcome.Result == RequestResult.NotDone => CommandFailure.Unreachable,
         _ => CommandFailure.TooFewPrimaries,
     };
 
-    private void Fail(CommandResult result, CommandFailure failure)
+    private void Fail(RequestResult result, CommandFailure failure)
     {
         Tell(result, failure);
         Context.Stop(Self);
@@ -234,21 +234,21 @@ public sealed class QuorumBatch : UntypedActor
     {
         if (_isAnswered) return;
         foreach (var call in _batch.Calls) ((LeaderCall)call).Tell();
-        OnAnswered(CommandResult.Done, readAt);
+        OnAnswered(RequestResult.Done, readAt);
     }
 
-    private void Tell(CommandResult result, CommandFailure failure)
+    private void Tell(RequestResult result, CommandFailure failure)
     {
         if (_isAnswered) return;
         foreach (var call in _batch.Calls) ((LeaderCall)call).Tell(result, _batch.FailureOf(call, failure));
         OnAnswered(result, readAt: null);
     }
 
-    private void OnAnswered(CommandResult result, TimeSpan? readAt)
+    private void OnAnswered(RequestResult result, TimeSpan? readAt)
     {
         _isAnswered = true;
         RequestCounters.OnBatch(result, Now - _began);
-        Context.Parent.Tell(new Ended(_batch, result == CommandResult.Done, readAt));
+        Context.Parent.Tell(new Ended(_batch, result == RequestResult.Done, readAt));
     }
 
     /// <summary>To the parent: the callers have their replies, and the next batch on these keys may start.</summary>

@@ -76,8 +76,8 @@ public sealed class RequestCounters
 
     internal static void OnWritten(PutOutcome outcome, TimeSpan took) => OnAnswered("put", outcome.Result switch
     {
-        PutResult.Done => "done",
-        PutResult.NotDone => "not_done",
+        RequestResult.Done => "done",
+        RequestResult.NotDone => "not_done",
         _ => "unknown",
     }, took);
 
@@ -98,10 +98,10 @@ public sealed class RequestCounters
     }, took);
 
     /// <summary>Records that a batch has replied to all its commands.</summary>
-    internal static void OnBatch(CommandResult result, TimeSpan took) => OnAnswered("turn", result switch
+    internal static void OnBatch(RequestResult result, TimeSpan took) => OnAnswered("turn", result switch
     {
-        CommandResult.Done => "done",
-        CommandResult.NotDone => "not_done",
+        RequestResult.Done => "done",
+        RequestResult.NotDone => "not_done",
         _ => "unknown",
     }, took);
 

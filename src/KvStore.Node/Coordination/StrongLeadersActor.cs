@@ -255,11 +255,11 @@ public sealed class StrongLeadersActor : UntypedActor, IWithTimers
         requester.Client.Tell(result switch
         {
             RegisterResult.Done done =>
-                new ClientProtocol.CommandDone(request.Id, CommandResult.Done, CommandFailure.None, (byte[])done.Answer),
+                new ClientProtocol.CommandDone(request.Id, RequestResult.Done, CommandFailure.None, (byte[])done.Answer),
             RegisterResult.NotDone not =>
-                new ClientProtocol.CommandDone(request.Id, CommandResult.NotDone, FailureOf(not.Reason), default),
+                new ClientProtocol.CommandDone(request.Id, RequestResult.NotDone, FailureOf(not.Reason), default),
             RegisterResult.Unknown unknown =>
-                new ClientProtocol.CommandDone(request.Id, CommandResult.Unknown, FailureOf(unknown.Reason), default),
+                new ClientProtocol.CommandDone(request.Id, RequestResult.Unknown, FailureOf(unknown.Reason), default),
             _ => throw new UnreachableException(),
         });
     }

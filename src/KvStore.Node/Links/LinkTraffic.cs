@@ -47,10 +47,10 @@ internal static class LinkTraffic
         ReplicaProtocol.IReplicaRequest => new ReplicaProtocol.ReplicaRefused(node, refusal, RingEpoch.None),
         ClientProtocol.IClientRequest request when refusal == Refusal.Busy => new ClientProtocol.Busy(request.Request),
         ClientProtocol.Put put => new ClientProtocol.PutDone(
-            put.Request, wasSent ? PutResult.Unknown : PutResult.NotDone, PutReason.Refused, refusal, default, Dot: null),
+            put.Request, wasSent ? RequestResult.Unknown : RequestResult.NotDone, PutReason.Refused, refusal, default, Dot: null),
         ClientProtocol.Get get => new ClientProtocol.GetDone(get.Request, GetResult.QuorumImpossible, SiblingSet.Empty, default),
         ClientProtocol.RunCommand command => new ClientProtocol.CommandDone(
-            command.Request, wasSent ? CommandResult.Unknown : CommandResult.NotDone, CommandFailure.Unreachable, default),
+            command.Request, wasSent ? RequestResult.Unknown : RequestResult.NotDone, CommandFailure.Unreachable, default),
         ClientProtocol.DoRegister register => new ClientProtocol.RegisterDone(register.Request, Undone(wasSent)),
         ReportProtocol.AskReport => new ReportProtocol.Reported(null),
         _ => null,

@@ -31,8 +31,8 @@ internal static class Problems
     public static Problem? OfWrite(IWireMessage? answer, bool isRepeatable) => answer switch
     {
         null => new Problem("UNKNOWN", $"{NoAnswer}; {PerhapsApplied(isRepeatable)}"),
-        ClientProtocol.PutDone { Result: PutResult.Done } => null,
-        ClientProtocol.PutDone { Result: PutResult.NotDone } done => NotApplied(done),
+        ClientProtocol.PutDone { Result: RequestResult.Done } => null,
+        ClientProtocol.PutDone { Result: RequestResult.NotDone } done => NotApplied(done),
         ClientProtocol.PutDone done => new Problem("UNKNOWN", $"{Why(done)} ({done.Tally}); {PerhapsApplied(isRepeatable)}"),
         _ => Common(answer),
     };
@@ -54,20 +54,20 @@ internal static class Problems
     /// <summary>Returns the reply of a command that ran on its leader, or its problem. A null reply means a timeout.</summary>
     public static Outcome<Reply> OfCommand(IWireMessage? answer, bool onlyReads) => answer switch
     {
-        null or ClientProtocol.CommandDone { Result: CommandResult.Unknown } when onlyReads => OfRead(null),
+        null or ClientProtocol.CommandDone { Result: RequestResult.Unknown } when onlyReads => OfRead(null),
         null => new Problem("UNKNOWN", $"{NoAnswer}; the command may or may not have been done: read the key to find out"),
-        ClientProtocol.CommandDone { Result: CommandResult.Done, Answer.IsEmpty: true } => new Problem(
+        ClientProtocol.CommandDone { Result: RequestResult.Done, Answer.IsEmpty: true } => new Problem(
             "UNKNOWN", "the command was done, but its reply was lost: read the key to find out"),
-        ClientProtocol.CommandDone { Result: CommandResult.Done } done => ReplyCodec.TryRead(done.Answer, out var said)
+        ClientProtocol.CommandDone { Result: RequestResult.Done } done => ReplyCodec.TryRead(done.Answer, out var said)
             ? said
             : new Problem("UNKNOWN", "the command was done, but this node cannot decode its reply: read the key to find out"),
         ClientProtocol.CommandDone { Failure: CommandFailure.TooLarge } => Problem.Wrong(
             "the key with all its siblings would be too large; nothing was changed. "
             + "Read it (KV.GET), merge, and write with that context."),
-        ClientProtocol.CommandDone { Result: CommandResult.NotDone, Failure: CommandFailure.TooMuch } => Problem.Wrong(
+        ClientProtocol.CommandDone { Result: RequestResult.NotDone, Failure: CommandFailure.TooMuch } => Problem.Wrong(
             $"{Why(CommandFailure.TooMuch)}; nothing was changed. Name fewer keys or members at a time. "
             + "Copy a larger object in parts."),
-        ClientProtocol.CommandDone { Result: CommandResult.NotDone } not =>
+        ClientProtocol.CommandDone { Result: RequestResult.NotDone } not =>
             new Problem("TRYAGAIN", $"{Why(not.Failure)}; nothing was changed, try again"),
         ClientProtocol.CommandDone unknown => new Problem(
             "UNKNOWN", $"{Why(unknown.Failure)}; the command may or may not have been done: read the key to find out"),

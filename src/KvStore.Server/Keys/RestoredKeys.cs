@@ -44,7 +44,7 @@ internal sealed class RestoredKeys(KeySpaces spaces)
     {
         switch (await spaces.Gateway.Restore(bucket.Name, part, cancelled))
         {
-            case ClientProtocol.CommandDone { Result: CommandResult.Done } done when done.Answer.Length == part.Keys.Length:
+            case ClientProtocol.CommandDone { Result: RequestResult.Done } done when done.Answer.Length == part.Keys.Length:
                 foreach (var outcome in done.Answer.Span) outcomes.Enqueue((RestoreOutcome)outcome);
                 return null;
             // The keys' current values exceed the read limit of one batch.
@@ -53,7 +53,7 @@ internal sealed class RestoredKeys(KeySpaces spaces)
                     ?? await Send(bucket, part with { Keys = part.Keys[half..] }, outcomes, cancelled);
             case ClientProtocol.BadRequest bad:
                 return Problem.Wrong(bad.Text);
-            case ClientProtocol.CommandDone { Result: not CommandResult.Done } failed:
+            case ClientProtocol.CommandDone { Result: not RequestResult.Done } failed:
                 return Unknown(Problems.Why(failed.Failure));
             default:
                 return Unknown("a node is busy, or did not answer in time");

@@ -84,7 +84,7 @@ internal static class ClientFormats
             },
             static (ref WireReader reader) => new(
                 reader.Request(),
-                reader.Choice<PutResult>(),
+                reader.Choice<RequestResult>(),
                 reader.Choice<PutReason>(),
                 reader.Choice<Refusal>(),
                 reader.Tally(),

@@ -40,7 +40,7 @@ internal static class CommandFormats
                 writer.Bytes(message.Answer.Span);
             },
             static (ref WireReader reader) => new(
-                reader.Request(), reader.Choice<CommandResult>(), reader.Choice<CommandFailure>(),
+                reader.Request(), reader.Choice<RequestResult>(), reader.Choice<CommandFailure>(),
                 reader.Bytes(WireLimits.MaxCommand))),
         new MessageFormat<ReplicaProtocol.LeadershipRequest>(
             92,

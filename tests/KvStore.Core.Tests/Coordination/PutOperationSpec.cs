@@ -22,7 +22,8 @@ public sealed class PutOperationSpec
         put.OnAck(B, durable: true, _effects);
         var outcome = Assert.Single(Replies());
         Assert.Equal(
-            (PutResult.Done, 2, 0, 2), (outcome.Result, outcome.Tally.Primaries, outcome.Tally.Fallbacks, outcome.Tally.Durable));
+            (RequestResult.Done, 2, 0, 2),
+            (outcome.Result, outcome.Tally.Primaries, outcome.Tally.Fallbacks, outcome.Tally.Durable));
         Assert.DoesNotContain(_effects, effect => effect is PutEffect.Finish);
         put.OnAck(C, durable: true, _effects);
         Assert.Single(Replies());
@@ -57,7 +58,7 @@ public sealed class PutOperationSpec
         put.OnAck(A, durable: true, _effects);
         put.OnAck(D, durable: true, _effects);
         var outcome = Assert.Single(Replies());
-        Assert.Equal((PutResult.Done, 1, 1), (outcome.Result, outcome.Tally.Primaries, outcome.Tally.Fallbacks));
+        Assert.Equal((RequestResult.Done, 1, 1), (outcome.Result, outcome.Tally.Primaries, outcome.Tally.Fallbacks));
     }
 
     [Fact]
@@ -74,7 +75,7 @@ public sealed class PutOperationSpec
         put.OnAck(D, durable: true, _effects);
         Assert.Empty(Replies());
         put.OnAck(C, durable: true, _effects);
-        Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }
 
     [Fact]
@@ -90,7 +91,7 @@ public sealed class PutOperationSpec
         put.OnAck(D, durable: true, _effects);
         Assert.Empty(Replies());
         put.OnRefused(C, Refusal.Unreachable, default, _effects);
-        Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }
 
     /// <summary>
@@ -118,7 +119,7 @@ public sealed class PutOperationSpec
                 var node = random.GetItems<NodeId>([A, .. _effects.OfType<PutEffect.Send>().Select(send => send.Node)], 1)[0];
                 if (answered.Add(node)) put.OnAck(node, durable: true, _effects);
             }
-            Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+            Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
             return Settled().Primaries.Except(answered).Count() < Quorum.Default.R;
         }));
 
@@ -130,7 +131,7 @@ public sealed class PutOperationSpec
         put.OnAck(D, durable: true, _effects);
         Assert.Empty(Replies());
         put.OnAck(C, durable: true, _effects);
-        Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }
 
     [Fact]
@@ -141,7 +142,7 @@ public sealed class PutOperationSpec
         put.OnAck(B, durable: true, _effects);
         Assert.Empty(Replies());
         put.OnAck(C, durable: true, _effects);
-        Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }
 
     [Fact]
@@ -149,7 +150,7 @@ public sealed class PutOperationSpec
     {
         var put = Put(Quorum.Create(3, 2, 2, sloppy: false), Without(B, C));
         put.Start(_effects);
-        Assert.Equal((PutResult.NotDone, PutReason.QuorumImpossible), (Replies()[0].Result, Replies()[0].Reason));
+        Assert.Equal((RequestResult.NotDone, PutReason.QuorumImpossible), (Replies()[0].Result, Replies()[0].Reason));
         Assert.DoesNotContain(_effects, effect => effect is PutEffect.Mint);
     }
 
@@ -164,7 +165,7 @@ public sealed class PutOperationSpec
         put.OnAck(B, durable: true, _effects);
         Assert.Empty(Replies());
         put.OnAck(C, durable: true, _effects);
-        Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }
 
     [Fact]
@@ -172,7 +173,7 @@ public sealed class PutOperationSpec
     {
         var put = Minted(Quorum.Create(3, 2, 3, sloppy: false));
         put.OnRefused(B, Refusal.Busy, default, _effects);
-        Assert.Equal((PutResult.Unknown, PutReason.QuorumImpossible), (Replies()[0].Result, Replies()[0].Reason));
+        Assert.Equal((RequestResult.Unknown, PutReason.QuorumImpossible), (Replies()[0].Result, Replies()[0].Reason));
     }
 
     [Fact]
@@ -181,7 +182,7 @@ public sealed class PutOperationSpec
         var put = Put(Quorum.Default);
         put.Start(_effects);
         put.OnRefused(A, Refusal.TooManySiblings, default, _effects);
-        Assert.Equal((PutResult.NotDone, Refusal.TooManySiblings), (Replies()[0].Result, Replies()[0].Refusal));
+        Assert.Equal((RequestResult.NotDone, Refusal.TooManySiblings), (Replies()[0].Result, Replies()[0].Refusal));
         Assert.IsType<PutEffect.Finish>(_effects[^1]);
     }
 
@@ -208,7 +209,7 @@ public sealed class PutOperationSpec
         Assert.Equal([(D, (NodeId?)B), (E, (NodeId?)C)], Sends().Skip(2).Select(send => (send.Node, send.FallbackFor)));
         put.OnAck(D, durable: true, _effects);
         put.OnTimeout(_effects);
-        Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
         Assert.Equal(C, Assert.Single(_effects.OfType<PutEffect.MarkDirty>()).Primary);
     }
 
@@ -217,7 +218,7 @@ public sealed class PutOperationSpec
     {
         var put = Minted(Quorum.Default);
         put.OnTimeout(_effects);
-        Assert.Equal((PutResult.Unknown, PutReason.Timeout), (Replies()[0].Result, Replies()[0].Reason));
+        Assert.Equal((RequestResult.Unknown, PutReason.Timeout), (Replies()[0].Result, Replies()[0].Reason));
         var count = _effects.Count;
         put.OnAck(B, durable: true, _effects);
         Assert.Equal(count, _effects.Count);
@@ -236,7 +237,7 @@ public sealed class PutOperationSpec
         put.OnAck(C, durable: true, _effects);
         Assert.Empty(Replies());
         put.OnAck(D, durable: true, _effects);
-        Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }
 
     [Fact]
@@ -250,7 +251,7 @@ public sealed class PutOperationSpec
         put.OnAck(A, durable: true, _effects);
         Assert.Empty(Replies());
         put.OnAck(B, durable: true, _effects);
-        Assert.Equal((PutResult.Done, 1), (Assert.Single(Replies()).Result, Replies()[0].Tally.Primaries));
+        Assert.Equal((RequestResult.Done, 1), (Assert.Single(Replies()).Result, Replies()[0].Tally.Primaries));
     }
 
     [Fact]
@@ -259,7 +260,7 @@ public sealed class PutOperationSpec
         var put = new PutOperation(
             A, Few(1, MovePhase.None, [A, B], [A, B]), Quorum.Default, Without(B), Deadline, TimeSpan.Zero);
         put.Start(_effects);
-        Assert.Equal((PutResult.NotDone, PutReason.QuorumImpossible), (Replies()[0].Result, Replies()[0].Reason));
+        Assert.Equal((RequestResult.NotDone, PutReason.QuorumImpossible), (Replies()[0].Result, Replies()[0].Reason));
     }
 
     [Fact]
@@ -276,7 +277,7 @@ public sealed class PutOperationSpec
         Assert.Equal([B, C, D], Sends().Select(send => send.Node));
         Assert.All(Sends(), send => Assert.Equal(new RingEpoch(1, 2), send.Epoch));
         put.OnAck(B, durable: true, _effects);
-        Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }
 
     [Fact]
@@ -289,7 +290,7 @@ public sealed class PutOperationSpec
         put.OnAck(D, durable: true, _effects);
         put.OnAck(E, durable: true, _effects);
         var outcome = Assert.Single(Replies());
-        Assert.Equal((PutResult.Done, 0, 2), (outcome.Result, outcome.Tally.Primaries, outcome.Tally.Fallbacks));
+        Assert.Equal((RequestResult.Done, 0, 2), (outcome.Result, outcome.Tally.Primaries, outcome.Tally.Fallbacks));
     }
 
     [Fact]
@@ -305,7 +306,7 @@ public sealed class PutOperationSpec
         put.OnAck(A, durable: true, _effects);
         Assert.Empty(Replies());
         put.OnAck(B, durable: true, _effects);
-        Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }
 
     [Fact]
@@ -317,7 +318,7 @@ public sealed class PutOperationSpec
         put.OnAck(D, durable: true, _effects);
         put.OnPlan(Settled(epoch: 2), _effects);
         put.OnAck(B, durable: true, _effects);
-        Assert.Equal(PutResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }
 
     [Fact]

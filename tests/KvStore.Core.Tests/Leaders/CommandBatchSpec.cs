@@ -53,7 +53,7 @@ public sealed class CommandBatchSpec
         next.OnMerge(new CallId(++_calls), Epoch, SomeKey, stored, null, Now, _effects, answers);
         Carry(next);
         var again = Run(next, [new BatchCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
-        Assert.Equal((CommandResult.Done, 1), (again.Calls[0].Result, again.Calls[0].Answer.Span[0]));
+        Assert.Equal((RequestResult.Done, 1), (again.Calls[0].Result, again.Calls[0].Answer.Span[0]));
         Assert.True(again.HasRecalled);
         Assert.Equal(2, Run(next, Calls(8)).Calls[0].Answer.Span[0]);
     }
@@ -66,7 +66,7 @@ public sealed class CommandBatchSpec
         Merge(third, Run(Ready(B), Calls(8)));
         Run(third, Calls(9));
         var again = Run(third, [new BatchCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
-        Assert.Equal(CommandResult.Unknown, again.Calls[0].Result);
+        Assert.Equal(RequestResult.Unknown, again.Calls[0].Result);
     }
 
     [Fact]
@@ -96,14 +96,14 @@ public sealed class CommandBatchSpec
             [new(SomeKey)], Bucket, [new BatchCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
         batch.Keys[0].Heard.Add(new CachedReply(new RequestId(1, 7), new byte[] { 9 }));
         Run(Ready(A), batch);
-        Assert.Equal((CommandResult.Done, 9), (batch.Calls[0].Result, batch.Calls[0].Answer.Span[0]));
+        Assert.Equal((RequestResult.Done, 9), (batch.Calls[0].Result, batch.Calls[0].Answer.Span[0]));
     }
 
     [Fact]
     public void A_repeated_command_that_nobody_remembers_is_unknown_and_changes_nothing()
     {
         var batch = Run(Ready(A), [new BatchCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
-        Assert.Equal((CommandResult.Unknown, CommandFailure.Forgotten), (batch.Calls[0].Result, batch.Calls[0].Failure));
+        Assert.Equal((RequestResult.Unknown, CommandFailure.Forgotten), (batch.Calls[0].Result, batch.Calls[0].Failure));
         Assert.Empty(_effects.OfType<ReplicaEffect.Store>());
     }
 

@@ -103,10 +103,10 @@ internal sealed class SimClient(SimWorld world, ulong session, TimeSpan end)
             answered = true;
             switch (outcome?.Result)
             {
-                case PutResult.Done:
+                case RequestResult.Done:
                     record.Acked ??= world.Now;
                     break;
-                case PutResult.NotDone:
+                case RequestResult.NotDone:
                     record.NotDone = true;
                     break;
                 default:

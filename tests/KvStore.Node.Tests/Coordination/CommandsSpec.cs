@@ -52,7 +52,7 @@ public sealed class CommandsSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
     public async Task One_that_nobody_remembers_is_unknown_and_not_run()
     {
         var answer = await Ask(RequestOf(new RequestId(1, 1), settled: 0, "INCR", "hits") with { IsRepeat = true });
-        Assert.Equal((CommandResult.Unknown, CommandFailure.Forgotten), (answer.Result, answer.Failure));
+        Assert.Equal((RequestResult.Unknown, CommandFailure.Forgotten), (answer.Result, answer.Failure));
         Assert.Equal(Reply.One, AnswerOf(await Run(new RequestId(1, 2), settled: 0, "INCR", "hits")));
     }
 
@@ -70,7 +70,7 @@ public sealed class CommandsSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
         _node.Coordinator.Tell(
             RequestOf(new RequestId(1, 1), settled: 0, "INCR", "hits"), new ReplyRef(TestActor, default) { Node = NodeId.None });
         var done = Assert.IsType<ClientProtocol.CommandDone>(ExpectMsg<PeerLinkActor.Answer>(Budget).Message);
-        Assert.Equal((CommandResult.NotDone, CommandFailure.Unreachable), (done.Result, done.Failure));
+        Assert.Equal((RequestResult.NotDone, CommandFailure.Unreachable), (done.Result, done.Failure));
     }
 
     [Theory]
@@ -88,7 +88,7 @@ public sealed class CommandsSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
 
     private static Reply AnswerOf(ClientProtocol.CommandDone done)
     {
-        Assert.Equal(CommandResult.Done, done.Result);
+        Assert.Equal(RequestResult.Done, done.Result);
         Assert.True(ReplyCodec.TryRead(done.Answer, out var answer));
         return answer;
     }

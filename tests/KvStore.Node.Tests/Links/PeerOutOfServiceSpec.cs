@@ -37,14 +37,14 @@ public sealed class PeerOutOfServiceSpec
         var command = new ClientProtocol.RunCommand(
             new RequestId(1, 1), new BucketKey(BucketName.Default, Key.Of("k")), new byte[1], LinkedNode.Timeout);
         var done = Assert.IsType<ClientProtocol.CommandDone>(await asking.Asks(command));
-        Assert.Equal((CommandResult.NotDone, CommandFailure.Unreachable), (done.Result, done.Failure));
+        Assert.Equal((RequestResult.NotDone, CommandFailure.Unreachable), (done.Result, done.Failure));
     }
 
     private sealed class AnsweringOnce : ReceiveActor
     {
         public AnsweringOnce() => Receive<ClientProtocol.RunCommand>(command =>
         {
-            Sender.Tell(new ClientProtocol.CommandDone(command.Request, CommandResult.NotDone, CommandFailure.Stopping, default));
+            Sender.Tell(new ClientProtocol.CommandDone(command.Request, RequestResult.NotDone, CommandFailure.Stopping, default));
             Context.Stop(Self);
         });
     }

@@ -47,6 +47,6 @@ public sealed class MaintenanceActorSpec(ITestOutputHelper output) : TestKit(Tes
         ReadOnlyMemory<byte>? bytes = null;
         if (value is not null) bytes = value;
         node.Coordinator.Tell(new ClientProtocol.Put(new RequestId(1, request), Fruit, bytes, Budget), TestActor);
-        Assert.Equal(PutResult.Done, ExpectMsg<ClientProtocol.PutDone>(TimeSpan.FromSeconds(10)).Result);
+        Assert.Equal(RequestResult.Done, ExpectMsg<ClientProtocol.PutDone>(TimeSpan.FromSeconds(10)).Result);
     }
 }

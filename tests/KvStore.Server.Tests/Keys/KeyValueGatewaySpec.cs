@@ -22,9 +22,9 @@ public sealed class KeyValueGatewaySpec : TestKit
         var put = gateway.Put(Fruit, new byte[] { 1 });
         var asked = gateway.Ask(put, default);
 
-        Answer(put, PutResult.Unknown, PutReason.Refused, refusal);
-        Answer(put, PutResult.Done, PutReason.None, Refusal.None);
-        Assert.Equal(PutResult.Done, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
+        Answer(put, RequestResult.Unknown, PutReason.Refused, refusal);
+        Answer(put, RequestResult.Done, PutReason.None, Refusal.None);
+        Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
     }
 
     [Fact]
@@ -34,10 +34,10 @@ public sealed class KeyValueGatewaySpec : TestKit
         var put = gateway.Put(Fruit, new byte[] { 1 });
         var asked = gateway.Ask(put, default);
 
-        Answer(put, PutResult.Unknown, PutReason.Refused, Refusal.StaleEpoch);
+        Answer(put, RequestResult.Unknown, PutReason.Refused, Refusal.StaleEpoch);
         ExpectMsg<ClientProtocol.Put>();
         LastSender.Tell(new ClientProtocol.Busy(put.Request));
-        Assert.Equal(PutResult.Unknown, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
+        Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
     }
 
     [Fact]
@@ -47,8 +47,8 @@ public sealed class KeyValueGatewaySpec : TestKit
         var put = gateway.Put(Fruit, new byte[] { 1 });
         var asked = gateway.Ask(put, default);
 
-        for (var i = 0; i < 3; i++) Answer(put, PutResult.NotDone, PutReason.Refused, Refusal.Unreachable);
-        Assert.Equal(PutResult.NotDone, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
+        for (var i = 0; i < 3; i++) Answer(put, RequestResult.NotDone, PutReason.Refused, Refusal.Unreachable);
+        Assert.Equal(RequestResult.NotDone, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
         ExpectNoMsg(0);
     }
 
@@ -59,12 +59,12 @@ public sealed class KeyValueGatewaySpec : TestKit
         var put = gateway.Put(Fruit, new byte[] { 1 });
         var asked = gateway.Ask(put, default);
 
-        Answer(put, PutResult.Unknown, PutReason.Timeout, Refusal.None);
-        Assert.Equal(PutResult.Unknown, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
+        Answer(put, RequestResult.Unknown, PutReason.Timeout, Refusal.None);
+        Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
         ExpectNoMsg(0);
     }
 
-    private void Answer(ClientProtocol.Put put, PutResult result, PutReason reason, Refusal refusal)
+    private void Answer(ClientProtocol.Put put, RequestResult result, PutReason reason, Refusal refusal)
     {
         Assert.Equal(put.Request, ExpectMsg<ClientProtocol.Put>().Request);
         LastSender.Tell(new ClientProtocol.PutDone(put.Request, result, reason, refusal, default, Dot: null));

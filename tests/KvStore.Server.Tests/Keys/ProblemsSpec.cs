@@ -86,9 +86,9 @@ public sealed class ProblemsSpec : TestKit
             Receive<ClientProtocol.Get>(get => Sender.Tell(new ClientProtocol.GetDone(
                 get.Request, GetResult.Done, get.Key.Key == Key.Of("absent") ? SiblingSet.Empty : state, default)));
             Receive<ClientProtocol.Put>(put => Sender.Tell(new ClientProtocol.PutDone(
-                put.Request, PutResult.Unknown, PutReason.Timeout, Refusal.None, default, dot)));
+                put.Request, RequestResult.Unknown, PutReason.Timeout, Refusal.None, default, dot)));
             Receive<ClientProtocol.RunCommand>(run => Sender.Tell(new ClientProtocol.CommandDone(
-                run.Request, CommandResult.Unknown, CommandFailure.TooFewPrimaries, default)));
+                run.Request, RequestResult.Unknown, CommandFailure.TooFewPrimaries, default)));
         }
     }
 }

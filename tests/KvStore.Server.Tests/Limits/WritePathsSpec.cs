@@ -146,8 +146,8 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
         ClientProtocol.BadRequest refused => refused.Text,
         ClientProtocol.CommandDone done when ReplyCodec.TryRead(done.Answer, out var answer) && answer is Reply.Error error =>
             error.Text,
-        ClientProtocol.CommandDone { Result: CommandResult.Done } => null,
-        ClientProtocol.PutDone { Result: PutResult.Done } => null,
+        ClientProtocol.CommandDone { Result: RequestResult.Done } => null,
+        ClientProtocol.PutDone { Result: RequestResult.Done } => null,
         ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Done } => null,
         var other => $"unexpected reply: {other}",
     };

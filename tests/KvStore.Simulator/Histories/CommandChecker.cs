@@ -19,8 +19,8 @@ public static class CommandChecker
             foreach (var twice in ofKey.Where(call => call.Answer is not null).GroupBy(call => call.Answer)
                 .Where(same => same.Count() > 1))
                 violations.Add($"lost increment: {ofKey.Key} was {twice.Key} after {string.Join(" and after ", twice)}");
-            var done = ofKey.Count(call => call.Result == CommandResult.Done);
-            var most = ofKey.Count(call => call.Result != CommandResult.NotDone);
+            var done = ofKey.Count(call => call.Result == RequestResult.Done);
+            var most = ofKey.Count(call => call.Result != RequestResult.NotDone);
             if (!ends.TryGetValue(ofKey.Key, out var end) || end is null) violations.Add($"{ofKey.Key} can't be read in the end");
             else if (end < done) violations.Add($"lost increment: {ofKey.Key} ends at {end}, and {done} were acknowledged");
             else if (end > most)

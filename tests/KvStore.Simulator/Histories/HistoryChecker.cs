@@ -28,8 +28,8 @@ public static class HistoryChecker
 
     private static IEnumerable<string> LostWrites(History history, TimeSpan since)
     {
-        var deletes = history.Writes.Where(w => w.Deletes is not null && w.Result != PutResult.NotDone).ToLookup(w => w.Key);
-        var acknowledged = history.Writes.Where(w => w.Result == PutResult.Done && w.Dot is not null).ToLookup(w => w.Key);
+        var deletes = history.Writes.Where(w => w.Deletes is not null && w.Result != RequestResult.NotDone).ToLookup(w => w.Key);
+        var acknowledged = history.Writes.Where(w => w.Result == RequestResult.Done && w.Dot is not null).ToLookup(w => w.Key);
         return from read in history.Reads
                where read.State is not null && read.Sent >= since
                from write in acknowledged[read.Key]
@@ -41,7 +41,7 @@ public static class HistoryChecker
 
     private static IEnumerable<string> Resurrections(History history, TimeSpan since)
     {
-        var deletes = history.Writes.Where(w => w.Deletes is not null && w.Result == PutResult.Done).ToLookup(w => w.Key);
+        var deletes = history.Writes.Where(w => w.Deletes is not null && w.Result == RequestResult.Done).ToLookup(w => w.Key);
         return from read in history.Reads
                where read.State is not null && read.Sent >= since
                from delete in deletes[read.Key]
@@ -60,7 +60,7 @@ public static class HistoryChecker
                where read.State is not null
                from value in Values(read.State!)
                let results = written[(read.Key, value)]
-               where results.All(result => result == PutResult.NotDone)
+               where results.All(result => result == RequestResult.NotDone)
                select $"phantom: {value} was read from {read.Key} at {read.Answered}, and "
                    + (results.Any() ? "its writer was told that it was not applied" : "nobody wrote it");
     }

@@ -11,7 +11,7 @@ public abstract record Operation(int Client, int Node, BucketKey Key, TimeSpan S
 /// <param name="Result">The result that the client received; unknown if there was no reply.</param>
 /// <param name="Dot">The write's dot; null if the client received none.</param>
 public sealed record Write(
-    int Client, int Node, BucketKey Key, TimeSpan Sent, TimeSpan Answered, string Value, PutResult Result, Dot? Dot)
+    int Client, int Node, BucketKey Key, TimeSpan Sent, TimeSpan Answered, string Value, RequestResult Result, Dot? Dot)
     : Operation(Client, Node, Key, Sent, Answered)
 {
     /// <summary>For a delete, the siblings that the client had read and intended to delete.</summary>

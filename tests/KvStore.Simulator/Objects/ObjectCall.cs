@@ -42,10 +42,10 @@ public sealed record ObjectChange(params string[] Words)
 /// received it.
 /// </summary>
 public sealed record ObjectCall(
-    BucketKey Key, ObjectType Type, ObjectChange Change, TimeSpan Sent, TimeSpan Heard, CommandResult Result, Item[]? Found)
+    BucketKey Key, ObjectType Type, ObjectChange Change, TimeSpan Sent, TimeSpan Heard, RequestResult Result, Item[]? Found)
 {
     /// <summary>The items that the call is known to have written.</summary>
-    public Item[] Added { get; } = Result == CommandResult.Done && Change.Place([.. Found ?? []]) >= 0 ? Change.Adds : [];
+    public Item[] Added { get; } = Result == RequestResult.Done && Change.Place([.. Found ?? []]) >= 0 ? Change.Adds : [];
 
     /// <summary>The items that the call is known to have removed or replaced.</summary>
     public Item[] Removed { get; } = Found is null ? [] : [.. Found.Except(Change.After(Found))];

@@ -18,7 +18,7 @@ public sealed class ObjectChecker
 
     private ObjectChecker(IEnumerable<ObjectCall> calls, IReadOnlyList<(TimeSpan, TimeSpan)> flushes)
     {
-        (_calls, _flushes) = ([.. calls.Where(call => call.Result != CommandResult.NotDone)], flushes);
+        (_calls, _flushes) = ([.. calls.Where(call => call.Result != RequestResult.NotDone)], flushes);
         _writers = _calls.SelectMany(call => call.Change.Adds, (call, item) => (item, call)).ToDictionary();
         _versions = _writers.Keys.ToLookup(item => item.Name);
         _removers = _calls.SelectMany(call => call.Removed, (call, item) => (item, call))
@@ -58,7 +58,7 @@ public sealed class ObjectChecker
     private bool IsGone(Item item, TimeSpan at) =>
         _removers[item].Any(remover => remover.Heard < at)
         || _flushes.Any(
-            flush => _writers[item] is { Result: CommandResult.Done } writer && writer.Heard < flush.Began && flush.Ended < at);
+            flush => _writers[item] is { Result: RequestResult.Done } writer && writer.Heard < flush.Began && flush.Ended < at);
 
     private Item[] Lost(ObjectCall reader)
     {

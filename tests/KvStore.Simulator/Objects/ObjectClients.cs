@@ -116,7 +116,7 @@ public sealed class ObjectClients(World world, SimulatedCluster cluster, Scenari
         {
             if (!error.Text.Contains("updated", StringComparison.Ordinal))
                 throw world.Failed($"{steps[0].Key.Name} has answered {error}");
-            (result, answers) = (CommandResult.NotDone, null);
+            (result, answers) = (RequestResult.NotDone, null);
         }
         foreach (var (i, (key, change)) in steps.Index())
         {

@@ -9,16 +9,16 @@ public static class StrongObjectChecker
 {
     public static IEnumerable<string> Check(IEnumerable<ObjectCall> calls) =>
         from call in calls
-        where call.Result == CommandResult.Done || (call.Result == CommandResult.Unknown && call.Change.Words.Length > 0)
+        where call.Result == RequestResult.Done || (call.Result == RequestResult.Unknown && call.Change.Words.Length > 0)
         group call by call.Key into ofKey
-        where !HasOrder([.. ofKey.OrderBy(call => call.Result != CommandResult.Done)], placed: 0, held: [], tried: [])
+        where !HasOrder([.. ofKey.OrderBy(call => call.Result != RequestResult.Done)], placed: 0, held: [], tried: [])
         select $"not linearizable: {ofKey.Key}: {string.Join(", ", ofKey)}";
 
     /// <summary>A command with an unknown outcome may run at any time after it was sent, or never.</summary>
     private static bool HasOrder(ObjectCall[] calls, BigInteger placed, Item[] held, HashSet<(BigInteger, string)> tried)
     {
         var open = calls.Index().Where(call => (placed >> call.Index).IsEven).ToList();
-        if (open.Where(call => call.Item.Result == CommandResult.Done).Min(call => (TimeSpan?)call.Item.Heard) is not { } due)
+        if (open.Where(call => call.Item.Result == RequestResult.Done).Min(call => (TimeSpan?)call.Item.Heard) is not { } due)
             return true;
         var state = TextOf(held);
         return tried.Add((placed, state)) && open.Exists(next =>

@@ -110,7 +110,7 @@ public sealed class ManyKeyCommandsSpec : TestKit
                 requester.Tell(request is ClientProtocol.Get get
                     ? new ClientProtocol.GetDone(get.Request, GetResult.Done, state, default)
                     : new ClientProtocol.PutDone(
-                        ((ClientProtocol.Put)request).Request, PutResult.Done, PutReason.None, Refusal.None, default, dot));
+                        ((ClientProtocol.Put)request).Request, RequestResult.Done, PutReason.None, Refusal.None, default, dot));
             });
         }
 

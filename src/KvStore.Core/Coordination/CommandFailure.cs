@@ -1,20 +1,5 @@
 namespace KvStore.Core.Coordination;
 
-/// <summary>The outcome of a command that was sent to its key's leader.</summary>
-public enum CommandResult : byte
-{
-    /// <summary>It ran, once, and its change is acknowledged.</summary>
-    Done = 0,
-
-    /// <summary>It changed nothing, and never will.</summary>
-    NotDone = 1,
-
-    /// <summary>
-    /// It may have run, or may still run. A retry with the same request id returns the outcome if it is still known.
-    /// </summary>
-    Unknown = 2,
-}
-
 /// <summary>The reason that a command was not done, or that its outcome is unknown.</summary>
 public enum CommandFailure : byte
 {
