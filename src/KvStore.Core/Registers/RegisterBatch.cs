@@ -58,19 +58,19 @@ internal sealed class RegisterBatch
         {
             if (TryRecall(request.Id, out var made))
             {
-                request.Result = new RegisterResult.Done(request.Function.Recall(made));
+                request.Result = RegisterResult.Done(request.Function.Recall(made));
                 return made.Version;
             }
 
             if (IsSettled(request) || request.MayHaveRun && request.EarliestVersion <= ForgottenFor(request))
             {
-                request.Result = new RegisterResult.Unknown(RegisterFailure.TooManyChangesSince);
+                request.Result = RegisterResult.Unknown(RegisterFailure.TooManyChangesSince);
                 return 0;
             }
         }
 
         var decision = request.Function.Decide(_content, new RegisterContext(_wall, random, _majority));
-        request.Result = new RegisterResult.Done(decision.Answer);
+        request.Result = RegisterResult.Done(decision.Answer);
         if (!decision.Changes)
         {
             if (request is { IsRepeat: true, Settled: not null, Function.IsRead: false })

@@ -160,7 +160,7 @@ public sealed class RegisterLeader(BallotSource ballots, RegisterOptions options
         {
             (_knownAt, _known) = (Ballot.None, null);
             Answer(
-                request => request.MayHaveRun ? new RegisterResult.Unknown(RegisterFailure.TooManyChangesSince) : null, effects);
+                request => request.MayHaveRun ? RegisterResult.Unknown(RegisterFailure.TooManyChangesSince) : null, effects);
         }
 
         if (!IsIdle)
@@ -212,7 +212,7 @@ public sealed class RegisterLeader(BallotSource ballots, RegisterOptions options
     private bool IsMajorityReachable() => !_voting.IsLostTo(_voting.Voters.Where(voter => !IsReachable(voter)).ToHashSet());
 
     private static RegisterResult Unfinished(RegisterRequest request, RegisterFailure reason) =>
-        request.MayHaveRun ? new RegisterResult.Unknown(reason) : new RegisterResult.NotDone(reason);
+        request.MayHaveRun ? RegisterResult.Unknown(reason) : RegisterResult.NotDone(reason);
 
     private void Follow(PreferenceList list)
     {

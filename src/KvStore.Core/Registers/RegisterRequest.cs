@@ -1,3 +1,4 @@
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Registers;
@@ -42,18 +43,14 @@ public sealed class RegisterRequest(RequestId id, IRegisterFunction function, Ti
 }
 
 /// <summary>The outcome of a request. Each request has exactly one.</summary>
-public abstract record RegisterResult
+/// <param name="Status">Done, not done or unknown.</param>
+/// <param name="Failure">The reason that it was not done or is unknown; null if it was done.</param>
+/// <param name="Answer">The reply of its function, if it was done.</param>
+public sealed record RegisterResult(RequestResult Status, RegisterFailure? Failure, object? Answer)
 {
-    private RegisterResult()
-    {
-    }
+    public static RegisterResult Done(object reply) => new(RequestResult.Done, Failure: null, reply);
 
-    /// <summary>It ran once. The answer is its function's.</summary>
-    public sealed record Done(object Answer) : RegisterResult;
+    public static RegisterResult NotDone(RegisterFailure reason) => new(RequestResult.NotDone, reason, Answer: null);
 
-    /// <summary>It has changed nothing, and never will.</summary>
-    public sealed record NotDone(RegisterFailure Reason) : RegisterResult;
-
-    /// <summary>It may have made its change, or may yet.</summary>
-    public sealed record Unknown(RegisterFailure Reason) : RegisterResult;
+    public static RegisterResult Unknown(RegisterFailure reason) => new(RequestResult.Unknown, reason, Answer: null);
 }

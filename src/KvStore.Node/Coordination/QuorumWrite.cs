@@ -128,7 +128,7 @@ public sealed class QuorumWrite : UntypedActor
                 _context.Alarms.Set(ref _hedge, timer.After, Self);
                 break;
             case PutEffect.Reply reply:
-                RequestCounters.OnWritten(reply.Outcome, Now - _began);
+                RequestCounters.OnWritten(reply.Outcome.Result, Now - _began);
                 _client.Tell(AnswerOf(reply.Outcome));
                 break;
             case PutEffect.RefreshRing refresh:

@@ -74,12 +74,7 @@ public sealed class RequestCounters
         Size.Record(outcome.State.ValueBytes());
     }
 
-    internal static void OnWritten(PutOutcome outcome, TimeSpan took) => OnAnswered("put", outcome.Result switch
-    {
-        RequestResult.Done => "done",
-        RequestResult.NotDone => "not_done",
-        _ => "unknown",
-    }, took);
+    internal static void OnWritten(RequestResult result, TimeSpan took) => OnAnswered("put", LabelOf(result), took);
 
     internal static void OnRegister(RegisterOutcome outcome, TimeSpan took) => OnAnswered("register", outcome switch
     {
@@ -89,23 +84,20 @@ public sealed class RequestCounters
         _ => "unknown",
     }, took);
 
-    internal static void OnRegister(RegisterResult result, TimeSpan took) => OnAnswered("register", result switch
-    {
-        RegisterResult.Done { Answer: RegisterOutcome.Mismatch } => "mismatch",
-        RegisterResult.Done => "done",
-        RegisterResult.NotDone => "not_done",
-        _ => "unknown",
-    }, took);
+    internal static void OnRegister(RegisterResult result, TimeSpan took) =>
+        OnAnswered("register", result.Answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result.Status), took);
 
     /// <summary>Records that a batch has replied to all its commands.</summary>
-    internal static void OnBatch(RequestResult result, TimeSpan took) => OnAnswered("turn", result switch
+    internal static void OnBatch(RequestResult result, TimeSpan took) => OnAnswered("turn", LabelOf(result), took);
+
+    internal static void OnRepair() => Repairs.Add(1);
+
+    private static string LabelOf(RequestResult result) => result switch
     {
         RequestResult.Done => "done",
         RequestResult.NotDone => "not_done",
         _ => "unknown",
-    }, took);
-
-    internal static void OnRepair() => Repairs.Add(1);
+    };
 
     private static void OnAnswered(string kind, string outcome, TimeSpan took)
     {

@@ -120,7 +120,7 @@ public sealed class StrongLeadersActor : UntypedActor, IWithTimers
         // Checks against the current ring, because the coordinator may have admitted the request under an earlier one.
         if (_context.Ring.Buckets.Find(key.Bucket) is not { IsStrong: true } bucket)
         {
-            Tell(request, new RegisterResult.NotDone(RegisterFailure.StaleRing));
+            Tell(request, RegisterResult.NotDone(RegisterFailure.StaleRing));
             return;
         }
         if (!_busy.TryGetValue(key, out var leader))
@@ -247,33 +247,25 @@ public sealed class StrongLeadersActor : UntypedActor, IWithTimers
         RequestCounters.OnRegister(result, Now - requester.Since);
         if (!requester.IsCommand)
         {
-            requester.Client.Tell(result is RegisterResult.Done { Answer: TypeMismatch met }
+            requester.Client.Tell(result.Answer is TypeMismatch met
                 ? ClientProtocol.BadRequest.WrongType(request.Id, met.Type) with { Met = met }
                 : new ClientProtocol.RegisterDone(request.Id, OutcomeOf(result)));
             return;
         }
-        requester.Client.Tell(result switch
-        {
-            RegisterResult.Done done =>
-                new ClientProtocol.CommandDone(request.Id, RequestResult.Done, CommandFailure.None, (byte[])done.Answer),
-            RegisterResult.NotDone not =>
-                new ClientProtocol.CommandDone(request.Id, RequestResult.NotDone, FailureOf(not.Reason), default),
-            RegisterResult.Unknown unknown =>
-                new ClientProtocol.CommandDone(request.Id, RequestResult.Unknown, FailureOf(unknown.Reason), default),
-            _ => throw new UnreachableException(),
-        });
+        requester.Client.Tell(
+            new ClientProtocol.CommandDone(request.Id, result.Status, FailureOf(result.Failure), (byte[]?)result.Answer));
     }
 
     private static RegisterOutcome OutcomeOf(RegisterResult result) => result switch
     {
-        RegisterResult.Done done => (RegisterOutcome)done.Answer,
-        RegisterResult.NotDone not => new RegisterOutcome.NotDone(not.Reason),
-        RegisterResult.Unknown unknown => new RegisterOutcome.Unknown(unknown.Reason),
-        _ => throw new UnreachableException(),
+        { Failure: { } reason, Status: RequestResult.NotDone } => new RegisterOutcome.NotDone(reason),
+        { Failure: { } reason } => new RegisterOutcome.Unknown(reason),
+        _ => (RegisterOutcome)result.Answer!,
     };
 
-    private static CommandFailure FailureOf(RegisterFailure reason) => reason switch
+    private static CommandFailure FailureOf(RegisterFailure? reason) => reason switch
     {
+        null => CommandFailure.None,
         RegisterFailure.NoMajority => CommandFailure.TooFewPrimaries,
         RegisterFailure.Contention => CommandFailure.Contention,
         RegisterFailure.StaleRing => CommandFailure.StaleRing,

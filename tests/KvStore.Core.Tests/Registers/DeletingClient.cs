@@ -1,3 +1,4 @@
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
 using KvStore.Core.Tests.Checking;
@@ -40,9 +41,9 @@ internal sealed class DeletingClient(
         leaders[world.Random.Next(leaders.Count)].Run(id, command, isRepeat: false, _sequence - 1, result =>
         {
             inFlight.Remove(id);
-            if (result is RegisterResult.Done done)
-                OnDone(command, (RegisterOutcome)done.Answer, invoked, value);
-            else if (result is RegisterResult.Unknown)
+            if (result.Status == RequestResult.Done)
+                OnDone(command, (RegisterOutcome)result.Answer!, invoked, value);
+            else if (result.Status == RequestResult.Unknown)
                 GiveUp();
             _ifUnknown = null;
             world.MuchLater(Next);

@@ -1,3 +1,4 @@
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
 using KvStore.Core.Tests.Checking;
@@ -50,7 +51,7 @@ internal sealed class LeaderClient(RegisterWorld world, IReadOnlyList<LeaderNode
     public void Wake()
     {
         if (_isPending)
-            OnResult(new RegisterResult.Unknown(RegisterFailure.NoMajority), _attempt);
+            OnResult(RegisterResult.Unknown(RegisterFailure.NoMajority), _attempt);
     }
 
     public void GiveUp()
@@ -70,20 +71,20 @@ internal sealed class LeaderClient(RegisterWorld world, IReadOnlyList<LeaderNode
             leader.Die();
         var (request, function, isRepeat, settled) = (new RequestId(session, _sequence), _function, _mayBeApplied, _sequence - 1);
         world.Later(() => leader.Run(request, function, isRepeat, settled, result => OnResult(result, attempt)));
-        world.MuchLater(() => OnResult(new RegisterResult.Unknown(RegisterFailure.NoMajority), attempt));
+        world.MuchLater(() => OnResult(RegisterResult.Unknown(RegisterFailure.NoMajority), attempt));
     }
 
     private void OnResult(RegisterResult result, int attempt)
     {
         if (!_isPending || attempt != _attempt)
             return;
-        if (result is RegisterResult.Done { Answer: (long value, bool isChange) })
+        if (result.Answer is (long value, bool isChange))
         {
             Record(world.Tick(), value, isChange);
         }
         else
         {
-            _mayBeApplied |= result is RegisterResult.Unknown;
+            _mayBeApplied |= result.Status == RequestResult.Unknown;
             if (_tries < 5)
             {
                 _attempt++;

@@ -1,3 +1,4 @@
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
 
@@ -110,6 +111,6 @@ public sealed class RegisterBatchSpec
         var batch = new RegisterBatch(before, _wall, _bugs);
         batch.Run(request, random: 0);
         return (batch.End(),
-            request.Result is RegisterResult.Done done ? done.Answer : ((RegisterResult.Unknown)request.Result).Reason);
+            request.Result is { Status: RequestResult.Unknown, Failure: { } why } ? why : request.Result.Answer!);
     }
 }

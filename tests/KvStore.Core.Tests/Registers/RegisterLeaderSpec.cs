@@ -1,4 +1,5 @@
 using KvStore.Core.Clocks;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
 using static KvStore.Core.Tests.Nodes;
@@ -93,7 +94,7 @@ public sealed class RegisterLeaderSpec
 
         Tick();
         _now += TimeSpan.FromSeconds(5);
-        Assert.Equal(new RegisterResult.NotDone(RegisterFailure.NoMajority), Ticked());
+        Assert.Equal(RegisterResult.NotDone(RegisterFailure.NoMajority), Ticked());
     }
 
     [Theory]
@@ -110,7 +111,7 @@ public sealed class RegisterLeaderSpec
         }
 
         _now += TimeSpan.FromSeconds(6);
-        Assert.Equal(new RegisterResult.NotDone(expected), Ticked());
+        Assert.Equal(RegisterResult.NotDone(expected), Ticked());
     }
 
     [Fact]
@@ -174,7 +175,7 @@ public sealed class RegisterLeaderSpec
         var effects = new List<RegisterLeaderEffect>();
         leader.Add(Request(Add()), Settled(), At(), effects);
         var reply = Assert.IsType<RegisterLeaderEffect.Reply>(Assert.Single(effects));
-        Assert.Equal(new RegisterResult.NotDone(RegisterFailure.NoMajority), reply.Result);
+        Assert.Equal(RegisterResult.NotDone(RegisterFailure.NoMajority), reply.Result);
     }
 
     [Fact]
@@ -182,12 +183,12 @@ public sealed class RegisterLeaderSpec
     {
         Begin(Add());
         _now += TimeSpan.FromSeconds(6);
-        Assert.Equal(new RegisterResult.NotDone(RegisterFailure.NoMajority), Ticked());
+        Assert.Equal(RegisterResult.NotDone(RegisterFailure.NoMajority), Ticked());
 
         var effects = Begin(Add());
         Deliver((RegisterLeaderEffect.Prepare)effects[^1]);
         _now += TimeSpan.FromSeconds(6);
-        Assert.IsType<RegisterResult.Unknown>(Ticked());
+        Assert.Equal(RequestResult.Unknown, Ticked().Status);
 
         // One acceptor may have the value. The next round finds it and increments from there.
         Assert.Equal([1L], Answers(Begin(Add())));
@@ -201,7 +202,7 @@ public sealed class RegisterLeaderSpec
         var effects = new List<RegisterLeaderEffect>();
         _leader.OnPlan(Settled(epoch: 2), isEmptied: true, At(), effects);
         Assert.Equal(
-            new RegisterResult.Unknown(RegisterFailure.TooManyChangesSince),
+            RegisterResult.Unknown(RegisterFailure.TooManyChangesSince),
             Assert.Single(effects.OfType<RegisterLeaderEffect.Reply>()).Result);
         Assert.Equal([0L], Answers([.. effects.Where(effect => effect is not RegisterLeaderEffect.Reply)]));
     }
@@ -272,7 +273,7 @@ public sealed class RegisterLeaderSpec
         var (answers, open) = (new List<long>(), new Queue<RegisterLeaderEffect>(effects));
         while (open.TryDequeue(out var effect))
         {
-            if (effect is RegisterLeaderEffect.Reply { Result: RegisterResult.Done { Answer: (long value, bool) } })
+            if (effect is RegisterLeaderEffect.Reply { Result.Answer: (long value, bool) })
                 answers.Add(value);
             else foreach (var then in Deliver(effect)) open.Enqueue(then);
         }

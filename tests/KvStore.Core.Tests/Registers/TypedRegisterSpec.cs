@@ -66,7 +66,7 @@ public sealed class TypedRegisterSpec
                 new RegisterRequest(new RequestId(1, 1), command, TimeSpan.MaxValue));
             batch.Run(request, random: 0);
             Assert.Equal(
-                new RegisterResult.Done(new TypeMismatch(ObjectType.Hash, Hash.Version, Hash.ExpiresAt)), request.Result);
+                RegisterResult.Done(new TypeMismatch(ObjectType.Hash, Hash.Version, Hash.ExpiresAt)), request.Result);
             Assert.Same(Hash, batch.End());
         }
     }
