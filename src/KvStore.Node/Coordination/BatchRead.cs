@@ -12,7 +12,7 @@ namespace KvStore.Node.Coordination;
 internal sealed class BatchRead(RequestContext context, PreferenceList plan, Quorum quorum, CommandBatch batch, IActorRef self)
 {
     /// <summary>The number of concurrent reads. A link can buffer this many values of the usual maximum size.</summary>
-    private const int AtOnce = 16;
+    private const int MaxConcurrent = 16;
 
     private readonly Dictionary<long, KeyRead> _open = [];
     private int _next;
@@ -24,38 +24,37 @@ internal sealed class BatchRead(RequestContext context, PreferenceList plan, Quo
     /// <summary>The preference list under the newest ring that any read has seen.</summary>
     public PreferenceList Plan { get; private set; } = plan;
 
-    public void GoOn(TimeSpan timeout)
+    public void StartMore(TimeSpan timeout)
     {
-        for (; Outcome is null && _open.Count < AtOnce && _next < batch.Keys.Length; _next++)
+        for (; Outcome is null && _open.Count < MaxConcurrent && _next < batch.Keys.Length; _next++)
         {
             if (!batch.Keys[_next].NeedsReading) continue;
-            var reading = new KeyRead(context, Plan, quorum, batch, batch.Keys[_next], new TaggedRef(self, _next), timeout);
-            _open.Add(_next, reading);
-            reading.Start();
-            Look(_next, reading);
+            var read = new KeyRead(context, Plan, quorum, batch, batch.Keys[_next], timeout);
+            _open.Add(_next, read);
+            read.Start(new TaggedRef(self, _next));
+            Collect(_next, read);
         }
         if (_open.Count == 0) Outcome ??= CommandFailure.None;
     }
 
-    public void On(Tagged message)
+    public void OnMessage(Tagged message)
     {
-        if (!_open.TryGetValue(message.Tag, out var reading)) return;
-        reading.On(message.Answer);
-        Look((int)message.Tag, reading);
+        if (!_open.TryGetValue(message.Tag, out var read)) return;
+        read.OnMessage(message.Answer);
+        Collect((int)message.Tag, read);
     }
 
     public void Stop()
     {
-        foreach (var reading in _open.Values) reading.Stop();
+        foreach (var read in _open.Values) read.Stop();
     }
 
-    private void Look(int place, KeyRead reading)
+    private void Collect(int index, KeyRead read)
     {
-        if (reading.Outcome is not { } outcome) return;
-        reading.Stop();
-        _open.Remove(place);
-        if (reading.Plan.Epoch > Plan.Epoch) Plan = reading.Plan;
-        foreach (var state in batch.Keys[place].Readings) _bytes += state.ValueBytes();
+        if (read.Outcome is not { } outcome) return;
+        _open.Remove(index);
+        if (read.Plan.Epoch > Plan.Epoch) Plan = read.Plan;
+        foreach (var state in batch.Keys[index].Readings) _bytes += state.ValueBytes();
         if (outcome != GetResult.Done) Outcome = CommandFailure.TooFewPrimaries;
         else if (_bytes > CommandBatch.MaxRead) Outcome = CommandFailure.TooMuch;
     }

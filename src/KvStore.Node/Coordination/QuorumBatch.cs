@@ -1,55 +1,42 @@
-using System.Diagnostics;
 using Akka.Actor;
+using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
-using KvStore.Node.AntiEntropy;
 using KvStore.Node.Hints;
-using KvStore.Node.Membership;
 using KvStore.Node.Replication;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// Runs one batch: reads from R primaries if necessary, has the local replica run the commands, replicates the change, and
-/// replies to all callers after W acknowledgments. It performs the effects of a <see cref="GetOperation"/> and then of a
-/// <see cref="PutOperation"/>.
+/// Runs one batch: reads from R primaries if necessary (<see cref="BatchRead"/>), has the local replica run the commands,
+/// replicates the change, and replies to all callers after W acknowledgments.
 /// <para>A child of the leader, which it notifies when the callers have their replies. It stops when every primary has the change
 /// or a hint.</para>
 /// </summary>
-public sealed class QuorumBatch : UntypedActor
+internal sealed class QuorumBatch : WriteDriver
 {
-    private readonly RequestContext _context;
     private readonly CommandBatch _batch;
-    private readonly Quorum _quorum;
     private readonly TimeSpan _deadline;
-    private readonly List<PutEffect> _effects = [];
     private readonly TimeSpan _began = Now;
     private readonly bool _reads;
-    private PreferenceList _plan;
-    private BatchRead? _reading;
-    private PutOperation? _put;
+    private BatchRead? _read;
     private TimeSpan? _readAt;
     private TimeSpan _sentAt;
-    private NodeId _refusedBy;
-    private Alarm? _hedge;
-    private Alarm? _timeout;
-    private bool _isAnswered;
+    private bool _hasReplied;
     private bool _changesNothing;
 
     public QuorumBatch(RequestContext context, PreferenceList plan, CommandBatch batch, bool reads)
+        : base(context, plan, Leader.QuorumOf(batch.Bucket, Now - context.StartedAt), batch.Bucket.Name)
     {
-        (_context, _plan, _batch, _reads, _quorum) =
-            (context, plan, batch, reads, Leader.QuorumOf(batch.Bucket, _began - context.StartedAt));
+        (_batch, _reads) = (batch, reads);
         foreach (var call in batch.Calls) _deadline = call.Deadline > _deadline ? call.Deadline : _deadline;
     }
 
-    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
-
-    private TimeSpan Rest =>
-        _deadline - Now is var rest && rest > TimeSpan.FromMilliseconds(1) ? rest : TimeSpan.FromMilliseconds(1);
+    private TimeSpan Remaining =>
+        _deadline - Now is var left && left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
 
     public static Props Props(RequestContext context, PreferenceList plan, CommandBatch batch, bool reads) =>
         Akka.Actor.Props.CreateBy(new RequestProducer<QuorumBatch>(() => new QuorumBatch(context, plan, batch, reads)));
@@ -59,8 +46,8 @@ public sealed class QuorumBatch : UntypedActor
         if (_reads)
         {
             _readAt = Now;
-            _reading = new BatchRead(_context, _plan, _quorum, _batch, Self);
-            OnReading();
+            _read = new BatchRead(Shared, Plan, Quorum, _batch, Self);
+            ContinueRead(_read);
         }
         else
         {
@@ -70,149 +57,79 @@ public sealed class QuorumBatch : UntypedActor
 
     protected override void PostStop()
     {
-        _reading?.Stop();
-        _context.Alarms.Cancel(_hedge);
-        _context.Alarms.Cancel(_timeout);
+        _read?.Stop();
+        base.PostStop();
         // After a failure the callers time out, and the leader continues with the next batch.
-        if (!_isAnswered) Context.Parent.Tell(new Ended(_batch, IsDone: false, ReadAt: null));
+        if (!_hasReplied) Context.Parent.Tell(new Ended(_batch, IsDone: false, ReadAt: null));
     }
 
     protected override void OnReceive(object message)
     {
-        if (message is Tagged read)
-        {
-            // A primary may reply after the read quorum was reached.
-            if (_reading is null) return;
-            _reading.On(read);
-            OnReading();
-            return;
-        }
         switch (message)
         {
-            case ReplicaActor.ReplicaMinted m:
-                _changesNothing = _batch.States.IsEmpty;
-                if (_changesNothing) Tell(_readAt);
-                else _put!.OnMinted(m.Dot, m.Set, _effects);
+            case Tagged tagged:
+                // A primary may reply after the read quorum was reached.
+                if (_read is null) break;
+                _read.OnMessage(tagged);
+                ContinueRead(_read);
                 break;
-            case ReplicaProtocol.ReplicaStored m:
+            case ReplicaActor.ReplicaMinted when _batch.States.IsEmpty:
+                _changesNothing = true;
+                Succeed(_readAt);
+                break;
+            case ReplicaProtocol.ReplicaStored when _changesNothing:
                 // The replica's final message for a batch that changes nothing.
-                if (_changesNothing) Context.Stop(Self);
-                else _put!.OnAck(m.Node, m.Durable, _effects);
-                break;
-            case ReplicaProtocol.ReplicaRefused m:
-                _refusedBy = m.Node;
-                _put!.OnRefused(m.Node, m.Refusal, m.Epoch, _effects);
-                break;
-            case CurrentRing.RingChanged m:
-                OnRing(m.Ring);
-                break;
-            case Alarm alarm:
-                if (alarm == _hedge) _put!.OnHedge(_effects);
-                else if (alarm == _timeout) _put!.OnTimeout(_effects);
+                Context.Stop(Self);
                 break;
             default:
-                Unhandled(message);
+                base.OnReceive(message);
                 break;
         }
-        Perform();
     }
 
-    private void OnReading()
+    protected override void Mint(PutEffect.Mint mint) => Shared.ReplicaOf(Shared.Self, Plan.Partition, mint.Epoch)
+        .Tell(new ReplicaActor.RunBatch(mint.Epoch, Plan.Partition, _batch));
+
+    protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
+        new(send.Epoch, Plan.Partition, _batch.States[0].Key, _batch.States[0].Set, send.FallbackFor, Remaining)
+        {
+            Answers = _batch.Answers,
+            Others = _batch.States[1..],
+            OnlyRemoves = !_batch.MayStoreValue,
+        };
+
+    protected override void KeepHint(NodeId primary, SiblingSet written)
     {
-        _reading!.GoOn(Rest);
-        if (_reading.Outcome is not { } outcome) return;
-        _reading.Stop();
-        _plan = _reading.Plan;
-        _reading = null;
+        foreach (var (key, set) in _batch.States)
+            Shared.Hints.Tell(new HintActor.KeepHint(primary, Plan.Partition, key, set.ValueBytes()));
+    }
+
+    protected override void Reply(PutOutcome outcome)
+    {
+        if (outcome.Result != RequestResult.Done) Fail(outcome.Result, FailureOf(outcome));
+        else Succeed(outcome.Tally.Primaries >= Quorum.Among(Plan.Primaries.Length).R ? _sentAt : null);
+    }
+
+    private void ContinueRead(BatchRead read)
+    {
+        read.StartMore(Remaining);
+        if (read.Outcome is not { } outcome) return;
+        read.Stop();
+        (Plan, _read) = (read.Plan, null);
         if (outcome == CommandFailure.None) Write();
-        else Fail(RequestResult.NotDone, outcome);
+        else Abort(outcome);
     }
 
     private void Write()
     {
         // The read phase may have seen a ring in which this node, which is leaving, is not responsible for the keys.
-        if (!_plan.IsPrimary(_context.Self) && !_plan.Fallbacks.Contains(_context.Self))
+        if (!Plan.IsPrimary(Shared.Self) && !Plan.Fallbacks.Contains(Shared.Self))
         {
-            Fail(RequestResult.NotDone, CommandFailure.StaleRing);
+            Abort(CommandFailure.StaleRing);
             return;
         }
         _sentAt = Now;
-        _put = new PutOperation(_context.Self, _plan, _quorum, _context.IsReachable, Rest, _context.Timeouts.Replica)
-        {
-            Bugs = _context.Bugs,
-            PrimariesFirst = true,
-        };
-        _put.Start(_effects);
-        Perform();
-    }
-
-    /// <summary>
-    /// Continues under the newer ring, unless the bucket was dropped or emptied meanwhile: its old data must not reach the
-    /// current bucket.
-    /// </summary>
-    private void OnRing(Ring ring)
-    {
-        if (ring.Buckets.Admits(_batch.Bucket.Name, _plan.Epoch))
-            _put!.OnPlan(ring.PreferenceList(_plan.Partition, _quorum.N), _effects);
-        else _put!.OnTimeout(_effects);
-    }
-
-    private void Perform()
-    {
-        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
-        _effects.Clear();
-    }
-
-    private void Perform(PutEffect effect)
-    {
-        switch (effect)
-        {
-            case PutEffect.Mint mint:
-                _context.ReplicaOf(_context.Self, _plan.Partition, mint.Epoch)
-                    .Tell(new ReplicaActor.RunBatch(mint.Epoch, _plan.Partition, _batch));
-                break;
-            case PutEffect.Send send:
-                _context.ReplicaOf(send.Node, _plan.Partition, send.Epoch).Tell(
-                    new ReplicaProtocol.StoreReplica(
-                        send.Epoch, _plan.Partition, _batch.States[0].Key, _batch.States[0].Set, send.FallbackFor, Rest)
-                    {
-                        Answers = _batch.Answers,
-                        Others = _batch.States[1..],
-                        OnlyRemoves = !_batch.MayStoreValue,
-                    });
-                break;
-            case PutEffect.StartTimer timer:
-                _context.Alarms.Set(ref _timeout, timer.After, Self);
-                break;
-            case PutEffect.StartHedgeTimer timer:
-                _context.Alarms.Set(ref _hedge, timer.After, Self);
-                break;
-            case PutEffect.Reply reply:
-                Answer(reply.Outcome);
-                break;
-            case PutEffect.RefreshRing refresh:
-                _context.RingOwner.Tell(new RingCommands.AwaitEpoch(_refusedBy, refresh.AtLeast));
-                break;
-            case PutEffect.LeaveHint hint:
-                foreach (var (key, set) in _batch.States)
-                    _context.Hints.Tell(new HintActor.KeepHint(hint.Primary, _plan.Partition, key, set.ValueBytes()));
-                break;
-            case PutEffect.MarkDirty dirty:
-                _context.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(_plan.Partition, dirty.Primary));
-                break;
-            case PutEffect.Finish:
-                Context.Stop(Self);
-                break;
-            default:
-                throw new UnreachableException();
-        }
-    }
-
-    private void Answer(PutOutcome outcome)
-    {
-        if (outcome.Result == RequestResult.Done)
-            Tell(outcome.Tally.Primaries >= _quorum.Among(_plan.Primaries.Length).R ? _sentAt : null);
-        else Tell(outcome.Result, FailureOf(outcome));
+        StartWrite(Remaining, primariesFirst: true);
     }
 
     private static CommandFailure FailureOf(PutOutcome outcome) => outcome.Refusal switch
@@ -223,30 +140,31 @@ public sealed class QuorumBatch : UntypedActor
         _ => CommandFailure.TooFewPrimaries,
     };
 
-    private void Fail(RequestResult result, CommandFailure failure)
+    /// <summary>Ends a batch whose write has not started.</summary>
+    private void Abort(CommandFailure failure)
     {
-        Tell(result, failure);
+        Fail(RequestResult.NotDone, failure);
         Context.Stop(Self);
     }
 
     /// <summary>Sends each caller the result of its command.</summary>
-    private void Tell(TimeSpan? readAt)
+    private void Succeed(TimeSpan? readAt)
     {
-        if (_isAnswered) return;
+        if (_hasReplied) return;
         foreach (var call in _batch.Calls) ((LeaderCall)call).Tell();
-        OnAnswered(RequestResult.Done, readAt);
+        OnReplied(RequestResult.Done, readAt);
     }
 
-    private void Tell(RequestResult result, CommandFailure failure)
+    private void Fail(RequestResult result, CommandFailure failure)
     {
-        if (_isAnswered) return;
+        if (_hasReplied) return;
         foreach (var call in _batch.Calls) ((LeaderCall)call).Tell(result, _batch.FailureOf(call, failure));
-        OnAnswered(result, readAt: null);
+        OnReplied(result, readAt: null);
     }
 
-    private void OnAnswered(RequestResult result, TimeSpan? readAt)
+    private void OnReplied(RequestResult result, TimeSpan? readAt)
     {
-        _isAnswered = true;
+        _hasReplied = true;
         RequestCounters.OnBatch(result, Now - _began);
         Context.Parent.Tell(new Ended(_batch, result == RequestResult.Done, readAt));
     }

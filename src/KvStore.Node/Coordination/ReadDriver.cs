@@ -1,0 +1,149 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Membership;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>
+/// Runs a quorum read of one key. It passes replica replies, ring changes and timeouts to a <see cref="GetOperation"/>, and
+/// performs the resulting effects in order. A subclass handles the outcome. Owned by one actor; it is not an actor itself,
+/// because a batch reads many keys concurrently.
+/// </summary>
+internal abstract class ReadDriver(RequestContext context, PreferenceList plan, BucketKey key, TimeSpan timeout)
+{
+    private readonly List<GetEffect> _effects = [];
+    private GetOperation _operation = null!;
+    private NodeId _refusedBy;
+    private Alarm? _hedge;
+    private Alarm? _deadline;
+
+    /// <summary>The preference list under the newest ring that this read has seen.</summary>
+    public PreferenceList Plan { get; private set; } = plan;
+
+    protected RequestContext Shared => context;
+
+    /// <summary>The address to which replies and timeouts are sent. The owner passes them to <see cref="OnMessage"/>.</summary>
+    protected IActorRef Self { get; private set; } = ActorRefs.Nobody;
+
+    /// <summary>Whether the read and its repairs are complete.</summary>
+    protected bool IsFinished { get; private set; }
+
+    /// <summary>The states that are merged into the outcome.</summary>
+    protected IEnumerable<SiblingSet> States => _operation.States;
+
+    /// <summary>The ids of retried commands, for which the replicas also return their cached replies.</summary>
+    protected virtual ImmutableArray<RequestId> Repeats => [];
+
+    /// <summary>Handles a message. Returns false if its type is unknown.</summary>
+    public virtual bool OnMessage(object message)
+    {
+        switch (message)
+        {
+            case ReplicaProtocol.ReplicaRead m:
+                _operation.OnAnswer(m.Node, m.Answer, _effects);
+                break;
+            case ReplicaProtocol.ReplicaStored m:
+                _operation.OnRepaired(m.Node, _effects);
+                break;
+            case ReplicaProtocol.ReplicaRefused m:
+                _refusedBy = m.Node;
+                _operation.OnRefused(m.Node, m.Refusal, m.Epoch, _effects);
+                break;
+            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(key.Bucket, Plan.Epoch):
+                Plan = m.Ring.PreferenceList(key, Plan.N);
+                _operation.OnPlan(Plan, _effects);
+                break;
+            case CurrentRing.RingChanged:
+                // The bucket was dropped or emptied meanwhile, and its old data must not reach the current bucket.
+                _operation.OnTimeout(_effects);
+                break;
+            case Alarm alarm:
+                if (alarm == _hedge) _operation.OnHedge(_effects);
+                else if (alarm == _deadline) _operation.OnTimeout(_effects);
+                break;
+            default:
+                return false;
+        }
+        Perform();
+        return true;
+    }
+
+    /// <summary>Cancels the timeouts, and discards the effects that have not been performed.</summary>
+    public void Stop()
+    {
+        context.Alarms.Cancel(_hedge);
+        context.Alarms.Cancel(_deadline);
+        _effects.Clear();
+    }
+
+    /// <summary>Starts the read, replacing any earlier attempt.</summary>
+    /// <param name="self">The value of <see cref="Self"/>.</param>
+    /// <param name="quorum">The required numbers of replies.</param>
+    /// <param name="askFirst">The number of replicas to query first.</param>
+    /// <param name="monotonic">Whether to repair before replying.</param>
+    protected void StartRead(IActorRef self, Quorum quorum, int askFirst, bool monotonic)
+    {
+        var options = new ReadOptions
+        {
+            Deadline = timeout,
+            HedgeAfter = context.Timeouts.Hedge,
+            ReplaceAfter = context.Timeouts.Replica,
+            AskFirst = askFirst,
+            Nearest = context.Self,
+            Monotonic = monotonic,
+        };
+        (Self, _operation) = (self, new GetOperation(Plan, quorum, context.IsReachable, options));
+        _effects.Clear();
+        _operation.Start(_effects);
+        Perform();
+    }
+
+    /// <summary>Handles the outcome. Read repair follows, unless this calls <see cref="Stop"/>.</summary>
+    protected abstract void OnOutcome(GetOutcome outcome);
+
+    private void Perform()
+    {
+        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
+        _effects.Clear();
+    }
+
+    private void Perform(GetEffect effect)
+    {
+        switch (effect)
+        {
+            case GetEffect.Ask ask:
+                context.ReplicaOf(ask.Node, Plan.Partition, ask.Epoch).Tell(
+                    new ReplicaProtocol.ReadReplica(ask.Epoch, Plan.Partition, key, timeout) { Repeats = Repeats }, Self);
+                break;
+            case GetEffect.Repair repair:
+                RequestCounters.OnRepair();
+                context.ReplicaOf(repair.Node, Plan.Partition, repair.Epoch).Tell(
+                    new ReplicaProtocol.StoreReplica(repair.Epoch, Plan.Partition, key, repair.Set, FallbackFor: null, timeout),
+                    Self);
+                break;
+            case GetEffect.StartTimer timer:
+                context.Alarms.Set(ref _deadline, timer.After, Self);
+                break;
+            case GetEffect.StartHedgeTimer timer:
+                context.Alarms.Set(ref _hedge, timer.After, Self);
+                break;
+            case GetEffect.Reply reply:
+                OnOutcome(reply.Outcome);
+                break;
+            case GetEffect.RefreshRing refresh:
+                context.RingOwner.Tell(new RingCommands.AwaitEpoch(_refusedBy, refresh.AtLeast), Self);
+                break;
+            case GetEffect.Finish:
+                IsFinished = true;
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+}

@@ -1,0 +1,138 @@
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.Membership;
+using KvStore.Node.Replication;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>
+/// The base of the short-lived actors that run a quorum write. It passes replica replies, ring changes and timeouts to a
+/// <see cref="PutOperation"/>, performs the resulting effects in order, and stops when the operation finishes. A subclass
+/// supplies the data to write and replies to the clients.
+/// </summary>
+internal abstract class WriteDriver(RequestContext context, PreferenceList plan, Quorum quorum, BucketName bucket) : UntypedActor
+{
+    private readonly List<PutEffect> _effects = [];
+    private PutOperation _operation = null!;
+    private NodeId _refusedBy;
+    private Alarm? _hedge;
+    private Alarm? _deadline;
+
+    protected static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    protected RequestContext Shared => context;
+
+    protected Quorum Quorum => quorum;
+
+    /// <summary>The preference list with which the write starts.</summary>
+    protected PreferenceList Plan { get; set; } = plan;
+
+    protected void StartWrite(TimeSpan timeout, bool primariesFirst)
+    {
+        _operation = new PutOperation(context.Self, Plan, quorum, context.IsReachable, timeout, context.Timeouts.Replica)
+        {
+            Bugs = context.Bugs,
+            PrimariesFirst = primariesFirst,
+        };
+        _operation.Start(_effects);
+        Perform();
+    }
+
+    /// <summary>Asks the local replica to assign the write's dot and store the write.</summary>
+    protected abstract void Mint(PutEffect.Mint mint);
+
+    /// <summary>Returns the message that carries the write to another replica.</summary>
+    protected abstract ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send);
+
+    /// <summary>Records on this node that a primary has missed the write.</summary>
+    protected abstract void KeepHint(NodeId primary, SiblingSet written);
+
+    /// <summary>Replies to the clients. Replication to the remaining primaries may continue afterwards.</summary>
+    protected abstract void Reply(PutOutcome outcome);
+
+    protected override void PostStop()
+    {
+        context.Alarms.Cancel(_hedge);
+        context.Alarms.Cancel(_deadline);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case ReplicaActor.ReplicaMinted m:
+                _operation.OnMinted(m.Dot, m.Set, _effects);
+                break;
+            case ReplicaProtocol.ReplicaStored m:
+                _operation.OnAck(m.Node, m.Durable, _effects);
+                break;
+            case ReplicaProtocol.ReplicaRefused m:
+                _refusedBy = m.Node;
+                _operation.OnRefused(m.Node, m.Refusal, m.Epoch, _effects);
+                break;
+            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(bucket, Plan.Epoch):
+                _operation.OnPlan(m.Ring.PreferenceList(Plan.Partition, quorum.N), _effects);
+                break;
+            case CurrentRing.RingChanged:
+                // The bucket was dropped or emptied meanwhile, and its old data must not reach the current bucket.
+                _operation.OnTimeout(_effects);
+                break;
+            case Alarm alarm:
+                if (alarm == _hedge) _operation.OnHedge(_effects);
+                else if (alarm == _deadline) _operation.OnTimeout(_effects);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+        Perform();
+    }
+
+    private void Perform()
+    {
+        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
+        _effects.Clear();
+    }
+
+    private void Perform(PutEffect effect)
+    {
+        switch (effect)
+        {
+            case PutEffect.Mint mint:
+                Mint(mint);
+                break;
+            case PutEffect.Send send:
+                context.ReplicaOf(send.Node, Plan.Partition, send.Epoch).Tell(MessageOf(send));
+                break;
+            case PutEffect.StartTimer timer:
+                context.Alarms.Set(ref _deadline, timer.After, Self);
+                break;
+            case PutEffect.StartHedgeTimer timer:
+                context.Alarms.Set(ref _hedge, timer.After, Self);
+                break;
+            case PutEffect.Reply reply:
+                Reply(reply.Outcome);
+                break;
+            case PutEffect.RefreshRing refresh:
+                context.RingOwner.Tell(new RingCommands.AwaitEpoch(_refusedBy, refresh.AtLeast));
+                break;
+            case PutEffect.LeaveHint hint:
+                KeepHint(hint.Primary, hint.Set);
+                break;
+            case PutEffect.MarkDirty dirty:
+                context.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(Plan.Partition, dirty.Primary));
+                break;
+            case PutEffect.Finish:
+                Context.Stop(Self);
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+}
