@@ -1,6 +1,6 @@
 using Akka.Actor;
 using KvStore.Commands;
-using KvStore.Core.Coordination;
+using KvStore.Commands.Codecs;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
@@ -20,14 +20,9 @@ public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings
     /// <summary>The extra wait beyond a request's budget, so that the coordinator's own timeout reply arrives first.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>
-    /// The maximum number of retries of a write: one for each other primary of a key with the usual three replicas.
-    /// </summary>
-    private const int MaxRepeats = 2;
-
     private readonly ulong _session = (ulong)Random.Shared.NextInt64() | 1;
-    private readonly CommandSender _commands = new(coordinator, settings.Timeouts.Request, Grace);
-    private readonly CommandSender _internal = new(coordinator, settings.Timeouts.Request, Grace) { IsInternal = true };
+    private readonly RequestSender _sender = new(coordinator, Grace);
+    private readonly RequestSender _internal = new(coordinator, Grace) { IsInternal = true };
     private ulong _lastRequest;
 
     internal IActorRef Coordinator => coordinator;
@@ -67,51 +62,23 @@ public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings
     /// Runs a command on its key's leader. Returns a <see cref="ClientProtocol.CommandDone"/>, a refusal, or null on a timeout.
     /// </summary>
     public Task<IWireMessage?> Run(BucketKey key, Invocation invocation, CancellationToken cancelled) =>
-        _commands.Send(key, invocation, cancelled);
+        Run(key, invocation, Longest, cancelled);
 
     /// <summary>Runs a command with a timeout chosen by the client.</summary>
     public Task<IWireMessage?> Run(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled) =>
-        _commands.Send(key, invocation, within, cancelled);
+        _sender.Run(key, InvocationCodec.Encode(invocation), within, cancelled);
 
     /// <summary>Runs a command of the store itself, which may write to an internal bucket.</summary>
     internal Task<IWireMessage?> RunInternal(BucketKey key, Invocation invocation, CancellationToken cancelled) =>
-        _internal.Send(key, invocation, cancelled);
+        _internal.Run(key, InvocationCodec.Encode(invocation), Longest, cancelled);
 
     /// <summary>Writes keys from a backup on their common leader. The reply is the same as for a command.</summary>
     internal Task<IWireMessage?> Restore(BucketName bucket, RestoreBatch batch, CancellationToken cancelled) =>
-        _internal.Send(new BucketKey(bucket, batch.Keys[0].Key), RestoreCodec.Encode(batch), Longest, cancelled);
+        _internal.Run(new BucketKey(bucket, batch.Keys[0].Key), RestoreCodec.Encode(batch), Longest, cancelled);
 
-    /// <summary>
-    /// Returns the coordinator's reply, or null on a timeout. A write that was forwarded to a node that has just failed or lost
-    /// the key is retried with the same ID, and goes to another node. If an earlier attempt may have been applied, a later
-    /// failure is not reported as "not applied".
-    /// </summary>
-    public async Task<IWireMessage?> Ask(ClientProtocol.IClientRequest request, CancellationToken cancelled)
-    {
-        try
-        {
-            IWireMessage? unknownOutcome = null;
-            for (var again = 0; ; again++)
-            {
-                var answer = await PendingReply.To(request, coordinator, request.Budget + Grace, cancelled);
-                if (again < MaxRepeats && IsRetryable(answer))
-                {
-                    if (IsUnknown(answer)) unknownOutcome = answer;
-                    continue;
-                }
-                return answer is ClientProtocol.PutDone { Result: RequestResult.Done } ? answer : unknownOutcome ?? answer;
-            }
-        }
-        catch (TimeoutException)
-        {
-            return null;
-        }
-    }
-
-    private static bool IsUnknown(IWireMessage answer) => answer is ClientProtocol.PutDone { Result: RequestResult.Unknown };
-
-    private static bool IsRetryable(IWireMessage answer) =>
-        answer is ClientProtocol.PutDone { Result: not RequestResult.Done, Refusal: Refusal.Unreachable or Refusal.StaleEpoch };
+    /// <summary>Returns the coordinator's reply, or null on a timeout. <see cref="RequestSender"/> retries writes.</summary>
+    public Task<IWireMessage?> Ask(ClientProtocol.IClientRequest request, CancellationToken cancelled) =>
+        _sender.Send(request, cancelled);
 
     private RequestId NextRequest() => new(_session, Interlocked.Increment(ref _lastRequest));
 }

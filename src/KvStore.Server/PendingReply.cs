@@ -12,7 +12,7 @@ namespace KvStore.Server;
 internal sealed class PendingReply(IActorRef asked, RequestId request) : MinimalActorRef
 {
     /// <summary>Continuations run asynchronously, so that the replying actor does not run the listener's code.</summary>
-    private readonly TaskCompletionSource<IWireMessage> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<IWireMessage> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public override ActorPath Path => asked.Path / $"ask-{request.Session}-{request.Sequence}";
 
@@ -20,21 +20,16 @@ internal sealed class PendingReply(IActorRef asked, RequestId request) : Minimal
 
     /// <summary>Sends the request. Fails with a <see cref="TimeoutException"/> if no reply arrives in time.</summary>
     public static Task<IWireMessage> To(
-        ClientProtocol.IClientRequest request, IActorRef asked, TimeSpan maxWait, CancellationToken cancelled) =>
-        To(request, request.Request, asked, maxWait, cancelled);
-
-    /// <summary>Sends a message that wraps the request with the given ID.</summary>
-    public static Task<IWireMessage> To(
         object message, RequestId id, IActorRef asked, TimeSpan timeout, CancellationToken cancelled)
     {
-        var answer = new PendingReply(asked, id);
-        asked.Tell(message, answer);
-        return answer._answer.Task.WaitAsync(timeout, cancelled);
+        var reply = new PendingReply(asked, id);
+        asked.Tell(message, reply);
+        return reply._reply.Task.WaitAsync(timeout, cancelled);
     }
 
     /// <summary>Accepts the first reply and ignores later ones.</summary>
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is IWireMessage answer) _answer.TrySetResult(answer);
+        if (message is IWireMessage reply) _reply.TrySetResult(reply);
     }
 }

@@ -1,5 +1,6 @@
-using KvStore.Core.Identity;
 using KvStore.Client.Routing;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
 
 namespace KvStore.Client.Requests;
 
@@ -16,11 +17,10 @@ namespace KvStore.Client.Requests;
 internal sealed class RequestRun(
     IReadOnlyList<NodeId> order, RunLimits limits, RetryBudget budget, NodeHealth health, double jitter)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
-
     /// <summary>The part of the remaining time that a node gets. The rest lets its error arrive before the deadline.</summary>
     private const double NodeShare = 0.9;
 
+    private readonly RetrySchedule _schedule = new(limits.MaxAttempts, ImmediateRetries: 0, MaxDoublings: 6);
     private readonly List<NodeId> _overdue = [];
     private readonly List<(NodeId Node, TimeSpan Until)> _open = [];
     private ReplyVerdict? _last;
@@ -91,7 +91,8 @@ internal sealed class RequestRun(
         _last = verdict;
         MayBeApplied |= verdict.MayBeApplied;
         if (verdict.IsFinal) Finish(effects);
-        else TryNext(now, effects, Pause());
+        // The jitter keeps clients from retrying in step.
+        else TryNext(now, effects, _schedule.PauseAfter(Attempts, 0.5 + jitter));
     }
 
     public void OnDue(TimeSpan now, List<RunEffect> effects)
@@ -120,7 +121,7 @@ internal sealed class RequestRun(
     private void TryNext(TimeSpan now, List<RunEffect> effects, TimeSpan pause)
     {
         if (_open.Count > 0 || _nextAt is not null) return;
-        if (Attempts >= limits.MaxAttempts || now + pause >= limits.Deadline || !budget.TrySpend(now))
+        if (!_schedule.Allows(Attempts, limits.Deadline - now - pause) || !budget.TrySpend(now))
         {
             if (_overdue.Count == 0) Finish(effects);
         }
@@ -149,9 +150,6 @@ internal sealed class RequestRun(
         _finished = true;
         effects.Add(new RunEffect.Finish(_last));
     }
-
-    /// <summary>Returns the exponential backoff, with jitter so that clients do not retry in step.</summary>
-    private TimeSpan Pause() => FirstPause * (Math.Pow(2, Math.Min(Attempts - 1, 6)) * (0.5 + jitter));
 
     private static TimeSpan Earlier(TimeSpan a, TimeSpan b) => a < b ? a : b;
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using KvStore.Commands;
+using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Wire;
@@ -9,7 +10,7 @@ using KvStore.Wire;
 namespace KvStore.Server.Tests;
 
 /// <summary>Tests how a listener retries a command whose leader was lost. The test plays the coordinator.</summary>
-public sealed class CommandSenderSpec : TestKit
+public sealed class RequestSenderSpec : TestKit
 {
     private static readonly BucketKey Hits = new(BucketName.Default, Key.Of("hits"));
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
@@ -46,13 +47,24 @@ public sealed class CommandSenderSpec : TestKit
     }
 
     [Fact]
+    public async Task A_busy_reply_after_an_unknown_outcome_is_reported_as_unknown()
+    {
+        var sent = Send();
+        Answer(RequestResult.Unknown, CommandFailure.StaleRing);
+        var retry = ExpectMsg<ClientProtocol.RunCommand>();
+        LastSender.Tell(new ClientProtocol.Busy(retry.Request));
+        Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
+    }
+
+    [Fact]
     public async Task Without_an_answer_nothing_is_known() =>
         Assert.Null(
-            await new CommandSender(TestActor, TimeSpan.FromMilliseconds(1), TimeSpan.Zero).Send(Hits, Increment(), default));
+            await new RequestSender(TestActor, TimeSpan.Zero).Run(Hits, Increment(), TimeSpan.FromMilliseconds(1), default));
 
-    private static Invocation Increment() => new("INCR", [Encoding.ASCII.GetBytes("hits")]);
+    private static ReadOnlyMemory<byte> Increment() =>
+        InvocationCodec.Encode(new Invocation("INCR", [Encoding.ASCII.GetBytes("hits")]));
 
-    private Task<IWireMessage?> Send() => new CommandSender(TestActor, Long, Long).Send(Hits, Increment(), default);
+    private Task<IWireMessage?> Send() => new RequestSender(TestActor, Long).Run(Hits, Increment(), Long, default);
 
     private ClientProtocol.RunCommand Answer(RequestResult result, CommandFailure failure)
     {
