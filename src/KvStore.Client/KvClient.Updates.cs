@@ -8,7 +8,6 @@ using KvStore.Commands.Calls;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Strings;
 using KvStore.Core.Identity;
-using KvStore.Core.Objects;
 using KvStore.Transport;
 
 namespace KvStore.Client;
@@ -130,41 +129,40 @@ public sealed partial class KvClient
         var (name, timeout) = TermsOf(key, options);
         // 0 means no expiry, so a time at or before 1970 is sent as 1, which has already passed.
         var write = new WriteIf(value, options?.ExpiresAt is { } at ? Math.Max(1, at.ToUnixTimeMilliseconds()) : 0);
-        return CallerContext.Without(() => Decide(name, write, seen, Now + timeout, cancelled));
+        return CallerContext.Without(() => Perform(name, new ConditionalWrite(write, seen?.Bytes), Now + timeout, cancelled));
     }
 
-    /// <summary>
-    /// Performs a conditional write. A context is compared with that of a fresh read, and the leader then checks the stamp of the
-    /// state that this read found.
-    /// </summary>
-    private async Task<WriteResult> Decide(
-        BucketKey key, WriteIf write, CausalToken? seen, TimeSpan deadline, CancellationToken cancelled)
+    private async Task<WriteResult> Perform(BucketKey key, ConditionalWrite write, TimeSpan deadline, CancellationToken cancelled)
     {
         var attempts = 0;
-        for (var tries = 0; tries < WriteIf.MaxTries; tries++)
+        while (write.Outcome is null)
         {
-            if (seen is { } context)
+            if (write.NeedsRead)
             {
-                var found = await ReadState(key, repairs: tries > 0, deadline, cancelled);
+                var found = await ReadState(key, write.NeedsRepair, deadline, cancelled);
                 attempts += found.Attempts;
                 if (found.Status == ReadStatus.WrongType) return Ended(WriteStatus.WrongType, found.Problem);
                 if (found.State is null)
                     return Ended(WriteStatus.NotDone, $"The key could not be read, so it was not changed. {found.Problem}");
-                if (found.Context != context)
-                    return Ended(
-                        WriteStatus.Mismatch,
-                        "The key has been written or deleted since it was read. Nothing was changed; read it and decide again.");
-                write = write with { Stamp = ObjectView.StampOf(found.State) };
+                write.OnRead(found.Context.Bytes, found.State);
+                continue;
             }
-            var written = await Run(key, write.On(key.Key), deadline, cancelled);
+            var written = await Run(key, write.Command.On(key.Key), deadline, cancelled);
             attempts += written.Attempts;
             if (written.Status != WriteStatus.Done) return Ended(written.Status, written.Problem);
-            if (written.Number == 1)
-                return Ended(WriteStatus.Done, "") with { Context = await ContextAfter(key, write, deadline, cancelled) };
-            if (seen is null)
-                return Ended(WriteStatus.Mismatch, "The key has a value. Nothing was changed; read it and decide again.");
+            write.OnReply(written.Number);
         }
-        return Ended(WriteStatus.NotDone, "The copies of the key did not agree in time. Nothing was changed. Try again.");
+        return write.Outcome switch
+        {
+            ConditionalWrite.Result.Written =>
+                Ended(WriteStatus.Done, "") with { Context = await ContextAfter(key, write.Command, deadline, cancelled) },
+            ConditionalWrite.Result.Present =>
+                Ended(WriteStatus.Mismatch, "The key has a value. Nothing was changed; read it and decide again."),
+            ConditionalWrite.Result.Changed => Ended(
+                WriteStatus.Mismatch,
+                "The key has been written or deleted since it was read. Nothing was changed; read it and decide again."),
+            _ => Ended(WriteStatus.NotDone, "The copies of the key did not agree in time. Nothing was changed. Try again."),
+        };
 
         WriteResult Ended(WriteStatus status, string problem) =>
             new() { Status = status, Problem = problem, Attempts = attempts };

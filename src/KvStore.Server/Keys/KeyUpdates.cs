@@ -53,24 +53,31 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
     {
         if (ring().Level < ClusterVersion.Commands) return await WriteWithoutLeader(key, value, options, cancelled);
         if (options.Quorum is not null) return NoNumbers;
-        var (write, began) = (new WriteIf(value, options.ExpiresAt), Stopwatch.GetTimestamp());
-        for (var tries = 0; tries < WriteIf.MaxTries; tries++)
+        var expected = options.Context.IsEmpty ? default(ReadOnlyMemory<byte>?) : options.Context;
+        var (write, began) = (new ConditionalWrite(new WriteIf(value, options.ExpiresAt), expected), Stopwatch.GetTimestamp());
+        while (write.Outcome is null)
         {
-            if (!options.Context.IsEmpty)
+            if (write.NeedsRead)
             {
-                if (!(await Read(key, repairs: tries > 0, Rest(), cancelled)).TryGet(out var found, out var unread))
+                if (!(await Read(key, write.NeedsRepair, Rest(), cancelled)).TryGet(out var found, out var unread))
                     return unread with { Text = $"{unread.Text}; nothing was changed" };
                 if (KeyValue.Of(found.State, options.Bucket.Conflicts, gateway.CurrentContext().Now, out _).Type
                     is not ObjectType.Bytes and var type)
                     return Problem.NoValue(type);
-                if (!found.Context.Span.SequenceEqual(options.Context.Span)) return Changed;
-                write = write with { Stamp = ObjectView.StampOf(found.State) };
+                write.OnRead(found.Context, found.State);
             }
-            if (!(await Run(key, write.On(key.Key), Rest(), cancelled)).TryGet(out var written, out var problem)) return problem;
-            if (written == 1) return new Versions([], await ContextAfter(key, write, Rest(), cancelled), Version: null, default);
-            if (options.Context.IsEmpty) return Present;
+            else if ((await Run(key, write.Command.On(key.Key), Rest(), cancelled)).TryGet(out var reply, out var problem))
+                write.OnReply(reply);
+            else return problem;
         }
-        return Unsettled;
+        return write.Outcome switch
+        {
+            ConditionalWrite.Result.Written =>
+                new Versions([], await ContextAfter(key, write.Command, Rest(), cancelled), Version: null, default),
+            ConditionalWrite.Result.Present => Present,
+            ConditionalWrite.Result.Changed => Changed,
+            _ => Unsettled,
+        };
 
         TimeSpan Rest() => (options.Budget ?? gateway.Longest) - Stopwatch.GetElapsedTime(began);
     }
