@@ -19,18 +19,18 @@ public sealed class RequestRunSpec
     private readonly NodeHealth _health = new();
 
     [Fact]
-    public void A_final_answer_ends_it()
+    public void A_final_reply_ends_the_request()
     {
         var run = Started();
 
-        run.OnAnswer(Done, One, At(5), _effects);
+        run.OnReply(Done, One, At(5), _effects);
 
         Assert.Equal(Done, Finished());
         Assert.Equal(1, run.Attempts);
     }
 
     [Fact]
-    public void A_silent_node_is_given_up_and_the_next_one_is_asked()
+    public void After_an_attempt_times_out_the_next_node_is_tried()
     {
         var run = Started();
         Assert.Equal(At(100), run.DueAt);
@@ -39,7 +39,7 @@ public sealed class RequestRunSpec
 
         Assert.Equal([Two], Asked());
         Assert.True(_health.IsSuspect(One, At(101)));
-        run.OnAnswer(Done, Two, At(120), _effects);
+        run.OnReply(Done, Two, At(120), _effects);
         Assert.Equal(Done, Finished());
     }
 
@@ -60,7 +60,7 @@ public sealed class RequestRunSpec
         for (var now = 100; now <= 400; now += 100) run.OnDue(At(now), _effects);
         Assert.Equal((false, At(1000)), (run.IsFinished, run.DueAt));
 
-        run.OnAnswer(Done, One, At(800), _effects);
+        run.OnReply(Done, One, At(800), _effects);
 
         Assert.Equal(Done, Finished());
     }
@@ -71,17 +71,17 @@ public sealed class RequestRunSpec
         var run = Started();
         run.OnDue(At(100), _effects);
 
-        run.OnAnswer(BusyAnswer, One, At(110), _effects);
+        run.OnReply(BusyAnswer, One, At(110), _effects);
 
         Assert.Equal(At(200), run.DueAt);
     }
 
     [Fact]
-    public void After_a_refusal_it_pauses_before_it_asks_again()
+    public void After_a_refusal_it_pauses_before_it_retries()
     {
         var run = Started();
 
-        run.OnAnswer(BusyAnswer, One, At(5), _effects);
+        run.OnReply(BusyAnswer, One, At(5), _effects);
 
         Assert.Empty(Asked());
         run.OnDue(run.DueAt, _effects);
@@ -99,12 +99,12 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
-    public void A_write_that_met_silence_may_be_applied_whatever_comes_after()
+    public void A_write_that_timed_out_may_be_applied_whatever_comes_after()
     {
         var run = Started();
         run.OnDue(At(100), _effects);
 
-        run.OnAnswer(RefusedFinally, Two, At(110), _effects);
+        run.OnReply(RefusedFinally, Two, At(110), _effects);
 
         Assert.True(run.MayBeApplied);
         Assert.Equal(WriteStatus.Unknown, WriteResults.Of(Finished(), run.MayBeApplied, isRepeatable: true, run.Attempts).Status);
@@ -115,7 +115,7 @@ public sealed class RequestRunSpec
     {
         var run = Started();
 
-        run.OnAnswer(RefusedFinally, One, At(5), _effects);
+        run.OnReply(RefusedFinally, One, At(5), _effects);
 
         var result = WriteResults.Of(Finished(), run.MayBeApplied, isRepeatable: true, run.Attempts);
         Assert.Equal(WriteStatus.NotDone, result.Status);
@@ -125,7 +125,7 @@ public sealed class RequestRunSpec
     [Theory]
     [InlineData(true, "The write may have been applied. Writing it again is safe.")]
     [InlineData(false, "The write may have been applied. Read the key to find out.")]
-    public void Only_what_comes_to_the_same_twice_is_called_safe_to_write_again(bool isRepeatable, string words) =>
+    public void Only_an_idempotent_write_is_reported_as_safe_to_retry(bool isRepeatable, string words) =>
         Assert.EndsWith(
             words, WriteResults.Of(null, mayBeApplied: true, isRepeatable, attempts: 1).Problem, StringComparison.Ordinal);
 
@@ -146,12 +146,12 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
-    public void A_compare_and_set_that_met_silence_and_then_another_version_may_be_applied()
+    public void A_compare_and_set_that_timed_out_and_then_found_another_version_may_be_applied()
     {
         var run = Started();
         run.OnDue(At(100), _effects);
 
-        run.OnAnswer(OtherVersion, Two, At(110), _effects);
+        run.OnReply(OtherVersion, Two, At(110), _effects);
 
         var result = StrongResults.Of(Finished(), isRead: false, run.MayBeApplied, run.Attempts);
         Assert.Equal(StrongStatus.Unknown, result.Status);
@@ -164,7 +164,7 @@ public sealed class RequestRunSpec
     {
         var run = Started();
 
-        run.OnAnswer(OtherVersion, One, At(5), _effects);
+        run.OnReply(OtherVersion, One, At(5), _effects);
 
         var result = StrongResults.Of(Finished(), isRead: false, run.MayBeApplied, run.Attempts);
         Assert.Equal(StrongStatus.Mismatch, result.Status);
@@ -172,7 +172,7 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
-    public void A_slow_read_is_asked_of_a_second_node_once_and_the_first_answer_counts()
+    public void A_slow_read_is_hedged_once_and_the_first_reply_counts()
     {
         var run = Started(hedgeAfter: 20);
         Assert.Equal(At(20), run.DueAt);
@@ -181,10 +181,10 @@ public sealed class RequestRunSpec
         run.OnDue(At(40), _effects);
         Assert.Empty(Asked());
 
-        run.OnAnswer(GotNothing, Two, At(45), _effects);
+        run.OnReply(GotNothing, Two, At(45), _effects);
 
         Assert.Equal(GotNothing, Finished());
-        run.OnAnswer(GotNothing, One, At(50), _effects);
+        run.OnReply(GotNothing, One, At(50), _effects);
         Assert.Empty(_effects);
     }
 
@@ -195,15 +195,15 @@ public sealed class RequestRunSpec
         run.OnDue(At(20), _effects);
         _effects.Clear();
 
-        run.OnAnswer(BusyAnswer, One, At(25), _effects);
+        run.OnReply(BusyAnswer, One, At(25), _effects);
 
         Assert.Empty(_effects);
-        run.OnAnswer(GotNothing, Two, At(30), _effects);
+        run.OnReply(GotNothing, Two, At(30), _effects);
         Assert.Equal(GotNothing, Finished());
     }
 
     [Fact]
-    public void Without_a_retry_budget_the_first_failure_is_the_answer()
+    public void Without_a_retry_budget_the_first_failure_is_final()
     {
         var budget = new RetryBudget(share: 0);
         while (budget.TrySpend(TimeSpan.Zero))
@@ -211,17 +211,17 @@ public sealed class RequestRunSpec
         }
         var run = Started(budget: budget);
 
-        run.OnAnswer(BusyAnswer, One, TimeSpan.Zero, _effects);
+        run.OnReply(BusyAnswer, One, TimeSpan.Zero, _effects);
 
         Assert.Equal(BusyAnswer, Finished());
     }
 
     [Fact]
-    public void An_answer_that_another_node_gives_counts_for_the_one_that_was_asked()
+    public void A_reply_from_another_node_counts_for_the_node_that_was_contacted()
     {
         var run = Started();
 
-        run.OnAnswer(BusyAnswer, Three, At(5), _effects);
+        run.OnReply(BusyAnswer, Three, At(5), _effects);
 
         Assert.InRange(run.DueAt, At(6), At(50));
         run.OnDue(run.DueAt, _effects);
@@ -229,7 +229,7 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
-    public void Whatever_happens_it_finishes_once_and_never_asks_more_than_it_may()
+    public void Whatever_happens_it_finishes_once_and_never_exceeds_its_attempts()
     {
         for (var seed = 1; seed <= 2000; seed++)
         {
@@ -243,7 +243,7 @@ public sealed class RequestRunSpec
             {
                 now += TimeSpan.FromMilliseconds(random.Next(30));
                 if (random.Next(4) == 0)
-                    run.OnAnswer(random.Next(3) == 0 ? Done : BusyAnswer, Rings.Node(1 + random.Next(3)), now, effects);
+                    run.OnReply(random.Next(3) == 0 ? Done : BusyAnswer, Rings.Node(1 + random.Next(3)), now, effects);
                 if (now >= run.DueAt) run.OnDue(now, effects);
             }
 
@@ -255,7 +255,7 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
-    public void That_nobody_can_tell_any_more_whether_a_change_was_made_is_the_last_word()
+    public void An_outcome_that_no_node_can_determine_is_final()
     {
         var unknown = Of(new ClientProtocol.RegisterDone(Id, new RegisterOutcome.Unknown(RegisterFailure.TooManyChangesSince)));
         Assert.True(unknown is { IsFinal: true, MayBeApplied: true }, "another node would make the change once more");

@@ -16,33 +16,33 @@ public sealed class RequestSenderSpec : TestKit
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task What_surely_has_not_run_is_sent_again_as_new()
+    public async Task A_command_that_did_not_run_is_retried_as_new()
     {
         var sent = Send();
-        var first = Answer(RequestResult.NotDone, CommandFailure.Unreachable);
-        var second = Answer(RequestResult.Done, CommandFailure.None);
+        var first = Respond(RequestResult.NotDone, CommandFailure.Unreachable);
+        var second = Respond(RequestResult.Done, CommandFailure.None);
         Assert.Equal((first.Request, false), (second.Request, second.IsRepeat));
         Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 
     [Fact]
-    public async Task What_may_have_run_is_sent_again_as_a_repetition_under_the_same_number()
+    public async Task A_command_that_may_have_run_is_retried_as_a_repeat_with_the_same_id()
     {
         var sent = Send();
-        var first = Answer(RequestResult.Unknown, CommandFailure.Unreachable);
-        var second = Answer(RequestResult.NotDone, CommandFailure.Unreachable);
-        var third = Answer(RequestResult.Done, CommandFailure.None);
+        var first = Respond(RequestResult.Unknown, CommandFailure.Unreachable);
+        var second = Respond(RequestResult.NotDone, CommandFailure.Unreachable);
+        var third = Respond(RequestResult.Done, CommandFailure.None);
         Assert.Equal(
             (first.Request, true, first.Request, true), (second.Request, second.IsRepeat, third.Request, third.IsRepeat));
         Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 
     [Fact]
-    public async Task What_may_have_run_is_not_called_undone_by_a_later_answer()
+    public async Task A_command_that_may_have_run_is_not_reported_as_not_done()
     {
         var sent = Send();
-        Answer(RequestResult.Unknown, CommandFailure.Unreachable);
-        Answer(RequestResult.NotDone, CommandFailure.TooFewPrimaries);
+        Respond(RequestResult.Unknown, CommandFailure.Unreachable);
+        Respond(RequestResult.NotDone, CommandFailure.TooFewPrimaries);
         Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 
@@ -50,14 +50,14 @@ public sealed class RequestSenderSpec : TestKit
     public async Task A_busy_reply_after_an_unknown_outcome_is_reported_as_unknown()
     {
         var sent = Send();
-        Answer(RequestResult.Unknown, CommandFailure.StaleRing);
+        Respond(RequestResult.Unknown, CommandFailure.StaleRing);
         var retry = ExpectMsg<ClientProtocol.RunCommand>();
         LastSender.Tell(new ClientProtocol.Busy(retry.Request));
         Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 
     [Fact]
-    public async Task Without_an_answer_nothing_is_known() =>
+    public async Task A_timeout_returns_null() =>
         Assert.Null(
             await new RequestSender(TestActor, TimeSpan.Zero).Run(Hits, Increment(), TimeSpan.FromMilliseconds(1), default));
 
@@ -66,7 +66,7 @@ public sealed class RequestSenderSpec : TestKit
 
     private Task<IWireMessage?> Send() => new RequestSender(TestActor, Long).Run(Hits, Increment(), Long, default);
 
-    private ClientProtocol.RunCommand Answer(RequestResult result, CommandFailure failure)
+    private ClientProtocol.RunCommand Respond(RequestResult result, CommandFailure failure)
     {
         var request = ExpectMsg<ClientProtocol.RunCommand>();
         LastSender.Tell(new ClientProtocol.CommandDone(request.Request, result, failure, default));

@@ -186,7 +186,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         (Sender as NodeRoute)?.OnHeard();
         if (ReplyVerdict.Of(answer) is not { } verdict || !_calls.TryGetValue(IdOf(answer), out var pending)) return;
         var from = _routes!.NodeAt(Sender.Path.Address);
-        Do(pending, effects => pending.Run.OnAnswer(verdict, from, Now, effects));
+        Do(pending, effects => pending.Run.OnReply(verdict, from, Now, effects));
     }
 
     private static RequestId IdOf(IWireMessage answer) => answer switch
@@ -226,7 +226,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         {
             while (!_calls.ContainsKey(new RequestId(_commandSession, _settled + 1))) _settled++;
             var revocable = new RevocableRequest(command with { Settled = _settled });
-            pending.Run.TakeBack = () => revocable.Take() is not null;
+            pending.Run.Withdraw = () => revocable.Take() is not null;
             request = revocable;
         }
         _routes!.Coordinator(send.Node)?.Tell(request);

@@ -37,7 +37,7 @@ internal sealed class RequestRun(
     /// <summary>
     /// Withdraws the attempt that timed out, and returns true if it was never sent. Null if that cannot be known.
     /// </summary>
-    public Func<bool>? TakeBack { get; set; }
+    public Func<bool>? Withdraw { get; set; }
 
     public bool IsFinished => _finished;
 
@@ -71,7 +71,7 @@ internal sealed class RequestRun(
     /// <param name="from">The node that replied, if known.</param>
     /// <param name="now">The monotonic time.</param>
     /// <param name="effects">Receives the effects to perform.</param>
-    public void OnAnswer(ReplyVerdict verdict, NodeId? from, TimeSpan now, List<RunEffect> effects)
+    public void OnReply(ReplyVerdict verdict, NodeId? from, TimeSpan now, List<RunEffect> effects)
     {
         if (_finished) return;
         var index = from is { } node ? _open.FindIndex(attempt => attempt.Node == node) : -1;
@@ -105,9 +105,9 @@ internal sealed class RequestRun(
             _overdue.Add(attempt.Node);
             return true;
         });
-        var isTakenBack = silent > 0 && TakeBack?.Invoke() == true;
-        if (isTakenBack) _overdue.RemoveAt(_overdue.Count - 1);
-        MayBeApplied |= silent > 0 && !isTakenBack;
+        var isWithdrawn = silent > 0 && Withdraw?.Invoke() == true;
+        if (isWithdrawn) _overdue.RemoveAt(_overdue.Count - 1);
+        MayBeApplied |= silent > 0 && !isWithdrawn;
         if (now >= limits.Deadline)
         {
             MayBeApplied |= _open.Count > 0;

@@ -63,7 +63,7 @@ public sealed class RequestCounters
 
     internal static void OnRead(GetOutcome outcome, TimeSpan took)
     {
-        OnAnswered("get", outcome.Result switch
+        OnReplied("get", outcome.Result switch
         {
             GetResult.Done => "done",
             GetResult.Timeout => "timeout",
@@ -74,9 +74,9 @@ public sealed class RequestCounters
         Size.Record(outcome.State.ValueBytes());
     }
 
-    internal static void OnWritten(RequestResult result, TimeSpan took) => OnAnswered("put", LabelOf(result), took);
+    internal static void OnWritten(RequestResult result, TimeSpan took) => OnReplied("put", LabelOf(result), took);
 
-    internal static void OnRegister(RegisterOutcome outcome, TimeSpan took) => OnAnswered("register", outcome switch
+    internal static void OnRegister(RegisterOutcome outcome, TimeSpan took) => OnReplied("register", outcome switch
     {
         RegisterOutcome.Done => "done",
         RegisterOutcome.Mismatch => "mismatch",
@@ -85,10 +85,10 @@ public sealed class RequestCounters
     }, took);
 
     internal static void OnRegister(RegisterResult result, TimeSpan took) =>
-        OnAnswered("register", result.Answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result.Status), took);
+        OnReplied("register", result.Answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result.Status), took);
 
     /// <summary>Records that a batch has replied to all its commands.</summary>
-    internal static void OnBatch(RequestResult result, TimeSpan took) => OnAnswered("turn", LabelOf(result), took);
+    internal static void OnBatch(RequestResult result, TimeSpan took) => OnReplied("turn", LabelOf(result), took);
 
     internal static void OnRepair() => Repairs.Add(1);
 
@@ -99,7 +99,7 @@ public sealed class RequestCounters
         _ => "unknown",
     };
 
-    private static void OnAnswered(string kind, string outcome, TimeSpan took)
+    private static void OnReplied(string kind, string outcome, TimeSpan took)
     {
         Times.OnAnswered(took);
         if (outcome is not ("done" or "mismatch")) Times.OnFailed();

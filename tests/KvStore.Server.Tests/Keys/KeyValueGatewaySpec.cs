@@ -16,55 +16,55 @@ public sealed class KeyValueGatewaySpec : TestKit
     [Theory]
     [InlineData(Refusal.Unreachable)]
     [InlineData(Refusal.StaleEpoch)]
-    public async Task A_write_that_was_lost_in_flight_is_asked_again_under_the_same_id(Refusal refusal)
+    public async Task A_write_that_was_lost_in_flight_is_retried_with_the_same_id(Refusal refusal)
     {
         var gateway = Gateway();
         var put = gateway.Put(Fruit, new byte[] { 1 });
         var asked = gateway.Ask(put, default);
 
-        Answer(put, RequestResult.Unknown, PutReason.Refused, refusal);
-        Answer(put, RequestResult.Done, PutReason.None, Refusal.None);
+        Respond(put, RequestResult.Unknown, PutReason.Refused, refusal);
+        Respond(put, RequestResult.Done, PutReason.None, Refusal.None);
         Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
     }
 
     [Fact]
-    public async Task What_may_have_been_applied_at_first_is_not_called_undone_by_a_later_answer()
+    public async Task A_write_that_may_have_been_applied_is_not_reported_as_not_done()
     {
         var gateway = Gateway();
         var put = gateway.Put(Fruit, new byte[] { 1 });
         var asked = gateway.Ask(put, default);
 
-        Answer(put, RequestResult.Unknown, PutReason.Refused, Refusal.StaleEpoch);
+        Respond(put, RequestResult.Unknown, PutReason.Refused, Refusal.StaleEpoch);
         ExpectMsg<ClientProtocol.Put>();
         LastSender.Tell(new ClientProtocol.Busy(put.Request));
         Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
     }
 
     [Fact]
-    public async Task It_is_asked_three_times_at_the_most()
+    public async Task A_write_is_sent_at_most_three_times()
     {
         var gateway = Gateway();
         var put = gateway.Put(Fruit, new byte[] { 1 });
         var asked = gateway.Ask(put, default);
 
-        for (var i = 0; i < 3; i++) Answer(put, RequestResult.NotDone, PutReason.Refused, Refusal.Unreachable);
+        for (var i = 0; i < 3; i++) Respond(put, RequestResult.NotDone, PutReason.Refused, Refusal.Unreachable);
         Assert.Equal(RequestResult.NotDone, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
         ExpectNoMsg(0);
     }
 
     [Fact]
-    public async Task A_write_that_failed_otherwise_is_not_asked_again()
+    public async Task A_write_that_failed_otherwise_is_not_retried()
     {
         var gateway = Gateway();
         var put = gateway.Put(Fruit, new byte[] { 1 });
         var asked = gateway.Ask(put, default);
 
-        Answer(put, RequestResult.Unknown, PutReason.Timeout, Refusal.None);
+        Respond(put, RequestResult.Unknown, PutReason.Timeout, Refusal.None);
         Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
         ExpectNoMsg(0);
     }
 
-    private void Answer(ClientProtocol.Put put, RequestResult result, PutReason reason, Refusal refusal)
+    private void Respond(ClientProtocol.Put put, RequestResult result, PutReason reason, Refusal refusal)
     {
         Assert.Equal(put.Request, ExpectMsg<ClientProtocol.Put>().Request);
         LastSender.Tell(new ClientProtocol.PutDone(put.Request, result, reason, refusal, default, Dot: null));
