@@ -1,5 +1,6 @@
-using KvStore.Core.Identity;
 using KvStore.Client.Routing;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
 
 namespace KvStore.Client.Requests;
 
@@ -16,11 +17,10 @@ namespace KvStore.Client.Requests;
 internal sealed class RequestRun(
     IReadOnlyList<NodeId> order, RunLimits limits, RetryBudget budget, NodeHealth health, double jitter)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
-
     /// <summary>The part of the remaining time that a node gets. The rest lets its error arrive before the deadline.</summary>
     private const double NodeShare = 0.9;
 
+    private readonly RetrySchedule _schedule = new(limits.MaxAttempts, ImmediateRetries: 0, MaxDoublings: 6);
     private readonly List<NodeId> _overdue = [];
     private readonly List<(NodeId Node, TimeSpan Until)> _open = [];
     private ReplyVerdict? _last;
@@ -37,7 +37,7 @@ internal sealed class RequestRun(
     /// <summary>
     /// Withdraws the attempt that timed out, and returns true if it was never sent. Null if that cannot be known.
     /// </summary>
-    public Func<bool>? TakeBack { get; set; }
+    public Func<bool>? Withdraw { get; set; }
 
     public bool IsFinished => _finished;
 
@@ -71,7 +71,7 @@ internal sealed class RequestRun(
     /// <param name="from">The node that replied, if known.</param>
     /// <param name="now">The monotonic time.</param>
     /// <param name="effects">Receives the effects to perform.</param>
-    public void OnAnswer(ReplyVerdict verdict, NodeId? from, TimeSpan now, List<RunEffect> effects)
+    public void OnReply(ReplyVerdict verdict, NodeId? from, TimeSpan now, List<RunEffect> effects)
     {
         if (_finished) return;
         var index = from is { } node ? _open.FindIndex(attempt => attempt.Node == node) : -1;
@@ -91,7 +91,8 @@ internal sealed class RequestRun(
         _last = verdict;
         MayBeApplied |= verdict.MayBeApplied;
         if (verdict.IsFinal) Finish(effects);
-        else TryNext(now, effects, Pause());
+        // The jitter keeps clients from retrying in step.
+        else TryNext(now, effects, _schedule.PauseAfter(Attempts, 0.5 + jitter));
     }
 
     public void OnDue(TimeSpan now, List<RunEffect> effects)
@@ -104,9 +105,9 @@ internal sealed class RequestRun(
             _overdue.Add(attempt.Node);
             return true;
         });
-        var isTakenBack = silent > 0 && TakeBack?.Invoke() == true;
-        if (isTakenBack) _overdue.RemoveAt(_overdue.Count - 1);
-        MayBeApplied |= silent > 0 && !isTakenBack;
+        var isWithdrawn = silent > 0 && Withdraw?.Invoke() == true;
+        if (isWithdrawn) _overdue.RemoveAt(_overdue.Count - 1);
+        MayBeApplied |= silent > 0 && !isWithdrawn;
         if (now >= limits.Deadline)
         {
             MayBeApplied |= _open.Count > 0;
@@ -120,7 +121,7 @@ internal sealed class RequestRun(
     private void TryNext(TimeSpan now, List<RunEffect> effects, TimeSpan pause)
     {
         if (_open.Count > 0 || _nextAt is not null) return;
-        if (Attempts >= limits.MaxAttempts || now + pause >= limits.Deadline || !budget.TrySpend(now))
+        if (!_schedule.Allows(Attempts, limits.Deadline - now - pause) || !budget.TrySpend(now))
         {
             if (_overdue.Count == 0) Finish(effects);
         }
@@ -149,9 +150,6 @@ internal sealed class RequestRun(
         _finished = true;
         effects.Add(new RunEffect.Finish(_last));
     }
-
-    /// <summary>Returns the exponential backoff, with jitter so that clients do not retry in step.</summary>
-    private TimeSpan Pause() => FirstPause * (Math.Pow(2, Math.Min(Attempts - 1, 6)) * (0.5 + jitter));
 
     private static TimeSpan Earlier(TimeSpan a, TimeSpan b) => a < b ? a : b;
 }
