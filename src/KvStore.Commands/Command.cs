@@ -1,5 +1,3 @@
-using KvStore.Core.Placement;
-
 namespace KvStore.Commands;
 
 /// <summary>
@@ -17,9 +15,6 @@ public abstract record Command
 
     /// <summary>Whether the command is known to be read-only.</summary>
     public bool IsRead => this is KeyCommand { Access: AccessMode.Reads } or MultiKeyCommand { Access: AccessMode.Reads };
-
-    /// <summary>The lowest cluster version at which every node supports the command.</summary>
-    public int Level { get; internal init; } = ClusterVersion.First;
 
     /// <summary>Returns the keys that the command may access, including duplicates.</summary>
     /// <param name="invocation">The invocation that the command was parsed from.</param>

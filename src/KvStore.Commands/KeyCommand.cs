@@ -39,7 +39,6 @@ public abstract record KeyCommand : Command
     /// <summary>Computes the change and the reply for a key's value.</summary>
     public Decision Run(KeyValue current, CommandContext at)
     {
-        if (Level > at.Level) return Decision.Only(CommandErrors.NotYet);
         if (current.IsPast(at.ExpiryTime)) current = current.Emptied();
         if (current.Exists && WorksOn is { } type && current.Type != type) return Decision.Only(CommandErrors.WrongType);
         var decision = Decide(current, at);

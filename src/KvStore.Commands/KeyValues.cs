@@ -31,7 +31,6 @@ public sealed class KeyValues
     /// <summary>Runs a command of any kind. All of its keys must have been added.</summary>
     public Reply Run(Command command, Invocation invocation, CommandContext at) => command switch
     {
-        _ when command.Level > at.Level => CommandErrors.NotYet,
         KeyCommand one => Run(one, invocation.Arguments[0], at),
         MultiKeyCommand joint => joint.Run(this, at),
         ScatterCommand spread => Run(spread, at),

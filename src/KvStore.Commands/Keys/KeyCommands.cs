@@ -1,5 +1,3 @@
-using KvStore.Core.Placement;
-
 namespace KvStore.Commands.Keys;
 
 /// <summary>Commands on keys of any type, and commands on several keys.</summary>
@@ -12,10 +10,7 @@ internal static class KeyCommands
         new("UNLINK", -2, KeyRange.All, invocation => Each(invocation, new Delete())),
         new("EXISTS", -2, KeyRange.All, invocation => Each(invocation, new Exists())),
         new("TOUCH", -2, KeyRange.All, invocation =>
-            new ScatterCommand(invocation.Arguments.Select(key => new Invocation("EXISTS", [key])), Sum)
-            {
-                Level = ClusterVersion.Objects,
-            }),
+            new ScatterCommand(invocation.Arguments.Select(key => new Invocation("EXISTS", [key])), Sum)),
         new("MGET", -2, KeyRange.All, invocation => new ScatterCommand(
             invocation.Arguments.Select(key => new Invocation("GET", [key])),
             answers => new Reply.List([.. answers.Select(answer => answer == CommandErrors.WrongType ? Reply.None : answer)]))),

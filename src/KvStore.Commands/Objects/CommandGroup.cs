@@ -1,5 +1,4 @@
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Objects;
 
@@ -12,7 +11,7 @@ internal delegate Decision OnKey(KeyValue current, CommandContext at);
 /// <summary>The body of a command that has several keys, or whose key is not the first argument.</summary>
 internal delegate Reply OnObjects(ObjectDrafts drafts);
 
-/// <summary>Defines the commands of one Redis command group. They require <see cref="ClusterVersion.Objects"/>.</summary>
+/// <summary>Defines the commands of one Redis command group.</summary>
 /// <param name="group">The group's name in COMMAND DOCS.</param>
 /// <param name="type">The type that the key must have, or null for any type.</param>
 internal sealed class CommandGroup(string group, ObjectType? type)
@@ -22,7 +21,7 @@ internal sealed class CommandGroup(string group, ObjectType? type)
 
     public CommandDefinition Plain(string name, int arity, CommandTraits traits, string summary, Func<Arguments, OnKey> parse) =>
         new(name, arity, KeyRange.One, invocation =>
-            new OfOneKey(type, traits, parse(new Arguments(invocation))) { Level = ClusterVersion.Objects })
+            new OfOneKey(type, traits, parse(new Arguments(invocation))))
         {
             About = new CommandDocs(group, traits, summary),
         };
@@ -40,10 +39,7 @@ internal sealed class CommandGroup(string group, ObjectType? type)
         ParseOutcome Parse(Invocation invocation) =>
             new OfKeys(
                 traits, parse(new Arguments(invocation)),
-                find?.Invoke(invocation.Arguments) ?? [.. keys.Of(invocation.Arguments)])
-            {
-                Level = ClusterVersion.Objects,
-            };
+                find?.Invoke(invocation.Arguments) ?? [.. keys.Of(invocation.Arguments)]);
     }
 
     /// <summary>Defines a command with a fixed number of leading keys, followed by a count and that many more keys.</summary>

@@ -77,6 +77,6 @@ public sealed record Transaction : MultiKeyCommand
             if (CommandTable.TryParse(step, out var command, out var wrong)) transaction._keys.AddRange(command.KeysIn(step));
             transaction._steps.Add((step, new ParseOutcome(command, wrong)));
         }
-        return transaction with { Level = transaction._steps.Max(step => step.Parsed.Command?.Level) ?? transaction.Level };
+        return transaction;
     }
 }

@@ -37,7 +37,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     /// <summary>Returns the reason why the command cannot run atomically, or null if it can.</summary>
     private Problem? Refuses(BucketDefinition bucket, Command command, Invocation invocation)
     {
-        if (ring().Level < Math.Max(ClusterVersion.Commands, command.Level)) return NotYet;
+        if (ring().Level < ClusterVersion.Commands) return NotYet;
         var (first, count) = (default(Key), 0);
         foreach (var name in command.KeysIn(invocation).Distinct(BytesComparer.Instance))
         {

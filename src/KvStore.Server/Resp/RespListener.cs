@@ -36,7 +36,7 @@ public sealed class RespListener
                 .. ConnectionCommands.All(this), .. TopologyCommands.All(), .. ServerCommands.All(this),
                 .. MonitoringCommands.All(this), .. TypeCommands.All(keys), .. RestoreCommands.All(keys),
                 new InfoCommand(this, scripting, facts).Describe(), .. KeyCommands.All(keys), .. ManyKeyCommands.All(keys),
-                MemoryCommand.Of(keys), .. ListingCommands.All(spaces), .. VersionCommands.All(keys),
+                .. ListingCommands.All(spaces), .. VersionCommands.All(keys),
                 .. TransactionCommands.All(keys), .. scripting.All(), .. RefusedCommands.All(),
             ]);
     }

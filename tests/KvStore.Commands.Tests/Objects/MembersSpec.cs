@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using KvStore.Commands.Objects;
 using KvStore.Commands.Transactions;
-using KvStore.Core.Placement;
 using KvStore.EndToEnd;
 
 namespace KvStore.Commands.Tests.Objects;
@@ -165,21 +164,6 @@ public sealed class MembersSpec
             [], [TestKeys.Read("LPOP", "k"), .. Enumerable.Repeat(TestKeys.Read("LPOS", "k", "y"), 2000)]);
         Assert.StartsWith("-ERR that is too much work", Resp.Of(_keys.Run(transaction, _at)), StringComparison.Ordinal);
         Assert.Equal(1000, _keys["k"].Members!.Count);
-    }
-
-    [Theory]
-    [InlineData("HSET", "k", "f", "v")]
-    [InlineData("SETRANGE", "k", "0", "v")]
-    [InlineData("SUNIONSTORE", "k", "other")]
-    [InlineData("EVAL", "return redis.pcall('lpush', KEYS[1], 'x')", "1", "k")]
-    public void Below_the_cluster_version_of_objects_a_new_command_is_refused(params string[] command)
-    {
-        _at = _at with { Level = ClusterVersion.Commands };
-        Assert.Equal(CommandErrors.NotYet, Run(command));
-        Assert.Contains(
-            CommandErrors.NotYet.Text, Resp.Of(_keys.Run(Transaction.Of([], [TestKeys.Read(command)]), _at)),
-            StringComparison.Ordinal);
-        Assert.False(_keys["k"].Exists);
     }
 
     private Reply Run(params string[] command) => _keys.Run(TestKeys.Read(command), _at = _at with { Random = _at.Random + 1 });

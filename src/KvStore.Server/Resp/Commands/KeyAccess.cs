@@ -22,7 +22,6 @@ internal sealed class KeyAccess(KeySpaces spaces)
     public async ValueTask<RespResult> Run(RespRequest request, Invocation invocation)
     {
         if (!CommandTable.TryParse(invocation, out var command, out var wrong)) return Replies.Of(wrong);
-        if (command.Level > spaces.Ring.Level) return Replies.Of(CommandErrors.NotYet);
         var run = command is not KeyCommand one ? await RunTogether(request, command, invocation)
             : Find(request, invocation.Arguments[0]).TryGet(out var target, out var unknown)
                 ? await target.Space.Run(target.Key, one, invocation, request.Cancelled)

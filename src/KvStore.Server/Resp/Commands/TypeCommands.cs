@@ -10,7 +10,7 @@ internal static class TypeCommands
 {
     public static IEnumerable<RespCommandInfo> All(KeyAccess keys) =>
         from command in CommandTable.All
-        where command is { About: not null, Name: not ("KV.MEMBERS" or "MEMORY" or RestoreCommands.Restore) }
+        where command is { About: not null, Name: not ("KV.MEMBERS" or RestoreCommands.Restore) }
         select Describe(command, keys);
 
     public static RespCommandInfo Describe(CommandDefinition command, KeyAccess keys)

@@ -57,10 +57,6 @@ public sealed class ManyKeyCommandsSpec : TestKit
         Assert.InRange(_counts.MaxAtOnce, 2, 256);
     }
 
-    [Fact]
-    public async Task What_a_key_takes_is_its_bytes_and_those_of_its_value() =>
-        Assert.Equal(new RespReply.Integer(1005), await Execute("MEMORY", ["USAGE", "fruit"], valueBytes: 1000));
-
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
