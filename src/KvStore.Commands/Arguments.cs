@@ -9,6 +9,8 @@ internal readonly struct Arguments(Invocation invocation)
 {
     public string Name => invocation.Name;
 
+    public IReadOnlyList<ReadOnlyMemory<byte>> All => invocation.Arguments;
+
     public int Count => invocation.Arguments.Count;
 
     public ReadOnlyMemory<byte> this[int index] => index < Count ? invocation.Arguments[index] : throw RefusedException.Syntax();

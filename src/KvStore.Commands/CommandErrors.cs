@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 
 namespace KvStore.Commands;
 
@@ -19,12 +18,6 @@ public static class CommandErrors
 
     internal static readonly Reply.Error Overflow = Wrong("increment or decrement would overflow");
 
-    internal static readonly Reply.Error DecrementOverflow = Wrong("decrement would overflow");
-
-    internal static readonly Reply.Error NotWithNx = Wrong("NX and XX, GT or LT options at the same time are not compatible");
-
-    internal static readonly Reply.Error NotBothWays = Wrong("GT and LT options at the same time are not compatible");
-
     /// <param name="name">In upper case, as <see cref="Invocation.Name"/>.</param>
     public static Reply.Error WrongNumber(string name) =>
         Wrong($"wrong number of arguments for '{name.ToLowerInvariant()}' command");
@@ -33,9 +26,6 @@ public static class CommandErrors
         Wrong($"the value has {bytes} bytes, and the limit is {most} (kv-store.limits.value-bytes); nothing was changed");
 
     internal static Reply.Error ExpireTime(string name) => Wrong($"invalid expire time in '{name.ToLowerInvariant()}' command");
-
-    internal static Reply.Error Unsupported(ReadOnlyMemory<byte> option) =>
-        Wrong($"Unsupported option {Encoding.UTF8.GetString(ArgumentParser.BeforeZero(option.Span)).TrimEnd('\r', '\n')}");
 
     internal static Reply.Error Mismatch(ulong version) => new(
         "MISMATCH",

@@ -10,8 +10,8 @@ using KvStore.Commands.Transactions;
 namespace KvStore.Commands;
 
 /// <summary>
-/// The fixed table of commands on keys. The meaning of a name never changes, because commands are sent between nodes and stored
-/// by name.
+/// The fixed table of commands on keys. Leaders, scripts, transactions and the Redis listener all read it. The meaning of a name
+/// never changes, because commands are sent between nodes and stored by name.
 /// <para>Immutable and thread-safe.</para>
 /// </summary>
 public static class CommandTable
@@ -37,12 +37,25 @@ public static class CommandTable
     public static bool TryParse(
         Invocation invocation, [NotNullWhen(true)] out Command? command, [NotNullWhen(false)] out Reply.Error? wrong)
     {
-        (command, wrong) = Find(invocation.Name) is { } known
-            ? known.Parse(invocation)
-            : new Reply.Error(
-                "ERR",
-                $"this node does not support the command {invocation.Name}; "
-                + "nothing was done, it may run another version of KvStore");
-        return command is not null;
+        (command, wrong) = (null, null);
+        var definition = Find(invocation.Name);
+        if (definition is null || !definition.Takes(invocation.Arguments.Count + 1))
+        {
+            wrong = definition is null ? Unknown(invocation.Name) : CommandErrors.WrongNumber(invocation.Name);
+            return false;
+        }
+        try
+        {
+            command = definition.Parse(new Arguments(invocation));
+            return true;
+        }
+        catch (RefusedException refused)
+        {
+            wrong = refused.Error;
+            return false;
+        }
     }
+
+    private static Reply.Error Unknown(string name) => new(
+        "ERR", $"this node does not support the command {name}; nothing was done, it may run another version of KvStore");
 }

@@ -25,13 +25,7 @@ public abstract record KeyCommand : Command
     public virtual bool ReadsMembers => false;
 
     /// <summary>Whether the command is idempotent, and so can be resent after an unknown outcome.</summary>
-    public virtual bool IsRepeatable => Access != AccessMode.Updates;
-
-    /// <summary>
-    /// The state that the client expects, as far as the command examines it, or null. The command may be run on it speculatively,
-    /// and again on the actual state if that differs.
-    /// </summary>
-    public virtual KeyValue? Expected => null;
+    public bool IsRepeatable => Access != AccessMode.Updates;
 
     /// <summary>The type that an existing key must have, or null for any type.</summary>
     private protected virtual ObjectType? WorksOn => null;

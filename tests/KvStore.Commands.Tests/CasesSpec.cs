@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using KvStore.Commands.Tests.Objects;
 
 namespace KvStore.Commands.Tests;
 
@@ -145,10 +146,15 @@ public sealed class CasesSpec
     }
 
     [Fact]
-    public void Every_command_but_scripts_and_those_of_the_generated_types_is_in_the_table() => Assert.All(
-        CommandTable.All.Where(
-            command => command.About is null && command.Name is not ("EVAL" or "EVAL_RO" or "FCALL" or "FCALL_RO")),
-        command => Assert.Contains($"| {command.Name} k", Cases, StringComparison.Ordinal));
+    public void Every_basic_command_has_a_case() => Assert.All(
+        GeneratedCommands.Names, name => Assert.Contains($"| {name} k", Cases, StringComparison.Ordinal));
+
+    /// <summary>Scripts, and commands whose reply depends on the storage format, have tests of their own.</summary>
+    [Fact]
+    public void Every_command_has_a_case_or_is_generated() => Assert.Equal(
+        ["DUMP", "EVAL", "EVAL_RO", "FCALL", "FCALL_RO", "KV.MEMBERS", "MEMORY", "OBJECT"],
+        CommandTable.All.Select(command => command.Name).Where(name => !Cases.Contains($"| {name} k", StringComparison.Ordinal))
+            .Except(GeneratedTypeCommands.Forms.SelectMany(form => form.Split(' ')[0].Split('|'))));
 
     [Fact]
     public void A_command_that_is_not_on_the_list_is_refused() => Assert.Equal(

@@ -9,12 +9,13 @@ internal sealed class GeneratedCommands(Random random)
 {
     public static readonly string[] Keys = ["a", "b", "c"];
 
-    /// <summary>
-    /// The commands that redis-server also has, except scripts and <see cref="Objects.GeneratedTypeCommands"/>.
-    /// </summary>
-    private static readonly string[] Names =
-        [.. CommandTable.All.Where(command => command.Keys != KeyRange.None && command.About is null)
-            .Select(command => command.Name).Where(name => !name.StartsWith("KV.", StringComparison.Ordinal))];
+    /// <summary>The basic commands on strings, keys and expiries. <see cref="Objects.GeneratedTypeCommands"/> has more.</summary>
+    public static readonly string[] Names =
+    [
+        "APPEND", "COPY", "DECR", "DECRBY", "DEL", "EXISTS", "EXPIRE", "EXPIREAT", "EXPIRETIME", "GET", "GETDEL", "GETEX",
+        "GETSET", "INCR", "INCRBY", "MGET", "MSET", "MSETNX", "PERSIST", "PEXPIRE", "PEXPIREAT", "PEXPIRETIME", "PSETEX", "PTTL",
+        "RENAME", "RENAMENX", "SET", "SETEX", "SETNX", "STRLEN", "TOUCH", "TTL", "TYPE", "UNLINK",
+    ];
 
     private static readonly string[] Numbers =
     [

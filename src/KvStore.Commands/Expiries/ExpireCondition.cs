@@ -1,29 +1,30 @@
-using System.Diagnostics.CodeAnalysis;
+using System.Text;
 
 namespace KvStore.Commands.Expiries;
 
 /// <summary>The NX, XX, GT and LT options of EXPIRE, which decide whether the new expiry replaces the old one.</summary>
 internal readonly record struct ExpireCondition(bool OnlyIfNone, bool OnlyIfSome, bool OnlyIfLater, bool OnlyIfEarlier)
 {
-    public static bool TryParse(
-        IEnumerable<ReadOnlyMemory<byte>> options, out ExpireCondition condition, [NotNullWhen(false)] out Reply.Error? wrong)
+    public static ExpireCondition Parse(IEnumerable<ReadOnlyMemory<byte>> options)
     {
-        (condition, wrong) = (default, null);
+        var condition = default(ExpireCondition);
         foreach (var option in options)
         {
-            switch (ArgumentParser.Option(option))
+            condition = ArgumentParser.Option(option) switch
             {
-                case "NX": condition = condition with { OnlyIfNone = true }; break;
-                case "XX": condition = condition with { OnlyIfSome = true }; break;
-                case "GT": condition = condition with { OnlyIfLater = true }; break;
-                case "LT": condition = condition with { OnlyIfEarlier = true }; break;
-                default: wrong = CommandErrors.Unsupported(option); return false;
-            }
+                "NX" => condition with { OnlyIfNone = true },
+                "XX" => condition with { OnlyIfSome = true },
+                "GT" => condition with { OnlyIfLater = true },
+                "LT" => condition with { OnlyIfEarlier = true },
+                _ => throw new RefusedException(
+                    $"Unsupported option {Encoding.UTF8.GetString(ArgumentParser.BeforeZero(option.Span)).TrimEnd('\r', '\n')}"),
+            };
         }
         if (condition.OnlyIfNone && (condition.OnlyIfSome || condition.OnlyIfLater || condition.OnlyIfEarlier))
-            wrong = CommandErrors.NotWithNx;
-        else if (condition is { OnlyIfLater: true, OnlyIfEarlier: true }) wrong = CommandErrors.NotBothWays;
-        return wrong is null;
+            throw new RefusedException("NX and XX, GT or LT options at the same time are not compatible");
+        return condition is { OnlyIfLater: true, OnlyIfEarlier: true }
+            ? throw new RefusedException("GT and LT options at the same time are not compatible")
+            : condition;
     }
 
     /// <summary>Returns whether the condition holds. No expiry (0) counts as an infinitely late one.</summary>

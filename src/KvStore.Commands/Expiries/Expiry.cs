@@ -21,37 +21,29 @@ public readonly record struct Expiry(ExpiryUnit Unit, long Number)
         _ => null,
     };
 
-    /// <summary>Parses the argument of an expiry option, which must be positive and representable in milliseconds.</summary>
+    /// <summary>Parses the argument of an expiry option, which must be positive, and converts it to Unix milliseconds.</summary>
     /// <param name="unit">The option's unit.</param>
     /// <param name="number">The option's argument.</param>
     /// <param name="command">The command's name, for error messages.</param>
-    /// <param name="expiry">The parsed expiry.</param>
+    /// <param name="now">The time in Unix milliseconds.</param>
+    /// <param name="at">The expiry.</param>
     /// <param name="wrong">The error, if parsing fails.</param>
-    public static bool TryRead(
-        ExpiryUnit unit, ReadOnlyMemory<byte> number, string command, out Expiry expiry,
-        [NotNullWhen(false)] out Reply.Error? wrong)
-    {
-        expiry = default;
-        if (!ArgumentParser.TryInteger(number, out var value))
-        {
-            wrong = CommandErrors.NotAnInteger;
-            return false;
-        }
-        expiry = new Expiry(unit, value);
-        wrong = value > 0 && expiry.TryAt(now: 0, out _) ? null : CommandErrors.ExpireTime(command);
-        return wrong is null;
-    }
-
-    /// <summary>Like <see cref="TryRead"/>, but also converts the expiry to Unix milliseconds.</summary>
     public static bool TryReadAt(
         ExpiryUnit unit, ReadOnlyMemory<byte> number, string command, long now, out long at,
         [NotNullWhen(false)] out Reply.Error? wrong)
     {
         at = 0;
-        if (TryRead(unit, number, command, out var expiry, out wrong) && !expiry.TryAt(now, out at))
-            wrong = CommandErrors.ExpireTime(command);
+        wrong = !ArgumentParser.TryInteger(number, out var value) ? CommandErrors.NotAnInteger
+            : value > 0 && new Expiry(unit, value).TryAt(now, out at) ? null
+            : CommandErrors.ExpireTime(command);
         return wrong is null;
     }
+
+    /// <summary>Like <see cref="TryReadAt"/>, before the time is known. Throws a <see cref="RefusedException"/>.</summary>
+    internal static Expiry Read(ExpiryUnit unit, ReadOnlyMemory<byte> number, string command) =>
+        !ArgumentParser.TryInteger(number, out var value) ? throw new RefusedException(CommandErrors.NotAnInteger)
+        : value > 0 && new Expiry(unit, value) is var expiry && expiry.TryAt(now: 0, out _) ? expiry
+        : throw new RefusedException(CommandErrors.ExpireTime(command));
 
     /// <summary>Converts the expiry to Unix milliseconds. Returns false on overflow.</summary>
     public bool TryAt(long now, out long at)

@@ -1,26 +1,60 @@
+using System.Diagnostics;
+using static KvStore.Commands.CommandFlags;
+
 namespace KvStore.Commands.Expiries;
 
 /// <summary>The commands that read and set a key's expiry.</summary>
 internal static class ExpiryCommands
 {
+    private static readonly CommandGroup Generic = new("generic", type: null);
+
     public static readonly CommandDefinition[] All =
     [
-        Setter("EXPIRE", ExpiryUnit.Seconds),
-        Setter("PEXPIRE", ExpiryUnit.Milliseconds),
-        Setter("EXPIREAT", ExpiryUnit.SecondsSince1970),
-        Setter("PEXPIREAT", ExpiryUnit.MillisecondsSince1970),
-        new("PERSIST", 2, KeyRange.One, _ => new Persist()),
-        Getter("TTL", ExpiryUnit.Seconds),
-        Getter("PTTL", ExpiryUnit.Milliseconds),
-        Getter("EXPIRETIME", ExpiryUnit.SecondsSince1970),
-        Getter("PEXPIRETIME", ExpiryUnit.MillisecondsSince1970),
-        new("GETEX", -2, KeyRange.One, GetAndExpire.Parse),
+        Generic.OnKey("EXPIRE", -3, Stores | Fast, "Sets the time to live in seconds.",
+            arguments => Expire(arguments, ExpiryUnit.Seconds)),
+        Generic.OnKey("PEXPIRE", -3, Stores | Fast, "Sets the time to live in milliseconds.",
+            arguments => Expire(arguments, ExpiryUnit.Milliseconds)),
+        Generic.OnKey("EXPIREAT", -3, Stores | Fast, "Sets the expiry as a Unix time in seconds.",
+            arguments => Expire(arguments, ExpiryUnit.SecondsSince1970)),
+        Generic.OnKey("PEXPIREAT", -3, Stores | Fast, "Sets the expiry as a Unix time in milliseconds.",
+            arguments => Expire(arguments, ExpiryUnit.MillisecondsSince1970)),
+        Generic.OnKey("PERSIST", 2, Stores | Fast, "Removes the expiry.", _ => (current, _) =>
+            current.ExpiresAt == 0 ? Decision.Only(Reply.Zero) : new Decision(new Change.Expire(At: 0), Reply.One)),
+        Generic.OnKey("TTL", 2, Reads | Fast, "Returns the remaining time to live in seconds.",
+            _ => Show(ExpiryUnit.Seconds)) with { Tips = CommandTips.Varies },
+        Generic.OnKey("PTTL", 2, Reads | Fast, "Returns the remaining time to live in milliseconds.",
+            _ => Show(ExpiryUnit.Milliseconds)) with { Tips = CommandTips.Varies },
+        Generic.OnKey("EXPIRETIME", 2, Reads | Fast, "Returns the expiry as a Unix time in seconds.",
+            _ => Show(ExpiryUnit.SecondsSince1970)),
+        Generic.OnKey("PEXPIRETIME", 2, Reads | Fast, "Returns the expiry as a Unix time in milliseconds.",
+            _ => Show(ExpiryUnit.MillisecondsSince1970)),
     ];
 
-    private static CommandDefinition Setter(string name, ExpiryUnit unit) => new(name, -3, KeyRange.One, invocation =>
-        !ExpireCondition.TryParse(invocation.Arguments.Skip(2), out var condition, out var wrong) ? wrong
-        : !ArgumentParser.TryInteger(invocation.Arguments[1], out var number) ? CommandErrors.NotAnInteger
-        : new Expire(new Expiry(unit, number), condition, name));
+    /// <summary>Sets the key's expiry, or deletes the key if that time has passed. Replies whether it did.</summary>
+    private static OnKey Expire(Arguments arguments, ExpiryUnit unit)
+    {
+        var condition = ExpireCondition.Parse(arguments.From(2));
+        var expiry = new Expiry(unit, arguments.Integer(1));
+        return (current, at) =>
+            !expiry.TryAt(at.Now, out var time) ? Decision.Only(CommandErrors.ExpireTime(arguments.Name))
+            : !current.Exists || !condition.Allows(current.ExpiresAt, time) ? Decision.Only(Reply.Zero)
+            : new Decision(
+                time <= (expiry.IsRelative ? at.Now : at.ExpiryTime) ? Change.Deletion : new Change.Expire(time), Reply.One);
+    }
 
-    private static CommandDefinition Getter(string name, ExpiryUnit unit) => new(name, 2, KeyRange.One, _ => new ExpiryOf(unit));
+    /// <summary>Replies with the key's expiry, -1 if it has none, or -2 if the key does not exist.</summary>
+    private static OnKey Show(ExpiryUnit unit) => (current, at) => Decision.Only(
+        new Reply.Integer(!current.Exists ? -2 : current.ExpiresAt == 0 ? -1 : InUnit(unit, current.ExpiresAt, at.Now)));
+
+    /// <summary>A key can outlive its expiry on this node's clock, until a majority has reached it.</summary>
+    private static long InUnit(ExpiryUnit unit, long expiresAt, long now) => unit switch
+    {
+        ExpiryUnit.Seconds => Rounded(Math.Max(0, expiresAt - now)),
+        ExpiryUnit.Milliseconds => Math.Max(0, expiresAt - now),
+        ExpiryUnit.SecondsSince1970 => Rounded(expiresAt),
+        ExpiryUnit.MillisecondsSince1970 => expiresAt,
+        _ => throw new UnreachableException(),
+    };
+
+    private static long Rounded(long milliseconds) => (long)(((ulong)milliseconds + 500) / 1000);
 }

@@ -2,7 +2,7 @@ using System.Text;
 using KvStore.Commands.Dumps;
 using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandTraits;
+using static KvStore.Commands.CommandFlags;
 
 namespace KvStore.Commands.Keys;
 
@@ -15,19 +15,28 @@ internal static class AnyTypeCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Generic.Joint("SORT", -2, KeyRange.One, Stores | Many,
+        Generic.OnObjects("SORT", -2, KeyRange.One, Stores | Many,
             "Sorts a list, set or sorted set. [BY nosort] [GET #] [LIMIT] [DESC] [ALPHA] [STORE]",
             arguments => Sort.Parse(arguments, mayStore: true), Sort.KeysOf),
-        Generic.Joint("SORT_RO", -2, KeyRange.One, Reads | Many, "Like SORT, without STORE.",
+        Generic.OnObjects("SORT_RO", -2, KeyRange.One, Reads | Many, "Like SORT, without STORE.",
             arguments => Sort.Parse(arguments, mayStore: false)),
-        Generic.Plain("DUMP", 2, Reads | Many, "Serializes the value in Redis's format, for RESTORE.",
-            _ => (current, at) => Decision.Only(current.Exists ? new Reply.Bytes(Payload.Write(current, at)) : Reply.None)),
-        Generic.Plain("RESTORE", -4, Stores, "Creates a key from a DUMP payload of KvStore or Redis. [REPLACE] [ABSTTL]",
+        Generic.OnKey("DUMP", 2, Reads | Many | NeedsMembers, "Serializes the value in Redis's format, for RESTORE.",
+            _ => (current, at) => Decision.Only(current.Exists ? new Reply.Bytes(Payload.Write(current, at)) : Reply.None))
+            with { Tips = CommandTips.Varies },
+        Generic.OnKey("RESTORE", -4, Stores, "Creates a key from a DUMP payload of KvStore or Redis. [REPLACE] [ABSTTL]",
             Restore),
-        Generic.Joint("OBJECT", -2, Second, Reads,
-            "ENCODING returns the encoding that Redis would use. REFCOUNT is always 1 and IDLETIME always 0.", Describe),
-        Generic.Joint("MEMORY", -2, Second, Reads, "USAGE returns the size of one replica of a key and its value, in bytes.",
-            Usage),
+        Generic.OnObjects("OBJECT", -2, Second, Reads,
+            "ENCODING returns the encoding that Redis would use. REFCOUNT is always 1 and IDLETIME always 0.", Describe) with
+        {
+            Subcommands =
+            [
+                new("ENCODING", 3, CommandTips.Varies), new("FREQ", 3, CommandTips.Varies), new("HELP", 2),
+                new("IDLETIME", 3, CommandTips.Varies), new("REFCOUNT", 3, CommandTips.Varies),
+            ],
+        },
+        Generic.OnObjects("MEMORY", -2, Second, Reads,
+            "USAGE returns the size of one replica of a key and its value, in bytes.", Usage)
+            with { Subcommands = [new("USAGE", -3)] },
     ];
 
     private static OnKey Restore(Arguments arguments)

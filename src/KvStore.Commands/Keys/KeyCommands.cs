@@ -1,35 +1,81 @@
+using KvStore.Core.Buckets;
+using static KvStore.Commands.CommandFlags;
+
 namespace KvStore.Commands.Keys;
 
-/// <summary>Commands on keys of any type, and commands on several keys.</summary>
+/// <summary>Commands that delete, test, rename and copy keys of any type.</summary>
 internal static class KeyCommands
 {
+    private const string SumOfShards = $"{CommandTips.MultiShard} {CommandTips.Sum}";
+
+    private static readonly Reply.Error SameKey = new("ERR", "source and destination objects are the same");
+
+    private static readonly CommandGroup Generic = new("generic", type: null);
+
+    private static readonly KeyCommand Delete = Generic.CommandOf(
+        Removes, (current, _) => current.Exists ? new Decision(Change.Deletion, Reply.One) : Decision.Only(Reply.Zero));
+
+    private static readonly KeyCommand Exists = Generic.CommandOf(
+        Reads, (current, _) => Decision.Only(current.Exists ? Reply.One : Reply.Zero));
+
     public static readonly CommandDefinition[] All =
     [
-        new("TYPE", 2, KeyRange.One, _ => new TypeOf()),
-        new("DEL", -2, KeyRange.All, invocation => Each(invocation, new Delete())),
-        new("UNLINK", -2, KeyRange.All, invocation => Each(invocation, new Delete())),
-        new("EXISTS", -2, KeyRange.All, invocation => Each(invocation, new Exists())),
-        new("TOUCH", -2, KeyRange.All, invocation =>
-            new ScatterCommand(invocation.Arguments.Select(key => new Invocation("EXISTS", [key])), Sum)),
-        new("MGET", -2, KeyRange.All, invocation => new ScatterCommand(
-            invocation.Arguments.Select(key => new Invocation("GET", [key])),
-            answers => new Reply.List([.. answers.Select(answer => answer == CommandErrors.WrongType ? Reply.None : answer)]))),
-        new("MSET", -3, KeyRange.Pairs, invocation => invocation.Arguments.Count % 2 == 0
-            ? new ScatterCommand(invocation.Arguments.Chunk(2).Select(pair => new Invocation("SET", pair)), _ => Reply.Ok)
-            : CommandErrors.WrongNumber(invocation.Name)),
-        new("MSETNX", -3, KeyRange.Pairs, invocation => invocation.Arguments.Count % 2 == 0
-            ? new SetAllIfAbsent(invocation.Arguments)
-            : CommandErrors.WrongNumber(invocation.Name)),
-        new("RENAME", 3, KeyRange.Two, invocation => new Rename(invocation.Arguments[0], invocation.Arguments[1], IfNone: false)),
-        new("RENAMENX", 3, KeyRange.Two, invocation =>
-            new Rename(invocation.Arguments[0], invocation.Arguments[1], IfNone: true)),
-        new("COPY", -3, KeyRange.Two, Copy.Parse),
+        Generic.Define("DEL", -2, KeyRange.All, Removes, "Deletes keys and returns how many existed.",
+            arguments => arguments.Count == 1 ? Delete : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
+        Generic.Define("UNLINK", -2, KeyRange.All, Removes | Fast, "Same as DEL.",
+            arguments => arguments.Count == 1 ? Delete : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
+        Generic.Define("EXISTS", -2, KeyRange.All, Reads | Fast,
+            "Counts the given keys that exist. A repeated key counts each time.",
+            arguments => arguments.Count == 1 ? Exists : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
+        Generic.Define("TOUCH", -2, KeyRange.All, Reads | Fast, "Same as EXISTS.", arguments => Sum("EXISTS", arguments))
+            with { Tips = SumOfShards },
+        Generic.OnKeys("RENAME", 3, KeyRange.Two, Stores, "Moves the value and its expiry to another key.",
+            arguments => Rename(arguments[0], arguments[1], ifAbsent: false)),
+        Generic.OnKeys("RENAMENX", 3, KeyRange.Two, Stores | Fast, "Like RENAME, but only if the destination does not exist.",
+            arguments => Rename(arguments[0], arguments[1], ifAbsent: true)),
+        Generic.OnKeys("COPY", -3, KeyRange.Two, Stores, "Copies the value and its expiry to another key. [REPLACE]", Copy),
     ];
 
-    /// <summary>Returns the command for a single key. For several keys, runs it on each and sums the replies.</summary>
-    private static ParseOutcome Each(Invocation invocation, KeyCommand one) => invocation.Arguments.Count == 1
-        ? one
-        : new ScatterCommand(invocation.Arguments.Select(key => invocation with { Arguments = [key] }), Sum);
+    /// <summary>Runs the named command on each key and adds up the replies.</summary>
+    private static ScatterCommand Sum(string name, Arguments keys) => new(
+        keys.All.Select(key => new Invocation(name, [key])),
+        replies => new Reply.Integer(replies.Sum(reply => ((Reply.Integer)reply).Value)));
 
-    private static Reply.Integer Sum(IReadOnlyList<Reply> answers) => new(answers.Sum(answer => ((Reply.Integer)answer).Value));
+    private static OnKeys Rename(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to, bool ifAbsent) => (keys, at) =>
+    {
+        if (keys.Find(from, at.ExpiryTime) is not { Exists: true } current) return new Reply.Error("ERR", "no such key");
+        if (ifAbsent && keys.Find(to, at.ExpiryTime).Exists) return Reply.Zero;
+        if (!from.Span.SequenceEqual(to.Span))
+        {
+            keys.Apply(to, Change.CopyOf(current));
+            keys.Apply(from, Change.Deletion);
+        }
+        return ifAbsent ? Reply.One : Reply.Ok;
+    };
+
+    private static OnKeys Copy(Arguments arguments)
+    {
+        var (from, to, replaces, database) = (arguments[0], arguments[1], false, default(long?));
+        for (var i = 2; i < arguments.Count; i++)
+        {
+            var option = arguments.Option(i);
+            if (option == "REPLACE") replaces = true;
+            else if (option != "DB") throw RefusedException.Syntax();
+            else if (arguments.Integer(++i) is >= 0 and < Databases.Count and var number) database = number;
+            else throw new RefusedException("DB index is out of range");
+        }
+        var isSame = from.Span.SequenceEqual(to.Span);
+        if (isSame && database is null) throw new RefusedException(SameKey);
+        return (keys, at) =>
+        {
+            if (database is not null && database != at.Database)
+                throw new RefusedException(
+                    "keys of different databases are not colocated; nothing was changed. Use DUMP and RESTORE.");
+            if (isSame) return SameKey;
+            var current = keys.Find(from, at.ExpiryTime);
+            if (!current.Exists || (!replaces && keys.Find(to, at.ExpiryTime).Exists)) return Reply.Zero;
+            keys.Apply(to, Change.CopyOf(current));
+            return Reply.One;
+        };
+    }
 }

@@ -1,6 +1,6 @@
 using KvStore.Commands.Numbers;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandTraits;
+using static KvStore.Commands.CommandFlags;
 
 namespace KvStore.Commands.Objects;
 
@@ -11,33 +11,36 @@ internal static class HashCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Hashes.One("HSET", -4, Stores | Fast, "Sets fields and returns how many are new.",
+        Hashes.OnObject("HSET", -4, Stores | Fast, "Sets fields and returns how many are new.",
             arguments => Set(arguments, MemberReplies.Of)),
-        Hashes.One("HMSET", -4, Stores | Fast, "Sets fields.", arguments => Set(arguments, _ => Reply.Ok)),
-        Hashes.One("HSETNX", 4, Stores | Fast, "Sets a field unless it exists.",
+        Hashes.OnObject("HMSET", -4, Stores | Fast, "Sets fields.", arguments => Set(arguments, _ => Reply.Ok)),
+        Hashes.OnObject("HSETNX", 4, Stores | Fast, "Sets a field unless it exists.",
             arguments => hash => MemberReplies.Of(!hash.Has(arguments[1]) && hash.Put(arguments[1], arguments[2]))),
-        Hashes.One("HGET", 3, Reads | Fast, "Returns a field's value.", arguments => hash => Get(hash, arguments[1])),
-        Hashes.One("HMGET", -3, Reads | Fast | Many, "Returns the values of the given fields.",
+        Hashes.OnObject("HGET", 3, Reads | Fast, "Returns a field's value.", arguments => hash => Get(hash, arguments[1])),
+        Hashes.OnObject("HMGET", -3, Reads | Fast | Many, "Returns the values of the given fields.",
             arguments => hash => MemberReplies.List(arguments.From(1).Select(name => Get(hash, name)))),
-        Hashes.One("HDEL", -3, Removes | Fast, "Removes fields and returns how many existed.", SharedCommands.Remove),
-        Hashes.One("HLEN", 2, Reads | Fast, "Counts the fields.", SharedCommands.Count),
-        Hashes.One("HEXISTS", 3, Reads | Fast, "Checks whether a field exists.", SharedCommands.Has),
-        Hashes.One("HSTRLEN", 3, Reads | Fast, "Returns the length of a field's value in bytes.",
+        Hashes.OnObject("HDEL", -3, Removes | Fast, "Removes fields and returns how many existed.", SharedCommands.Remove),
+        Hashes.OnObject("HLEN", 2, Reads | Fast, "Counts the fields.", SharedCommands.Count),
+        Hashes.OnObject("HEXISTS", 3, Reads | Fast, "Checks whether a field exists.", SharedCommands.Has),
+        Hashes.OnObject("HSTRLEN", 3, Reads | Fast, "Returns the length of a field's value in bytes.",
             arguments => hash => MemberReplies.Of(hash.Find(arguments[1])?.Value.Length ?? 0)),
-        Hashes.One("HKEYS", 2, Reads | Many, "Returns the field names.",
-            _ => hash => MemberReplies.List(hash.All().Select(MemberReplies.Name), hash.Count)),
-        Hashes.One("HVALS", 2, Reads | Many, "Returns the values of all fields.",
-            _ => hash => MemberReplies.List(hash.All().Select(MemberReplies.Value), hash.Count)),
-        Hashes.One("HGETALL", 2, Reads | Many, "Returns every field with its value.",
+        Hashes.OnObject("HKEYS", 2, Reads | Many, "Returns the field names.",
+            _ => hash => MemberReplies.List(hash.All().Select(MemberReplies.Name), hash.Count))
+            with { Tips = CommandTips.OrderVaries },
+        Hashes.OnObject("HVALS", 2, Reads | Many, "Returns the values of all fields.",
+            _ => hash => MemberReplies.List(hash.All().Select(MemberReplies.Value), hash.Count))
+            with { Tips = CommandTips.OrderVaries },
+        Hashes.OnObject("HGETALL", 2, Reads | Many, "Returns every field with its value.",
             _ => hash =>
-                new Reply.Marked(ReplyMark.Pairs, MemberReplies.Interleaved(hash.All(), MemberReplies.Value, hash.Count))),
-        Hashes.One("HINCRBY", 4, Stores | Fast, "Increments a field by an integer.", Add),
-        Hashes.Joint("HINCRBYFLOAT", 4, KeyRange.One, Stores | Fast, "Increments a field by a floating-point number.",
+                new Reply.Marked(ReplyMark.Pairs, MemberReplies.Interleaved(hash.All(), MemberReplies.Value, hash.Count)))
+            with { Tips = CommandTips.OrderVaries },
+        Hashes.OnObject("HINCRBY", 4, Stores | Fast, "Increments a field by an integer.", Add),
+        Hashes.OnObjects("HINCRBYFLOAT", 4, KeyRange.One, Stores | Fast, "Increments a field by a floating-point number.",
             AddFraction),
-        Hashes.One("HRANDFIELD", -2, Reads | ManyIfCounted, "Returns random fields. [count [WITHVALUES]]",
-            arguments => SharedCommands.Random(arguments, "WITHVALUES", MemberReplies.Value)),
-        Hashes.One("HSCAN", -3, Reads | Many, "Returns one page of fields and values. [MATCH] [COUNT]",
-            arguments => MemberPages.Scan(arguments, MemberReplies.Value)),
+        Hashes.OnObject("HRANDFIELD", -2, Reads | ManyIfCounted, "Returns random fields. [count [WITHVALUES]]",
+            arguments => SharedCommands.Random(arguments, "WITHVALUES", MemberReplies.Value)) with { Tips = CommandTips.Varies },
+        Hashes.OnObject("HSCAN", -3, Reads | Many, "Returns one page of fields and values. [MATCH] [COUNT]",
+            arguments => MemberPages.Scan(arguments, MemberReplies.Value)) with { Tips = CommandTips.Varies },
     ];
 
     private static Reply Get(ObjectDraft hash, ReadOnlyMemory<byte> name) =>

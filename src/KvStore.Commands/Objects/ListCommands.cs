@@ -1,5 +1,5 @@
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandTraits;
+using static KvStore.Commands.CommandFlags;
 
 namespace KvStore.Commands.Objects;
 
@@ -14,31 +14,32 @@ internal static class ListCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Lists.One("LPUSH", -3, Stores | Fast, "Adds elements at the head and returns the new length.",
+        Lists.OnObject("LPUSH", -3, Stores | Fast, "Adds elements at the head and returns the new length.",
             arguments => Push(arguments, atEnd: false, creates: true)),
-        Lists.One("RPUSH", -3, Stores | Fast, "Adds elements at the tail and returns the new length.",
+        Lists.OnObject("RPUSH", -3, Stores | Fast, "Adds elements at the tail and returns the new length.",
             arguments => Push(arguments, atEnd: true, creates: true)),
-        Lists.One("LPUSHX", -3, Stores | Fast, "Like LPUSH, but only if the list exists.",
+        Lists.OnObject("LPUSHX", -3, Stores | Fast, "Like LPUSH, but only if the list exists.",
             arguments => Push(arguments, atEnd: false, creates: false)),
-        Lists.One("RPUSHX", -3, Stores | Fast, "Like RPUSH, but only if the list exists.",
+        Lists.OnObject("RPUSHX", -3, Stores | Fast, "Like RPUSH, but only if the list exists.",
             arguments => Push(arguments, atEnd: true, creates: false)),
-        Lists.One("LPOP", -2, Removes | Fast | ManyIfCounted, "Pops elements from the head. [count]",
+        Lists.OnObject("LPOP", -2, Removes | Fast | ManyIfCounted, "Pops elements from the head. [count]",
             arguments => Pop(arguments, atEnd: false)),
-        Lists.One("RPOP", -2, Removes | Fast | ManyIfCounted, "Pops elements from the tail. [count]",
+        Lists.OnObject("RPOP", -2, Removes | Fast | ManyIfCounted, "Pops elements from the tail. [count]",
             arguments => Pop(arguments, atEnd: true)),
-        Lists.One("LLEN", 2, Reads | Fast, "Counts the elements.", SharedCommands.Count),
-        Lists.One("LINDEX", 3, Reads, "Returns the element at an index.",
+        Lists.OnObject("LLEN", 2, Reads | Fast, "Counts the elements.", SharedCommands.Count),
+        Lists.OnObject("LINDEX", 3, Reads, "Returns the element at an index.",
             arguments => list =>
                 list.Count > 0 && At(list, arguments.Integer(1)) is { } element ? MemberReplies.Value(element) : Reply.None),
-        Lists.One("LSET", 4, Stores, "Replaces the element at an index.", Set),
-        Lists.One("LRANGE", 4, Reads | Many, "Returns the elements between two indexes.", Range),
-        Lists.One("LTRIM", 4, Removes, "Keeps only the elements between two indexes.", Trim),
-        Lists.One("LINSERT", 5, Stores, "Inserts an element before or after another one.", Insert),
-        Lists.One("LREM", 4, Removes, "Removes elements equal to the given one.", Remove),
-        Lists.One("LPOS", -3, Reads | Many, "Returns the index of an element. [RANK] [COUNT] [MAXLEN]", Positions),
-        Lists.Joint("LMOVE", 5, KeyRange.Two, Stores, "Moves an element from either end of one list to either end of another.",
+        Lists.OnObject("LSET", 4, Stores, "Replaces the element at an index.", Set),
+        Lists.OnObject("LRANGE", 4, Reads | Many, "Returns the elements between two indexes.", Range),
+        Lists.OnObject("LTRIM", 4, Removes, "Keeps only the elements between two indexes.", Trim),
+        Lists.OnObject("LINSERT", 5, Stores, "Inserts an element before or after another one.", Insert),
+        Lists.OnObject("LREM", 4, Removes, "Removes elements equal to the given one.", Remove),
+        Lists.OnObject("LPOS", -3, Reads | Many, "Returns the index of an element. [RANK] [COUNT] [MAXLEN]", Positions),
+        Lists.OnObjects("LMOVE", 5, KeyRange.Two, Stores,
+            "Moves an element from either end of one list to either end of another.",
             arguments => Move(arguments, arguments.Either(2, "RIGHT", "LEFT"), arguments.Either(3, "RIGHT", "LEFT"))),
-        Lists.Joint("RPOPLPUSH", 3, KeyRange.Two, Stores, "Same as LMOVE with RIGHT LEFT.",
+        Lists.OnObjects("RPOPLPUSH", 3, KeyRange.Two, Stores, "Same as LMOVE with RIGHT LEFT.",
             arguments => Move(arguments, fromEnd: true, toEnd: false)),
         Lists.Counted("LMPOP", -4, before: 0, Removes | Many, "Pops elements from the first non-empty list. [COUNT]",
             arguments => SharedCommands.PopFirst(arguments, ObjectType.List, "LEFT", "RIGHT", PopMany)),

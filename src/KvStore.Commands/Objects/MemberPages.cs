@@ -13,13 +13,18 @@ internal static class MemberPages
 {
     private const int PageBytes = 1024 * 1024, SmallBytes = 16 * 1024, UsualCount = 10;
 
+    private static readonly CommandGroup Generic = new("generic", type: null);
+
     /// <summary>
     /// <c>KV.MEMBERS key count [after-name | order index]</c> returns the type, the expiry, the total number of members, the next
     /// page's index or 0, and alternating names and values as stored. For a string it returns the length and no members. The HTTP
     /// API, the .NET client and exports use it.
     /// </summary>
     public static readonly CommandDefinition[] All =
-        [new CommandGroup("generic", type: null).Plain("KV.MEMBERS", -3, CommandTraits.Reads, "A page of any object.", Raw)];
+    [
+        CommandDefinition.Internal("KV.MEMBERS", -3, KeyRange.One,
+            arguments => Generic.CommandOf(CommandFlags.Reads | CommandFlags.NeedsMembers, Raw(arguments))),
+    ];
 
     /// <summary>
     /// <c>key cursor [MATCH pattern] [COUNT count]</c>. As in redis-server, the options are not parsed if the key does not exist.

@@ -1,7 +1,7 @@
 using KvStore.Commands.Numbers;
 using KvStore.Core.Objects;
 using static KvStore.Commands.Objects.SortedRange;
-using static KvStore.Commands.CommandTraits;
+using static KvStore.Commands.CommandFlags;
 
 namespace KvStore.Commands.Objects;
 
@@ -12,50 +12,52 @@ internal static class SortedSetCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Sets.One("ZADD", -4, Stores | Fast, "Adds members or updates their scores. [NX, XX] [GT, LT] [CH] [INCR]",
+        Sets.OnObject("ZADD", -4, Stores | Fast, "Adds members or updates their scores. [NX, XX] [GT, LT] [CH] [INCR]",
             arguments => SortedAdd.Parse(arguments, adds: false)),
-        Sets.One(
+        Sets.OnObject(
             "ZINCRBY", 4, Stores | Fast, "Increments a member's score.", arguments => SortedAdd.Parse(arguments, adds: true)),
-        Sets.One("ZREM", -3, Removes | Fast, "Removes members and returns how many existed.", SharedCommands.Remove),
-        Sets.One("ZCARD", 2, Reads | Fast, "Counts the members.", SharedCommands.Count),
-        Sets.One("ZSCORE", 3, Reads | Fast, "Returns a member's score.", arguments => set => ScoreOf(set, arguments[1])),
-        Sets.One("ZMSCORE", -3, Reads | Fast, "Returns the scores of the given members.",
+        Sets.OnObject("ZREM", -3, Removes | Fast, "Removes members and returns how many existed.", SharedCommands.Remove),
+        Sets.OnObject("ZCARD", 2, Reads | Fast, "Counts the members.", SharedCommands.Count),
+        Sets.OnObject("ZSCORE", 3, Reads | Fast, "Returns a member's score.", arguments => set => ScoreOf(set, arguments[1])),
+        Sets.OnObject("ZMSCORE", -3, Reads | Fast, "Returns the scores of the given members.",
             arguments => set => MemberReplies.List(arguments.From(1).Select(name => ScoreOf(set, name)))),
-        Sets.One("ZRANK", 3, Reads | Fast, "Returns a member's rank in ascending order.",
+        Sets.OnObject("ZRANK", 3, Reads | Fast, "Returns a member's rank in ascending order.",
             arguments => Rank(arguments, backwards: false)),
-        Sets.One("ZREVRANK", 3, Reads | Fast, "Returns a member's rank in descending order.",
+        Sets.OnObject("ZREVRANK", 3, Reads | Fast, "Returns a member's rank in descending order.",
             arguments => Rank(arguments, backwards: true)),
-        Sets.One("ZCOUNT", 4, Reads | Fast, "Counts the members in a score range.", arguments => Count(arguments, By.Score)),
-        Sets.One(
+        Sets.OnObject("ZCOUNT", 4, Reads | Fast, "Counts the members in a score range.", arguments => Count(arguments, By.Score)),
+        Sets.OnObject(
             "ZLEXCOUNT", 4, Reads | Fast, "Counts the members in a lexicographic range.", arguments => Count(arguments, By.Name)),
-        Sets.One("ZRANGE", -4, Reads | Many, "Returns the members in a range. [BYSCORE, BYLEX] [REV] [LIMIT] [WITHSCORES]",
+        Sets.OnObject("ZRANGE", -4, Reads | Many, "Returns the members in a range. [BYSCORE, BYLEX] [REV] [LIMIT] [WITHSCORES]",
             arguments => Show(arguments, null, null)),
-        Sets.One(
+        Sets.OnObject(
             "ZREVRANGE", -4, Reads | Many, "Same as ZRANGE with REV.", arguments => Show(arguments, By.Rank, backwards: true)),
-        Sets.One("ZRANGEBYSCORE", -4, Reads | Many, "Same as ZRANGE with BYSCORE.",
+        Sets.OnObject("ZRANGEBYSCORE", -4, Reads | Many, "Same as ZRANGE with BYSCORE.",
             arguments => Show(arguments, By.Score, backwards: false)),
-        Sets.One("ZREVRANGEBYSCORE", -4, Reads | Many, "Same as ZRANGE with BYSCORE REV.",
+        Sets.OnObject("ZREVRANGEBYSCORE", -4, Reads | Many, "Same as ZRANGE with BYSCORE REV.",
             arguments => Show(arguments, By.Score, backwards: true)),
-        Sets.One("ZRANGEBYLEX", -4, Reads | Many, "Same as ZRANGE with BYLEX.",
+        Sets.OnObject("ZRANGEBYLEX", -4, Reads | Many, "Same as ZRANGE with BYLEX.",
             arguments => Show(arguments, By.Name, backwards: false)),
-        Sets.One("ZREVRANGEBYLEX", -4, Reads | Many, "Same as ZRANGE with BYLEX REV.",
+        Sets.OnObject("ZREVRANGEBYLEX", -4, Reads | Many, "Same as ZRANGE with BYLEX REV.",
             arguments => Show(arguments, By.Name, backwards: true)),
-        Sets.Joint("ZRANGESTORE", -5, KeyRange.Two, Stores, "Stores the result of ZRANGE.", Store),
-        Sets.One("ZREMRANGEBYRANK", 4, Removes, "Removes the members in a rank range.", arguments => Remove(arguments, By.Rank)),
-        Sets.One(
+        Sets.OnObjects("ZRANGESTORE", -5, KeyRange.Two, Stores, "Stores the result of ZRANGE.", Store),
+        Sets.OnObject("ZREMRANGEBYRANK", 4, Removes, "Removes the members in a rank range.",
+            arguments => Remove(arguments, By.Rank)),
+        Sets.OnObject(
             "ZREMRANGEBYSCORE", 4, Removes, "Removes the members in a score range.", arguments => Remove(arguments, By.Score)),
-        Sets.One("ZREMRANGEBYLEX", 4, Removes, "Removes the members in a lexicographic range.",
+        Sets.OnObject("ZREMRANGEBYLEX", 4, Removes, "Removes the members in a lexicographic range.",
             arguments => Remove(arguments, By.Name)),
-        Sets.One("ZPOPMIN", -2, Removes | Fast | ManyIfCounted, "Pops the members with the lowest scores. [count]",
+        Sets.OnObject("ZPOPMIN", -2, Removes | Fast | ManyIfCounted, "Pops the members with the lowest scores. [count]",
             arguments => Pop(arguments, isHigh: false)),
-        Sets.One("ZPOPMAX", -2, Removes | Fast | ManyIfCounted, "Pops the members with the highest scores. [count]",
+        Sets.OnObject("ZPOPMAX", -2, Removes | Fast | ManyIfCounted, "Pops the members with the highest scores. [count]",
             arguments => Pop(arguments, isHigh: true)),
         Sets.Counted("ZMPOP", -4, before: 0, Removes | Many, "Pops members from the first non-empty sorted set. [COUNT]",
             arguments => SharedCommands.PopFirst(arguments, ObjectType.SortedSet, "MIN", "MAX", PopNested)),
-        Sets.One("ZRANDMEMBER", -2, Reads | ManyIfCounted, "Returns random members. [count [WITHSCORES]]",
-            arguments => SharedCommands.Random(arguments, "WITHSCORES", MemberReplies.Score)),
-        Sets.One("ZSCAN", -3, Reads | Many, "Returns one page of members and scores. [MATCH] [COUNT]",
-            arguments => MemberPages.Scan(arguments, member => new Reply.Bytes(DoubleText.Write(member.Score)))),
+        Sets.OnObject("ZRANDMEMBER", -2, Reads | ManyIfCounted, "Returns random members. [count [WITHSCORES]]",
+            arguments => SharedCommands.Random(arguments, "WITHSCORES", MemberReplies.Score)) with { Tips = CommandTips.Varies },
+        Sets.OnObject("ZSCAN", -3, Reads | Many, "Returns one page of members and scores. [MATCH] [COUNT]",
+            arguments => MemberPages.Scan(arguments, member => new Reply.Bytes(DoubleText.Write(member.Score))))
+            with { Tips = CommandTips.Varies },
         Sets.Counted("ZINTER", -3, before: 0, Reads | Many,
             "Returns the members that are in every set. [WEIGHTS] [AGGREGATE] [WITHSCORES]",
             new SortedCombination(SetAlgebra.Intersection, Weighs: true).Show),

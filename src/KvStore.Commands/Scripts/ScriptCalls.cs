@@ -29,8 +29,8 @@ internal sealed class ScriptCalls(KeyValues keys, CommandContext at, bool onlyRe
         var invocation = new Invocation(NameOf(words[0].Span), words[1..]);
         if (Forbidden.Contains(invocation.Name) || invocation.Name.StartsWith("KV.", StringComparison.Ordinal))
             return Wrong("This Redis command is not allowed from script");
-        if (CommandTable.Find(invocation.Name) is not { Arity: var arity }) return WithoutKeys(invocation);
-        if (arity < 0 ? words.Count < -arity : words.Count != arity) return WrongNumber;
+        if (CommandTable.Find(invocation.Name) is not { } definition) return WithoutKeys(invocation);
+        if (!definition.Takes(words.Count)) return WrongNumber;
         if (!CommandTable.TryParse(invocation, out var command, out var wrong)) return wrong;
         if (onlyReads && !Reads(command)) return Wrong("Write commands are not allowed from read-only scripts.");
         var before = new List<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)>();

@@ -10,21 +10,25 @@ public static class ScriptCommands
 
     internal static readonly CommandDefinition[] All =
     [
-        new("EVAL", -3, KeyRange.None, invocation => Parse(invocation.Arguments, isLibrary: false, onlyReads: false)),
-        new("EVAL_RO", -3, KeyRange.None, invocation => Parse(invocation.Arguments, isLibrary: false, onlyReads: true)),
-        new("FCALL", -4, KeyRange.None, invocation => Parse(invocation.Arguments, isLibrary: true, onlyReads: false)),
-        new("FCALL_RO", -4, KeyRange.None, invocation => Parse(invocation.Arguments, isLibrary: true, onlyReads: true)),
+        CommandDefinition.Internal("EVAL", -3, KeyRange.None,
+            arguments => Parse(arguments, isLibrary: false, onlyReads: false)),
+        CommandDefinition.Internal("EVAL_RO", -3, KeyRange.None,
+            arguments => Parse(arguments, isLibrary: false, onlyReads: true)),
+        CommandDefinition.Internal("FCALL", -4, KeyRange.None,
+            arguments => Parse(arguments, isLibrary: true, onlyReads: false)),
+        CommandDefinition.Internal("FCALL_RO", -4, KeyRange.None,
+            arguments => Parse(arguments, isLibrary: true, onlyReads: true)),
     ];
 
-    private static ParseOutcome Parse(IReadOnlyList<ReadOnlyMemory<byte>> arguments, bool isLibrary, bool onlyReads)
+    private static RunScript Parse(Arguments arguments, bool isLibrary, bool onlyReads)
     {
-        ReadOnlyMemory<byte>[] given = [.. arguments.Skip(2).Take(arguments.Count - (isLibrary ? 3 : 2))];
-        if (!ArgumentParser.TryInteger(arguments[1], out var keys))
-            return isLibrary ? new Reply.Error("ERR", "Bad number of keys provided") : CommandErrors.NotAnInteger;
-        if (keys > given.Length) return new Reply.Error("ERR", "Number of keys can't be greater than number of args");
-        if (keys < 0) return new Reply.Error("ERR", "Number of keys can't be negative");
-        if (ScriptSource.Read(isLibrary ? arguments[^1] : arguments[0], isLibrary, out var source) is { } wrong) return wrong;
-        if (onlyReads && source is { Library: null, HeadLength: > 0, NeverWrites: false }) return MayWrite;
+        ReadOnlyMemory<byte>[] given = [.. arguments.From(2).Take(arguments.Count - (isLibrary ? 3 : 2))];
+        var keys = isLibrary ? arguments.AtLeast(1, long.MinValue, "Bad number of keys provided") : arguments.Integer(1);
+        if (keys > given.Length) throw new RefusedException("Number of keys can't be greater than number of args");
+        if (keys < 0) throw new RefusedException("Number of keys can't be negative");
+        if (ScriptSource.Read(isLibrary ? arguments[^1] : arguments[0], isLibrary, out var source) is { } wrong)
+            throw new RefusedException(wrong);
+        if (onlyReads && source is { Library: null, HeadLength: > 0, NeverWrites: false }) throw new RefusedException(MayWrite);
         return new RunScript(
             source, isLibrary ? arguments[0] : default, given[..(int)keys], given[(int)keys..], onlyReads || source.NeverWrites);
     }

@@ -3,7 +3,10 @@ using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Strings;
 
-/// <summary>SET with all its options. Also implements GETSET, SETEX and PSETEX.</summary>
+/// <summary>
+/// SET with all its options, SETEX and PSETEX. It is a type of its own because its options decide whether it reads the key: a
+/// plain SET does not, and so needs no leader.
+/// </summary>
 /// <param name="Value">The new value.</param>
 internal sealed record Set(ReadOnlyMemory<byte> Value) : KeyCommand
 {
@@ -19,20 +22,42 @@ internal sealed record Set(ReadOnlyMemory<byte> Value) : KeyCommand
     public SetCondition Condition { get; init; }
 
     /// <summary>Whether the reply is the previous value (GET).</summary>
-    public bool AnswersOld { get; init; }
+    public bool ReturnsOld { get; init; }
 
     public override AccessMode Access =>
-        KeepsExpiry || AnswersOld || Condition != SetCondition.None ? AccessMode.Updates : AccessMode.Writes;
+        KeepsExpiry || ReturnsOld || Condition != SetCondition.None ? AccessMode.Updates : AccessMode.Writes;
+
+    /// <summary>
+    /// Parses SET as redis-server does: all keywords are checked before any number, a unit may be repeated, and its last number
+    /// wins.
+    /// </summary>
+    public static Set Parse(Arguments arguments)
+    {
+        var set = new Set(arguments[1]);
+        (ExpiryUnit Unit, ReadOnlyMemory<byte> Number)? expiry = null;
+        for (var i = 2; i < arguments.Count; i++)
+        {
+            var option = arguments.Option(i);
+            if (option == "NX" && set.Condition != SetCondition.IfSome) set = set with { Condition = SetCondition.IfNone };
+            else if (option == "XX" && set.Condition != SetCondition.IfNone) set = set with { Condition = SetCondition.IfSome };
+            else if (option == "GET") set = set with { ReturnsOld = true };
+            else if (option == "KEEPTTL" && expiry is null) set = set with { KeepsExpiry = true };
+            else if (Expiries.Expiry.UnitOf(option) is { } unit && !set.KeepsExpiry && (expiry?.Unit ?? unit) == unit)
+                expiry = (unit, arguments[++i]);
+            else throw RefusedException.Syntax();
+        }
+        return expiry is { } given ? set with { Expiry = Expiries.Expiry.Read(given.Unit, given.Number, arguments.Name) } : set;
+    }
 
     private protected override Decision Decide(KeyValue current, CommandContext at)
     {
         long expiresAt = 0;
         if (Expiry is { } expiry && !expiry.TryAt(at.Now, out expiresAt)) return Decision.Only(CommandErrors.ExpireTime(Name));
-        if (AnswersOld && current.Type != ObjectType.Bytes) return Decision.Only(CommandErrors.WrongType);
+        if (ReturnsOld && current.Type != ObjectType.Bytes) return Decision.Only(CommandErrors.WrongType);
         if (Condition == (current.Exists ? SetCondition.IfNone : SetCondition.IfSome))
-            return Decision.Only(AnswersOld ? Reply.Of(current) : Reply.None);
+            return Decision.Only(ReturnsOld ? Reply.Of(current) : Reply.None);
         return new Decision(
-            new Change.Put(Value, KeepsExpiry ? current.ExpiresAt : expiresAt), AnswersOld ? Reply.Of(current) : Reply.Ok);
+            new Change.Put(Value, KeepsExpiry ? current.ExpiresAt : expiresAt), ReturnsOld ? Reply.Of(current) : Reply.Ok);
     }
 }
 

@@ -1,7 +1,7 @@
 using KvStore.Commands.Numbers;
 using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using static KvStore.Commands.CommandTraits;
+using static KvStore.Commands.CommandFlags;
 
 namespace KvStore.Commands.Strings;
 
@@ -12,11 +12,11 @@ internal static class SubstringCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Values.Plain("GETRANGE", 4, Reads, "Returns the bytes between two offsets.", GetRange),
-        Values.Plain("SUBSTR", 4, Reads, "Same as GETRANGE.", GetRange),
-        Values.Plain("SETRANGE", 4, Stores, "Overwrites bytes starting at an offset and returns the new length.", SetRange),
-        Values.Plain("INCRBYFLOAT", 3, Stores | Fast, "Increments by a floating-point number.", AddFraction),
-        Values.Joint("LCS", -3, KeyRange.Two, Reads,
+        Values.OnKey("GETRANGE", 4, Reads, "Returns the bytes between two offsets.", GetRange),
+        Values.OnKey("SUBSTR", 4, Reads, "Same as GETRANGE.", GetRange),
+        Values.OnKey("SETRANGE", 4, Stores, "Overwrites bytes starting at an offset and returns the new length.", SetRange),
+        Values.OnKey("INCRBYFLOAT", 3, Stores | Fast, "Increments by a floating-point number.", AddFraction),
+        Values.OnObjects("LCS", -3, KeyRange.Two, Reads,
             "Finds the longest common subsequence of two values. [LEN, IDX] [MINMATCHLEN] [WITHMATCHLEN]",
             CommonSubsequence.Parse),
     ];

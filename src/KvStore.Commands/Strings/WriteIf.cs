@@ -43,16 +43,15 @@ public sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulong?
         && ObjectView.Flatten(state).Siblings is [{ IsTombstone: false, Type: ObjectType.Bytes } only]
         && only.Value.Span.SequenceEqual(bytes.Span) && (ExpiresAt == 0 || only.ExpiresAt == ExpiresAt);
 
-    internal static ParseOutcome Parse(Invocation invocation)
+    internal static WriteIf Parse(Arguments arguments)
     {
-        var arguments = invocation.Arguments;
         if (arguments.Count > 4 || !ArgumentParser.TryInteger(arguments[2], out var expiresAt) || expiresAt < 0)
-            return CommandErrors.Syntax;
+            throw RefusedException.Syntax();
         var write = new WriteIf(arguments.Count == 4 ? arguments[3] : default(ReadOnlyMemory<byte>?), expiresAt);
         if (arguments[1].Span.SequenceEqual(Absent.Span)) return write;
         return ArgumentParser.TryInteger(arguments[1], out var stamp)
             ? write with { Stamp = unchecked((ulong)stamp) }
-            : CommandErrors.Syntax;
+            : throw RefusedException.Syntax();
     }
 
     private protected override ObjectType? WorksOn => ObjectType.Bytes;

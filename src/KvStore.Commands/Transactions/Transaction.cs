@@ -16,13 +16,13 @@ public sealed record Transaction : MultiKeyCommand
 
     private const string Name = "KV.EXEC";
 
-    internal static readonly CommandDefinition[] All = [new(Name, -2, KeyRange.None, Parse)];
+    internal static readonly CommandDefinition[] All = [CommandDefinition.Internal(Name, -2, KeyRange.None, Parse)];
 
     private static readonly Reply.Error TooMuchWork = new(
         "ERR", $"the commands together make values of more than {MaxPut} bytes; nothing was changed. Send fewer at a time.");
 
     private readonly List<WatchedKey> _watched = [];
-    private readonly List<(Invocation Invocation, ParseOutcome Parsed)> _steps = [];
+    private readonly List<(Invocation Invocation, Command? Command, Reply.Error? Wrong)> _steps = [];
     private readonly List<ReadOnlyMemory<byte>> _keys = [];
 
     private Transaction()
@@ -31,7 +31,7 @@ public sealed record Transaction : MultiKeyCommand
 
     public override IReadOnlyList<ReadOnlyMemory<byte>> Keys => _keys;
 
-    public override bool MayStoreValue => _steps.Exists(step => step.Parsed.Command is { MayStoreValue: true });
+    public override bool MayStoreValue => _steps.Exists(step => step.Command is { MayStoreValue: true });
 
     /// <summary>Encodes a transaction as one invocation.</summary>
     public static Invocation Of(IReadOnlyCollection<WatchedKey> watched, IEnumerable<Invocation> commands)
@@ -47,7 +47,7 @@ public sealed record Transaction : MultiKeyCommand
     {
         if (_watched.Exists(watched => !watched.IsStill(keys.Find(watched.Key, at.ExpiryTime)))) return Reply.None;
         var (draft, answers) = (keys.Draft(_keys), new ReplyCollector());
-        foreach (var (invocation, (command, wrong)) in _steps)
+        foreach (var (invocation, command, wrong) in _steps)
         {
             at = at with { Random = at.Random + 1 };
             if (!answers.TryAdd(command is null ? wrong! : draft.Run(command, invocation, at))) return ReplyCollector.TooLarge;
@@ -58,24 +58,24 @@ public sealed record Transaction : MultiKeyCommand
         return new Reply.List(answers.All);
     }
 
-    private static ParseOutcome Parse(Invocation invocation)
+    private static Transaction Parse(Arguments arguments)
     {
-        var (arguments, transaction, next) = (invocation.Arguments, new Transaction(), 1);
+        var (transaction, next) = (new Transaction(), 1);
         if (!ArgumentParser.TryInteger(arguments[0], out var watched) || watched < 0 || watched > (arguments.Count - 1) / 3)
-            return CommandErrors.Syntax;
+            throw RefusedException.Syntax();
         for (; watched > 0; watched--, next += 3)
         {
             if (!ArgumentParser.TryInteger(arguments[next + 1], out var mark)
                 || !ArgumentParser.TryInteger(arguments[next + 2], out var exists))
-                return CommandErrors.Syntax;
+                throw RefusedException.Syntax();
             transaction._watched.Add(new WatchedKey(arguments[next], (ulong)mark, exists != 0));
             transaction._keys.Add(arguments[next]);
         }
         for (; next < arguments.Count; next++)
         {
-            if (!InvocationCodec.TryRead(arguments[next], out var step) || step.Name == Name) return CommandErrors.Syntax;
+            if (!InvocationCodec.TryRead(arguments[next], out var step) || step.Name == Name) throw RefusedException.Syntax();
             if (CommandTable.TryParse(step, out var command, out var wrong)) transaction._keys.AddRange(command.KeysIn(step));
-            transaction._steps.Add((step, new ParseOutcome(command, wrong)));
+            transaction._steps.Add((step, command, wrong));
         }
         return transaction;
     }

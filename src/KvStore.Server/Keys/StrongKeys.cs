@@ -38,7 +38,7 @@ internal sealed class StrongKeys(KeyValueGateway gateway, Func<Ring> ring) : IKe
         if (ring().Level >= ClusterVersion.Commands)
             return Problems.OfCommand(await gateway.Run(key, invocation, cancelled), command.IsRead);
         if (command.Access == AccessMode.Writes) return await Write(key, command, cancelled);
-        if (command.Expected is not { } held && !(await Read(key, cancelled)).TryGet(out held, out var problem)) return problem;
+        if (!(await Read(key, cancelled)).TryGet(out var held, out var problem)) return problem;
         for (var i = 0; i < MaxTries; i++)
         {
             var decision = command.Run(held, gateway.CurrentContext());

@@ -1,3 +1,5 @@
+using KvStore.Commands.Codecs;
+
 namespace KvStore.Server.Resp;
 
 /// <summary>
@@ -7,7 +9,7 @@ namespace KvStore.Server.Resp;
 public sealed record RespLimits
 {
     /// <summary>The maximum total size of the values in one reply. A larger MGET is refused.</summary>
-    public const int MaxReplyBytes = 64 * 1024 * 1024;
+    public const int MaxReplyBytes = CommandLimits.MaxGathered;
 
     /// <summary>The limits of an unauthenticated connection: enough to authenticate, but not for anything expensive.</summary>
     public static readonly RespLimits BeforeAuthentication = new()

@@ -33,11 +33,10 @@ public sealed class RespListener
         var scripting = new ScriptingCommands(keys);
         Commands = new RespCommandTable(
             [
-                .. ConnectionCommands.All(this), .. TopologyCommands.All(), .. ServerCommands.All(this),
-                .. MonitoringCommands.All(this), .. TypeCommands.All(keys), .. RestoreCommands.All(keys),
-                new InfoCommand(this, scripting, facts).Describe(), .. KeyCommands.All(keys), .. ManyKeyCommands.All(keys),
-                .. ListingCommands.All(spaces), .. VersionCommands.All(keys),
-                .. TransactionCommands.All(keys), .. scripting.All(), .. RefusedCommands.All(),
+                .. keys.All(), .. ListingCommands.All(spaces), .. VersionCommands.All(keys), .. TransactionCommands.All(keys),
+                .. scripting.All(), .. ConnectionCommands.All(this), .. TopologyCommands.All(), .. MonitoringCommands.All(this),
+                ClientCommand.Define(this), CommandCommand.Define(this), ConfigCommand.Define(this),
+                new InfoCommand(this, scripting, facts).Define(), .. RefusedCommands.All(),
             ]);
     }
 

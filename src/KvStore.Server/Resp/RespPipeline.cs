@@ -276,7 +276,7 @@ internal sealed class RespPipeline(
     private RespReply.Error? TooLarge(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {
         // The payload of RESTORE holds many values.
-        if (!info.Has(CommandFlags.Write) || RestoreCommands.Includes(info.Name)) return null;
+        if (!info.IsWrite || RestoreCommands.Includes(info.Name)) return null;
         for (var i = 0; i < arguments.Count; i++)
         {
             if (arguments[i].Length > limits.MaxValueBytes && !info.Keys.IsKey(i + 1, arguments.Count))
@@ -290,9 +290,7 @@ internal sealed class RespPipeline(
     private long ReplyReservation(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
         info.Has(CommandFlags.TouchesAnyKey) ? RespLimits.MaxReplyBytes
         : info.Has(CommandFlags.CountsKeys) ? ScriptLimits.AnswerBytes
-        : info.About?.Traits is { } traits
-            && (traits.HasFlag(CommandTraits.Many) || (traits.HasFlag(CommandTraits.ManyIfCounted) && arguments.Count > 1))
-            ? CommandLimits.MaxTogether
+        : info.Has(CommandFlags.Many) || (info.Has(CommandFlags.ManyIfCounted) && arguments.Count > 1) ? CommandLimits.MaxTogether
         : info.Keys == KeyRange.Pairs ? 0 // writes without reading
         : Math.Min(
             (long)info.Keys.CountOf(arguments.Count) * (limits.ValueSizes?.Bytes ?? limits.MaxValueBytes),

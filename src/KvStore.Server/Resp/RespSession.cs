@@ -1,4 +1,5 @@
 using System.Net;
+using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;

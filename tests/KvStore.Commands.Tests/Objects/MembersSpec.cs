@@ -24,8 +24,7 @@ public sealed class MembersSpec
             foreach (var command in generated.Fill(isLarge: false).Concat(Enumerable.Range(0, 100).Select(_ => generated.Next())))
             {
                 var before = generated.Keys.Select(key => _keys[key]).ToList();
-                if (Run(command) is Reply.Error
-                    || CommandTable.Find(command[0])!.About?.Traits.HasFlag(CommandTraits.Reads) == true)
+                if (Run(command) is Reply.Error || CommandTable.Find(command[0])!.Has(CommandFlags.Reads))
                     Assert.Equal(before, generated.Keys.Select(key => _keys[key]));
             }
         }

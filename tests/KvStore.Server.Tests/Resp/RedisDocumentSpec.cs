@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
+using KvStore.Commands;
 using KvStore.Node.Settings;
 using KvStore.Server.Keys;
 using KvStore.Server.Resp;
@@ -29,6 +30,21 @@ public sealed class RedisDocumentSpec
     {
         foreach (var command in Table().All.Where(command => command.InEventual == RedisCompatibility.Refused))
             Assert.StartsWith("Not offered: ", command.Summary, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Every_command_on_keys_is_offered_as_its_definition_describes_it()
+    {
+        var table = Table();
+        Assert.All(CommandTable.All.Where(definition => !definition.Has(CommandFlags.Internal)), definition =>
+        {
+            var offered = table.Find(definition.Name)!;
+            Assert.Equal(
+                (definition.Arity, definition.Keys, definition.Flags, definition.Summary),
+                (offered.Arity, offered.Keys, offered.Flags, offered.Summary));
+            Assert.NotNull(offered.Resolve);
+        });
+        Assert.All(["KV.EXEC", "KV.MEMBERS", "KV.WRITEIF"], name => Assert.Null(table.Find(name)));
     }
 
     private static string Row(RespCommandInfo command) =>

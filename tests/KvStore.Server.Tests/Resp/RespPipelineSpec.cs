@@ -32,15 +32,14 @@ public sealed class RespPipelineSpec : IDisposable
     public RespPipelineSpec()
     {
         RespCommandInfo Command(string name, KeyRange keys, CommandFlags flags) =>
-            new(name, -1, keys, flags, RedisCompatibility.Exact, RedisCompatibility.Exact, "", Begin);
+            new(new CommandMetadata(name, -1, keys, flags, Group: "", Summary: ""), Begin);
         _table = new RespCommandTable(
             [
                 Command("ONE", KeyRange.One, CommandFlags.None), Command("MANY", KeyRange.All, CommandFlags.None),
                 Command("ANY", KeyRange.None, CommandFlags.TouchesAnyKey),
                 Command("SESSION", KeyRange.None, CommandFlags.ChangesSession), Command("NONE", KeyRange.None, CommandFlags.None),
-                Command("WRITE", KeyRange.One, CommandFlags.Write),
-                new("OK", -1, KeyRange.None, CommandFlags.None, RedisCompatibility.Exact,
-                    RedisCompatibility.Exact, "", _ => ValueTask.FromResult<RespResult>(RespReply.Ok)),
+                Command("WRITE", KeyRange.One, CommandFlags.Stores),
+                RespCommandGroup.Server.Sync("OK", -1, CommandFlags.None, "", _ => RespReply.Ok),
             ]);
         _pipeline = new RespPipeline(_table, _session, _pipe.Writer, new RespLimits(), _metrics);
     }

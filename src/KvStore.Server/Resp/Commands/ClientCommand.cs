@@ -1,3 +1,5 @@
+using KvStore.Commands;
+
 namespace KvStore.Server.Resp.Commands;
 
 /// <summary>
@@ -5,7 +7,19 @@ namespace KvStore.Server.Resp.Commands;
 /// </summary>
 internal static class ClientCommand
 {
-    public static RespReply Execute(RespListener listener, RespRequest request)
+    public static RespCommandInfo Define(RespListener listener) => RespCommandGroup.Connection.Sync(
+        "CLIENT", -2, CommandFlags.ChangesSession,
+        "Manages connections: ID, INFO, LIST, GETNAME, SETNAME, SETINFO, NO-EVICT, NO-TOUCH.",
+        request => Execute(listener, request)) with
+    {
+        Subcommands =
+        [
+            new("GETNAME", 2), new("HELP", 2), new("ID", 2), new("INFO", 2, CommandTips.Varies),
+            new("LIST", -2, CommandTips.Varies), new("NO-EVICT", 3), new("NO-TOUCH", 3), new("SETINFO", 4), new("SETNAME", 3),
+        ],
+    };
+
+    private static RespReply Execute(RespListener listener, RespRequest request)
     {
         var (session, arguments) = (request.Session, request.Arguments);
         return (RespArguments.Keyword(arguments[0]), arguments.Count) switch

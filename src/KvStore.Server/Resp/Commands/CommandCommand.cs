@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands;
+using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Server.Resp.Commands;
 
@@ -12,7 +13,19 @@ internal static class CommandCommand
     private static readonly RespReply.Error TooMany = new(
         "ERR", $"COMMAND takes at most {MaxNames} arguments; nothing was done, ask for fewer at a time");
 
-    public static RespReply Execute(RespListener listener, RespRequest request)
+    public static RespCommandInfo Define(RespListener listener) => RespCommandGroup.Server.Sync(
+        "COMMAND", -1, CommandFlags.None, "Describes the commands: COUNT, LIST, INFO, DOCS, GETKEYS.",
+        request => Execute(listener, request)) with
+    {
+        Tips = OrderVaries,
+        Subcommands =
+        [
+            new("COUNT", 2), new("DOCS", -2, OrderVaries), new("GETKEYS", -4), new("HELP", 2), new("INFO", -2, OrderVaries),
+            new("LIST", -2, OrderVaries),
+        ],
+    };
+
+    private static RespReply Execute(RespListener listener, RespRequest request)
     {
         var (table, arguments) = (listener.Commands, request.Arguments);
         if (arguments.Count == 0) return new RespReply.Array([.. table.All.Select(CommandDescription.Info)]);
@@ -43,15 +56,15 @@ internal static class CommandCommand
     public static RespReply Help(RespListener listener, string name) =>
         new RespReply.Array([new RespReply.Simple($"{name}: {listener.Commands.Find(name)!.Summary}")]);
 
-    private static IEnumerable<RespCommandInfo?> Named(
+    private static IEnumerable<CommandMetadata?> Named(
         RespCommandTable table, IReadOnlyList<ReadOnlyMemory<byte>> arguments, bool orNull) =>
         arguments.Count == 1 ? table.All
             : arguments.Skip(1).Select(name => Find(table, RespArguments.Keyword(name)))
                 .Where(found => orNull || found is not null);
 
-    private static RespCommandInfo? Find(RespCommandTable table, string name) =>
+    private static CommandMetadata? Find(RespCommandTable table, string name) =>
         table.Find(name.Split('|', 2)[0]) is { } command
-            ? SubcommandTable.Of(command).Prepend(command).FirstOrDefault(found => found.Name == name)
+            ? CommandDescription.Subcommands(command).Prepend(command).FirstOrDefault(found => found.Name == name)
             : null;
 
     private static RespReply List(RespCommandTable table, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
@@ -70,7 +83,7 @@ internal static class CommandCommand
             _ => RespArguments.Syntax,
         };
 
-        RespReply Names(Func<RespCommandInfo, bool> matches) =>
+        RespReply Names(Func<CommandMetadata, bool> matches) =>
             new RespReply.Array([.. table.All.Where(matches)
                 .Select(command => RespReply.OfText(CommandDescription.Name(command)))]);
     }

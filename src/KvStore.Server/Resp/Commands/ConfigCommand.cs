@@ -10,7 +10,12 @@ namespace KvStore.Server.Resp.Commands;
 /// </summary>
 internal static class ConfigCommand
 {
-    public static RespReply Execute(RespListener listener, RespRequest request)
+    public static RespCommandInfo Define(RespListener listener) => RespCommandGroup.Server.Sync(
+        "CONFIG", -2, CommandFlags.None,
+        "GET returns the parameters that clients check, such as databases and maxclients. It cannot change settings.",
+        request => Execute(listener, request)) with { Subcommands = [new("GET", -3)] };
+
+    private static RespReply Execute(RespListener listener, RespRequest request)
     {
         var arguments = request.Arguments;
         if (RespArguments.Keyword(arguments[0]) != "GET")

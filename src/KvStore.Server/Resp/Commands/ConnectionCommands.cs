@@ -1,5 +1,7 @@
 using KvStore.Commands;
 using KvStore.Server.Keys;
+using static KvStore.Commands.CommandFlags;
+using static KvStore.Server.Resp.RespCommandGroup;
 
 namespace KvStore.Server.Resp.Commands;
 
@@ -11,38 +13,31 @@ internal static class ConnectionCommands
 
     public static IEnumerable<RespCommandInfo> All(RespListener listener) =>
     [
-        Plain("PING", -1, "Returns PONG, or its argument.", CommandFlags.Fast, request => request.Arguments.Count switch
-        {
-            0 => new RespReply.Simple("PONG"),
-            1 => new RespReply.Bulk(request.Arguments[0]),
-            _ => RespArguments.WrongNumber(request.Name),
-        }),
-        Plain("ECHO", 2, "Returns its argument.", CommandFlags.Fast, request => new RespReply.Bulk(request.Arguments[0])),
-        Plain("HELLO", -1, "Selects the protocol version, and optionally authenticates and names the connection.",
-            CommandFlags.ChangesSession | CommandFlags.BeforeAuthentication, request => Hello(listener, request)),
-        Plain("AUTH", -2, "Authenticates the connection.",
-            CommandFlags.ChangesSession | CommandFlags.BeforeAuthentication, request => Authenticate(listener, request)),
-        Plain("SELECT", 2, "Selects one of the databases 0 to 15.",
-            CommandFlags.ChangesSession, Select),
-        Plain("RESET", 1, "Restores the connection's initial state.",
-            CommandFlags.ChangesSession | CommandFlags.BeforeAuthentication, request =>
+        Connection.Sync("PING", -1, Fast, "Returns PONG, or its argument.", Ping)
+            with { Tips = $"{CommandTips.AllShards} {CommandTips.AllSucceeded}" },
+        Connection.Sync("ECHO", 2, Fast, "Returns its argument.", request => new RespReply.Bulk(request.Arguments[0])),
+        Connection.Sync("HELLO", -1, ChangesSession | BeforeAuthentication,
+            "Selects the protocol version, and optionally authenticates and names the connection.",
+            request => Hello(listener, request)),
+        Connection.Sync("AUTH", -2, ChangesSession | BeforeAuthentication, "Authenticates the connection.",
+            request => Authenticate(listener, request)),
+        Connection.Sync("SELECT", 2, ChangesSession, "Selects one of the databases 0 to 15.", Select),
+        Connection.Sync("RESET", 1, ChangesSession | BeforeAuthentication, "Restores the connection's initial state.", request =>
         {
             request.Session.Reset();
             return new RespReply.Simple("RESET");
         }),
-        new("QUIT", -1, KeyRange.None, CommandFlags.ChangesSession | CommandFlags.BeforeAuthentication, RedisCompatibility.Exact,
-            RedisCompatibility.Exact, "Closes the connection after the reply.",
+        Connection.Async("QUIT", -1, ChangesSession | BeforeAuthentication, "Closes the connection after the reply.",
             _ => ValueTask.FromResult(new RespResult(RespReply.Ok, CloseAfter: true))),
-        Plain("CLIENT", -2, "Manages connections: ID, INFO, LIST, GETNAME, SETNAME, SETINFO, NO-EVICT, NO-TOUCH.",
-            CommandFlags.ChangesSession,
-            request => ClientCommand.Execute(listener, request)),
-        Plain("KV.USE", 2, "Selects the connection's bucket.", CommandFlags.ChangesSession, request => Use(listener, request)),
+        Connection.Sync("KV.USE", 2, ChangesSession, "Selects the connection's bucket.", request => Use(listener, request)),
     ];
 
-    private static RespCommandInfo Plain(
-        string name, int arity, string summary, CommandFlags flags, Func<RespRequest, RespReply> execute) =>
-        new(name, arity, KeyRange.None, flags, RedisCompatibility.Exact, RedisCompatibility.Exact, summary,
-            request => ValueTask.FromResult<RespResult>(execute(request)));
+    private static RespReply Ping(RespRequest request) => request.Arguments.Count switch
+    {
+        0 => new RespReply.Simple("PONG"),
+        1 => new RespReply.Bulk(request.Arguments[0]),
+        _ => RespArguments.WrongNumber(request.Name),
+    };
 
     private static RespReply Hello(RespListener listener, RespRequest request)
     {

@@ -11,6 +11,14 @@ internal sealed class KeyAccess(KeySpaces spaces)
 {
     public KeySpaces Spaces => spaces;
 
+    /// <summary>Returns the commands of <see cref="CommandTable"/> that clients can send.</summary>
+    public IEnumerable<RespCommandInfo> All() =>
+        from definition in CommandTable.All
+        where !definition.Has(CommandFlags.Internal)
+        let command = new RespCommandInfo(definition, Run) { Resolve = AsSent }
+        from offered in command.Name == RestoreCommands.Restore ? RestoreCommands.All(command, this) : [command]
+        select offered;
+
     /// <summary>Returns the command unchanged, for forwarding to the leader.</summary>
     public static ValueTask<Outcome<Invocation>> AsSent(RespRequest request) =>
         new(new Invocation(request.Name, request.Arguments));
@@ -18,11 +26,12 @@ internal sealed class KeyAccess(KeySpaces spaces)
     /// <summary>Runs the command as it was sent.</summary>
     public ValueTask<RespResult> Run(RespRequest request) => Run(request, new Invocation(request.Name, request.Arguments));
 
-    /// <summary>Runs a command on one key, or atomically on several, in the request's bucket.</summary>
+    /// <summary>Runs a command of <see cref="CommandTable"/> in the request's bucket.</summary>
     public async ValueTask<RespResult> Run(RespRequest request, Invocation invocation)
     {
         if (!CommandTable.TryParse(invocation, out var command, out var wrong)) return Replies.Of(wrong);
-        var run = command is not KeyCommand one ? await RunTogether(request, command, invocation)
+        var run = command is ScatterCommand scatter ? await ScatterGather.Run(this, request, scatter, invocation)
+            : command is not KeyCommand one ? await RunTogether(request, command, invocation)
             : Find(request, invocation.Arguments[0]).TryGet(out var target, out var unknown)
                 ? await target.Space.Run(target.Key, one, invocation, request.Cancelled)
                 : unknown;

@@ -4,6 +4,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Server.Keys;
+using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Server.Resp.Commands;
 
@@ -16,8 +17,6 @@ internal static class ListingCommands
     /// <summary>The maximum number of pages that one SCAN reads before it returns, possibly with no keys.</summary>
     private const int PagesOfScan = 32;
 
-    private const CommandFlags Reads = CommandFlags.ReadOnly | CommandFlags.TouchesAnyKey;
-
     private static readonly RespReply.Error TooMany = new("ERR",
         $"more than {MaxKeys} keys or {RespLimits.MaxReplyBytes} bytes of them match, which is too much for one reply; "
         + "nothing was changed. Use SCAN with MATCH.");
@@ -27,26 +26,31 @@ internal static class ListingCommands
         var listing = new KeyListing(spaces);
         return
         [
-            Listing("KEYS", 2, $"Scans the whole bucket and returns the matching keys, unordered. Fails above {MaxKeys} keys.",
-                request => Keys(listing, request)),
-            Listing("SCAN", -2, "Returns one page of keys and the cursor for the next. [MATCH pattern] [COUNT n] [TYPE t]",
-                request => Scan(listing, request)),
-            Listing("DBSIZE", 1, "Returns the number of keys in the bucket.", request => Count(listing, request)),
-            Listing("RANDOMKEY", 1, "Returns a random key. The distribution is not uniform.",
-                request => RandomKey(listing, request)),
-            new("FLUSHALL", -1, KeyRange.None, CommandFlags.Write | CommandFlags.TouchesAnyKey,
-                RedisCompatibility.Exact, RedisCompatibility.Exact,
-                "Like FLUSHDB, for all 16 databases at once. Other buckets are not affected.", request => Flush(spaces, request)),
-            new("FLUSHDB", -1, KeyRange.None, CommandFlags.Write | CommandFlags.TouchesAnyKey,
-                RedisCompatibility.Exact, RedisCompatibility.Exact,
-                "Empties the connection's bucket in one ring change. Refused while partitions are moving.",
-                    request => Flush(spaces, request)),
+            Listing(RespCommandGroup.Generic, "KEYS", 2,
+                $"Scans the whole bucket and returns the matching keys, unordered. Fails above {MaxKeys} keys.",
+                request => Keys(listing, request)) with { Tips = $"{AllShards} {OrderVaries}" },
+            Listing(RespCommandGroup.Generic, "SCAN", -2,
+                "Returns one page of keys and the cursor for the next. [MATCH pattern] [COUNT n] [TYPE t]",
+                request => Scan(listing, request)) with { Tips = $"{Varies} {SpecialRequest}" },
+            Listing(RespCommandGroup.Server, "DBSIZE", 1, "Returns the number of keys in the bucket.",
+                request => Count(listing, request)) with { Tips = $"{AllShards} {Sum}" },
+            Listing(RespCommandGroup.Generic, "RANDOMKEY", 1, "Returns a random key. The distribution is not uniform.",
+                request => RandomKey(listing, request)) with { Tips = $"{AllShards} {Varies}" },
+            Flushing("FLUSHALL", "Like FLUSHDB, for all 16 databases at once. Other buckets are not affected.", spaces),
+            Flushing(
+                "FLUSHDB", "Empties the connection's bucket in one ring change. Refused while partitions are moving.", spaces),
         ];
     }
 
     private static RespCommandInfo Listing(
-        string name, int arity, string summary, Func<RespRequest, ValueTask<RespResult>> execute) =>
-        new(name, arity, KeyRange.None, Reads, RedisCompatibility.Eventual, RedisCompatibility.Eventual, summary, execute);
+        RespCommandGroup group, string name, int arity, string summary, Func<RespRequest, ValueTask<RespResult>> execute) =>
+        group.Async(name, arity, CommandFlags.Reads | CommandFlags.TouchesAnyKey, summary, execute)
+            with { InEventual = RedisCompatibility.Eventual, InStrong = RedisCompatibility.Eventual };
+
+    private static RespCommandInfo Flushing(string name, string summary, KeySpaces spaces) =>
+        RespCommandGroup.Server.Async(
+            name, -1, CommandFlags.Removes | CommandFlags.TouchesAnyKey, summary, request => Flush(spaces, request))
+            with { InEventual = RedisCompatibility.Exact, Tips = $"{AllShards} {AllSucceeded}" };
 
     private static async ValueTask<RespResult> Keys(KeyListing listing, RespRequest request)
     {

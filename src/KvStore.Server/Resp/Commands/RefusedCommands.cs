@@ -42,9 +42,8 @@ internal static class RefusedCommands
         from reason in Reasons
         from name in reason.Names
         let answer = Refuse(name, reason.Reason)
-        select new RespCommandInfo(
-            name, -1, KeyRange.None, CommandFlags.None, RedisCompatibility.Refused, RedisCompatibility.Refused,
-            $"Not offered: {reason.Reason}.", _ => ValueTask.FromResult<RespResult>(answer));
+        select RespCommandGroup.Server.Sync(name, -1, CommandFlags.None, $"Not offered: {reason.Reason}.", _ => answer)
+            with { InEventual = RedisCompatibility.Refused, InStrong = RedisCompatibility.Refused };
 
     private static RespReply.Error Refuse(string name, string reason) =>
         new("ERR", $"{name} is not offered: {reason}. Nothing was done.");

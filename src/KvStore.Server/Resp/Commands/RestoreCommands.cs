@@ -24,9 +24,10 @@ internal static class RestoreCommands
         "value is not an integer",
     ];
 
-    public static IEnumerable<RespCommandInfo> All(KeyAccess keys)
+    /// <summary>Returns both commands, given the table's entry for RESTORE.</summary>
+    public static RespCommandInfo[] All(RespCommandInfo entry, KeyAccess keys)
     {
-        var restore = TypeCommands.Describe(CommandTable.Find(Restore)!, keys) with
+        var restore = entry with
         {
             Execute = request => Execute(keys, request),
             Resolve = request => new ValueTask<Outcome<Invocation>>(InvocationOf(request)),

@@ -1,5 +1,6 @@
 using KvStore.Commands;
 using KvStore.Server.Resp.Slots;
+using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Server.Resp.Commands;
 
@@ -17,27 +18,29 @@ internal static class TopologyCommands
 
     public static IEnumerable<RespCommandInfo> All() =>
     [
-        Plain("CLUSTER", -2, ClusterCommand.Summary, CommandFlags.Fast, request =>
-            request.Session.Slots is { } client ? ClusterCommand.Execute(client.Directory, request.Arguments) : NoCluster),
+        RespCommandGroup.Cluster.Sync("CLUSTER", -2, CommandFlags.Fast, ClusterCommand.Summary, request =>
+            request.Session.Slots is { } client ? ClusterCommand.Execute(client.Directory, request.Arguments) : NoCluster) with
+        {
+            Subcommands =
+            [
+                new("HELP", 2), new("INFO", 2, Varies), new("KEYSLOT", 3), new("MYID", 2), new("NODES", 2, Varies),
+                new("SHARDS", 2, Varies), new("SLOTS", 2, Varies),
+            ],
+        },
         Switch("READONLY", "Cluster port only: serves this connection's reads on this node, without MOVED redirections.",
             client => client.ReadsHere = true),
         Switch("READWRITE", "Cluster port only: cancels READONLY.", client => client.ReadsHere = false),
         Switch("ASKING", "Cluster port only: runs the next command on this node, without a MOVED redirection.",
             client => client.IsAsking = true),
-        Plain("ROLE", 1, "Always returns master without replicas, because every node accepts reads and writes.",
-            CommandFlags.Fast, _ => Role),
+        RespCommandGroup.Server.Sync("ROLE", 1, CommandFlags.Fast,
+            "Always returns master without replicas, because every node accepts reads and writes.", _ => Role),
     ];
 
     private static RespCommandInfo Switch(string name, string summary, Action<SlotClient> change) =>
-        Plain(name, 1, summary, CommandFlags.Fast | CommandFlags.ChangesSession, request =>
+        RespCommandGroup.Cluster.Sync(name, 1, CommandFlags.Fast | CommandFlags.ChangesSession, summary, request =>
         {
             if (request.Session.Slots is not { } client) return NoCluster;
             change(client);
             return RespReply.Ok;
         });
-
-    private static RespCommandInfo Plain(
-        string name, int arity, string summary, CommandFlags flags, Func<RespRequest, RespReply> execute) =>
-        new(name, arity, KeyRange.None, flags, RedisCompatibility.Exact, RedisCompatibility.Exact,
-            summary, request => ValueTask.FromResult<RespResult>(execute(request)));
 }

@@ -29,17 +29,17 @@ internal static class TransactionCommands
         AtOnce("DISCARD", "Cancels the transaction without running its commands.", session =>
             session.Transaction is { IsOpen: true } ? Forget(session) : new RespReply.Error("ERR", "DISCARD without MULTI")),
         AtOnce("UNWATCH", "Stops watching all keys.", Forget),
-        new("WATCH", -2, KeyRange.All, CommandFlags.ChangesSession, RedisCompatibility.Eventual, RedisCompatibility.Exact,
-            "Aborts the next EXEC if one of these keys changes before it.", async request => await Watch(keys, request)),
-        new("EXEC", 1, KeyRange.None, CommandFlags.None, RedisCompatibility.Eventual, RedisCompatibility.Exact,
+        RespCommandGroup.Transactions.Async("WATCH", -2, CommandFlags.ChangesSession,
+            "Aborts the next EXEC if one of these keys changes before it.", async request => await Watch(keys, request))
+            with { Keys = KeyRange.All, InEventual = RedisCompatibility.Eventual },
+        RespCommandGroup.Transactions.Async("EXEC", 1, CommandFlags.None,
             "Runs the commands queued since MULTI atomically. Their keys must be colocated.",
-                async request => await Execute(keys, request)),
+            async request => await Execute(keys, request)) with { InEventual = RedisCompatibility.Eventual },
     ];
 
     /// <summary>Defines a synchronous command without keys. It completes before the connection's next command is read.</summary>
-    private static RespCommandInfo AtOnce(string name, string summary, Func<RespSession, RespReply> execute) => new(
-        name, 1, KeyRange.None, CommandFlags.Fast, RedisCompatibility.Exact, RedisCompatibility.Exact, summary,
-        request => ValueTask.FromResult<RespResult>(execute(request.Session)));
+    private static RespCommandInfo AtOnce(string name, string summary, Func<RespSession, RespReply> execute) =>
+        RespCommandGroup.Transactions.Sync(name, 1, CommandFlags.Fast, summary, request => execute(request.Session));
 
     private static RespReply Forget(RespSession session)
     {

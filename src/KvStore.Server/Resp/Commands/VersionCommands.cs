@@ -15,21 +15,22 @@ internal static class VersionCommands
 {
     public static IEnumerable<RespCommandInfo> All(KeyAccess keys) =>
     [
-        Own("KV.GET", -2, CommandFlags.ReadOnly,
+        Define("KV.GET", -2, CommandFlags.Reads,
             "Returns all siblings and the causal context. [BUCKET b] [N|R|PR n] [SLOPPY|STRICT] [MONOTONIC]",
                 request => Get(keys, request)),
-        Own("KV.PUT", -3, CommandFlags.Write,
+        Define("KV.PUT", -3, CommandFlags.Stores,
             "Writes a value that replaces the versions in the context. "
             + "[CONTEXT token | VERSION n] [BUCKET b] [N|W|PW|DW n] [SLOPPY|STRICT] [EX s|PX ms|EXAT s|PXAT ms]",
             request => Write(keys, request, request.Arguments[1], optionsFrom: 2)),
-        Own("KV.DEL", -2, CommandFlags.Write,
+        Define("KV.DEL", -2, CommandFlags.Removes,
             "Deletes the versions in the context. Takes the options of KV.PUT.",
                 request => Write(keys, request, value: null, optionsFrom: 1)),
     ];
 
-    private static RespCommandInfo Own(
+    private static RespCommandInfo Define(
         string name, int arity, CommandFlags flags, string summary, Func<RespRequest, ValueTask<RespResult>> execute) =>
-        new(name, arity, KeyRange.One, flags, RedisCompatibility.Exact, RedisCompatibility.Exact, summary, execute);
+        RespCommandGroup.Strings.Async(name, arity, flags, summary, execute)
+            with { Keys = KeyRange.One, InEventual = RedisCompatibility.Exact };
 
     private static async ValueTask<RespResult> Get(KeyAccess keys, RespRequest request)
     {

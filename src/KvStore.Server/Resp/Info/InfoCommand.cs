@@ -17,9 +17,9 @@ internal sealed class InfoCommand(
 
     private readonly ProcessSections _process = new();
 
-    public RespCommandInfo Describe() => new(
-        "INFO", -1, KeyRange.None, CommandFlags.None, RedisCompatibility.Exact, RedisCompatibility.Exact,
-        "Returns the node's statistics and the estimated number of keys in each database.", Execute);
+    public RespCommandInfo Define() => RespCommandGroup.Server.Async(
+        "INFO", -1, CommandFlags.None, "Returns the node's statistics and the estimated number of keys in each database.",
+        Execute) with { Tips = $"{CommandTips.Varies} {CommandTips.AllShards} {CommandTips.SpecialResponse}" };
 
     private async ValueTask<RespResult> Execute(RespRequest request)
     {

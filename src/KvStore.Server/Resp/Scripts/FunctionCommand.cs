@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Scripts;
 using KvStore.Server.Keys;
+using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Server.Resp.Scripts;
 
@@ -14,7 +15,21 @@ internal sealed class FunctionCommand(StoredFunctions stored, KeySpaces spaces)
         "RESTORE <payload> [FLUSH|APPEND|REPLACE]", "STATS",
     ];
 
-    public async ValueTask<RespResult> Execute(RespRequest request)
+    public RespCommandInfo Define() => RespCommandGroup.Scripting.Async(
+        "FUNCTION", -2, CommandFlags.TouchesAnyKey,
+        "Manages the cluster's function libraries: LOAD, LIST, DELETE, FLUSH, DUMP, RESTORE, STATS.", Execute) with
+    {
+        InEventual = RedisCompatibility.Eventual,
+        InStrong = RedisCompatibility.Eventual,
+        Subcommands =
+        [
+            new("DELETE", 3, $"{AllShards} {AllSucceeded}"), new("DUMP", 2), new("FLUSH", -2, $"{AllShards} {AllSucceeded}"),
+            new("HELP", 2), new("KILL", 2, $"{AllShards} {OneSucceeded}"), new("LIST", -2, OrderVaries), new("LOAD", -3),
+            new("RESTORE", -3), new("STATS", 2, $"{Varies} {AllShards} {SpecialResponse}"),
+        ],
+    };
+
+    private async ValueTask<RespResult> Execute(RespRequest request)
     {
         var (arguments, cancelled) = (request.Arguments, request.Cancelled);
         return (RespArguments.Keyword(arguments[0]), arguments.Count) switch

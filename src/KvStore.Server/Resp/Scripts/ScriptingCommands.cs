@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Commands.Scripts;
 using KvStore.Server.Keys;
 using KvStore.Server.Resp.Commands;
+using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Server.Resp.Scripts;
 
@@ -26,11 +27,16 @@ internal sealed class ScriptingCommands(KeyAccess keys)
         Runs("EVALSHA_RO", ByDigest, "Like EVALSHA, for a read-only script.") with { AwaitsEarlier = IsUnknown },
         Runs("FCALL", ByName, "Like EVAL, for a function in a loaded library."),
         Runs("FCALL_RO", ByName, "Like FCALL, for a function with the no-writes flag."),
-        new("SCRIPT", -2, KeyRange.None, CommandFlags.TouchesAnyKey, RedisCompatibility.Exact, RedisCompatibility.Exact,
-            "Manages this node's script cache: LOAD, EXISTS, FLUSH.", request => new(Script(request.Arguments))),
-        new("FUNCTION", -2, KeyRange.None, CommandFlags.TouchesAnyKey, RedisCompatibility.Eventual, RedisCompatibility.Eventual,
-            "Manages the cluster's function libraries: LOAD, LIST, DELETE, FLUSH, DUMP, RESTORE, STATS.",
-                new FunctionCommand(_functions, keys.Spaces).Execute),
+        RespCommandGroup.Scripting.Sync("SCRIPT", -2, CommandFlags.TouchesAnyKey,
+            "Manages this node's script cache: LOAD, EXISTS, FLUSH.", request => Script(request.Arguments)) with
+        {
+            Subcommands =
+            [
+                new("EXISTS", -3, $"{AllShards} {LogicalAnd}"), new("FLUSH", -2, $"{AllNodes} {AllSucceeded}"), new("HELP", 2),
+                new("KILL", 2, $"{AllShards} {OneSucceeded}"), new("LOAD", 3, $"{AllNodes} {AllSucceeded}"),
+            ],
+        },
+        new FunctionCommand(_functions, keys.Spaces).Define(),
     ];
 
     /// <summary>For INFO. If the libraries cannot be read in time, their figures are those that were last reported.</summary>
@@ -46,15 +52,12 @@ internal sealed class ScriptingCommands(KeyAccess keys)
 
     private static bool OnlyReads(string name) => name.EndsWith("_RO", StringComparison.Ordinal);
 
-    private RespCommandInfo Runs(string name, Func<RespRequest, ValueTask<Outcome<Invocation>>> resolve, string summary) => new(
-        name, -3, KeyRange.None, CommandFlags.CountsKeys | (OnlyReads(name) ? CommandFlags.ReadOnly : CommandFlags.Write),
-        OnlyReads(name) ? RedisCompatibility.Exact : RedisCompatibility.Eventual, RedisCompatibility.Exact, summary,
-        async request => (await resolve(request)).TryGet(out var sent, out var problem)
-            ? await keys.Run(request, sent)
-            : RespArguments.Error(problem))
-    {
-        Resolve = resolve,
-    };
+    private RespCommandInfo Runs(string name, Func<RespRequest, ValueTask<Outcome<Invocation>>> resolve, string summary) =>
+        RespCommandGroup.Scripting.Async(
+            name, -3, CommandFlags.CountsKeys | (OnlyReads(name) ? CommandFlags.Reads : CommandFlags.Stores), summary,
+            async request => (await resolve(request)).TryGet(out var sent, out var problem)
+                ? await keys.Run(request, sent)
+                : RespArguments.Error(problem)) with { Resolve = resolve };
 
     /// <summary>
     /// Whether the script is not cached yet. Clients pipeline EVALSHA right after one EVAL, even for other keys.

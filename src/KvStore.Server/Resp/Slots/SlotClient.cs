@@ -1,3 +1,4 @@
+using KvStore.Commands;
 using KvStore.Server.Resp.Commands;
 
 namespace KvStore.Server.Resp.Slots;
@@ -18,7 +19,7 @@ internal sealed class SlotClient(SlotDirectory directory)
     {
         // Never redirect part of a transaction: if only WATCH were redirected, the commands behind it would run unguarded.
         var stays = isInTransaction || info.Name is "WATCH" or RestoreCommands.Asking || IsAsking
-            || (ReadsHere && info.Has(CommandFlags.ReadOnly));
+            || (ReadsHere && info.Has(CommandFlags.Reads));
         IsAsking = false;
         var ((first, _, _), among) = info.LocateKeys(arguments);
         return stays || first == 0 || first > among.Count ? null : directory.Redirect(among[first - 1].Span);

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Text;
+using KvStore.Commands;
 
 namespace KvStore.Server.Resp.Statistics;
 
@@ -37,9 +39,10 @@ public sealed class RespStatistics
         lock (_errorLock) return [.. _errors.OrderBy(error => error.Key, StringComparer.Ordinal)];
     }
 
-    internal CommandStatistics Of(RespCommandInfo command, IReadOnlyList<ReadOnlyMemory<byte>> arguments) => _commands.GetOrAdd(
-        (command.Name, arguments.Count == 0 ? null : SubcommandTable.Find(command.Name, arguments[0].Span)),
-        static key => new CommandStatistics((key.Subcommand ?? key.Command).ToLowerInvariant()));
+    internal CommandStatistics Of(CommandMetadata command, IReadOnlyList<ReadOnlyMemory<byte>> arguments) => _commands.GetOrAdd(
+        (command.Name, arguments.Count == 0 ? null : SubcommandOf(command, arguments[0].Span)),
+        static key => new CommandStatistics(
+            (key.Subcommand is null ? key.Command : $"{key.Command}|{key.Subcommand}").ToLowerInvariant()));
 
     internal void RecordRead(long bytes)
     {
@@ -62,6 +65,15 @@ public sealed class RespStatistics
         if (duration is { } elapsed) command?.RecordCall(elapsed, failed: errorCode is not null);
         else command?.RecordRejection();
         if (errorCode is not null) RecordError(errorCode);
+    }
+
+    private static string? SubcommandOf(CommandMetadata command, ReadOnlySpan<byte> argument)
+    {
+        foreach (var subcommand in command.Subcommands)
+        {
+            if (Ascii.EqualsIgnoreCase(argument, subcommand.Name)) return subcommand.Name;
+        }
+        return null;
     }
 
     private void RecordError(string code)

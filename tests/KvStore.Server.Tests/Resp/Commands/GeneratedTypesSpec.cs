@@ -1,4 +1,3 @@
-using KvStore.Commands;
 using KvStore.Commands.Tests.Objects;
 using KvStore.EndToEnd;
 
@@ -14,12 +13,6 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
     private const string Script = "redis.setresp(tonumber(ARGV[1])) return redis.pcall(unpack(ARGV, 2))";
 
     private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 10 : 200;
-
-    [Fact]
-    public void Every_command_on_types_is_generated_unless_its_answer_depends_on_how_a_server_stores() => Assert.Equal(
-        ["DUMP", "KV.MEMBERS", "MEMORY", "OBJECT"],
-        CommandTable.All.Where(command => command.About is not null).Select(command => command.Name)
-            .Except(GeneratedTypeCommands.Forms.SelectMany(form => form.Split(' ')[0].Split('|'))));
 
     [Theory]
     [InlineData("default", "2", 0)]

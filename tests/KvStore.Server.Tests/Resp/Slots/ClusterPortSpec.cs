@@ -17,9 +17,9 @@ public sealed class ClusterPortSpec
     private static readonly string[] Keys = [.. Enumerable.Range(0, 500).Select(i => $"k{i}")];
     private static readonly RespCommandTable Table = new(
         [
-            .. TopologyCommands.All(), OfKey("WATCH", CommandFlags.Fast), OfKey("GET", CommandFlags.ReadOnly),
-            OfKey("DEL", CommandFlags.Write), OfKey("RESTORE-ASKING", CommandFlags.Write),
-            OfKey("LMPOP", CommandFlags.Write) with
+            .. TopologyCommands.All(), OfKey("WATCH", CommandFlags.Fast), OfKey("GET", CommandFlags.Reads),
+            OfKey("DEL", CommandFlags.Stores), OfKey("RESTORE-ASKING", CommandFlags.Stores),
+            OfKey("LMPOP", CommandFlags.Stores) with
             {
                 Arity = -4,
                 Keys = KeyRange.None,
@@ -130,8 +130,7 @@ public sealed class ClusterPortSpec
         buckets: new BucketCatalogue([BucketDefinition.Default(3) with { Placement = placement }], []));
 
     private static RespCommandInfo OfKey(string name, CommandFlags flags) =>
-        new(name, 2, new KeyRange(1, 1, 1), flags, RedisCompatibility.Exact, RedisCompatibility.Exact, "", _ =>
-            ValueTask.FromResult<RespResult>(RespReply.Ok));
+        RespCommandGroup.Generic.Sync(name, 2, flags, "", _ => RespReply.Ok) with { Keys = KeyRange.One };
 
     private static int SlotOf(string key) => HashSlot.Of(Key.Of(key).Span);
 

@@ -1,4 +1,4 @@
-namespace KvStore.Server.Resp;
+namespace KvStore.Commands;
 
 /// <summary>The extent to which a command keeps Redis's guarantees in one kind of bucket.</summary>
 public enum RedisCompatibility

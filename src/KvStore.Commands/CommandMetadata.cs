@@ -1,0 +1,56 @@
+using System.Collections.Immutable;
+
+namespace KvStore.Commands;
+
+/// <summary>Describes a command to the Redis listener, to COMMAND and to the manual. Immutable.</summary>
+/// <param name="Name">The name in upper case.</param>
+/// <param name="Arity">The number of arguments including the name, as in Redis; -n means at least n.</param>
+/// <param name="Keys">The positions of the key arguments.</param>
+/// <param name="Flags">The command's properties.</param>
+/// <param name="Group">The group in COMMAND DOCS.</param>
+/// <param name="Summary">A one-line description.</param>
+public record CommandMetadata(string Name, int Arity, KeyRange Keys, CommandFlags Flags, string Group, string Summary)
+{
+    /// <summary>Finds the keys if their positions depend on other arguments; otherwise null.</summary>
+    public FindKeys? MovableKeys { get; init; }
+
+    /// <summary>The compatibility in sibling and last-writer-wins buckets. By default, a write is eventual.</summary>
+    public RedisCompatibility InEventual { get; init; } =
+        (Flags & (CommandFlags.Stores | CommandFlags.Removes)) != 0 ? RedisCompatibility.Eventual : RedisCompatibility.Exact;
+
+    /// <summary>The compatibility in strong buckets.</summary>
+    public RedisCompatibility InStrong { get; init; } = RedisCompatibility.Exact;
+
+    /// <summary>The <see cref="CommandTips"/>, separated by spaces.</summary>
+    public string Tips { get; init; } = "";
+
+    public ImmutableArray<Subcommand> Subcommands { get; init; } = [];
+
+    public bool IsWrite => Has(CommandFlags.Stores | CommandFlags.Removes);
+
+    public bool HasMovableKeys => MovableKeys is not null || Has(CommandFlags.CountsKeys);
+
+    /// <summary>Returns whether the command has any of the flags.</summary>
+    public bool Has(CommandFlags flags) => (Flags & flags) != 0;
+
+    /// <summary>Returns whether the command accepts this number of arguments, including its name.</summary>
+    public bool Takes(int count) => Arity >= 0 ? count == Arity : count >= -Arity;
+
+    /// <summary>Returns the keys as a range within a list. For most commands, that list is the arguments themselves.</summary>
+    public (KeyRange Range, IReadOnlyList<ReadOnlyMemory<byte>> Among) LocateKeys(
+        IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
+        MovableKeys is { } find ? (KeyRange.All, find(arguments))
+        : Has(CommandFlags.CountsKeys) && ArgumentParser.TryInteger(arguments[1], out var count) && count > 0
+            && count <= arguments.Count - 2
+            ? (new KeyRange(3, 2 + (int)count, 1), arguments)
+        : (Keys, arguments);
+
+    public IEnumerable<ReadOnlyMemory<byte>> KeysAmong(IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+    {
+        var (range, among) = LocateKeys(arguments);
+        return range.Of(among);
+    }
+}
+
+/// <summary>Returns the keys among arguments of a valid count, or none if the arguments do not determine them.</summary>
+public delegate IReadOnlyList<ReadOnlyMemory<byte>> FindKeys(IReadOnlyList<ReadOnlyMemory<byte>> arguments);
