@@ -21,7 +21,7 @@ internal readonly struct Arguments(Invocation invocation)
 
     /// <summary>Returns true for the first keyword and false for the second. Anything else is a syntax error.</summary>
     public bool Either(int index, string yes, string no) =>
-        Option(index) is var word && (word == yes || word == no) ? word == yes : throw RefusedException.Syntax();
+        Option(index) is var keyword && (keyword == yes || keyword == no) ? keyword == yes : throw RefusedException.Syntax();
 
     public long Integer(int index) =>
         ArgumentParser.TryInteger(this[index], out var value) ? value : throw new RefusedException(CommandErrors.NotAnInteger);

@@ -20,8 +20,8 @@ public abstract record Command
     /// <param name="invocation">The invocation that the command was parsed from.</param>
     public IEnumerable<ReadOnlyMemory<byte>> KeysIn(Invocation invocation) => this switch
     {
-        MultiKeyCommand joint => joint.Keys,
-        ScatterCommand spread => spread.Parts.Select(part => part.Arguments[0]),
+        MultiKeyCommand multiKey => multiKey.Keys,
+        ScatterCommand scatter => scatter.Parts.Select(part => part.Arguments[0]),
         _ => [invocation.Arguments[0]],
     };
 }

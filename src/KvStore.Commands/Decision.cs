@@ -6,5 +6,5 @@ namespace KvStore.Commands;
 public readonly record struct Decision(Change? Change, Reply Answer)
 {
     /// <summary>Returns a decision that replies without changing anything.</summary>
-    public static Decision Only(Reply answer) => new(null, answer);
+    public static Decision Only(Reply reply) => new(null, reply);
 }

@@ -32,8 +32,8 @@ public sealed class KeyValues
     public Reply Run(Command command, Invocation invocation, CommandContext at) => command switch
     {
         KeyCommand one => Run(one, invocation.Arguments[0], at),
-        MultiKeyCommand joint => joint.Run(this, at),
-        ScatterCommand spread => Run(spread, at),
+        MultiKeyCommand multiKey => multiKey.Run(this, at),
+        ScatterCommand scatter => Run(scatter, at),
         _ => throw new UnreachableException(),
     };
 
@@ -74,14 +74,14 @@ public sealed class KeyValues
     private Reply Run(ScatterCommand command, CommandContext at)
     {
         var draft = Draft(command.Parts.Select(part => part.Arguments[0]));
-        var answers = new ReplyCollector();
+        var replies = new ReplyCollector();
         foreach (var part in command.Parts)
         {
-            var answer = CommandTable.TryParse(part, out var one, out var wrong) ? draft.Run(one, part, at) : wrong;
-            if (answer is Reply.Error && answer != CommandErrors.WrongType) return answer;
-            if (!answers.TryAdd(answer)) return ReplyCollector.TooLarge;
+            var reply = CommandTable.TryParse(part, out var one, out var wrong) ? draft.Run(one, part, at) : wrong;
+            if (reply is Reply.Error && reply != CommandErrors.WrongType) return reply;
+            if (!replies.TryAdd(reply)) return ReplyCollector.TooLarge;
         }
         Keep(draft);
-        return command.Gather(answers.All);
+        return command.Gather(replies.All);
     }
 }

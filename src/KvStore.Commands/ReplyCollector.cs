@@ -15,19 +15,19 @@ internal sealed class ReplyCollector
     /// <summary>The maximum overhead of a reply, in bytes.</summary>
     private const int ItemSize = 16;
 
-    private readonly List<Reply> _answers = [];
+    private readonly List<Reply> _replies = [];
     private long _bytes;
 
-    public IReadOnlyList<Reply> All => _answers;
+    public IReadOnlyList<Reply> All => _replies;
 
     /// <summary>Adds a reply. Returns false if the total exceeds the limit.</summary>
-    public bool TryAdd(Reply answer)
+    public bool TryAdd(Reply reply)
     {
-        _answers.Add(answer);
-        return (_bytes += SizeOf(answer)) <= CommandLimits.MaxTogether;
+        _replies.Add(reply);
+        return (_bytes += SizeOf(reply)) <= CommandLimits.MaxTogether;
     }
 
-    private static long SizeOf(Reply answer) => ItemSize + answer switch
+    private static long SizeOf(Reply reply) => ItemSize + reply switch
     {
         Reply.Bytes bytes => bytes.Value.Length,
         Reply.Status status => Encoding.UTF8.GetByteCount(status.Word),

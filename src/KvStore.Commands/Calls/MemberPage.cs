@@ -25,9 +25,9 @@ public sealed record MemberPage(
             "KV.MEMBERS", key, after is { } name ? [ArgumentParser.OfInteger(count), name] : [ArgumentParser.OfInteger(count)]);
 
     /// <summary>Parses the reply. Returns null if the key does not exist.</summary>
-    public static MemberPage? Read(Reply answer)
+    public static MemberPage? Read(Reply reply)
     {
-        if (answer is not Reply.List { Items: [var type, var expiresAt, var size, var next, var pairs] }) return null;
+        if (reply is not Reply.List { Items: [var type, var expiresAt, var size, var next, var pairs] }) return null;
         var name = Encoding.ASCII.GetString(ObjectCalls.Bytes(type).Span);
         Member[] members =
             [.. ObjectCalls.Leaves(pairs).Select(ObjectCalls.Bytes).Chunk(2).Select(pair => new Member(pair[0], pair[1]))];

@@ -66,20 +66,20 @@ public static class ObjectCalls
             : null,
     };
 
-    public static long Number(Reply answer) => ((Reply.Integer)Plain(answer)).Value;
+    public static long Number(Reply reply) => ((Reply.Integer)Plain(reply)).Value;
 
-    public static ReadOnlyMemory<byte> Bytes(Reply answer) => ((Reply.Bytes)Plain(answer)).Value;
+    public static ReadOnlyMemory<byte> Bytes(Reply reply) => ((Reply.Bytes)Plain(reply)).Value;
 
-    public static bool IsNothing(Reply answer) => Plain(answer) is Reply.Nothing;
+    public static bool IsNothing(Reply reply) => Plain(reply) is Reply.Nothing;
 
-    public static double Fraction(Reply answer) => ScoreOf(Encoding.ASCII.GetString(Bytes(answer).Span))!.Value;
+    public static double Fraction(Reply reply) => ScoreOf(Encoding.ASCII.GetString(Bytes(reply).Span))!.Value;
 
     /// <summary>Flattens a reply, because the grouping of pairs depends on the RESP version.</summary>
-    public static IEnumerable<Reply> Leaves(Reply answer) =>
-        Plain(answer) is Reply.List list ? list.Items.SelectMany(Leaves) : [answer];
+    public static IEnumerable<Reply> Leaves(Reply reply) =>
+        Plain(reply) is Reply.List list ? list.Items.SelectMany(Leaves) : [reply];
 
-    public static Member[] Scored(Reply answer) =>
-        [.. Leaves(answer).Chunk(2).Select(pair => new Member(Bytes(pair[0]), Score.Write(Fraction(pair[1]))))];
+    public static Member[] Scored(Reply reply) =>
+        [.. Leaves(reply).Chunk(2).Select(pair => new Member(Bytes(pair[0]), Score.Write(Fraction(pair[1]))))];
 
-    private static Reply Plain(Reply answer) => answer is Reply.Marked marked ? Plain(marked.Plain) : answer;
+    private static Reply Plain(Reply reply) => reply is Reply.Marked marked ? Plain(marked.Plain) : reply;
 }

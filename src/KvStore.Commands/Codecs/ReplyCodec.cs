@@ -17,9 +17,9 @@ public static class ReplyCodec
     private const byte Status = 1, Error = 2, Integer = 3, Bytes = 4, Nothing = 5, List = 6, Map = 7, Marked = 8;
 
     /// <summary>Encodes a reply.</summary>
-    public static void Write(IBufferWriter<byte> target, Reply answer)
+    public static void Write(IBufferWriter<byte> target, Reply reply)
     {
-        switch (answer)
+        switch (reply)
         {
             case Reply.Status status:
                 Begin(target, Status);
@@ -70,27 +70,27 @@ public static class ReplyCodec
     /// Decodes a reply, whose bytes share the memory of <paramref name="source"/>. Returns false if the bytes are truncated, have
     /// trailing data, are of an unknown kind, or exceed <see cref="CommandLimits"/>.
     /// </summary>
-    public static bool TryRead(ReadOnlyMemory<byte> source, [NotNullWhen(true)] out Reply? answer)
+    public static bool TryRead(ReadOnlyMemory<byte> source, [NotNullWhen(true)] out Reply? reply)
     {
-        answer = null;
+        reply = null;
         var rest = source.Span;
         if (source.Length > CommandLimits.MaxBytes || !TryRead(source, ref rest, CommandLimits.MaxDepth, out var read)
             || !rest.IsEmpty)
             return false;
-        answer = read;
+        reply = read;
         return true;
     }
 
     private static bool TryRead(
-        ReadOnlyMemory<byte> source, ref ReadOnlySpan<byte> rest, int depth, [NotNullWhen(true)] out Reply? answer)
+        ReadOnlyMemory<byte> source, ref ReadOnlySpan<byte> rest, int depth, [NotNullWhen(true)] out Reply? reply)
     {
-        answer = null;
+        reply = null;
         if (rest.IsEmpty || depth == 0) return false;
         var kind = rest[0];
         rest = rest[1..];
-        answer = kind switch
+        reply = kind switch
         {
-            Status when TryReadText(source, ref rest, out var word) => new Reply.Status(word),
+            Status when TryReadText(source, ref rest, out var keyword) => new Reply.Status(keyword),
             Error when TryReadText(source, ref rest, out var code) && TryReadText(source, ref rest, out var text) =>
                 new Reply.Error(code, text),
             Integer when ClockCodec.TryReadVarint(ref rest, out var folded) =>
@@ -103,7 +103,7 @@ public static class ReplyCodec
                 && TryRead(source, ref rest, depth - 1, out var plain) => new Reply.Marked((ReplyMark)mark, plain),
             _ => null,
         };
-        return answer is not null;
+        return reply is not null;
     }
 
     private static Reply.List? ReadList(ReadOnlyMemory<byte> source, ref ReadOnlySpan<byte> rest, int depth)

@@ -44,14 +44,14 @@ internal static class AnyTypeCommands
         var (replaces, isAbsolute, forEviction) = (false, false, "");
         for (var i = 3; i < arguments.Count; i++)
         {
-            var word = arguments.Option(i);
-            if (word == "REPLACE") replaces = true;
-            else if (word == "ABSTTL") isAbsolute = true;
-            else if (word is not ("IDLETIME" or "FREQ") || (forEviction != "" && forEviction != word))
+            var keyword = arguments.Option(i);
+            if (keyword == "REPLACE") replaces = true;
+            else if (keyword == "ABSTTL") isAbsolute = true;
+            else if (keyword is not ("IDLETIME" or "FREQ") || (forEviction != "" && forEviction != keyword))
                 throw RefusedException.Syntax();
-            else if (arguments.Integer(++i) is >= 0 and var number && (word == "IDLETIME" || number <= byte.MaxValue))
-                forEviction = word;
-            else throw new RefusedException($"Invalid {word} value, must be >= 0{(word == "FREQ" ? " and <= 255" : "")}");
+            else if (arguments.Integer(++i) is >= 0 and var number && (keyword == "IDLETIME" || number <= byte.MaxValue))
+                forEviction = keyword;
+            else throw new RefusedException($"Invalid {keyword} value, must be >= 0{(keyword == "FREQ" ? " and <= 255" : "")}");
         }
         return (current, at) =>
         {
@@ -78,19 +78,20 @@ internal static class AnyTypeCommands
 
     private static OnObjects Describe(Arguments arguments)
     {
-        var word = arguments.Option(0);
-        if (word is not ("ENCODING" or "REFCOUNT" or "IDLETIME" or "FREQ" or "HELP"))
+        var keyword = arguments.Option(0);
+        if (keyword is not ("ENCODING" or "REFCOUNT" or "IDLETIME" or "FREQ" or "HELP"))
             throw new RefusedException(
-                $"unknown subcommand '{Encoding.UTF8.GetString(arguments[0].Span[..Math.Min(word.Length, 128)])}'. "
+                $"unknown subcommand '{Encoding.UTF8.GetString(arguments[0].Span[..Math.Min(keyword.Length, 128)])}'. "
                 + "Try OBJECT HELP.");
-        if (arguments.Count != (word == "HELP" ? 1 : 2)) throw new RefusedException(CommandErrors.WrongNumber($"OBJECT|{word}"));
-        return drafts => word switch
+        if (arguments.Count != (keyword == "HELP" ? 1 : 2))
+            throw new RefusedException(CommandErrors.WrongNumber($"OBJECT|{keyword}"));
+        return drafts => keyword switch
         {
             "HELP" => new Reply.List([new Reply.Status("OBJECT ENCODING|REFCOUNT|IDLETIME key")]),
             _ when !drafts.Find(arguments[1]).Exists => Reply.None,
             "ENCODING" => new Reply.Bytes(Encoding.ASCII.GetBytes(EncodingOf(drafts, arguments[1]))),
             "FREQ" => new Reply.Error("ERR", "An LFU maxmemory policy is not selected, access frequency not tracked."),
-            _ => MemberReplies.Of(word == "REFCOUNT"),
+            _ => MemberReplies.Of(keyword == "REFCOUNT"),
         };
     }
 

@@ -48,9 +48,9 @@ internal sealed record Sort(ReadOnlyMemory<byte> Key)
         var target = 0;
         for (var i = 1; i + 1 < arguments.Count; i++)
         {
-            var word = ArgumentParser.Option(arguments[i]);
-            if (word == "STORE") target = ++i;
-            else if (word is "BY" or "GET") i++;
+            var keyword = ArgumentParser.Option(arguments[i]);
+            if (keyword == "STORE") target = ++i;
+            else if (keyword is "BY" or "GET") i++;
         }
         return target == 0 ? [arguments[0]] : [arguments[0], arguments[target]];
     }

@@ -46,13 +46,13 @@ internal static class HashCommands
     private static Reply Get(ObjectDraft hash, ReadOnlyMemory<byte> name) =>
         hash.Find(name) is { } found ? MemberReplies.Value(found) : Reply.None;
 
-    private static OnObject Set(Arguments arguments, Func<long, Reply> answer) => arguments.Count % 2 == 0
+    private static OnObject Set(Arguments arguments, Func<long, Reply> reply) => arguments.Count % 2 == 0
         ? throw arguments.WrongNumber()
         : hash =>
         {
             var before = hash.Count;
             for (var i = 1; i < arguments.Count; i += 2) hash.Put(arguments[i], arguments[i + 1]);
-            return answer(hash.Count - before);
+            return reply(hash.Count - before);
         };
 
     private static OnObject Add(Arguments arguments)

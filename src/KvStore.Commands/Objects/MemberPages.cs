@@ -65,8 +65,9 @@ internal static class MemberPages
         };
     }
 
-    private static PageOrder OrderOf(string? word) => Enum.GetValues<PageOrder>().Cast<PageOrder?>()
-        .FirstOrDefault(order => $"{order}".Equals(word, StringComparison.OrdinalIgnoreCase)) ?? throw RefusedException.Syntax();
+    private static PageOrder OrderOf(string? keyword) => Enum.GetValues<PageOrder>().Cast<PageOrder?>()
+        .FirstOrDefault(order => $"{order}".Equals(keyword, StringComparison.OrdinalIgnoreCase))
+        ?? throw RefusedException.Syntax();
 
     private static Reply.List Described(KeyValue current, long size, long next, List<Member> page) => new(
         [

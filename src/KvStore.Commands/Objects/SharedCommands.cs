@@ -73,8 +73,8 @@ internal static class SharedCommands
     public static Reply Pop(ObjectDraft draft, long count, bool isHigh, Func<IEnumerable<Member>, long, Reply> show)
     {
         var ranks = new RankRange(0, draft.Count, draft.Type == ObjectType.SortedSet).Limit(0, count, isHigh);
-        var answer = show(draft.Walk(ranks, isHigh), ranks.Count);
+        var reply = show(draft.Walk(ranks, isHigh), ranks.Count);
         draft.Remove(ranks);
-        return answer;
+        return reply;
     }
 }

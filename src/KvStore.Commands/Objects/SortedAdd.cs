@@ -66,7 +66,7 @@ internal static class SortedAdd
     /// <summary>A zero loses its sign, as in Redis's small sorted sets.</summary>
     public static byte[] Stored(double score) => Score.Write(score == 0 ? 0 : score);
 
-    private static Options OptionOf(string word) => word switch
+    private static Options OptionOf(string keyword) => keyword switch
     {
         "NX" => Options.IfNew,
         "XX" => Options.IfThere,

@@ -22,7 +22,7 @@ internal sealed record SortedCombination(Combination Combine, bool Weighs = fals
     public OnObjects Count(Arguments arguments) =>
         Parse(arguments, 0, "LIMIT", (_, found) => SetAlgebra.Count(found.Members, found.Limit));
 
-    private OnObjects Parse(Arguments arguments, int before, string? option, Func<ObjectDrafts, Found, Reply> answer)
+    private OnObjects Parse(Arguments arguments, int before, string? option, Func<ObjectDrafts, Found, Reply> reply)
     {
         var keys = arguments.Integer(before);
         if (keys < 1)
@@ -32,7 +32,7 @@ internal sealed record SortedCombination(Combination Combine, bool Weighs = fals
         {
             var sources = arguments.From(before + 1).Take((int)keys).Select(key => new WeightedSet(
                 drafts.Open(key, drafts.Find(key).Type == ObjectType.Set ? ObjectType.Set : ObjectType.SortedSet)));
-            return answer(drafts, Find([.. sources], arguments, before + 1 + (int)keys, option));
+            return reply(drafts, Find([.. sources], arguments, before + 1 + (int)keys, option));
         };
     }
 
@@ -41,20 +41,20 @@ internal sealed record SortedCombination(Combination Combine, bool Weighs = fals
         var (aggregate, withScores, limit) = (AggregateOf("SUM"), false, 0L);
         for (var i = firstOption; i < arguments.Count; i++)
         {
-            var word = arguments.Option(i);
-            if (Weighs && word == "WEIGHTS" && i + sources.Length < arguments.Count)
+            var keyword = arguments.Option(i);
+            if (Weighs && keyword == "WEIGHTS" && i + sources.Length < arguments.Count)
                 foreach (ref var source in sources.AsSpan())
                     source = source with { Weight = arguments.Fraction(++i, "weight value is not a float") };
-            else if (Weighs && word == "AGGREGATE") aggregate = AggregateOf(arguments.Option(++i));
-            else if (word != option) throw RefusedException.Syntax();
-            else if (word == "LIMIT") limit = arguments.AtLeast(++i, 0, SharedCommands.NegativeLimit);
+            else if (Weighs && keyword == "AGGREGATE") aggregate = AggregateOf(arguments.Option(++i));
+            else if (keyword != option) throw RefusedException.Syntax();
+            else if (keyword == "LIMIT") limit = arguments.AtLeast(++i, 0, SharedCommands.NegativeLimit);
             else withScores = true;
         }
         return new Found(
             Combine(sources, aggregate).Select(one => new Member(one.Name, Score.Write(one.Score))), withScores, limit);
     }
 
-    private static Func<double, double, double> AggregateOf(string word) => word switch
+    private static Func<double, double, double> AggregateOf(string keyword) => keyword switch
     {
         "SUM" => static (before, next) => before + next,
         "MIN" => static (before, next) => next < before ? next : before,

@@ -60,12 +60,12 @@ internal static class SortedRange
         var (first, withScores, offset, count) = (stores ? 2 : 1, false, 0L, -1L);
         for (var i = first + 2; i < arguments.Count; i++)
         {
-            var word = arguments.Option(i);
-            if (word == "WITHSCORES" && !stores) withScores = true;
-            else if (word == "LIMIT" && i + 2 < arguments.Count)
+            var keyword = arguments.Option(i);
+            if (keyword == "WITHSCORES" && !stores) withScores = true;
+            else if (keyword == "LIMIT" && i + 2 < arguments.Count)
                 (offset, count) = (arguments.Integer(++i), arguments.Integer(++i));
-            else if (word == "REV" && backwards is null) backwards = true;
-            else if (word is "BYSCORE" or "BYLEX" && by is null) by = word == "BYLEX" ? By.Name : By.Score;
+            else if (keyword == "REV" && backwards is null) backwards = true;
+            else if (keyword is "BYSCORE" or "BYLEX" && by is null) by = keyword == "BYLEX" ? By.Name : By.Score;
             else throw RefusedException.Syntax();
         }
         var (order, isReversed) = (by ?? By.Rank, backwards ?? false);

@@ -46,7 +46,7 @@ public sealed class FunctionCatalogue
     /// <summary>Decodes a catalogue. Returns null if the bytes are invalid.</summary>
     public static FunctionCatalogue? Read(ReadOnlyMemory<byte> bytes)
     {
-        if (!ReplyCodec.TryRead(bytes, out var answer) || answer is not Reply.List { Items: var items }) return null;
+        if (!ReplyCodec.TryRead(bytes, out var reply) || reply is not Reply.List { Items: var items }) return null;
         var libraries = items
             .Select(item => item is Reply.List { Items: [Reply.Bytes source, var registered] }
                 ? FunctionLibrary.Of(source.Value, registered)

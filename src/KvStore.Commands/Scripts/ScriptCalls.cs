@@ -43,11 +43,11 @@ internal sealed class ScriptCalls(KeyValues keys, CommandContext at, bool onlyRe
             before.Add((key, keys.Find(key, at.ExpiryTime).Bytes));
         }
         var worked = keys.Work.Steps;
-        var answer = keys.Run(command, invocation, at with { Random = _random.Next() });
+        var reply = keys.Run(command, invocation, at with { Random = _random.Next() });
         steps = keys.Work.Steps - worked;
         foreach (var (key, value) in before)
             steps += keys.Find(key, at.ExpiryTime).Bytes is var after && after.Equals(value) ? 0 : after.Length / 16;
-        return answer;
+        return reply;
     }
 
     private Reply WithoutKeys(Invocation invocation) => invocation switch
@@ -66,7 +66,7 @@ internal sealed class ScriptCalls(KeyValues keys, CommandContext at, bool onlyRe
 
     private static bool Reads(Command command) => command switch
     {
-        ScatterCommand spread => CommandTable.TryParse(spread.Parts.First(), out var part, out _) && Reads(part),
+        ScatterCommand scatter => CommandTable.TryParse(scatter.Parts.First(), out var part, out _) && Reads(part),
         _ => command.IsRead,
     };
 

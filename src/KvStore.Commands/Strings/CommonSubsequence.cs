@@ -17,9 +17,9 @@ internal static class CommonSubsequence
         var (options, shortest) = (new HashSet<string>(), 0L);
         for (var i = 2; i < arguments.Count; i++)
         {
-            var word = arguments.Option(i);
-            if (word == "MINMATCHLEN") shortest = arguments.Integer(++i);
-            else options.Add(word is "LEN" or "IDX" or "WITHMATCHLEN" ? word : throw RefusedException.Syntax());
+            var keyword = arguments.Option(i);
+            if (keyword == "MINMATCHLEN") shortest = arguments.Integer(++i);
+            else options.Add(keyword is "LEN" or "IDX" or "WITHMATCHLEN" ? keyword : throw RefusedException.Syntax());
         }
         if (options.IsSupersetOf(["LEN", "IDX"]))
             throw new RefusedException("If you want both the length and indexes, please just use IDX.");

@@ -46,16 +46,16 @@ public sealed record Transaction : MultiKeyCommand
     public override Reply Run(KeyValues keys, CommandContext at)
     {
         if (_watched.Exists(watched => !watched.IsStill(keys.Find(watched.Key, at.ExpiryTime)))) return Reply.None;
-        var (draft, answers) = (keys.Draft(_keys), new ReplyCollector());
+        var (draft, replies) = (keys.Draft(_keys), new ReplyCollector());
         foreach (var (invocation, command, wrong) in _steps)
         {
             at = at with { Random = at.Random + 1 };
-            if (!answers.TryAdd(command is null ? wrong! : draft.Run(command, invocation, at))) return ReplyCollector.TooLarge;
+            if (!replies.TryAdd(command is null ? wrong! : draft.Run(command, invocation, at))) return ReplyCollector.TooLarge;
             if (draft.BytesPut > MaxPut) return TooMuchWork;
             if (draft.Work.IsOver) return WorkBudget.TooMuch;
         }
         keys.Keep(draft);
-        return new Reply.List(answers.All);
+        return new Reply.List(replies.All);
     }
 
     private static Transaction Parse(Arguments arguments)

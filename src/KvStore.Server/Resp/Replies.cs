@@ -6,7 +6,7 @@ namespace KvStore.Server.Resp;
 /// <summary>Converts command replies to RESP types.</summary>
 internal static class Replies
 {
-    public static RespReply Of(Reply answer) => answer switch
+    public static RespReply Of(Reply reply) => reply switch
     {
         Reply.Status { Word: "OK" } => RespReply.Ok,
         Reply.Status status => new RespReply.Simple(status.Word),

@@ -92,8 +92,8 @@ internal sealed class RespPipeline(
         {
             await Task.WhenAll(_lanes);
             var startedAt = Stopwatch.GetTimestamp();
-            var answer = await info.Execute(request);
-            return Enqueue(NewInFlight(info.Name, startedAt, Task.FromResult(answer), bytes), statistics) && !answer.CloseAfter;
+            var result = await info.Execute(request);
+            return Enqueue(NewInFlight(info.Name, startedAt, Task.FromResult(result), bytes), statistics) && !result.CloseAfter;
         }
         return Enqueue(Start(info, request, bytes), statistics);
     }
@@ -114,7 +114,7 @@ internal sealed class RespPipeline(
             {
                 if (!next.End.IsCompleted && !await Flush(closed)) return;
                 await next.End;
-                if (!await Write((await next.Answer).Reply, next.Version, closed)) return;
+                if (!await Write((await next.Execution).Reply, next.Version, closed)) return;
                 Finish(next);
                 next = null;
             }
@@ -234,15 +234,15 @@ internal sealed class RespPipeline(
         }
     }
 
-    private InFlight NewInFlight(string command, long startedAt, Task<RespResult> answer, long bytes)
+    private InFlight NewInFlight(string command, long startedAt, Task<RespResult> execution, long bytes)
     {
-        var inFlight = new InFlight(command, startedAt, answer, session.Version) { Held = bytes };
-        if (answer.IsCompletedSuccessfully) Hold(inFlight, answer.Result.Reply);
+        var inFlight = new InFlight(command, startedAt, execution, session.Version) { Held = bytes };
+        if (execution.IsCompletedSuccessfully) Hold(inFlight, execution.Result.Reply);
         else inFlight.End = EndOf(inFlight);
         return inFlight;
     }
 
-    private async Task EndOf(InFlight command) => Hold(command, (await command.Answer).Reply);
+    private async Task EndOf(InFlight command) => Hold(command, (await command.Execution).Reply);
 
     /// <summary>Replaces a finished command's reservation with the size of its reply.</summary>
     private void Hold(InFlight command, RespReply reply)
@@ -329,13 +329,13 @@ internal sealed class RespPipeline(
     }
 
     /// <summary>A command that is unfinished, or whose reply has not been written.</summary>
-    private sealed class InFlight(string command, long startedAt, Task<RespResult> answer, RespVersion version)
+    private sealed class InFlight(string command, long startedAt, Task<RespResult> execution, RespVersion version)
     {
         public string Command => command;
 
         public long StartedAt => startedAt;
 
-        public Task<RespResult> Answer => answer;
+        public Task<RespResult> Execution => execution;
 
         public RespVersion Version => version;
 

@@ -98,16 +98,16 @@ internal static unsafe class HostFunctions
             if (!meter->Spend(30 + word.Length / 3)) return 0;
             words.Add(word.ToArray());
         }
-        var answer = _calls!.Run(words, out var steps);
+        var reply = _calls!.Run(words, out var steps);
         meter->Spend(50 + steps);
-        PushAnswer(lua, answer, isResp3: ToBoolean(lua, 2) != 0);
+        PushAnswer(lua, reply, isResp3: ToBoolean(lua, 2) != 0);
         return 1;
     }
 
-    private static void PushAnswer(nint lua, Reply answer, bool isResp3)
+    private static void PushAnswer(nint lua, Reply reply, bool isResp3)
     {
         _ = Reserve(lua, 4);
-        switch (answer)
+        switch (reply)
         {
             case Reply.Integer integer:
                 PushNumber(lua, integer.Value);

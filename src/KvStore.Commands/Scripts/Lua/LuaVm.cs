@@ -95,11 +95,11 @@ internal sealed unsafe class LuaVm : IDisposable
         PushInteger(_lua, (long)at.Random);
         // The runner catches the script's own errors, so a failure here means that a limit was reached.
         if (!HostFunctions.CallWith(calls, _lua, arguments: 6, results: 2)) _meter->Stop(ScriptLimit.Memory);
-        var answer = _meter->Reached == ScriptLimit.None
+        var reply = _meter->Reached == ScriptLimit.None
             ? new ResultReader(_lua, ToBoolean(_lua, -1) != 0).Read(RunnerSlot + 1)
             : Reply.None;
         effort.StepsLeft = _meter->End();
-        return (answer, _meter->Reached);
+        return (reply, _meter->Reached);
     }
 
     public void Dispose()

@@ -19,7 +19,7 @@ internal sealed unsafe class ResultReader(nint lua, bool isResp3)
         if (depth > ScriptLimits.Depth) _meter->Stop(ScriptLimit.Answer);
         if (!Fits(BytesPerItem)) return Reply.None;
         var top = GetTop(lua);
-        var answer = TypeOf(lua, index) switch
+        var reply = TypeOf(lua, index) switch
         {
             LuaType.String => BytesOf(BytesAt(lua, index)),
             // An out-of-range number becomes the minimum integer, as in C on x86.
@@ -31,7 +31,7 @@ internal sealed unsafe class ResultReader(nint lua, bool isResp3)
             _ => Reply.None,
         };
         SetTop(lua, top);
-        return answer;
+        return reply;
     }
 
     private Reply ReadTable(int table, int depth)

@@ -11,11 +11,11 @@ internal static class CommandDescription
     [
         RespReply.OfText(Name(command)),
         new RespReply.Integer(command.Arity),
-        Words(Flags(command)),
+        Statuses(Flags(command)),
         new RespReply.Integer(command.Keys.First),
         new RespReply.Integer(command.Keys.Last),
         new RespReply.Integer(command.Keys.Step),
-        Words(Categories(command).Select(category => $"@{category}")),
+        Statuses(Categories(command).Select(category => $"@{category}")),
         Set(command.Tips.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(RespReply.OfText)),
         Set(KeySpecifications(command)),
         Set(Subcommands(command).Select(Info)),
@@ -65,7 +65,7 @@ internal static class CommandDescription
 
     private static IEnumerable<RespReply> KeySpecifications(CommandMetadata command)
     {
-        var flags = Words(command.IsWrite ? ["RW", "access", "update"] : ["RO", "access"]);
+        var flags = Statuses(command.IsWrite ? ["RW", "access", "update"] : ["RO", "access"]);
         if (command.Keys is ( > 0 and var first, var last, var step))
         {
             yield return Keys(
@@ -84,7 +84,7 @@ internal static class CommandDescription
         ("type", RespReply.OfText(type)),
         ("spec", Map([.. fields.Select(field => (field.Name, RespArguments.Integer(field.Value)))])));
 
-    private static RespReply.Marked Words(IEnumerable<string> words) => Set(words.Select(word => new RespReply.Simple(word)));
+    private static RespReply.Marked Statuses(IEnumerable<string> names) => Set(names.Select(name => new RespReply.Simple(name)));
 
     private static RespReply.Marked Set(IEnumerable<RespReply> items) => new(ReplyMark.Members, new RespReply.Array([.. items]));
 

@@ -54,14 +54,14 @@ internal static class ConnectionCommands
         var authenticated = session.IsAuthenticated;
         for (var i = 1; i < arguments.Count; i++)
         {
-            var word = RespArguments.Keyword(arguments[i]);
-            if (word == "AUTH" && i + 2 < arguments.Count)
+            var keyword = RespArguments.Keyword(arguments[i]);
+            if (keyword == "AUTH" && i + 2 < arguments.Count)
             {
                 if (!listener.Admits(RespArguments.Text(arguments[i + 1]), arguments[i + 2].Span)) return WrongPassword;
                 authenticated = true;
                 i += 2;
             }
-            else if (word == "SETNAME" && i + 1 < arguments.Count)
+            else if (keyword == "SETNAME" && i + 1 < arguments.Count)
             {
                 name = RespArguments.Text(arguments[++i]);
                 if (ClientCommand.RefuseName(name) is { } refused) return refused;

@@ -35,7 +35,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
             : Find(request, invocation.Arguments[0]).TryGet(out var target, out var unknown)
                 ? await target.Space.Run(target.Key, one, invocation, request.Cancelled)
                 : unknown;
-        return run.TryGet(out var answer, out var problem) ? Replies.Of(answer) : RespArguments.Error(problem);
+        return run.TryGet(out var reply, out var problem) ? Replies.Of(reply) : RespArguments.Error(problem);
     }
 
     public async Task<Outcome<Reply>> RunTogether(RespRequest request, Command command, Invocation invocation) =>

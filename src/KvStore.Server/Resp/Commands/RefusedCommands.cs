@@ -41,8 +41,8 @@ internal static class RefusedCommands
     public static IEnumerable<RespCommandInfo> All() =>
         from reason in Reasons
         from name in reason.Names
-        let answer = Refuse(name, reason.Reason)
-        select RespCommandGroup.Server.Sync(name, -1, CommandFlags.None, $"Not offered: {reason.Reason}.", _ => answer)
+        let reply = Refuse(name, reason.Reason)
+        select RespCommandGroup.Server.Sync(name, -1, CommandFlags.None, $"Not offered: {reason.Reason}.", _ => reply)
             with { InEventual = RedisCompatibility.Refused, InStrong = RedisCompatibility.Refused };
 
     private static RespReply.Error Refuse(string name, string reason) =>

@@ -53,11 +53,11 @@ internal static class RestoreCommands
 
     private static async ValueTask<RespResult> Execute(KeyAccess keys, RespRequest request)
     {
-        var answer = await keys.Run(request, InvocationOf(request));
-        return answer.Reply is RespReply.Error error
+        var reply = await keys.Run(request, InvocationOf(request));
+        return reply.Reply is RespReply.Error error
             && !Array.Exists(RedisErrors, start => error.Text.StartsWith(start, StringComparison.Ordinal))
             ? Named(request.Arguments[0], error)
-            : answer;
+            : reply;
     }
 
     private static RespReply.Error Named(ReadOnlyMemory<byte> key, RespReply.Error error) =>

@@ -46,20 +46,20 @@ internal static class ScatterGather
 
     private static async Task<Outcome<Reply>> Read(KeyAccess keys, ScatterCommand command, RespRequest request)
     {
-        var answers = new List<Reply>();
+        var replies = new List<Reply>();
         long bytes = 0;
         using var parts = command.Parts.GetEnumerator();
         while (await Window(parts, Room(keys, bytes), part => Run(keys, request, part)) is { Length: > 0 } reads)
         {
             foreach (var read in reads)
             {
-                if (!read.TryGet(out var answer, out var problem)) return problem;
-                answers.Add(answer);
-                bytes += answer is Reply.Bytes value ? value.Value.Length : 0;
+                if (!read.TryGet(out var reply, out var problem)) return problem;
+                replies.Add(reply);
+                bytes += reply is Reply.Bytes value ? value.Value.Length : 0;
             }
             if (bytes > RespLimits.MaxReplyBytes) return TooMuch;
         }
-        return command.Gather(answers);
+        return command.Gather(replies);
     }
 
     /// <summary>Validates all keys and values, then writes them. For a repeated key, the last value wins.</summary>
@@ -79,15 +79,15 @@ internal static class ScatterGather
         while (await Window(targets, window, target => Run(target.Key, target.Value, request)) is { Length: > 0 } some)
             ends.AddRange(some);
 
-        var answers = new List<Reply>(ends.Count);
+        var replies = new List<Reply>(ends.Count);
         Problem? failed = null;
         foreach (var end in ends)
         {
-            if (end.TryGet(out var answer, out var problem)) answers.Add(answer);
+            if (end.TryGet(out var reply, out var problem)) replies.Add(reply);
             else failed ??= problem;
         }
-        if (failed is null) return command.Gather(answers);
-        return AfterSome(failed, answers.Count(answer => answer != Reply.Zero), what);
+        if (failed is null) return command.Gather(replies);
+        return AfterSome(failed, replies.Count(reply => reply != Reply.Zero), what);
     }
 
     private static Task<Outcome<Reply>> Run(

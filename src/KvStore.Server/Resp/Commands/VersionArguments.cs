@@ -20,14 +20,15 @@ internal static class VersionArguments
         var given = new Dictionary<string, ReadOnlyMemory<byte>>();
         for (var i = from; i < request.Arguments.Count; i++)
         {
-            var word = RespArguments.Keyword(request.Arguments[i]);
-            var takesValue = RequestQuorum.Numbers.Contains(word) || Expiry.UnitOf(word) is not null
-                || word is "BUCKET" or "CONTEXT" or "VERSION";
-            if (!takesValue && word is not ("SLOPPY" or "STRICT" or "MONOTONIC"))
-                return Problem.Wrong($"unknown option '{word}' of {request.Name}. Nothing was done.");
-            if (takesValue && i + 1 == request.Arguments.Count) return Problem.Wrong($"{word} needs a value. Nothing was done.");
-            if (!given.TryAdd(word, takesValue ? request.Arguments[++i] : default))
-                return Problem.Wrong($"{word} was given twice. Nothing was done.");
+            var keyword = RespArguments.Keyword(request.Arguments[i]);
+            var takesValue = RequestQuorum.Numbers.Contains(keyword) || Expiry.UnitOf(keyword) is not null
+                || keyword is "BUCKET" or "CONTEXT" or "VERSION";
+            if (!takesValue && keyword is not ("SLOPPY" or "STRICT" or "MONOTONIC"))
+                return Problem.Wrong($"unknown option '{keyword}' of {request.Name}. Nothing was done.");
+            if (takesValue && i + 1 == request.Arguments.Count)
+                return Problem.Wrong($"{keyword} needs a value. Nothing was done.");
+            if (!given.TryAdd(keyword, takesValue ? request.Arguments[++i] : default))
+                return Problem.Wrong($"{keyword} was given twice. Nothing was done.");
         }
         return Check(request, given, spaces);
     }
@@ -41,7 +42,7 @@ internal static class VersionArguments
         if (!spaces.Bucket(name).TryGet(out var bucket, out var problem)) return problem;
         if (!ReadQuorum(given, bucket.Quorum).TryGet(out var quorum, out problem)) return problem;
         if (!ReadContext(given).TryGet(out var context, out problem)) return problem;
-        var units = given.Keys.Where(word => Expiry.UnitOf(word) is not null).ToList();
+        var units = given.Keys.Where(keyword => Expiry.UnitOf(keyword) is not null).ToList();
         if (units.Count > 1) return Problem.Wrong($"{units[0]} and {units[1]} exclude each other. Nothing was done.");
         long expiresAt = 0;
         if (units.Count == 1)
@@ -68,7 +69,7 @@ internal static class VersionArguments
         };
     }
 
-    private static bool IsOfQuorum(string word) => RequestQuorum.Numbers.Contains(word) || word is "SLOPPY" or "STRICT";
+    private static bool IsOfQuorum(string keyword) => RequestQuorum.Numbers.Contains(keyword) || keyword is "SLOPPY" or "STRICT";
 
     private static Outcome<Quorum> ReadQuorum(Dictionary<string, ReadOnlyMemory<byte>> given, Quorum bucket)
     {

@@ -92,9 +92,9 @@ internal sealed class FunctionCommand(StoredFunctions stored, KeySpaces spaces)
         var (withCode, pattern) = (false, "*"u8.ToArray());
         for (var i = 1; i < arguments.Count; i++)
         {
-            var word = RespArguments.Keyword(arguments[i]);
-            if (word == "WITHCODE") withCode = true;
-            else if (word != "LIBRARYNAME") return Wrong($"Unknown argument {RespArguments.Text(arguments[i])}");
+            var keyword = RespArguments.Keyword(arguments[i]);
+            if (keyword == "WITHCODE") withCode = true;
+            else if (keyword != "LIBRARYNAME") return Wrong($"Unknown argument {RespArguments.Text(arguments[i])}");
             else if (++i == arguments.Count) return Wrong("library name argument was not given");
             else pattern = Encoding.Latin1.GetBytes(RespArguments.Keyword(arguments[i]));
         }

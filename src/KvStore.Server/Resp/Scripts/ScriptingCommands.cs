@@ -84,8 +84,8 @@ internal sealed class ScriptingCommands(KeyAccess keys)
 
     private RespReply Script(IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {
-        var word = RespArguments.Keyword(arguments[0]);
-        switch ((word, arguments.Count))
+        var keyword = RespArguments.Keyword(arguments[0]);
+        switch ((keyword, arguments.Count))
         {
             case ("LOAD", 2):
                 return _scripts.Add(arguments[1], out var digest) is { } wrong ? Replies.Of(wrong) : RespReply.OfText(digest);

@@ -13,7 +13,8 @@ internal static class Subcommands
             // A script's limits stop it before a client could request KILL.
             "KILL" => new RespReply.Error("NOTBUSY", "No scripts in execution right now."),
             "HELP" => new RespReply.Array([.. forms.Select(form => new RespReply.Simple($"{command} {form}"))]),
-            var word when forms.Any(form => form.Split(' ')[0] == word) => RespArguments.WrongNumber($"{command}|{word}"),
+            var keyword when forms.Any(form => form.Split(' ')[0] == keyword) =>
+                RespArguments.WrongNumber($"{command}|{keyword}"),
             _ => new RespReply.Error("ERR", $"unknown subcommand '{RespArguments.Text(arguments[0])}'. Try {command} HELP."),
         };
 }

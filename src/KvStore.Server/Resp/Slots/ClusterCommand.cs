@@ -19,8 +19,8 @@ internal static class ClusterCommand
 
     public static RespReply Execute(SlotDirectory directory, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {
-        var word = RespArguments.Keyword(arguments[0]);
-        Func<SlotView, RespReply>? answer = word switch
+        var keyword = RespArguments.Keyword(arguments[0]);
+        Func<SlotView, RespReply>? reply = keyword switch
         {
             "SLOTS" => Slots,
             "SHARDS" => Shards,
@@ -31,11 +31,11 @@ internal static class ClusterCommand
             "HELP" => _ => List(new RespReply.Simple($"CLUSTER: {Summary}")),
             _ => null,
         };
-        if (answer is null)
+        if (reply is null)
             return new RespReply.Error(
                 "ERR", "unknown subcommand; nothing was done. Try CLUSTER HELP. Nodes are added and removed with kv.");
-        if (arguments.Count != (word == "KEYSLOT" ? 2 : 1)) return RespArguments.WrongNumber($"CLUSTER|{word}");
-        return directory.View() is { } current ? answer(current) : NoAddress;
+        if (arguments.Count != (keyword == "KEYSLOT" ? 2 : 1)) return RespArguments.WrongNumber($"CLUSTER|{keyword}");
+        return directory.View() is { } current ? reply(current) : NoAddress;
     }
 
     private static RespReply.Array Slots(SlotView view) => List(
