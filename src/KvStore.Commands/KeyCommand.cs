@@ -24,9 +24,6 @@ public abstract record KeyCommand : Command
     /// </summary>
     public virtual bool ReadsMembers => false;
 
-    /// <summary>Whether the command is idempotent, and so can be resent after an unknown outcome.</summary>
-    public bool IsRepeatable => Access != AccessMode.Updates;
-
     /// <summary>The type that an existing key must have, or null for any type.</summary>
     private protected virtual ObjectType? WorksOn => null;
 

@@ -39,9 +39,9 @@ public sealed class LawsSpec
     });
 
     [Fact]
-    public void What_is_repeatable_leaves_the_same_when_it_is_repeated() => ForAll((command, held, _) =>
+    public void What_only_writes_leaves_the_same_when_it_is_repeated() => ForAll((command, held, _) =>
     {
-        if (!command.IsRepeatable || command.Run(held, TestKeys.At(Now)).Change is not { } change) return;
+        if (command.Access != AccessMode.Writes || command.Run(held, TestKeys.At(Now)).Change is not { } change) return;
         var once = change.After(held);
         var twice = command.Run(once, TestKeys.At(Now)).Change?.After(once) ?? once;
         Assert.Equal((once.Exists, Latin(once), once.ExpiresAt), (twice.Exists, Latin(twice), twice.ExpiresAt));

@@ -44,7 +44,7 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
         var after = change.After(held);
         var put = gateway.Put(key, after.BytesOrNull) with { ExpiresAt = after.ExpiresAt };
         if (found is not null) put = put with { Mode = WriteMode.WithContext, Context = found.Context };
-        return Problems.OfWrite(await gateway.Ask(put, cancelled), command.IsRepeatable) is { } problem
+        return Problems.OfWrite(await gateway.Ask(put, cancelled), command.Access == AccessMode.Writes) is { } problem
             ? problem
             : decision.Answer;
     }

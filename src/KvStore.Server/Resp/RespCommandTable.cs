@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using KvStore.Commands;
 using KvStore.Server.Resp.Commands;
 
 namespace KvStore.Server.Resp;

@@ -25,7 +25,7 @@ public sealed class ProblemsSpec : TestKit
     [InlineData("SET k v", Again)]
     [InlineData("SET k v EX 10", Again)]
     [InlineData("MSET k v", Again)]
-    [InlineData("DEL k", Again)]
+    [InlineData("DEL k", Look)]
     [InlineData("KV.PUT k v CONTEXT AQAB", Again)]
     [InlineData("KV.DEL k", Again)]
     [InlineData("KV.PUT k v", Look)]

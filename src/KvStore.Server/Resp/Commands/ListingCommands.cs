@@ -3,6 +3,7 @@ using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using KvStore.Server.Keys;
 using static KvStore.Commands.CommandTips;
 
