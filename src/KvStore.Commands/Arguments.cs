@@ -9,6 +9,8 @@ internal readonly struct Arguments(Invocation invocation)
 {
     public string Name => invocation.Name;
 
+    public IReadOnlyList<ReadOnlyMemory<byte>> All => invocation.Arguments;
+
     public int Count => invocation.Arguments.Count;
 
     public ReadOnlyMemory<byte> this[int index] => index < Count ? invocation.Arguments[index] : throw RefusedException.Syntax();
@@ -19,7 +21,7 @@ internal readonly struct Arguments(Invocation invocation)
 
     /// <summary>Returns true for the first keyword and false for the second. Anything else is a syntax error.</summary>
     public bool Either(int index, string yes, string no) =>
-        Option(index) is var word && (word == yes || word == no) ? word == yes : throw RefusedException.Syntax();
+        Option(index) is var keyword && (keyword == yes || keyword == no) ? keyword == yes : throw RefusedException.Syntax();
 
     public long Integer(int index) =>
         ArgumentParser.TryInteger(this[index], out var value) ? value : throw new RefusedException(CommandErrors.NotAnInteger);

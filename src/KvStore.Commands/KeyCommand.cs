@@ -24,22 +24,12 @@ public abstract record KeyCommand : Command
     /// </summary>
     public virtual bool ReadsMembers => false;
 
-    /// <summary>Whether the command is idempotent, and so can be resent after an unknown outcome.</summary>
-    public virtual bool IsRepeatable => Access != AccessMode.Updates;
-
-    /// <summary>
-    /// The state that the client expects, as far as the command examines it, or null. The command may be run on it speculatively,
-    /// and again on the actual state if that differs.
-    /// </summary>
-    public virtual KeyValue? Expected => null;
-
     /// <summary>The type that an existing key must have, or null for any type.</summary>
     private protected virtual ObjectType? WorksOn => null;
 
     /// <summary>Computes the change and the reply for a key's value.</summary>
     public Decision Run(KeyValue current, CommandContext at)
     {
-        if (Level > at.Level) return Decision.Only(CommandErrors.NotYet);
         if (current.IsPast(at.ExpiryTime)) current = current.Emptied();
         if (current.Exists && WorksOn is { } type && current.Type != type) return Decision.Only(CommandErrors.WrongType);
         var decision = Decide(current, at);

@@ -29,8 +29,8 @@ internal sealed class ScriptCalls(KeyValues keys, CommandContext at, bool onlyRe
         var invocation = new Invocation(NameOf(words[0].Span), words[1..]);
         if (Forbidden.Contains(invocation.Name) || invocation.Name.StartsWith("KV.", StringComparison.Ordinal))
             return Wrong("This Redis command is not allowed from script");
-        if (CommandTable.Find(invocation.Name) is not { Arity: var arity }) return WithoutKeys(invocation);
-        if (arity < 0 ? words.Count < -arity : words.Count != arity) return WrongNumber;
+        if (CommandTable.Find(invocation.Name) is not { } definition) return WithoutKeys(invocation);
+        if (!definition.Takes(words.Count)) return WrongNumber;
         if (!CommandTable.TryParse(invocation, out var command, out var wrong)) return wrong;
         if (onlyReads && !Reads(command)) return Wrong("Write commands are not allowed from read-only scripts.");
         var before = new List<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)>();
@@ -43,11 +43,11 @@ internal sealed class ScriptCalls(KeyValues keys, CommandContext at, bool onlyRe
             before.Add((key, keys.Find(key, at.ExpiryTime).Bytes));
         }
         var worked = keys.Work.Steps;
-        var answer = keys.Run(command, invocation, at with { Random = _random.Next() });
+        var reply = keys.Run(command, invocation, at with { Random = _random.Next() });
         steps = keys.Work.Steps - worked;
         foreach (var (key, value) in before)
             steps += keys.Find(key, at.ExpiryTime).Bytes is var after && after.Equals(value) ? 0 : after.Length / 16;
-        return answer;
+        return reply;
     }
 
     private Reply WithoutKeys(Invocation invocation) => invocation switch
@@ -66,7 +66,7 @@ internal sealed class ScriptCalls(KeyValues keys, CommandContext at, bool onlyRe
 
     private static bool Reads(Command command) => command switch
     {
-        ScatterCommand spread => CommandTable.TryParse(spread.Parts.First(), out var part, out _) && Reads(part),
+        ScatterCommand scatter => CommandTable.TryParse(scatter.Parts.First(), out var part, out _) && Reads(part),
         _ => command.IsRead,
     };
 

@@ -10,7 +10,12 @@ namespace KvStore.Server.Resp.Commands;
 /// </summary>
 internal static class ConfigCommand
 {
-    public static RespReply Execute(RespListener listener, RespRequest request)
+    public static RespCommandInfo Define(RespListener listener) => RespCommandGroup.Server.Sync(
+        "CONFIG", -2, CommandFlags.None,
+        "GET returns the parameters that clients check, such as databases and maxclients. It cannot change settings.",
+        request => Execute(listener, request)) with { Subcommands = [new("GET", -3)] };
+
+    private static RespReply Execute(RespListener listener, RespRequest request)
     {
         var arguments = request.Arguments;
         if (RespArguments.Keyword(arguments[0]) != "GET")
@@ -27,7 +32,7 @@ internal static class ConfigCommand
 
     private static IEnumerable<(string Name, string Value)> Parameters(RespListener listener, RespSession session) =>
     [
-        ("databases", session.DatabasesIn(listener.Spaces.Ring).ToString(CultureInfo.InvariantCulture)),
+        ("databases", session.DatabaseCount.ToString(CultureInfo.InvariantCulture)),
         ("maxclients", listener.Connections.Max.ToString(CultureInfo.InvariantCulture)),
         // Keys are never evicted, and idle clients are never disconnected.
         ("maxmemory", "0"), ("maxmemory-policy", "noeviction"), ("timeout", "0"),

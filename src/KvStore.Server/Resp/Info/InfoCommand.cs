@@ -17,9 +17,9 @@ internal sealed class InfoCommand(
 
     private readonly ProcessSections _process = new();
 
-    public RespCommandInfo Describe() => new(
-        "INFO", -1, KeyRange.None, CommandFlags.None, RedisCompatibility.Exact, RedisCompatibility.Exact,
-        "Returns the node's statistics and the estimated number of keys in each database.", Execute);
+    public RespCommandInfo Define() => RespCommandGroup.Server.Async(
+        "INFO", -1, CommandFlags.None, "Returns the node's statistics and the estimated number of keys in each database.",
+        Execute) with { Tips = $"{CommandTips.Varies} {CommandTips.AllShards} {CommandTips.SpecialResponse}" };
 
     private async ValueTask<RespResult> Execute(RespRequest request)
     {
@@ -64,7 +64,7 @@ internal sealed class InfoCommand(
         var (counting, session) = (listener.Spaces.Counting, request.Session);
         if (!counting.IsOffered) return null;
         var zero = session.Database == 0 ? request.Bucket : session.Bucket;
-        var (own, others) = session.DatabasesIn(listener.Spaces.Ring) > 1
+        var (own, others) = session.DatabaseCount > 1
             ? await counting.WithDatabases(zero, Databases.Names, timeout)
             : (await counting.Estimate(zero, timeout, session.Share()), []);
         if (own is null || others.Exists(database => database.Tally is null)) return null;

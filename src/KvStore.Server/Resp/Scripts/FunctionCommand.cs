@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Scripts;
 using KvStore.Server.Keys;
+using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Server.Resp.Scripts;
 
@@ -14,7 +15,21 @@ internal sealed class FunctionCommand(StoredFunctions stored, KeySpaces spaces)
         "RESTORE <payload> [FLUSH|APPEND|REPLACE]", "STATS",
     ];
 
-    public async ValueTask<RespResult> Execute(RespRequest request)
+    public RespCommandInfo Define() => RespCommandGroup.Scripting.Async(
+        "FUNCTION", -2, CommandFlags.TouchesAnyKey,
+        "Manages the cluster's function libraries: LOAD, LIST, DELETE, FLUSH, DUMP, RESTORE, STATS.", Execute) with
+    {
+        InEventual = RedisCompatibility.Eventual,
+        InStrong = RedisCompatibility.Eventual,
+        Subcommands =
+        [
+            new("DELETE", 3, $"{AllShards} {AllSucceeded}"), new("DUMP", 2), new("FLUSH", -2, $"{AllShards} {AllSucceeded}"),
+            new("HELP", 2), new("KILL", 2, $"{AllShards} {OneSucceeded}"), new("LIST", -2, OrderVaries), new("LOAD", -3),
+            new("RESTORE", -3), new("STATS", 2, $"{Varies} {AllShards} {SpecialResponse}"),
+        ],
+    };
+
+    private async ValueTask<RespResult> Execute(RespRequest request)
     {
         var (arguments, cancelled) = (request.Arguments, request.Cancelled);
         return (RespArguments.Keyword(arguments[0]), arguments.Count) switch
@@ -77,9 +92,9 @@ internal sealed class FunctionCommand(StoredFunctions stored, KeySpaces spaces)
         var (withCode, pattern) = (false, "*"u8.ToArray());
         for (var i = 1; i < arguments.Count; i++)
         {
-            var word = RespArguments.Keyword(arguments[i]);
-            if (word == "WITHCODE") withCode = true;
-            else if (word != "LIBRARYNAME") return Wrong($"Unknown argument {RespArguments.Text(arguments[i])}");
+            var keyword = RespArguments.Keyword(arguments[i]);
+            if (keyword == "WITHCODE") withCode = true;
+            else if (keyword != "LIBRARYNAME") return Wrong($"Unknown argument {RespArguments.Text(arguments[i])}");
             else if (++i == arguments.Count) return Wrong("library name argument was not given");
             else pattern = Encoding.Latin1.GetBytes(RespArguments.Keyword(arguments[i]));
         }
