@@ -4,7 +4,6 @@ using KvStore.Client.Requests;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Transport;
 
@@ -81,20 +80,8 @@ public sealed partial class KvClient
     /// <param name="name">The bucket's name.</param>
     public StrongBucket Strong(BucketName name) => new(this, name);
 
-    internal Task<StrongResult> Do(BucketName bucket, Key key, RegisterCommand command, CancellationToken cancelled)
-    {
-        var call = new StrongCall(NameOf(key, bucket), command, TimeoutOf(null));
-        return command.ExpiresAt == 0 ? Ask<StrongResult>(call, cancelled) : CallerContext.Without(Expiring);
-
-        // A node of an earlier release would ignore the expiry and keep the value forever.
-        async Task<StrongResult> Expiring() => (await GetRingAsync()).Level >= ClusterVersion.Commands
-            ? await Ask<StrongResult>(call, cancelled)
-            : new StrongResult
-            {
-                Status = StrongStatus.NotDone,
-                Problem = "Keys of a strong bucket can expire only after all nodes have been updated. Nothing was changed.",
-            };
-    }
+    internal Task<StrongResult> Do(BucketName bucket, Key key, RegisterCommand command, CancellationToken cancelled) =>
+        Ask<StrongResult>(new StrongCall(NameOf(key, bucket), command, TimeoutOf(null)), cancelled);
 
     private async Task<BucketResult> Create(
         BucketName name, KeyPlacement? placement, BucketPolicy policy, Quorum? quorum, TimeSpan? defaultTtl,

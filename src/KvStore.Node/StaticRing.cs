@@ -72,13 +72,13 @@ public static class StaticRing
     private readonly record struct Founding(KeyPlacement Placement, int Level)
     {
         /// <summary>
-        /// A cluster with placement by key starts at the first version, because its founders may run the first release.
+        /// Below version 3, a cluster with placement by key was founded at version 1, and any other at version 2.
         /// </summary>
         public static Founding Of(KeyPlacement placement, int highest) =>
             new(
                 placement,
-                placement == KeyPlacement.Key
-                    ? ClusterVersion.First
-                    : Math.Clamp(highest, ClusterVersion.Commands, ClusterVersion.Highest));
+                highest >= ClusterVersion.Lowest ? Math.Min(highest, ClusterVersion.Highest)
+                : placement == KeyPlacement.Key ? ClusterVersion.First
+                : ClusterVersion.Commands);
     }
 }

@@ -118,6 +118,16 @@ public static class ClientProtocol
         /// </summary>
         private const string WrongTypeMark = "WRONGTYPE ";
 
+        private const string TemporaryMark = "TRYAGAIN ";
+
+        /// <summary>Whether the request is valid, but the node does not serve requests yet.</summary>
+        public bool IsTemporary => Text.StartsWith(TemporaryMark, StringComparison.Ordinal);
+
+        /// <summary>The text of a temporary refusal without its prefix.</summary>
+        public string Reason => IsTemporary ? Text[TemporaryMark.Length..] : Text;
+
+        public static BadRequest Temporary(RequestId request, string reason) => new(request, TemporaryMark + reason);
+
         public bool IsWrongType => Text.StartsWith(WrongTypeMark, StringComparison.Ordinal);
 
         /// <summary>The object that the key holds, if the request was for a string in a strong bucket.</summary>

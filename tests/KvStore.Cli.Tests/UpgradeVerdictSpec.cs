@@ -6,11 +6,11 @@ namespace KvStore.Cli;
 public sealed class UpgradeVerdictSpec
 {
     private static readonly NodeFacts Well = new(
-        new Version(0, 10, 0), ReleaseClusterVersion: 2, "e1") { IncompletePartitions = 0 };
-    private static readonly MemberFacts New = new("", "", "", HighestClusterVersion: 2) { Reported = Well };
-    private static readonly MemberFacts Held = New with { HighestClusterVersion = 1 };
+        new Version(0, 10, 0), ReleaseClusterVersion: 4, "e1") { IncompletePartitions = 0 };
+    private static readonly MemberFacts New = new("", "", "", HighestClusterVersion: 4) { Reported = Well };
+    private static readonly MemberFacts Held = New with { HighestClusterVersion = 3 };
     private static readonly MemberFacts Old =
-        Held with { Reported = new NodeFacts(new Version(0, 9, 0), ReleaseClusterVersion: 1, "e1") };
+        Held with { Reported = new NodeFacts(new Version(0, 9, 0), ReleaseClusterVersion: 3, "e1") };
 
     [Fact]
     public void Each_trouble_of_one_node_is_enough_to_stop_no_other()
@@ -26,46 +26,58 @@ public sealed class UpgradeVerdictSpec
         Assert.All(troubles, trouble =>
         {
             MemberFacts[] members = [New, New, New with { Reported = trouble.Reported }];
-            Assert.Equal(trouble.Kind, Assert.Single(Of(2, members).Obstacles).Kind);
-            Assert.StartsWith("stop no node", Of(2, members).Next, StringComparison.Ordinal);
-            Assert.Equal(trouble.Kind == "damage", Of(2, members, acceptsRisk: true).IsReady);
+            Assert.Equal(trouble.Kind, Assert.Single(Of(4, members).Obstacles).Kind);
+            Assert.StartsWith("stop no node", Of(4, members).Next, StringComparison.Ordinal);
+            Assert.Equal(trouble.Kind == "damage", Of(4, members, acceptsRisk: true).IsReady);
         });
     }
 
     [Fact]
     public void The_next_node_is_named_and_the_last_one_with_a_word_on_the_way_back()
     {
-        Assert.Equal("stop node 1, update it, start it, and check again.", Of(1, [Old, Old, Old]).Next);
-        Assert.Equal("stop node 3, update it, start it, and check again.", Of(1, [Held, New, Old]).Next);
+        Assert.Equal("stop node 1, update it, start it, and check again.", Of(3, [Old, Old, Old]).Next);
+        Assert.Equal("stop node 3, update it, start it, and check again.", Of(3, [Held, New, Old]).Next);
         Assert.EndsWith(
-            "unless you start it with kv-store.node.max-level = 1.", Of(1, [New, New, Old]).Next, StringComparison.Ordinal);
-        Assert.StartsWith("to finish, restart node 3 without", Of(1, [New, New, Held]).Next, StringComparison.Ordinal);
-        Assert.StartsWith("nothing.", Of(2, [New, New, New]).Next, StringComparison.Ordinal);
+            "unless you start it with kv-store.node.max-level = 3.", Of(3, [New, New, Old]).Next, StringComparison.Ordinal);
+        Assert.StartsWith("to finish, restart node 3 without", Of(3, [New, New, Held]).Next, StringComparison.Ordinal);
+        Assert.StartsWith("nothing.", Of(4, [New, New, New]).Next, StringComparison.Ordinal);
     }
 
     [Fact]
     public void The_way_back_is_open_while_a_node_keeps_the_cluster_version_down()
     {
         Assert.All([Old, Held, New with { Reported = null, Silence = "is away" }], last =>
-            Assert.True(Of(1, [New, New, last]).CanRollBack));
-        Assert.True(Of(1, [New, New, New]) is { CanRollBack: false, Obstacles: [{ Kind: "level" }] });
-        Assert.True(Of(2, [New, New, New]) is { CanRollBack: false, IsReady: true });
+            Assert.True(Of(3, [New, New, last]).CanRollBack));
+        Assert.True(Of(3, [New, New, New]) is { CanRollBack: false, Obstacles: [{ Kind: "level" }] });
+        Assert.True(Of(4, [New, New, New]) is { CanRollBack: false, IsReady: true });
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_rolling_upgrade_starts_from_cluster_version_3(int clusterVersion)
+    {
+        var waiting = New with { Reported = Well with { IsReady = false } };
+        var verdict = Of(clusterVersion, [waiting, Old with { HighestClusterVersion = clusterVersion }, Old], acceptsRisk: true);
+        Assert.Contains("starts from version 3", Assert.Single(verdict.Obstacles).Message, StringComparison.Ordinal);
+        Assert.StartsWith("restart node 2 on its current release without", verdict.Next, StringComparison.Ordinal);
+        Assert.True(verdict.CanRollBack);
     }
 
     [Fact]
     public void What_was_not_checked_is_said()
     {
-        Assert.Contains("release of 3 does not say", Assert.Single(Of(1, [New, New, Old]).Warnings), StringComparison.Ordinal);
+        Assert.Contains("release of 3 does not say", Assert.Single(Of(3, [New, New, Old]).Warnings), StringComparison.Ordinal);
         Assert.StartsWith(
-            "check the other nodes", Of(2, [New, New with { Reported = null }, New with { Reported = null }]).Next,
+            "check the other nodes", Of(4, [New, New with { Reported = null }, New with { Reported = null }]).Next,
             StringComparison.Ordinal);
     }
 
     [Fact]
     public void Two_nodes_are_ready_only_for_who_accepts_the_risk()
     {
-        Assert.Equal("quorum", Assert.Single(Of(2, [New, New]).Obstacles).Kind);
-        Assert.True(Of(2, [New, New], acceptsRisk: true) is { IsReady: true, Warnings.Count: 1 });
+        Assert.Equal("quorum", Assert.Single(Of(4, [New, New]).Obstacles).Kind);
+        Assert.True(Of(4, [New, New], acceptsRisk: true) is { IsReady: true, Warnings.Count: 1 });
     }
 
     [Theory]

@@ -316,9 +316,13 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task No_command_is_sent_before_the_cluster_version_has_risen()
+    public async Task No_command_and_no_expiry_is_sent_before_the_cluster_version_has_risen()
     {
-        Assert.Same(CommandOutcome.NotYet, await Run(Connected().Client));
+        var client = Connected().Client;
+        Assert.Same(CommandOutcome.NotYet, await Run(client));
+        var expiring = new Core.Registers.RegisterCommand.Put(new byte[1]) { ExpiresAt = 1 };
+        var refused = await client.Ask<StrongResult>(new StrongCall(Rings.SomeKey, expiring, TimeSpan.FromSeconds(60)));
+        Assert.Equal((StrongStatus.NotDone, CommandOutcome.NotYet.Problem), (refused.Status, refused.Problem));
         Assert.All(_nodes, node => Assert.Empty(node.Asked));
     }
 
@@ -329,7 +333,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         var ring = Rings.Of(3, addresses);
         client.Tell(new ClientProtocol.RingReply(
             new Ring(
-                ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners) { Level = ClusterVersion.Commands }));
+                ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners) { Level = ClusterVersion.Lowest }));
         return client;
     }
 

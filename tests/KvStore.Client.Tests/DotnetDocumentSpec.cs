@@ -199,7 +199,6 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
 
     private async Task<KvClient> Connect(string bucket = "default")
     {
-        await cluster.ClusterVersionRaised();
         return await KvClient.ConnectAsync(
             [cluster.ContactPoint(0)], SmallCluster.WithLongTimeouts with { Bucket = BucketName.Create(bucket) });
     }

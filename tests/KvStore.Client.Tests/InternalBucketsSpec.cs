@@ -15,7 +15,6 @@ public sealed class InternalBucketsSpec(SmallCluster cluster) : IClassFixture<Sm
     [Fact]
     public async Task The_store_writes_through_every_node_and_a_client_through_none()
     {
-        await cluster.ClusterVersionRaised();
         await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.WithLongTimeouts);
         var created = await client.CreatePlacedBucketAsync(
             FunctionBucket.Name, KeyPlacement.Together, BucketPolicy.LastWriterWins, Quorum.OfMajorities(3, sloppy: false));

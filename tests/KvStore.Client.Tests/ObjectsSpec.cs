@@ -22,7 +22,6 @@ public sealed class ObjectsSpec(SmallCluster cluster) : IClassFixture<SmallClust
 
     public async Task InitializeAsync()
     {
-        await cluster.ClusterVersionRaised();
         _client = await KvClient.ConnectAsync(
             [cluster.ContactPoint(0)], SmallCluster.WithLongTimeouts with { AttemptTimeout = Timeout });
     }

@@ -34,7 +34,6 @@ public sealed class QuarantineSpec : IAsyncLifetime
     [Fact]
     public async Task A_node_that_was_removed_while_it_was_cut_off_and_is_quarantined_finds_out_and_stops()
     {
-        await _cluster.ClusterVersionRaised();
         var (removed, owner) = (_cluster.Node(2), _cluster.Node(0).RingOwner);
         removed.Supervisor.Tell(
             new BlockPeers(new HashSet<NodeId> { _cluster.Node(0).Settings.Id, _cluster.Node(1).Settings.Id }));
@@ -58,7 +57,6 @@ public sealed class QuarantineSpec : IAsyncLifetime
 
     private async Task AllThreeServe()
     {
-        await _cluster.ClusterVersionRaised();
         await using var client = await KvClient.ConnectAsync([_cluster.ContactPoint(2)], SmallCluster.WithLongTimeouts);
         var written = await client.OverwriteAsync(
             "fruit", "apple", new PutOptions { Quorum = Quorum.Create(n: 3, r: 1, w: 3, sloppy: false) });

@@ -8,7 +8,6 @@ public sealed class QuickStartFailureSpec(SmallCluster cluster) : IClassFixture<
     [Fact]
     public async Task It_reports_the_problem_and_exits_with_1()
     {
-        await cluster.ClusterVersionRaised();
         await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.WithLongTimeouts);
         Assert.True((await client.Hash("fruit").SetAsync("kind", "plum")).IsDone);
 

@@ -5,7 +5,6 @@ using Akka.Configuration;
 using KvStore.Core.Identity;
 using KvStore.Node;
 using KvStore.Node.Settings;
-using KvStore.Node.Tests;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Client.Tests;
@@ -45,10 +44,6 @@ public sealed class SmallCluster : IAsyncLifetime
     {
         foreach (var system in _systems) await system.Terminate();
     }
-
-    /// <summary>Waits until every node runs commands on the leaders of their keys.</summary>
-    public Task ClusterVersionRaised() =>
-        Task.WhenAll(_systems.Select((system, node) => RaisedClusterVersion.Reached(system, _nodes[node])));
 
     /// <summary>Terminates the node without notifying its peers.</summary>
     public Task Kill(int node) => _systems[node].Terminate();

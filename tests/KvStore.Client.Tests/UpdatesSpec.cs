@@ -13,7 +13,6 @@ public sealed class UpdatesSpec(SmallCluster cluster) : IClassFixture<SmallClust
     {
         _client = await KvClient.ConnectAsync(
             [cluster.ContactPoint(0)], SmallCluster.WithLongTimeouts with { AttemptTimeout = TimeSpan.FromSeconds(30) });
-        await cluster.ClusterVersionRaised();
     }
 
     public async Task DisposeAsync() => await _client.DisposeAsync();

@@ -38,7 +38,6 @@ public sealed class ExportAndImportSpec : IAsyncLifetime
     [Fact]
     public async Task Keys_go_there_and_back_whole_and_once_though_kv_and_a_node_are_killed()
     {
-        await Waiting.Until(async () => await _cluster.Api(1).Number("status", "level") >= 3, "keys can have types");
         await _cluster.Api(1).Put("buckets/locks?policy=strong");
         using var redis = await RespClient.Connect(_cluster.RespPort(1));
         await StrongKeysTravelByPipes(redis);

@@ -5,11 +5,7 @@ public sealed class OneNode : IAsyncLifetime
 {
     internal RealCluster Cluster { get; private set; } = null!;
 
-    public async Task InitializeAsync()
-    {
-        Cluster = await RealCluster.Up(nodes: 1, TestPorts.OffsetOf(nameof(OneNode)));
-        await Waiting.Until(async () => await Cluster.Api(1).Number("status", "level") > 1, "the level has risen");
-    }
+    public async Task InitializeAsync() => Cluster = await RealCluster.Up(nodes: 1, TestPorts.OffsetOf(nameof(OneNode)));
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 

@@ -20,11 +20,8 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     private UpgradeLoad? _load;
 
     public static TheoryData<string> Courses => TestLength.IsLong
-        ? [nameof(Finished), nameof(CalledOff), nameof(Killed), nameof(Grown), nameof(ToTypes)]
-        : [nameof(Brief), nameof(FromFirstVersion)];
-
-    /// <summary>The cluster version until the last node is updated.</summary>
-    private int Before => _earlier.MaxLevel ?? Released;
+        ? [nameof(Finished), nameof(CalledOff), nameof(Killed), nameof(Grown)]
+        : [nameof(Brief)];
 
     private UpgradeLoad Load => _load!;
 
@@ -41,21 +38,61 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     [MemberData(nameof(Courses))]
     public async Task No_request_fails_for_good_and_nothing_acknowledged_is_lost(string course)
     {
-        var released = await NodeBuild.LastRelease();
-        _earlier = course switch
-        {
-            nameof(FromFirstVersion) => NodeBuild.Today.HeldAt(ClusterVersion.First),
-            nameof(ToTypes) => released.HeldAt(ClusterVersion.Commands),
-            _ => released,
-        };
-        _group = await NodeGroup.Up(
-            nodes: 3, TestPorts.OffsetOf(nameof(RollingUpgradeSpec)), "kv-store.cluster.partitions = 64", build: _earlier);
+        _earlier = await NodeBuild.LastRelease();
+        await Up(_earlier);
         await _group[1].Api.Put($"buckets/{UpgradeLoad.Strong}?policy=strong");
-        await UntilReady(through: 1, Before);
+        await UntilReady(through: 1, Released);
         _load = new UpgradeLoad(_group, _earlier);
         await Load.Goes();
-        Func<Task>[] courses = [Brief, FromFirstVersion, Finished, CalledOff, Killed, Grown, ToTypes];
+        Func<Task>[] courses = [Brief, Finished, CalledOff, Killed, Grown];
         await courses.Single(known => known.Method.Name == course)();
+    }
+
+    [Theory]
+    [InlineData(ClusterVersion.First)]
+    [InlineData(ClusterVersion.Commands)]
+    public async Task A_new_node_waits_and_can_go_back_while_the_cluster_is_held_below_version_3(int version)
+    {
+        var held = (await NodeBuild.LastRelease()).HeldAt(version);
+        await Up(held);
+        Assert.Equal("+OK", await Ask(1, "SET", "k", "before"));
+        var (exitCode, report) = await Check(through: 1, seconds: 0);
+        Assert.Equal(1, exitCode);
+        Assert.Contains("a rolling upgrade starts from version 3", $"{report}", StringComparison.Ordinal);
+
+        await Install(1, NodeBuild.Today);
+        await Waiting.Until(
+            () => Task.FromResult(_group[1].Log.Contains("Restart them without", StringComparison.Ordinal)),
+            "the new node has logged what to do");
+        Assert.StartsWith("-TRYAGAIN The node is not ready", await Ask(1, "SET", "k", "refused"), StringComparison.Ordinal);
+
+        await Install(1, held);
+        await _group.UntilAcquainted();
+        Assert.Equal("$before", await Ask(1, "GET", "k"));
+
+        for (var node = 1; node <= 3; node++) await Install(node, NodeBuild.Today.HeldAt(version));
+        foreach (var node in _group.Nodes) await node.UntilReady();
+        Assert.Equal(ClusterVersion.Lowest, await _group[1].Api.Number("status", "level"));
+        Assert.Contains($"max-level = {version} is treated as 3", _group[1].Log, StringComparison.Ordinal);
+        Assert.Equal("$before", await Ask(1, "GET", "k"));
+    }
+
+    private async Task Up(NodeBuild build) => _group = await NodeGroup.Up(
+        nodes: 3, TestPorts.OffsetOf(nameof(RollingUpgradeSpec)), "kv-store.cluster.partitions = 64", build: build);
+
+    /// <summary>Restarts a node with another build, and waits only until its listeners are open.</summary>
+    private async Task Install(int node, NodeBuild build)
+    {
+        Assert.Equal(0, await _group[node].Stop());
+        _group[node].Build = build;
+        _group[node].Start();
+        await _group[node].UntilHealth("live");
+    }
+
+    private async Task<string> Ask(int node, params string[] command)
+    {
+        using var redis = await RespClient.Connect(_group[node].Ports.Resp);
+        return $"{await redis.Ask(command)}";
     }
 
     private async Task Brief()
@@ -67,9 +104,6 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await _group[3].Stop();
         await IsRefused(_group[3], _earlier);
     }
-
-    /// <summary>A cluster that was upgraded from release 0.1.0 starts at that version.</summary>
-    private Task FromFirstVersion() => Brief();
 
     /// <summary>Includes a period in which all nodes are upgraded and a rollback is still possible.</summary>
     private async Task Finished()
@@ -92,7 +126,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await Change(1, NodeBuild.Today);
         await Change(2, NodeBuild.Today);
         await _group[2].Api.Put("buckets/meanwhile?policy=lww");
-        await UntilReady(through: 3, Before);
+        await UntilReady(through: 3, Released);
         await Change(2, _earlier);
         await Change(1, _earlier);
         await FirstVersionRequests.AtRedisPorts(_group.Nodes, first: 0, "meanwhile");
@@ -123,58 +157,9 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         _group.Join();
         await RingChanges.UntilStaged(_group[1].Api);
         await RingChanges.Commit(_group[1].Api);
-        await UntilReady(through: 1, Before);
+        await UntilReady(through: 1, Released);
         await Change(4, _earlier);
         await EndWithEqualCopies();
-    }
-
-    /// <summary>
-    /// Starts at cluster version 2. No feature of version 3 is offered or stored before the last node is upgraded, and counters
-    /// keep working while the version rises.
-    /// </summary>
-    private async Task ToTypes()
-    {
-        foreach (var node in (int[])[1, 2])
-        {
-            await WhileCounting(node, () => Change(node, NodeBuild.Today));
-            Assert.All(await TryTypes(node), said => Assert.Matches("^-ERR .*all nodes have been updated", said));
-        }
-        Assert.DoesNotContain("total:", await Stored(1, Before), StringComparison.Ordinal);
-        await WhileCounting(3, () => Change(3, NodeBuild.Today, clusterVersion: ClusterVersion.Highest));
-        Assert.Equal([":1", ":1", "+OK"], await TryTypes(3));
-        Assert.Contains("total:", await Stored(1, clusterVersion: ClusterVersion.Highest), StringComparison.Ordinal);
-        await EndWithEqualCopies();
-    }
-
-    private async Task WhileCounting(int changing, Func<Task> change)
-    {
-        int[] ports = [.. _group.Nodes.Where(node => node != _group[changing]).Select(node => node.Ports.Resp)];
-        CountingClients[] all = [new(ports, "default", $"count{changing}"), new(ports, UpgradeLoad.Strong, $"count{changing}")];
-        await Task.WhenAll(all.Select(clients => clients.Go(20)));
-        await change();
-        await Task.WhenAll(all.Select(clients => clients.Go(20)));
-        foreach (var (steps, errors) in await Task.WhenAll(all.Select(clients => clients.StopAndCheck())))
-        {
-            output.WriteLine($"INCR while node {changing} changed: {steps} done, {errors.Count} failed");
-            Assert.All(errors, error => Assert.Matches("^(TRYAGAIN|UNKNOWN)", error));
-        }
-    }
-
-    private async Task<string[]> TryTypes(int node)
-    {
-        using var redis = await RespClient.Connect(_group[node].Ports.Resp);
-        var said = await redis.AskAll(
-            [["HSET", "hash", "f", "v"], ["KV.USE", UpgradeLoad.Strong], ["SADD", "set", "m"], ["SELECT", "3"]]);
-        return [$"{said[0]}", $"{said[2]}", $"{said[3]}"];
-    }
-
-    /// <summary>Stops a node, dumps its data with kv dump, and restarts it.</summary>
-    private async Task<string> Stored(int node, int clusterVersion)
-    {
-        Assert.Equal(0, await _group[node].Stop());
-        var dump = await DataDumps.Of(_group[node].Data);
-        await Start(node, NodeBuild.Today, clusterVersion);
-        return string.Join('\n', dump.SelectMany(lines => lines));
     }
 
     /// <param name="clusterVersion">The cluster version afterwards; null if it does not rise.</param>
@@ -190,7 +175,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         }
         else Assert.Equal(0, await _group[node].Stop());
         await Load.Goes();
-        await Start(node, build, clusterVersion ?? Before);
+        await Start(node, build, clusterVersion ?? Released);
     }
 
     private async Task Start(int node, NodeBuild build, int clusterVersion)
@@ -200,14 +185,14 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await _group.Restart(node);
         await UntilReady(through: node, clusterVersion);
         output.WriteLine(
-            $"node {node} runs {build.Name}, ready at level {clusterVersion} after "
+            $"node {node} runs {build.Name}, ready at cluster version {clusterVersion} after "
             + $"{taken.Elapsed.TotalSeconds:0.0} s: {Load.Report()}");
         await Load.Goes();
         foreach (var bucket in (string[])["default", UpgradeLoad.Strong])
         {
             await FirstVersionRequests.AtRedisPorts(_group.Nodes, first: node, bucket);
             await FirstVersionRequests.WithETag(reader: _group[node % 3 + 1], writer: _group[node], bucket);
-            if (clusterVersion >= ClusterVersion.Objects) await ChangeObjects(node, bucket);
+            await ChangeObjects(node, bucket);
         }
     }
 
@@ -255,11 +240,9 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         node.Start();
         Assert.NotEqual(0, await node.Ended());
         var why = build.MaxLevel is { } held
-            ? $"kv-store.node.max-level holds this node at level {held}"
-            : $"this release of KvStore can do level {Released} at most";
-        Assert.True(
-            node.Log[logged..].Contains($"The cluster is at level {ClusterVersion.Highest}, and {why}", StringComparison.Ordinal),
-            node.Log[logged..]);
+            ? $"kv-store.node.max-level holds this node at version {held}"
+            : $"The cluster is at level {ClusterVersion.Highest}, and this release of KvStore can do level {Released} at most";
+        Assert.True(node.Log[logged..].Contains(why, StringComparison.Ordinal), node.Log[logged..]);
         Assert.NotEqual(0, DataDumps.AssertAlike([before, await DataDumps.Of(node.Data)], replicas: 2));
     }
 

@@ -26,6 +26,7 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         var stored = StoredCluster.Of(release);
         _cluster = await RealCluster.Of(stored);
         var nodes = Enumerable.Range(1, stored.Nodes).ToList();
+        Assert.InRange(await _cluster.Api(1).Number("status", "level"), ClusterVersion.Lowest, ClusterVersion.Highest);
         await Waiting.Until(
             async () => !(await Ask(1, "DBSIZE")).Contains("TRYAGAIN", StringComparison.Ordinal),
             "the nodes have found each other");

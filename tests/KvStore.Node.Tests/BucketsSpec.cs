@@ -7,7 +7,6 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Node.Membership;
-using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
 using Xunit.Abstractions;
@@ -119,10 +118,7 @@ public sealed class BucketsSpec(ITestOutputHelper output) : TestKit(TestNodes.Co
 
     private async Task Start() => _node = await Start(Sys, init: true, _files);
 
-    /// <summary>The cluster version never rises here, because a key scan that encounters a new ring epoch must restart.</summary>
-    private static Task<KvNode> Start(ActorSystem system, bool init, IFileSystem files) => KvNode.Start(
-        system, NodeSettings.Read(system.Settings.Config),
-        new NodeStartup(NodeId.None) { Init = init, FileSystem = files, Highest = ClusterVersion.First });
+    private static Task<KvNode> Start(ActorSystem system, bool init, IFileSystem files) => TestNodes.Start(system, init, files);
 
     private async Task Change(BucketChange change)
     {

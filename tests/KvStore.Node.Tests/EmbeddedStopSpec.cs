@@ -52,7 +52,6 @@ public sealed class EmbeddedStopSpec() : TestKit(ConfigurationFactory.ParseStrin
     {
         var files = new FaultyFileSystem(new MemoryFileSystem());
         var node = await TestNodes.Start(Sys, files: files);
-        await RaisedClusterVersion.Reached(Sys, node);
         files.Plan = call => call.Operation == FileOperation.Sync ? Fault.IOError : Fault.None;
         node.Coordinator.Tell(
             new ClientProtocol.Put(new RequestId(1, 1), new BucketKey(BucketName.Default, Key.Of("fruit")), new byte[1], Soon));
@@ -65,7 +64,7 @@ public sealed class EmbeddedStopSpec() : TestKit(ConfigurationFactory.ParseStrin
         var settings = NodeSettings.Read(Sys.Settings.Config);
         var files = new MemoryFileSystem();
         using (var before = ActorSystem.Create("shop", Sys.Settings.Config))
-            await RaisedClusterVersion.Reached(before, await TestNodes.Start(before, files: files));
+            await TestNodes.Start(before, files: files);
 
         var earlier = new NodeStartup(NodeId.None) { FileSystem = files.Clone(), Highest = ClusterVersion.First };
         await Assert.ThrowsAsync<NodeStoppedException>(() => KvNode.Start(Sys, settings, earlier).WaitAsync(Soon));

@@ -40,24 +40,27 @@ public sealed class StaticRingSpec
     }
 
     [Theory]
-    [InlineData(KeyPlacement.Key, ClusterVersion.First)]
-    [InlineData(KeyPlacement.Together, ClusterVersion.Highest)]
+    [InlineData(KeyPlacement.Key)]
+    [InlineData(KeyPlacement.Together)]
     public void Founders_that_place_keys_otherwise_are_another_cluster_and_stay_that_whatever_is_set_later(
-        KeyPlacement placement, int clusterVersion)
+        KeyPlacement placement)
     {
         var settings = Settings(Members);
         var founded = StaticRing.Of(settings with { Cluster = settings.Cluster with { Placement = placement } });
-        Assert.Equal(clusterVersion, founded.Level);
+        Assert.Equal(ClusterVersion.Highest, founded.Level);
         Assert.NotEqual(StaticRing.Of(settings).Cluster, founded.Cluster);
         Assert.True(StaticRing.Of(settings, new NodeStartup(NodeId.None), founded.Cluster).IsSameAs(founded));
     }
 
-    [Fact]
-    public void A_cluster_that_began_at_a_lower_cluster_version_keeps_its_first_ring_when_its_nodes_can_do_more()
+    [Theory]
+    [InlineData(ClusterVersion.First)]
+    [InlineData(ClusterVersion.Commands)]
+    [InlineData(ClusterVersion.Objects)]
+    public void A_cluster_that_began_at_a_lower_cluster_version_keeps_its_first_ring_when_its_nodes_can_do_more(int version)
     {
         var (settings, startup) = (Settings(Members), new NodeStartup(NodeId.None));
-        var founded = StaticRing.Of(settings, startup with { Highest = ClusterVersion.Commands }, ClusterId.None);
-        Assert.Equal(ClusterVersion.Commands, founded.Level);
+        var founded = StaticRing.Of(settings, startup with { Highest = version }, ClusterId.None);
+        Assert.Equal(version, founded.Level);
         Assert.NotEqual(StaticRing.Of(settings).Cluster, founded.Cluster);
         Assert.True(StaticRing.Of(settings, startup, founded.Cluster).IsSameAs(founded));
     }

@@ -3,7 +3,6 @@ using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Data;
 using KvStore.Node.Counting;
@@ -64,18 +63,6 @@ public sealed class CountsSpec : IDisposable
     });
 
     [Fact]
-    public void The_first_cluster_version_leaves_no_counts_and_its_keys_are_counted_once_the_cluster_version_has_risen() =>
-        Run(async () =>
-    {
-        await Write(0, 20);
-        Assert.Equal(_cluster.Ring(0)!.PartitionCount, (await Count(BucketName.Default)).Open.Length);
-        for (var node = 0; node < 3; node++) _cluster.Install(node, ClusterVersion.Commands);
-        await Restart();
-        Assert.Equal(0, SavedRecords());
-        await Counted(20);
-    }, ClusterVersion.First);
-
-    [Fact]
     public void A_damaged_key_counts_once_when_the_others_have_brought_it_back() => Run(async () =>
     {
         await Write(0, 5);
@@ -101,14 +88,13 @@ public sealed class CountsSpec : IDisposable
         new[] { DataKeys.StateCounts(PartitionOf(Buckets[0])), DataKeys.RegisterCounts(PartitionOf(Buckets[1])) }
             .Count(record => Enumerable.Range(0, 3).Any(node => _cluster.Node(node)!.Disk.Store.Get(record) is not null));
 
-    private void Run(Func<Task> test, int clusterVersion = ClusterVersion.Commands)
+    private void Run(Func<Task> test)
     {
         _cluster = new SimulatedCluster(_world, nodes: 3, PlantedBugs.None, "", Scenario.Named("strong")!.Buckets);
         _world.Run(async () =>
         {
-            for (var node = 0; node < 3; node++) _cluster.Install(node, clusterVersion);
             await _cluster.StartAll();
-            await Ready(clusterVersion);
+            await _cluster.Connected();
             await test();
         });
     }
@@ -118,14 +104,7 @@ public sealed class CountsSpec : IDisposable
         for (var node = 0; node < 3; node++)
             if (_cluster.Machine(node).IsUp) await _cluster.Stop(node);
         for (var node = 0; node < 3; node++) await _cluster.Start(node);
-        await Ready(ClusterVersion.Commands);
-    }
-
-    private async Task Ready(int clusterVersion)
-    {
         await _cluster.Connected();
-        while (Enumerable.Range(0, 3).Any(node => _cluster.Ring(node)!.Level < clusterVersion))
-            await _world.Delay(TimeSpan.FromSeconds(1));
     }
 
     private async Task Write(int from, int to, bool deletes = false, long expiresAt = 0)

@@ -5,6 +5,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
+using KvStore.Node.Membership;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
 
@@ -13,7 +14,7 @@ namespace KvStore.Simulator.Tests;
 /// <summary>Tests nodes of two releases in one cluster, where the later release supports a higher cluster version.</summary>
 public sealed class MixedVersionSpec
 {
-    private const int Earlier = ClusterVersion.First, Later = ClusterVersion.Highest;
+    private const int Earlier = ClusterVersion.Lowest, Later = ClusterVersion.Highest;
     private static readonly BucketKey Key = new(BucketName.Default, Core.Identity.Key.Of("k"));
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
@@ -27,11 +28,11 @@ public sealed class MixedVersionSpec
     public void They_work_together_and_the_cluster_version_rises_once_the_last_of_them_can_do_it(int seed)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None, settings: "kv-store.cluster.placement = key");
+        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None);
         world.Run(async () =>
         {
-            for (var node = 0; node < 3; node++) cluster.Install(node, node == 2 ? Earlier : Later);
-            await cluster.StartAll();
+            await Found(cluster, Earlier);
+            for (var node = 0; node < 2; node++) await Restart(cluster, node, Later);
             await world.Delay(TimeSpan.FromSeconds(30));
             Assert.All(Enumerable.Range(0, 3), node => Assert.Equal(Earlier, cluster.Ring(node)!.Level));
             for (var node = 0; node < 3; node++) await Write(cluster, node);
@@ -84,15 +85,15 @@ public sealed class MixedVersionSpec
     public void A_node_that_comes_back_held_keeps_the_cluster_version_down_though_it_could_do_more_when_it_was_last_heard(
         int seed)
     {
-        const string held = "kv-store.node.max-level = 1";
+        // Versions 1 and 2 are treated as 3.
+        var held = $"kv-store.node.max-level = {seed}";
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
-        var cluster = new SimulatedCluster(
-            world, nodes: 3, PlantedBugs.None,
-            settings: "kv-store.cluster.placement = key\nkv-store.timeouts.gossip-interval = 5s");
+        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None, settings: "kv-store.timeouts.gossip-interval = 5s");
         world.Run(async () =>
         {
+            await Found(cluster, Earlier);
             cluster.Set(2, held);
-            await cluster.StartAll();
+            for (var node = 2; node >= 0; node--) await Restart(cluster, node, Later);
             await world.Delay(TimeSpan.FromSeconds(15));
 
             await cluster.Stop(1);
@@ -113,6 +114,89 @@ public sealed class MixedVersionSpec
         });
     }
 
+    [Theory]
+    [InlineData(ClusterVersion.First)]
+    [InlineData(ClusterVersion.Commands)]
+    public void A_new_node_waits_and_changes_nothing_while_another_is_held_below_version_3(int version)
+    {
+        using var world = new World(SimulationOptions.Draw(1, "levels"));
+        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None);
+        world.Run(async () =>
+        {
+            await Found(cluster, version);
+            var before = cluster.Ring(0)!;
+            await Restart(cluster, 0, Later);
+            await world.Delay(TimeSpan.FromSeconds(30));
+
+            var refusal = Assert.IsType<ClientProtocol.BadRequest>(await Put(cluster, 0, Budget));
+            Assert.True(refusal.IsTemporary);
+            Assert.Contains($"{cluster.Node(2)!.Settings.Id}. Restart them without", refusal.Text, StringComparison.Ordinal);
+            Assert.EndsWith(cluster.Node(0)!.WhyNotServing!, refusal.Text, StringComparison.Ordinal);
+            Assert.All(Enumerable.Range(0, 3), node => Assert.Equal(0, cluster.Node(node)!.Keys));
+
+            await Restart(cluster, 0, version);
+            Assert.True(cluster.Ring(0)!.IsSameAs(before));
+        });
+    }
+
+    [Theory]
+    [InlineData(ClusterVersion.First, "", Later)]
+    [InlineData(ClusterVersion.Commands, "", Later)]
+    [InlineData(ClusterVersion.First, "kv-store.node.max-level = 1", ClusterVersion.Lowest)]
+    public void A_request_waits_until_an_old_ring_is_raised(int version, string settings, int raisedTo)
+    {
+        using var world = new World(SimulationOptions.Draw(1, "levels"));
+        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None, settings);
+        world.Run(async () =>
+        {
+            await Found(cluster, version);
+            for (var node = 0; node < 3; node++) await cluster.Stop(node);
+            for (var node = 0; node < 3; node++) cluster.Install(node, Later);
+            for (var node = 0; node < 3; node++) await cluster.Start(node);
+            Assert.NotNull(cluster.Node(0)!.WhyNotServing);
+
+            var reply = await Put(cluster, 0, TimeSpan.FromSeconds(10));
+            Assert.Equal(PutResult.Done, Assert.IsType<ClientProtocol.PutDone>(reply).Result);
+            Assert.Equal((raisedTo, null), (cluster.Ring(0)!.Level, cluster.Node(0)!.WhyNotServing));
+        });
+    }
+
+    [Fact]
+    public void An_old_ring_with_a_lost_member_is_raised_once_that_member_is_removed()
+    {
+        using var world = new World(SimulationOptions.Draw(1, "levels"));
+        var cluster = new SimulatedCluster(world, nodes: 4, PlantedBugs.None);
+        world.Run(async () =>
+        {
+            await Found(cluster, ClusterVersion.First);
+            var lost = cluster.Node(3)!.Settings.Id;
+            cluster.Crash(3, Machines.CrashKind.Reset);
+            for (var node = 0; node < 3; node++) await Restart(cluster, node, Later);
+            await world.Delay(TimeSpan.FromSeconds(30));
+            Assert.Contains($"reachable: {lost}. If one is", cluster.Node(0)!.WhyNotServing, StringComparison.Ordinal);
+
+            await cluster.Node(0)!.RingOwner.Ask(new RingCommands.Stage(new RingChange.Remove(lost)), Timeout.InfiniteTimeSpan);
+            await cluster.CommitStaged(0, ring => ring.IsLost(lost) || !ring.Contains(lost));
+            await Risen(world, cluster, nodes: 3);
+            for (var node = 0; node < 3; node++) await Write(cluster, node);
+        });
+    }
+
+    /// <summary>Starts a new cluster whose nodes support only the given version.</summary>
+    private static async Task Found(SimulatedCluster cluster, int highest)
+    {
+        for (var node = 0; node < cluster.Count; node++) cluster.Install(node, highest);
+        await cluster.StartAll();
+        await cluster.Connected();
+    }
+
+    private static async Task Restart(SimulatedCluster cluster, int node, int highest)
+    {
+        await cluster.Stop(node);
+        cluster.Install(node, highest);
+        await cluster.Start(node);
+    }
+
     private static async Task Refused(World world, SimulatedCluster cluster, int node)
     {
         if (cluster.Machine(node).IsUp) cluster.Crash(node, Machines.CrashKind.Reset);
@@ -120,25 +204,26 @@ public sealed class MixedVersionSpec
         Assert.Same(start, await Task.WhenAny(start, world.Delay(Longest)));
         var refusal = await Assert.ThrowsAsync<NodeStoppedException>(() => start);
         Assert.StartsWith(
-            $"The cluster is at level {Later}, and this release of KvStore can do level 1 at most.", refusal.Message,
-            StringComparison.Ordinal);
+            $"The cluster version is {Later}, and this release of KvStore supports version {Earlier} at most.",
+            refusal.Message, StringComparison.Ordinal);
         cluster.Crash(node, Machines.CrashKind.Reset);
     }
 
-    private static async Task Risen(World world, SimulatedCluster cluster)
+    private static async Task Risen(World world, SimulatedCluster cluster, int? nodes = null)
     {
         var end = world.Now + Longest;
-        while (Enumerable.Range(0, cluster.Count).Any(node => cluster.Ring(node)?.Level != Later))
+        while (Enumerable.Range(0, nodes ?? cluster.Count).Any(node => cluster.Ring(node)?.Level != Later))
         {
-            Assert.True(world.Now < end, "the level has not risen");
+            Assert.True(world.Now < end, "the cluster version has not risen");
             await world.Delay(TimeSpan.FromSeconds(1));
         }
     }
 
-    private async Task Write(SimulatedCluster cluster, int node)
-    {
-        var put = new ClientProtocol.Put(new RequestId(9, ++_requests), Key, Encoding.UTF8.GetBytes("v"), Budget);
-        var answer = await cluster.Coordinator(node)!.Ask<IWireMessage>(put, Timeout.InfiniteTimeSpan);
-        Assert.Equal(PutResult.Done, Assert.IsType<ClientProtocol.PutDone>(answer).Result);
-    }
+    private async Task Write(SimulatedCluster cluster, int node) =>
+        Assert.Equal(PutResult.Done, Assert.IsType<ClientProtocol.PutDone>(await Put(cluster, node, Budget)).Result);
+
+    private Task<IWireMessage> Put(SimulatedCluster cluster, int node, TimeSpan budget) =>
+        cluster.Coordinator(node)!.Ask<IWireMessage>(
+            new ClientProtocol.Put(new RequestId(9, ++_requests), Key, Encoding.UTF8.GetBytes("v"), budget),
+            Timeout.InfiniteTimeSpan);
 }

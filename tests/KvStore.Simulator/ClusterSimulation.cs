@@ -1,6 +1,5 @@
 using KvStore.Core;
 using KvStore.Core.Leaders;
-using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Objects;
@@ -69,7 +68,7 @@ public static class ClusterSimulation
                 if (scenario is { HasCommands: true, IsSloppy: true })
                     await Task.WhenAll(cluster.Connected(), world.Delay(TimeSpan.FromSeconds(5)));
                 // Some faults last only seconds, so the objects must be large before they start.
-                if (objects is not null && scenario.Level >= ClusterVersion.Objects) await objects.Fill();
+                if (objects is not null) await objects.Fill();
                 var faults = scenario.Faults(world, cluster);
                 await Task.WhenAll(clients.Run(OperationsPerClient), strong?.Run(OperationsPerClient) ?? Task.CompletedTask,
                     commands?.Run(2 * OperationsPerClient) ?? Task.CompletedTask, objects?.Run(faults) ?? Task.CompletedTask);

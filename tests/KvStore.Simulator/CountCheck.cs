@@ -2,7 +2,6 @@ using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node;
 using KvStore.Simulator.Worlds;
@@ -31,7 +30,7 @@ public static class CountCheck
         {
             for (var node = 0; node < cluster.Count; node++)
             {
-                if (cluster.Ring(node) is not { Level: >= ClusterVersion.Commands } ring) continue;
+                if (cluster.Ring(node) is not { } ring) continue;
                 foreach (var ((partition, bucket), held) in Recount(
                     cluster.Node(node)!, keys, cluster.Machine(node).Process.UtcNow))
                 {

@@ -67,6 +67,7 @@ internal sealed class ImportCommand
         {
             await using var file = ImportInput.Open(path, context.Cancelled);
             var ring = await client.GetRingAsync();
+            RequiredVersion.Check(ring.Level);
             plan = new ImportPlan(file, options, ImportTarget.Of(ring, client.MaxValueBytes));
             Check(plan, name, options.SkipsRefused, context.Cancelled);
             if (!parsed.GetValue(_dry))

@@ -117,7 +117,8 @@ internal static class RingCommands
     {
         HttpVerb.Remark(
             $"ring {ring.Text("epoch")} of cluster {ring.Text("cluster")}: "
-            + $"{ring.Text("partitions")} partitions, up to {ring.Text("replicas")} copies, level {ring.Text("level")}; "
+            + $"{ring.Text("partitions")} partitions, up to {ring.Text("replicas")} copies, "
+            + $"cluster version {ring.Text("level")}; "
             + (ring.Is("changing")
                 ? $"changing: {ring.Text("moved")} moved, {ring.Text("moving")} moving, {ring.Text("waiting")} waiting"
                 : "at rest"));

@@ -3,13 +3,13 @@ using System.Text.Json;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Commands;
 
 /// <summary>
 /// kv status: shows the status that each node of the local cluster reports. With --node, shows that node's view of itself and the
-/// others. The exit code is 1 if a member does not respond, is unreachable from that node, or is not ready because no other node
-/// receives its messages.
+/// others. The exit code is 1 if a member does not respond, is unreachable from that node, or is not ready.
 /// </summary>
 internal static class StatusCommand
 {
@@ -59,20 +59,20 @@ internal static class StatusCommand
     private static void Remark(JsonElement status)
     {
         RemarkCopies(status);
-        RemarkLevel(status);
+        RemarkVersion(status);
     }
 
     /// <summary>Prints the nodes that keep the cluster version from being raised. Older nodes do not report it.</summary>
-    private static void RemarkLevel(JsonElement status)
+    private static void RemarkVersion(JsonElement status)
     {
         if (!status.TryGetProperty("level", out var inForce)) return;
         var members = status.Items("members").Select(member => (Id: member.Text("node_id"), Highest: HighestOf(member))).ToList();
         var next = inForce.GetInt32() + 1;
         if (members.TrueForAll(member => member.Highest < next)) return;
         var behind = members.Where(member => member.Highest < next).Select(member => member.Highest == 0
-            ? $"{member.Id} (not heard)" : $"{member.Id} (level {member.Highest})").ToList();
+            ? $"{member.Id} (not heard)" : $"{member.Id} (version {member.Highest})").ToList();
         HttpVerb.Remark(
-            $"the cluster is at level {next - 1}; it is raised automatically "
+            $"the cluster version is {next - 1}; it is raised automatically "
             + (behind.Count == 0
                 ? "now that every node supports a higher one"
                 : $"once these nodes support a higher one: {string.Join(", ", behind)}"));
@@ -98,7 +98,7 @@ internal static class StatusCommand
         new("node", "state", "id", "remoting", "ring epoch", "partitions", "keys", "bytes", "runtime", "version", "level");
 
     private static void AddUp(TextTable table, string name, JsonElement status) => table.Add(
-        name, IsReady(status) ? "up" : "unheard", status.Text("node_id"), status.Text("address"), status.Text("ring_epoch"),
+        name, StateOf(status), status.Text("node_id"), status.Text("address"), status.Text("ring_epoch"),
         status.Text("partitions"), status.Text("keys"), status.Text("bytes"), status.Text("runtime"), status.Text("version"),
         status.Text("level"));
 
@@ -107,6 +107,9 @@ internal static class StatusCommand
 
     /// <summary>Returns whether the node is ready. Release 0.1.0 does not report this, and counts as ready.</summary>
     private static bool IsReady(JsonElement status) => status.Text("ready") != "no";
+
+    private static string StateOf(JsonElement status) =>
+        IsReady(status) ? "up" : status.Number("level") < ClusterVersion.Lowest ? "waiting" : "unheard";
 
     private static string StateOf(LocalNode node) => !node.IsAdmitted && NodeProcess.IsRunning(node) ? "asks to join" : "down";
 }

@@ -137,10 +137,8 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         var before = await Read();
         if (before.Status == StrongStatus.WrongType) return null;
         if (before.Data is not { } value) return [];
-        var expiry = await retries.Until(
-            () => client.ReadExpiry(key, cancelled), read => read == CommandOutcome.NotYet ? "" : read.Problem);
-        if (await Read() is { Data: not null } after && after.Version == before.Version || expiry == CommandOutcome.NotYet)
-            return Found(value, expiry.Number);
+        var expiry = await retries.Until(() => client.ReadExpiry(key, cancelled), read => read.Problem);
+        if (await Read() is { Data: not null } after && after.Version == before.Version) return Found(value, expiry.Number);
         var both = await retries.Until(() => client.ReadWithExpiry(key, cancelled), read => read.Problem);
         if (both.Items is [Reply.Error, _]) return null;
         return both.Items is [Reply.Bytes bytes, Reply.Integer at] ? Found(bytes.Value, at.Value) : [];

@@ -198,7 +198,6 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     private string? RefusalOfObject(ImportEntry entry, BucketDefinition bucket)
     {
         var type = entry.Rows[0].Type.Name();
-        if (!target.HasObjects) return $"A {type} can be stored only after all nodes have been updated. See kv status.";
         if (entry.LargestValue is var longest && longest > target.MaxValueBytes)
             return $"A member has {longest:N0} bytes, and the cluster's limit is {Limit}.";
         if (entry.Rows.Sum(row => row.Bytes) + entry.Rows[0].Key.Length > CommandBatch.MaxWritten)
@@ -232,11 +231,8 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         if (rows[0].Type != ObjectType.Bytes) return RefusalOfObject(entry, bucket);
         if (entry.LargestValue is var bytes && bytes > target.MaxValueBytes)
             return $"A value has {bytes:N0} bytes, and the cluster's limit is {Limit}.";
-        if (rows.Count > 1 && bucket.Policy != BucketPolicy.Siblings)
-            return $"The key has {rows.Count} siblings, and bucket '{name}' keeps one value. "
-                + "Add --latest-sibling to take the latest.";
-        return bucket.IsStrong && rows[0].ExpiresAt != 0 && !target.StrongKeysExpire
-            ? "Keys of a strong bucket can expire only after all nodes have been updated. See kv status."
+        return rows.Count > 1 && bucket.Policy != BucketPolicy.Siblings
+            ? $"The key has {rows.Count} siblings, and bucket '{name}' keeps one value. Add --latest-sibling to take the latest."
             : null;
     }
 }

@@ -6,16 +6,14 @@ using KvStore.Core.Restoring;
 namespace KvStore.Cli.Exports;
 
 /// <summary>The limits that a cluster applies to an import. They are those of a restore, so any export can be imported.</summary>
-internal sealed record ImportTarget(
-    Func<BucketName, BucketDefinition?> Bucket, int MaxValueBytes, bool StrongKeysExpire, bool HasObjects = true)
+internal sealed record ImportTarget(Func<BucketName, BucketDefinition?> Bucket, int MaxValueBytes)
 {
     /// <summary>The cluster's <c>kv-store.limits.value-bytes</c>.</summary>
     public int WriteLimit { get; init; } = MaxValueBytes;
 
     /// <summary>Below cluster version 4 there may be nodes of release 0.2.0, which apply their setting to an import.</summary>
     public static ImportTarget Of(Ring ring, int writeLimit) => new(
-        ring.Buckets.Find, ring.Level >= ClusterVersion.V4 ? RestoreBatch.MaxValueBytes : writeLimit,
-        StrongKeysExpire: ring.Level >= ClusterVersion.Commands, HasObjects: ring.Level >= ClusterVersion.Objects)
+        ring.Buckets.Find, ring.Level >= ClusterVersion.V4 ? RestoreBatch.MaxValueBytes : writeLimit)
     {
         WriteLimit = writeLimit,
     };

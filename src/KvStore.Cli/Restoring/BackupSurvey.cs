@@ -20,8 +20,6 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
 
     public long LargestValue { get; private set; }
 
-    public bool HasObjects { get; private set; }
-
     /// <summary>A description of the data that cannot be restored, or null if there is none.</summary>
     public string? Loss => _lost.Count > 0 ? $"{_lost.Count} partitions have no complete, readable copy" : _oversized;
 
@@ -70,7 +68,6 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
                 _oversized ??= $"the key {key.Key} of bucket '{bucket}' is too large, "
                     + $"with {key.Values.Length} siblings and {key.Bytes} bytes";
             LargestValue = Math.Max(LargestValue, key.LargestValue);
-            HasObjects |= key.Part is not null;
         }
         _sizes[bucket] = size;
     }

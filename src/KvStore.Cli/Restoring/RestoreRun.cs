@@ -3,7 +3,6 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Restoring;
@@ -99,11 +98,6 @@ internal sealed class RestoreRun(
                 ExitCode.Failed,
                 $"the backup has a value of {survey.LargestValue} bytes, and the cluster's limit is {state.MaxValueBytes}; "
                 + "nothing was changed. Finish the upgrade of all nodes, or raise kv-store.limits.value-bytes on all of them.");
-        if (survey.HasObjects && state.Ring.Level < ClusterVersion.Objects)
-            throw new CliException(
-                ExitCode.Failed,
-                "the backup has hashes, lists or sets, which work only after all nodes have been updated; nothing was changed. "
-                + $"See {Installation.Kv} status.");
         if (survey.Keys == 0 && !Selection.TakesEveryKey)
             throw new CliException(
                 ExitCode.Absent,

@@ -31,13 +31,8 @@ internal sealed class TargetCluster : IDisposable
     public static async Task<TargetCluster> Open(ClusterAccess cluster, CancellationToken cancelled)
     {
         var (first, status) = await cluster.AnyNode(cancelled);
-        if (status.Number("level") < ClusterVersion.Commands)
-        {
-            first.Dispose();
-            throw new CliException(
-                ExitCode.Failed,
-                $"a restore works only after all nodes have been updated; nothing was changed. See {Installation.Kv} status.");
-        }
+        if (status.Number("level") < ClusterVersion.Lowest) first.Dispose();
+        RequiredVersion.Check(status.Number("level"));
         var others = cluster.Nodes.Where(node => node.Place != first.Place)
             .Select(node => new NodeHttpClient(node.Place, cluster.Keys));
         return new TargetCluster([first, .. others]) { SyncsEveryWrite = status.Text("sync") == "group" };

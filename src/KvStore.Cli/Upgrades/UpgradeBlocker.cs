@@ -1,3 +1,5 @@
+using KvStore.Core.Placement;
+
 namespace KvStore.Cli.Upgrades;
 
 /// <summary>A reason not to stop a node now.</summary>
@@ -9,14 +11,15 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
     public bool IsRisk { get; init; }
 
     public static IEnumerable<UpgradeBlocker> AllOf(ClusterFacts cluster) =>
-        cluster.Members.SelectMany(OfMember).Concat(OfRing(cluster)).Concat(OfBuckets(cluster));
+        cluster.Members.SelectMany(member => OfMember(member, cluster)).Concat(OfRing(cluster)).Concat(OfBuckets(cluster));
 
-    private static IEnumerable<UpgradeBlocker> OfMember(MemberFacts member)
+    private static IEnumerable<UpgradeBlocker> OfMember(MemberFacts member, ClusterFacts cluster)
     {
         var (node, kv) = ($"node {member.Name}", Installation.Kv);
         if (member.Silence is { } silence) yield return new("down", $"{node} {silence}");
         if (member.Reported is not { } said) yield break;
-        if (!said.IsReady) yield return new("unheard", $"{node} cannot send messages to the other nodes. Wait, or read its log.");
+        if (!said.IsReady && cluster.Level >= ClusterVersion.Lowest)
+            yield return new("unheard", $"{node} cannot send messages to the other nodes. Wait, or read its log.");
         if (said.Misses.Count > 0)
             yield return new(
                 "unreachable",
@@ -47,7 +50,12 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
         else if (nodes.DistinctBy(node => node.Epoch).Count() > 1)
             yield return new("ring", "not all nodes have the newest ring. Wait.");
         if (cluster.IsRising)
-            yield return new("level", "all nodes support a higher level, and the cluster is about to be raised to it. Wait.");
+            yield return new("level", "all nodes support a higher cluster version, and it is about to be raised. Wait.");
+        else if (cluster.Level < ClusterVersion.Lowest)
+            yield return new(
+                "level",
+                $"the cluster version is {cluster.Level}, and a rolling upgrade starts from version {ClusterVersion.Lowest}. "
+                + "Run every node on release 0.2.0 or later, without kv-store.node.max-level = 1 or 2.");
     }
 
     private static IEnumerable<UpgradeBlocker> OfBuckets(ClusterFacts cluster) =>

@@ -1,3 +1,5 @@
+using KvStore.Core.Placement;
+
 namespace KvStore.Cli.Upgrades;
 
 /// <summary>Decides whether a node can be stopped, how far an upgrade has progressed, and what the next step is. Pure.</summary>
@@ -32,14 +34,17 @@ internal sealed class UpgradeVerdict
     public bool CanRollBack => !Cluster.IsRising && (Cluster.Level < _newest.Level || Cluster.Members.Any(IsBehind));
 
     public string Rollback =>
-        CanRollBack ? $"open. A node can go back to a release that can do level {Cluster.Level}."
+        CanRollBack ? $"open. A node can go back to a release that supports cluster version {Cluster.Level}."
         : Cluster.IsRising ? "closing now."
-        : $"closed for releases that cannot do level {Cluster.Level}.";
+        : $"closed for releases that do not support cluster version {Cluster.Level}.";
 
     public string Next
     {
         get
         {
+            if (Obstacles is [{ Kind: "level" }]
+                && Cluster.Members.FirstOrDefault(member => member.HighestClusterVersion < ClusterVersion.Lowest) is { } low)
+                return $"restart node {low.Name} on its current release without {Hold}, and check again.";
             if (!IsReady)
                 return "stop no node. Check again when this is "
                     + $"fixed{(Obstacles.All(obstacle => obstacle.IsRisk) ? ", or add --accept-risk" : "")}.";

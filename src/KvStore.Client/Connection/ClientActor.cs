@@ -111,9 +111,12 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             Sender.Tell(NotConnectedResultOf(call));
             return;
         }
-        if (call is CommandCall && _routes.Ring.Level < ClusterVersion.Commands)
+        // Nodes of earlier releases serve at lower cluster versions, where they would ignore a command or an expiry.
+        if (call is CommandCall or StrongCall { Command.ExpiresAt: not 0 } && !VersionGate.IsOpen(_routes.Ring))
         {
-            Sender.Tell(CommandOutcome.NotYet);
+            Sender.Tell(call is CommandCall
+                ? CommandOutcome.NotYet
+                : new StrongResult { Status = StrongStatus.NotDone, Problem = CommandOutcome.NotYet.Problem });
             return;
         }
         if (_calls.Count >= _options.MaxInFlight)

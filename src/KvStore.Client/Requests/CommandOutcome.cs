@@ -15,8 +15,7 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
 
     public static readonly CommandOutcome NotYet = new(
         WriteStatus.NotDone,
-        "Types, increments and conditions work only after all nodes are updated and have connected. "
-        + "Nothing was changed. See kv status.");
+        "This request needs cluster version 3 or higher. Nothing was changed. kv status shows what the cluster is waiting for.");
 
     /// <summary>The command's reply, if it is done.</summary>
     public Reply Answer { get; init; } = Reply.None;

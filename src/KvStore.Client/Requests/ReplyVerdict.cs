@@ -25,7 +25,7 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
         ClientProtocol.KeysListed listed => new ReplyVerdict(listed, IsFinal: true, MayBeApplied: false),
         ClientProtocol.Busy busy => new ReplyVerdict(busy, IsFinal: false, MayBeApplied: false),
         ClientProtocol.OtherCluster other => new ReplyVerdict(other, IsFinal: false, MayBeApplied: false),
-        ClientProtocol.BadRequest bad => new ReplyVerdict(bad, IsFinal: true, MayBeApplied: false),
+        ClientProtocol.BadRequest bad => new ReplyVerdict(bad, IsFinal: !bad.IsTemporary, MayBeApplied: false),
         _ => null,
     };
 

@@ -255,7 +255,7 @@ public sealed class PeerLink<TAsk>(
             return $"node {self.Node} is in cluster {self.Cluster}, node {other.Node} in {other.Cluster}: "
                 + "two clusters never merge";
         if (other.Level < clusterVersion)
-            return $"the cluster is at level {clusterVersion}, and node {other.Node} supports level {other.Level} at most: "
+            return $"the cluster version is {clusterVersion}, and node {other.Node} supports version {other.Level} at most: "
                 + "it runs an older release. Update it";
         var admission = _starts.Admit(other.Node, other.DataSet, other.Start, other.Process);
         isForGood = admission != PeerAdmission.Admitted;

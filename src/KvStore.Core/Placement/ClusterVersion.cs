@@ -24,6 +24,9 @@ public static class ClusterVersion
     /// </summary>
     public const int V4 = 4;
 
+    /// <summary>The lowest version at which this release serves requests (<see cref="VersionGate"/>).</summary>
+    public const int Lowest = Objects;
+
     /// <summary>
     /// The highest version that this release supports. It rises with the first format or message that the previous release cannot
     /// handle. Code that uses such a feature must check <see cref="Ring.Level"/> first.

@@ -100,19 +100,23 @@ public static class RingSteps
     };
 
     /// <summary>
-    /// Returns the ring with the highest cluster version that every member supports. Returns null if the ring already has that
-    /// version, or if a ring change is in progress.
+    /// Returns the ring with the highest cluster version that every member supports, or null if it already has that version.
+    /// During a ring change the version rises only to <see cref="ClusterVersion.Lowest"/>, and lost members do not count: no
+    /// requests are served below that version, and a change may take hours.
     /// </summary>
     /// <param name="ring">The current ring.</param>
     /// <param name="highestOf">Returns the highest cluster version that a member supports; 0 if unknown.</param>
     public static Ring? Raise(Ring ring, Func<NodeId, int> highestOf)
     {
-        var clusterVersion = ring.Members.Min(member => highestOf(member.Id));
-        if (ring.IsChanging || clusterVersion <= ring.Level)
+        var clusterVersion = !ring.IsChanging ? ring.Members.Min(member => highestOf(member.Id))
+            : ring.Members.All(member => ring.IsLost(member.Id) || highestOf(member.Id) >= ClusterVersion.Lowest)
+                ? ClusterVersion.Lowest
+            : ring.Level;
+        if (clusterVersion <= ring.Level)
             return null;
         return new Ring(
-            ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners, removed: ring.Removed,
-            buckets: ring.Buckets)
+            ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners, ring.NextOwners, ring.Phases, ring.Removed,
+            ring.Buckets)
         {
             Level = clusterVersion,
         };

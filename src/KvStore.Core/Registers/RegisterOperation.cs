@@ -52,9 +52,6 @@ public sealed class RegisterOperation(
     /// <summary>The request id.</summary>
     public RequestId Request => request;
 
-    /// <summary>Whether a change was proposed, and so may have taken effect or may still do so.</summary>
-    public bool HasProposed => _firstProposedVersion is not null;
-
     private Electorate Voting => _electorate ??= Bugs.HasFlag(PlantedRingBugs.OneElectorateWhileMoving)
         ? Electorate.Of(_list.Primaries)
         : Electorate.Of(_list);

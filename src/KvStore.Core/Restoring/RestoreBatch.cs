@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using KvStore.Core.Buckets;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 
@@ -51,10 +50,8 @@ public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replace
     public static bool HasRoomFor(RestoredKey key) => key.Values.Length <= MaxValues && key.Bytes <= MaxPerKey;
 
     /// <summary>Returns a sentence that describes why the bucket cannot accept this batch, or null if it can.</summary>
-    public string? ProblemIn(BucketDefinition bucket, int maxValueBytes, int clusterVersion = ClusterVersion.Highest)
+    public string? ProblemIn(BucketDefinition bucket, int maxValueBytes)
     {
-        if (clusterVersion < ClusterVersion.Objects && HasObjects)
-            return "Hashes, lists and sets can be stored only after all nodes have been updated.";
         foreach (var key in Keys)
         {
             if ((key.Version > 0) != bucket.IsStrong || (bucket.IsStrong && !key.IsWhole)

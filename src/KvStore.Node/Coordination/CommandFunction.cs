@@ -2,7 +2,6 @@ using KvStore.Commands;
 using KvStore.Commands.Objects;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 
 namespace KvStore.Node.Coordination;
@@ -45,6 +44,6 @@ internal sealed class CommandFunction(
     private KeyContent ContentOf(in KeyValue after) => new(after.Exists, after.Bytes, after.ExpiresAt)
     {
         Members = after.Members,
-        History = clusterVersion >= ClusterVersion.Objects ? after.History : ValueHistory.Replaced,
+        History = after.History,
     };
 }

@@ -18,7 +18,8 @@ namespace KvStore.Node.Coordination;
 /// <para>A failed child is not restarted, and its client times out with an unknown outcome. An invariant violation is
 /// escalated.</para>
 /// Invariants: (1) there are at most <c>requests-in-flight</c> request actors, and further requests are rejected at once with
-/// BUSY; (2) no request is forwarded in a cycle, even if the nodes have different rings.
+/// BUSY; (2) no request is forwarded in a cycle, even if the nodes have different rings; (3) no request runs while the
+/// <see cref="VersionGate"/> is closed.
 /// </summary>
 public sealed class CoordinatorActor : ReceiveActor
 {
@@ -42,6 +43,7 @@ public sealed class CoordinatorActor : ReceiveActor
         Receive<QuorumCount.CountKeys>(OnCount);
         Receive<ClientProtocol.ChangeBucket>(OnChangeBucket);
         Receive<ClientProtocol.GetRing>(OnGetRing);
+        Receive<WaitingRequest.Resumed>(resumed => OnResumed(resumed.Request, resumed.Budget));
         Receive<RequestEnded>(_ => _requestSlots.Leave());
         Receive<ReplicaProtocol.LeadershipRequest>(
             ask => Leader(ask.Partition).Forward(ask), ask => ask.Partition.Value < _context.Ring.PartitionCount);
@@ -111,21 +113,12 @@ public sealed class CoordinatorActor : ReceiveActor
     {
         if (!Admit(request, asRegister: true, asked: null, out _, out var quorum) || !AdmitValue(request, request.Command.Leaves))
             return;
-        if (request.Command.ExpiresAt != 0 && _context.Ring.Level < ClusterVersion.Commands)
-        {
-            Refuse(
-                request,
-                "Keys of a strong bucket can expire only after all nodes have been updated. Nothing was changed. See kv status.");
-            return;
-        }
         var plan = PlanOf(request.Key, quorum);
         if (CoordinatorOf(plan, request.ForwardedAtEpoch) is not { } coordinator)
             Sender.Tell(
                 new ClientProtocol.RegisterDone(request.Request, new RegisterOutcome.NotDone(RegisterFailure.NoMajority)));
         else if (coordinator != _context.Self)
             _context.Peers.Link(coordinator).Forward(request with { ForwardedAtEpoch = plan.Epoch });
-        else if (_context.Ring.Level < ClusterVersion.Commands)
-            StartChild(QuorumRegister.Props(_context, plan, request, Sender), "register");
         else AtStrongLeader(request);
     }
 
@@ -202,13 +195,14 @@ public sealed class CoordinatorActor : ReceiveActor
         if (--_open == 0) _closer.Tell(new LeadersClosed());
     }
 
-    /// <summary>Returns true if the request may run now. Otherwise sends the rejection.</summary>
+    /// <summary>Returns true if the request may run now. Otherwise rejects it, or holds it.</summary>
     private bool Admit(
         ClientProtocol.IClientRequest request, bool asRegister, Quorum? asked, out BucketDefinition bucket, out Quorum quorum)
     {
         bucket = null!;
         quorum = null!;
         if (_requestSlots.AreTaken) RefuseAsBusy(request);
+        else if (!VersionGate.IsOpen(_context.Ring)) Hold(request);
         else if (_context.Ring.Buckets.Find(request.Key.Bucket) is not { } found)
             Refuse(request, $"There is no bucket '{request.Key.Bucket}'. Nothing was done.");
         else if (!found.Admits(asRegister, asked, out quorum, out var wrong)) Refuse(request, wrong);
@@ -218,6 +212,21 @@ public sealed class CoordinatorActor : ReceiveActor
             return true;
         }
         return false;
+    }
+
+    private void Hold(ClientProtocol.IClientRequest request)
+    {
+        _requestSlots.Take();
+        Context.ActorOf(WaitingRequest.Props(_context, request, Sender), $"waiting-{++_started}");
+    }
+
+    private void OnResumed(ClientProtocol.IClientRequest request, TimeSpan budget)
+    {
+        if (request is ClientProtocol.Get get) OnGet(get with { Budget = budget });
+        else if (request is ClientProtocol.Put put) OnPut(put with { Budget = budget });
+        else if (request is ClientProtocol.DoRegister register) OnRegister(register with { Budget = budget });
+        else if (request is ClientProtocol.RunCommand command) OnCommand(command with { Budget = budget });
+        else OnList((ClientProtocol.ListKeys)request with { Budget = budget });
     }
 
     private bool AdmitValue(ClientProtocol.IClientRequest request, ReadOnlyMemory<byte>? value)
@@ -241,6 +250,7 @@ public sealed class CoordinatorActor : ReceiveActor
     private void OnList(ClientProtocol.ListKeys request)
     {
         if (_requestSlots.AreTaken) Sender.Tell(new ClientProtocol.Busy(request.Request));
+        else if (!VersionGate.IsOpen(_context.Ring)) Hold(request);
         else if (_context.Ring.Buckets.Find(request.Bucket) is not { } bucket)
             Refuse(request, $"There is no bucket '{request.Bucket}'. Nothing was done.");
         else
@@ -255,7 +265,7 @@ public sealed class CoordinatorActor : ReceiveActor
     private void OnCount(QuorumCount.CountKeys request)
     {
         var ring = _context.Ring;
-        if (_requestSlots.AreTaken || ring.Level < ClusterVersion.Commands || ring.Buckets.Find(request.Bucket) is not { } bucket)
+        if (_requestSlots.AreTaken || !VersionGate.IsOpen(ring) || ring.Buckets.Find(request.Bucket) is not { } bucket)
             Sender.Tell(QuorumCount.KeysCounted.Nothing(ring.PartitionCount));
         else StartChild(QuorumCount.Props(_context, bucket, request, Sender), "list");
     }

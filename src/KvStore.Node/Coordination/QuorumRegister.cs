@@ -11,9 +11,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// Coordinates one operation on a strong key by performing the effects of its <see cref="RegisterOperation"/>. A child of the
-/// coordinator that lives for one request. An exception stops it, and the client's request then times out with an unknown
-/// outcome.
+/// Reaffirms one strong key while its partition moves, by performing the effects of a <see cref="RegisterOperation"/>. It lives
+/// for one operation. Client requests do not use it: they run on the key's leader.
 /// </summary>
 public sealed class QuorumRegister : ReceiveActor, IWithTimers
 {
@@ -60,31 +59,10 @@ public sealed class QuorumRegister : ReceiveActor, IWithTimers
     private void OnRing(Ring ring) => Do(() =>
     {
         var isEmptied = !ring.Buckets.Admits(_request.Key.Bucket, _plan.Epoch);
-        if (ring.Level >= ClusterVersion.Commands && !isEmptied && _request.Command is not RegisterCommand.Reaffirm)
-        {
-            HandOver();
-            return;
-        }
         var plan = ring.PreferenceList(_request.Key, _plan.N);
         _plan = plan.Epoch > _plan.Epoch ? plan : _plan;
         _operation.OnPlan(plan, _effects, isEmptied);
     });
-
-    /// <summary>
-    /// Returns the request to the coordinator after the cluster version has risen. The coordinator routes it to the key's leader,
-    /// which detects whether the change was already applied.
-    /// </summary>
-    private void HandOver()
-    {
-        var rest = _request.Budget - (Now - _began);
-        var request = _request with
-        {
-            IsRepeat = _request.IsRepeat || _operation.HasProposed,
-            Budget = rest > TimeSpan.Zero ? rest : TimeSpan.Zero,
-        };
-        Context.Parent.Tell(request, _client);
-        Context.Stop(Self);
-    }
 
     private void Do(Action step)
     {

@@ -18,7 +18,7 @@ internal static class ReceivedRestoreBatch
         var areHere = batch.Keys.All(
             key => bucket.IsStrong ? key.Key == request.Key.Key : ring.PartitionOf(bucket.TokenOf(key.Key)) == partition);
         return areHere
-            ? batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes, ring.Level)
+            ? batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes)
             : "The keys of the batch do not have the same leader.";
     }
 }

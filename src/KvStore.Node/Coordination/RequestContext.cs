@@ -51,6 +51,9 @@ public sealed record RequestContext(
     /// <summary>Counts and limits the commands that wait at leaders.</summary>
     public LeaderCapacity LeaderCapacity { get; init; } = new(int.MaxValue);
 
+    /// <summary>Returns what the node is waiting for while it serves no requests (<see cref="VersionGate"/>).</summary>
+    internal Func<string?> WhyNotServing { get; init; } = static () => null;
+
     /// <summary>The cursors of scans over the objects that this node leads.</summary>
     internal MemberCursors Cursors { get; } = new();
 

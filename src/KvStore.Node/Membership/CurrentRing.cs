@@ -27,13 +27,13 @@ public sealed class CurrentRing
     {
         /// <summary>The message for the operator.</summary>
         public string Words =>
-            $"The cluster is at level {Ring.Level}, and this release of KvStore can do level {Highest} at most. "
+            $"The cluster version is {Ring.Level}, and this release of KvStore supports version {Highest} at most. "
             + "This node stops with its data intact. Start it with the release that the other nodes run.";
 
         /// <summary>The message for when the release supports the version, but a setting holds the node back.</summary>
         internal string MessageWhenHeld =>
-            $"The cluster is at level {Ring.Level}, and kv-store.node.max-level holds this node at level {Highest}. "
-            + "The level cannot be lowered. This node stops with its data intact. Start it without that setting.";
+            $"The cluster version is {Ring.Level}, and kv-store.node.max-level holds this node at version {Highest}. "
+            + "The version cannot be lowered. This node stops with its data intact. Start it without that setting.";
     }
 
     /// <summary>Published on the event stream when this node is no longer in the ring and has nothing left to serve.</summary>

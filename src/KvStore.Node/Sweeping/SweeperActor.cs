@@ -85,8 +85,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
     {
         _ring = _replicas.Ring;
         _ahead.Clear();
-        if (_ring.Level >= ClusterVersion.Commands && !_ring.IsChanging
-            && _ring.Buckets.Definitions.Any(bucket => bucket.IsStrong))
+        if (VersionGate.IsOpen(_ring) && !_ring.IsChanging && _ring.Buckets.Definitions.Any(bucket => bucket.IsStrong))
             foreach (var partition in _ring.PartitionsOf(_replicas.Self, _ring.Replicas)) _ahead.Enqueue(partition);
         OnStep();
     }

@@ -28,7 +28,8 @@ internal static class StatusEndpoints
     }
 
     /// <summary>
-    /// The readiness check. Listeners open only once the node is serving, so it is ready if other nodes can reach it.
+    /// The readiness check. Listeners open once the replicas have started, so the node is ready if other nodes can reach it and
+    /// its cluster version is high enough.
     /// </summary>
     private static IResult Ready(KvNode node, Address address) => WhyNotReady(node, address) is { } why
         ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable)
@@ -75,7 +76,7 @@ internal static class StatusEndpoints
             + "If the old address is right, change akka.remote.dot-netty.tcp back and restart the node."
         : node.IsUnheard
             ? "The other nodes are running, but none receives messages from this one. It is reconnecting. No action is needed."
-        : null;
+        : node.WhyNotServing;
 
     /// <summary>Returns the default bucket's quorum.</summary>
     private static Quorum QuorumOf(Ring ring) => ring.Buckets.Find(BucketName.Default)!.Quorum;

@@ -3,8 +3,6 @@ using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
-using KvStore.Core.Replication;
 using KvStore.Wire;
 
 namespace KvStore.Server.Keys;
@@ -12,8 +10,7 @@ namespace KvStore.Server.Keys;
 /// <summary>
 /// Keys in sibling and last-writer-wins buckets. If a key has siblings, a read returns the latest and counts a conflict.
 /// </summary>
-internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy policy, Func<Ring> ring, ListenerMetrics metrics)
-    : IKeySpace
+internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy policy, ListenerMetrics metrics) : IKeySpace
 {
     public Task<Outcome<KeyValue>> Read(BucketKey key, CancellationToken cancelled) => Read(gateway.Get(key), cancelled);
 
@@ -21,32 +18,26 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
         Read(gateway.Get(key) with { Monotonic = true }, cancelled);
 
     /// <summary>
-    /// Runs a command. An unconditional write, such as a plain SET, is evaluated here and sent as a quorum write.
-    /// Read-modify-write commands and commands on collections run on the key's leader, its first reachable primary. If the
-    /// cluster version does not support leaders yet, the former run here, and two nodes may act on the same value.
+    /// Runs a command. Read-modify-write commands and commands on collections run on the key's leader, its first reachable
+    /// primary. The others are evaluated here: a read after a quorum read, and an unconditional write, such as a plain SET,
+    /// before a quorum write.
     /// </summary>
     public async Task<Outcome<Reply>> Run(BucketKey key, KeyCommand command, Invocation invocation, CancellationToken cancelled)
     {
-        if ((command.Access == AccessMode.Updates || command.ReadsMembers) && ring().Level >= ClusterVersion.Commands)
+        if (command.Access == AccessMode.Updates || command.ReadsMembers)
             return Problems.OfCommand(await gateway.Run(key, invocation, cancelled), command.IsRead);
-        ClientProtocol.GetDone? found = null;
-        if (command.Access != AccessMode.Writes)
+        if (command.Access == AccessMode.Reads)
         {
-            var answer = await gateway.Ask(
-                gateway.Get(key) with { WantsContext = command.Access == AccessMode.Updates }, cancelled);
+            var answer = await gateway.Ask(gateway.Get(key), cancelled);
             if (answer is not ClientProtocol.GetDone { Result: GetResult.Done } done) return Problems.OfRead(answer);
-            found = done;
+            var at = gateway.CurrentContext();
+            return command.Run(Show(done.State, at.Now), at).Answer;
         }
-        var at = gateway.CurrentContext();
-        var held = found is null ? KeyValue.Nothing : Show(found.State, at.Now);
-        var decision = command.Run(held, at);
+        var decision = command.Run(KeyValue.Nothing, gateway.CurrentContext());
         if (decision.Change is not { } change) return decision.Answer;
-        var after = change.After(held);
+        var after = change.After(KeyValue.Nothing);
         var put = gateway.Put(key, after.BytesOrNull) with { ExpiresAt = after.ExpiresAt };
-        if (found is not null) put = put with { Mode = WriteMode.WithContext, Context = found.Context };
-        return Problems.OfWrite(await gateway.Ask(put, cancelled), command.IsRepeatable) is { } problem
-            ? problem
-            : decision.Answer;
+        return Problems.OfWrite(await gateway.Ask(put, cancelled), isRepeatable: true) is { } problem ? problem : decision.Answer;
     }
 
     private async Task<Outcome<KeyValue>> Read(ClientProtocol.Get get, CancellationToken cancelled)

@@ -23,9 +23,6 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring)
     /// <summary>The running rounds, each with its next round if a request is waiting for one.</summary>
     private readonly Dictionary<CountKeys, TaskCompletionSource<KeysCounted>?> _rounds = [];
 
-    /// <summary>Whether replicas keep counts.</summary>
-    public bool IsOffered => ring().Level >= ClusterVersion.Commands;
-
     /// <summary>Returns the count that the primaries agree on, and the partitions that must be listed instead.</summary>
     public Task<KeysCounted> Agreed(BucketName bucket, CancellationToken cancelled, IReadOnlySet<PartitionId>? among = null) =>
         Join(new CountKeys(bucket, IsEstimate: false, among)).WaitAsync(cancelled);
@@ -72,7 +69,6 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring)
 
     private Task<KeysCounted> Join(CountKeys question)
     {
-        if (!IsOffered) return Task.FromResult(KeysCounted.Nothing(ring().PartitionCount));
         var round = new TaskCompletionSource<KeysCounted>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {

@@ -8,9 +8,9 @@ namespace KvStore.Server.Keys;
 /// <summary>Selects the key space for a bucket's policy, according to the current ring. Thread-safe.</summary>
 public sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, Func<Ring> ring, ListenerMetrics metrics)
 {
-    private readonly EventualKeys _siblings = new(gateway, ConflictPolicy.Siblings, ring, metrics);
-    private readonly EventualKeys _lastWriter = new(gateway, ConflictPolicy.LastWriterWins, ring, metrics);
-    private readonly StrongKeys _strong = new(gateway, ring);
+    private readonly EventualKeys _siblings = new(gateway, ConflictPolicy.Siblings, metrics);
+    private readonly EventualKeys _lastWriter = new(gateway, ConflictPolicy.LastWriterWins, metrics);
+    private readonly StrongKeys _strong = new(gateway);
 
     public KeyValueGateway Gateway => gateway;
 
@@ -18,9 +18,9 @@ public sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, Fu
     internal VersionedKeys Versions { get; } = new(gateway);
 
     /// <summary>Runs commands atomically on several keys.</summary>
-    internal MultiKeyRunner Together { get; } = new(gateway, ring);
+    internal MultiKeyRunner Together { get; } = new(gateway);
 
-    internal KeyUpdates Updates { get; } = new(gateway, ring);
+    internal KeyUpdates Updates { get; } = new(gateway);
 
     internal KeyCounting Counting { get; } = new(gateway.Coordinator, ring);
 
@@ -28,11 +28,17 @@ public sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, Fu
 
     public Ring Ring => ring();
 
+    /// <summary>
+    /// The refusal while the node serves no requests, otherwise null. It is for requests that do not reach the coordinator.
+    /// </summary>
+    internal Problem? NotServing => VersionGate.IsOpen(ring()) ? null : new Problem(
+        "TRYAGAIN", $"The node is not ready; nothing was done. {VersionGate.Requirement(ring().Level)} See kv status.");
+
     /// <summary>Returns the bucket, or a problem if it does not exist.</summary>
     public Outcome<BucketDefinition> Bucket(BucketName name) =>
         ring().Buckets.Find(name) is { } bucket
             ? bucket
-            : Problem.Wrong(
+            : NotServing ?? Problem.Wrong(
                 $"there is no bucket '{name}'. Nothing was done. Create it (kv bucket create {name}), or use another.");
 
     /// <summary>Returns the bucket's key space.</summary>

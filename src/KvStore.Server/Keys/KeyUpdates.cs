@@ -2,11 +2,9 @@ using System.Diagnostics;
 using KvStore.Commands;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Strings;
-using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Wire;
 
 namespace KvStore.Server.Keys;
@@ -15,15 +13,10 @@ namespace KvStore.Server.Keys;
 /// HTTP operations that run on a key's leader, which serializes them: increments, and conditional writes outside strong buckets.
 /// Thread-safe.
 /// </summary>
-internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
+internal sealed class KeyUpdates(KeyValueGateway gateway)
 {
     /// <summary>The problem code for a value that the command cannot operate on.</summary>
     public const string Unfit = "UNFIT";
-
-    private static readonly Problem NotYet = new(
-        "TRYAGAIN",
-        "increments and conditions work only after all nodes have been updated and have connected to each other. "
-        + "Nothing was changed. See kv status");
 
     private static readonly Problem NoNumbers = Problem.Wrong(
         "a write with a condition uses the bucket's quorum. Nothing was changed. Leave out n, w, pw, dw, sloppy and strict");
@@ -38,12 +31,10 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
         "TRYAGAIN", "the copies of the key did not agree in time; nothing was changed, try again");
 
     /// <summary>Increments the key and returns the new value.</summary>
-    public async Task<Outcome<long>> Increment(BucketKey key, long amount, VersionOptions options, CancellationToken cancelled) =>
-        ring().Level < ClusterVersion.Commands
-            ? NotYet
-            : await Run(
-                key, new Invocation("INCRBY", [key.Key.Span.ToArray(), ArgumentParser.OfInteger(amount)]),
-                options.Budget ?? gateway.Longest, cancelled);
+    public Task<Outcome<long>> Increment(BucketKey key, long amount, VersionOptions options, CancellationToken cancelled) =>
+        Run(
+            key, new Invocation("INCRBY", [key.Key.Span.ToArray(), ArgumentParser.OfInteger(amount)]),
+            options.Budget ?? gateway.Longest, cancelled);
 
     /// <summary>
     /// Writes if the key still matches the options' context or, without a context, if it has no value. A null value deletes.
@@ -51,7 +42,6 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
     public async Task<Outcome<Versions>> Write(
         BucketKey key, ReadOnlyMemory<byte>? value, VersionOptions options, CancellationToken cancelled)
     {
-        if (ring().Level < ClusterVersion.Commands) return await WriteWithoutLeader(key, value, options, cancelled);
         if (options.Quorum is not null) return NoNumbers;
         var (write, began) = (new WriteIf(value, options.ExpiresAt), Stopwatch.GetTimestamp());
         for (var tries = 0; tries < WriteIf.MaxTries; tries++)
@@ -73,24 +63,6 @@ internal sealed class KeyUpdates(KeyValueGateway gateway, Func<Ring> ring)
         return Unsettled;
 
         TimeSpan Rest() => (options.Budget ?? gateway.Longest) - Stopwatch.GetElapsedTime(began);
-    }
-
-    /// <summary>
-    /// The conditional write of cluster version 1, which clients rely on during an upgrade: a read, then a write. A write between
-    /// the two survives as a sibling, so only sibling buckets support it.
-    /// </summary>
-    private async Task<Outcome<Versions>> WriteWithoutLeader(
-        BucketKey key, ReadOnlyMemory<byte>? value, VersionOptions options, CancellationToken cancelled)
-    {
-        if (options.Context.IsEmpty || options.Bucket.Policy != BucketPolicy.Siblings) return NotYet;
-        var (versions, began) = (new VersionedKeys(gateway), Stopwatch.GetTimestamp());
-        if (!(await versions.Read(key, options, cancelled)).TryGet(out var found, out var unread))
-            return unread with { Text = $"{unread.Text}; nothing was changed" };
-        if (!found.Context.Span.SequenceEqual(options.Context.Span)) return Changed;
-        var rest = (options.Budget ?? gateway.Longest) - Stopwatch.GetElapsedTime(began);
-        return rest <= TimeSpan.Zero
-            ? Unsettled
-            : await versions.Write(key, value, options with { Overwrites = false, Budget = rest }, cancelled);
     }
 
     private async Task<ReadOnlyMemory<byte>> ContextAfter(

@@ -3,12 +3,11 @@ using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
-using KvStore.Core.Placement;
 
 namespace KvStore.Server.Keys;
 
 /// <summary>Runs a command atomically on all its keys, on their common leader. Thread-safe.</summary>
-internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
+internal sealed class MultiKeyRunner(KeyValueGateway gateway)
 {
     /// <summary>Begins with Redis Cluster's message, which clients recognize.</summary>
     private const string Apart = "Keys in request don't hash to the same slot. Nothing was done.";
@@ -20,8 +19,6 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
 
     public static readonly Problem TooLong = Problem.Wrong(
         $"an atomic operation can have at most {CommandLimits.MaxTogether} bytes; nothing was done. Send less at a time.");
-
-    public static readonly Problem NotYet = Problem.Wrong(CommandErrors.NotYet.Text);
 
     /// <summary>Runs the command. One without keys has no leader and runs on this node.</summary>
     public async Task<Outcome<Reply>> Run(
@@ -35,9 +32,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     }
 
     /// <summary>Returns the reason why the command cannot run atomically, or null if it can.</summary>
-    private Problem? Refuses(BucketDefinition bucket, Command command, Invocation invocation)
+    private static Problem? Refuses(BucketDefinition bucket, Command command, Invocation invocation)
     {
-        if (ring().Level < Math.Max(ClusterVersion.Commands, command.Level)) return NotYet;
         var (first, count) = (default(Key), 0);
         foreach (var name in command.KeysIn(invocation).Distinct(BytesComparer.Instance))
         {

@@ -83,11 +83,14 @@ internal static class Problems
         _ => Common(answer),
     };
 
+    public static Problem OfRefusal(ClientProtocol.BadRequest refusal) =>
+        refusal.IsTemporary ? new Problem("TRYAGAIN", refusal.Reason) : Problem.Wrong(refusal.Text);
+
     private static Problem Common(IWireMessage answer) => answer switch
     {
         ClientProtocol.Busy => Busy,
         ClientProtocol.BadRequest { IsWrongType: true } wrong => Problem.NoValue(wrong.Met?.Type),
-        ClientProtocol.BadRequest bad => Problem.Wrong(bad.Text),
+        ClientProtocol.BadRequest bad => OfRefusal(bad),
         _ => throw new UnreachableException($"{answer.GetType().Name} is not a reply to a listener's request."),
     };
 

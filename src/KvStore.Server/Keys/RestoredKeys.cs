@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Wire;
 
@@ -21,9 +20,8 @@ internal sealed class RestoredKeys(KeySpaces spaces)
     public async Task<Outcome<RestoreOutcome[]>> Write(BucketName name, RestoreBatch batch, CancellationToken cancelled)
     {
         var ring = spaces.Ring;
-        if (ring.Level < ClusterVersion.Commands) return MultiKeyRunner.NotYet;
         if (!spaces.Bucket(name).TryGet(out var bucket, out var problem)) return problem;
-        if (batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes, ring.Level) is { } wrong)
+        if (batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes) is { } wrong)
             return Problem.Wrong($"{wrong} Nothing was changed.");
         var parts = bucket.IsStrong
             ? batch.Keys.Select(key => batch with { Keys = [key] })
@@ -52,7 +50,7 @@ internal sealed class RestoredKeys(KeySpaces spaces)
                 return await Send(bucket, part with { Keys = part.Keys[..half] }, outcomes, cancelled)
                     ?? await Send(bucket, part with { Keys = part.Keys[half..] }, outcomes, cancelled);
             case ClientProtocol.BadRequest bad:
-                return Problem.Wrong(bad.Text);
+                return Problems.OfRefusal(bad);
             case ClientProtocol.CommandDone { Result: not CommandResult.Done } failed:
                 return Unknown(Problems.Why(failed.Failure));
             default:

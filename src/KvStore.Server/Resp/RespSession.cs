@@ -1,7 +1,6 @@
 using System.Net;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Server.Resp.Slots;
 using KvStore.Server.Resp.Statistics;
 
@@ -70,8 +69,8 @@ public sealed class RespSession(
     /// <summary>Returns the partitions whose keys this connection lists and counts; null for all.</summary>
     internal IReadOnlySet<PartitionId>? Share() => Slots?.Directory.View()?.Share;
 
-    /// <summary>Returns the number of selectable databases. Redis Cluster has one.</summary>
-    internal int DatabasesIn(Ring ring) => Slots is null && ring.Level >= ClusterVersion.Objects ? Databases.Count : 1;
+    /// <summary>The number of selectable databases. Redis Cluster has one.</summary>
+    internal int DatabaseCount => Slots is null ? Databases.Count : 1;
 
     /// <summary>Restores the state of a new connection, for RESET.</summary>
     public void Reset()

@@ -96,8 +96,7 @@ internal sealed class ClusterView
             if (member == _node.Settings.Id) return await ReportOf(_node.Supervisor);
             if (!_node.IsReachable(member))
                 return _playground is null ? null : await _playground.ReportAcrossNetworkPartition(member);
-            // A node of cluster version 1 ignores requests that it does not understand, and would appear unresponsive.
-            return _node.DescriptionOf(member)?.Level > ClusterVersion.First ? await ReportOf(_node.ReplicasOf(member)) : null;
+            return _node.DescriptionOf(member) is null ? null : await ReportOf(_node.ReplicasOf(member));
         }
         catch (AskTimeoutException silence)
         {

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Node;
 using KvStore.Server.Http;
@@ -26,10 +25,7 @@ internal static class StrongCopies
         if (ring.Buckets.Find(name) is not { IsStrong: true } bucket)
             return WebUiResponses.Refused(
                 StatusCodes.Status400BadRequest, $"There is no strong bucket '{name}'. Nothing was done. Choose another bucket.");
-        if (ring.Level < ClusterVersion.Commands)
-            return WebUiResponses.Refused(
-                StatusCodes.Status409Conflict,
-                "The copies of strong keys can be shown only at cluster version 2 or later. Finish the upgrade.");
+        if (node.WhyNotServing is { } why) return WebUiResponses.Refused(StatusCodes.Status409Conflict, why);
         var plan = ring.PreferenceList(new BucketKey(name, key), bucket.Quorum.N);
         var question = new ReplicaProtocol.ReadRegister(plan.Epoch, plan.Partition, new BucketKey(name, key), Ballot.None);
         var copies = await Task.WhenAll(plan.Primaries.Select(primary => CopyAt(node, primary, question)));

@@ -20,7 +20,7 @@ public sealed class ImportPlanSpec
             "locks" => BucketDefinition.Default(3) with { Policy = BucketPolicy.Strong },
             _ => null,
         },
-        MaxValueBytes: 5, StrongKeysExpire: false);
+        MaxValueBytes: 5);
 
     [Fact]
     public void Of_a_key_that_is_there_twice_only_the_last_is_written_with_its_siblings() =>
@@ -52,7 +52,6 @@ public sealed class ImportPlanSpec
     [InlineData("kv.functions,a,1", "line 2: Bucket 'kv.functions' is reserved for internal use")]
     [InlineData(",a,12345\n,b,123456", "line 3, key 'b' in default: A value has 6 bytes")]
     [InlineData("locks,a,1,1\nlocks,a,2,2", "line 2, key 'a' in locks: The key has 2 siblings")]
-    [InlineData("locks,a,1,,60", "line 2, key 'a' in locks: Keys of a strong bucket can expire only")]
     [InlineData(",a,1,1\n,b,1\n,a,2,2", "line 4: Sibling 2 must follow")]
     public void What_the_cluster_would_refuse_is_found_first(string rows, string expected) =>
         Assert.StartsWith(expected, Assert.Single(Checked(Utf8(Header + rows), Usual).Mistakes), StringComparison.Ordinal);

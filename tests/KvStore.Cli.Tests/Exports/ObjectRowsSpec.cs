@@ -15,7 +15,7 @@ public sealed class ObjectRowsSpec
 
     private static readonly ImportTarget Target = new(
         name => BucketDefinition.Default(3) with { Policy = name.Value == "locks" ? BucketPolicy.Strong : BucketPolicy.Siblings },
-        40, StrongKeysExpire: true);
+        40);
 
     [Theory]
     [InlineData("a|hash|[1]", "line 2: The value '[1]' is not a valid hash. Write it as JSON")]
@@ -31,12 +31,6 @@ public sealed class ObjectRowsSpec
     [InlineData("a|list|[1,2]|||locks", "line 2, key 'a' in locks: In a strong bucket a list has at most 40 bytes")]
     public void A_mistake_is_found_before_anything_is_written(string rows, string mistake) =>
         Assert.StartsWith(mistake, Assert.Single(Checked(rows, Target).Mistakes), StringComparison.Ordinal);
-
-    [Fact]
-    public void An_older_cluster_takes_none() =>
-        Assert.Contains(
-            "all nodes have been updated", Checked("a|set|[1]", Target with { HasObjects = false }).Mistakes[0],
-            StringComparison.Ordinal);
 
     [Fact]
     public void Of_two_fields_with_one_name_the_later_counts() => Assert.Equal(

@@ -12,8 +12,7 @@ internal sealed class TestImport
     public TestImport(byte[] file, ImportOptions? options = null, int maxValueBytes = 1 << 20)
     {
         var target = new ImportTarget(
-            name => name.Value == "default" || Databases.NumberOf(name) > 0 ? BucketDefinition.Default(3) : null, maxValueBytes,
-            StrongKeysExpire: true);
+            name => name.Value == "default" || Databases.NumberOf(name) > 0 ? BucketDefinition.Default(3) : null, maxValueBytes);
         using var progress = new ProgressLine();
         Plan = new ImportPlan(new MemoryStream(file), options ?? Usual, target);
         Findings = Plan.Check(progress, Skipped.Add, default);

@@ -251,7 +251,7 @@ public sealed class PeerLinkSpec
         world.RunFor(3 * Second);
         Assert.Empty(world.Right.Heard);
         Assert.False(world.Left.Link.IsOpen || world.Right.Link.IsOpen);
-        Assert.Contains(world.Right.Notices, notice => notice.Contains("the cluster is at level 2", StringComparison.Ordinal));
+        Assert.Contains(world.Right.Notices, notice => notice.Contains("the cluster version is 2", StringComparison.Ordinal));
         Assert.False(world.Right.IsTurnedAway);
         world.Right.Highest = 2;
         world.Right.Start();

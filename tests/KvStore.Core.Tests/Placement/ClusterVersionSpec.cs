@@ -34,6 +34,32 @@ public sealed class ClusterVersionSpec
     }
 
     [Fact]
+    public void While_partitions_move_it_rises_only_to_the_lowest_version_that_is_served()
+    {
+        var moving = Moving(Rings.Of(3, 64));
+        var raised = RingSteps.Raise(moving, _ => ClusterVersion.Highest)!;
+        Assert.Equal((false, true), (VersionGate.IsOpen(moving), VersionGate.IsOpen(raised)));
+        Assert.Equal(ClusterVersion.Lowest, raised.Level);
+        Assert.Equal(moving.NextOwners.AsEnumerable(), raised.NextOwners);
+        Assert.Equal(moving.Phases.AsEnumerable(), raised.Phases);
+        Assert.Null(RingSteps.Raise(raised, _ => ClusterVersion.Highest));
+        Assert.Null(RingSteps.Raise(moving, node => node == Rings.Node(4) ? 0 : ClusterVersion.Highest));
+    }
+
+    [Fact]
+    public void A_member_that_is_being_removed_does_not_keep_the_others_from_serving()
+    {
+        var (ring, lost) = (Rings.Of(4, 64), Rings.Node(2));
+        int HighestOf(Core.Identity.NodeId node) => node == lost ? 0 : ClusterVersion.Highest;
+        Assert.Null(RingSteps.Raise(ring, HighestOf));
+        Assert.Contains($"reachable: {lost}.", VersionGate.WhyClosed(ring, HighestOf), StringComparison.Ordinal);
+
+        Assert.Null(RingPlanner.Plan(ring, [new RingChange.Remove(lost)], null, out var plan));
+        Assert.Contains("being raised", VersionGate.WhyClosed(plan!.Next, HighestOf), StringComparison.Ordinal);
+        Assert.Null(VersionGate.WhyClosed(RingSteps.Raise(plan.Next, HighestOf)!, HighestOf));
+    }
+
+    [Fact]
     public void It_never_falls_whatever_becomes_of_the_ring()
     {
         var ring = Raised();

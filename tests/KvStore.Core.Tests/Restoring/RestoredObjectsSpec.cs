@@ -1,7 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
 using KvStore.Core.Tests.Objects;
@@ -108,12 +107,11 @@ public sealed class RestoredObjectsSpec
     }
 
     [Fact]
-    public void An_older_cluster_takes_no_object_and_a_strong_bucket_only_a_complete_one()
+    public void An_object_must_fit_the_limit_and_a_strong_bucket_takes_only_a_complete_one()
     {
         var (part, bucket) = (LongList()[0], BucketDefinition.Default(3));
         Assert.Null(new RestoreBatch([part], false).ProblemIn(bucket, 500));
         Assert.NotNull(new RestoreBatch([part], false).ProblemIn(bucket, 499));
-        Assert.NotNull(new RestoreBatch([part], false).ProblemIn(bucket, 500, ClusterVersion.Commands));
         Assert.NotNull(new RestoreBatch([part with { Version = 1 }], false)
             .ProblemIn(bucket with { Policy = BucketPolicy.Strong }, int.MaxValue));
     }

@@ -139,7 +139,11 @@ public sealed class CoordinatorSpec : TestKit
         var create = new BucketChange.Create(Strong, BucketPolicy.Strong, Quorum.OfMajorities(copies, sloppy: false));
         Assert.Null(BucketCatalogue.New(copies).Apply(create, RingEpoch.First, copies, out var buckets));
         RingMember[] members = [RingMember.Of(other, "127.0.0.1:1"), RingMember.Of(_settings.Id, "127.0.0.1:4053")];
-        var ring = RingPlanner.Create(new ClusterId(1, 1), members, 64, copies, buckets);
+        var first = RingPlanner.Create(new ClusterId(1, 1), members, 64, copies, buckets);
+        var ring = new Ring(first.Cluster, first.Epoch, copies, first.Members, first.Owners, buckets: buckets)
+        {
+            Level = ClusterVersion.Highest,
+        };
         _context.Current.Publish(ring);
         var peer = _context.Peers.AddressOf(ring.Member(other)!);
         peer.IsOpen = isOpen;

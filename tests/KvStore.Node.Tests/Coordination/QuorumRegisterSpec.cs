@@ -15,8 +15,7 @@ using Xunit.Abstractions;
 namespace KvStore.Node.Tests.Coordination;
 
 /// <summary>
-/// Tests one operation on a strong key in isolation, at cluster version 1. The test plays the acceptor, the ring owner and the
-/// client.
+/// Tests one operation on a strong key in isolation. The test plays the acceptor, the ring owner and the requester.
 /// </summary>
 public sealed class QuorumRegisterSpec : TestKit
 {

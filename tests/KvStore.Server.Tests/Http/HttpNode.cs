@@ -21,7 +21,6 @@ public sealed class HttpNode : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var node = await TestNodes.Start(_system);
-        await RaisedClusterVersion.Reached(_system, node);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRouting().AddSingleton<ListenerMetrics>();
         var endpoint = new IPEndPoint(IPAddress.Loopback, 0);

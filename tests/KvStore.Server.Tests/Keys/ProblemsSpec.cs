@@ -18,14 +18,14 @@ namespace KvStore.Server.Tests.Keys;
 public sealed class ProblemsSpec : TestKit
 {
     private const string Again = "the write may or may not be applied, writing it again is safe";
-    private const string Look = "the write may or may not be applied: read the key to find out";
+    private const string Look = ": read the key to find out";
     private readonly ListenerMetrics _metrics = new();
 
     [Theory]
     [InlineData("SET k v", Again)]
     [InlineData("SET k v EX 10", Again)]
     [InlineData("MSET k v", Again)]
-    [InlineData("DEL k", Again)]
+    [InlineData("DEL k", Look)]
     [InlineData("KV.PUT k v CONTEXT AQAB", Again)]
     [InlineData("KV.DEL k", Again)]
     [InlineData("KV.PUT k v", Look)]
@@ -38,7 +38,7 @@ public sealed class ProblemsSpec : TestKit
     [InlineData("SETNX absent v", Look)]
     public async Task Only_a_write_that_comes_to_the_same_twice_is_called_safe_to_write_again(string command, string words)
     {
-        var error = await ErrorOf(command, ClusterVersion.First);
+        var error = await ErrorOf(command);
         Assert.Equal("UNKNOWN", error.Code);
         Assert.EndsWith(words, error.Text, StringComparison.Ordinal);
     }
@@ -49,9 +49,13 @@ public sealed class ProblemsSpec : TestKit
     [InlineData("HSET k f v", "UNKNOWN")]
     [InlineData("SINTERSTORE k k", "UNKNOWN")]
     public async Task A_read_whose_leader_is_silent_is_to_be_tried_again(string command, string code) =>
-        Assert.Equal(code, (await ErrorOf(command, ClusterVersion.Highest)).Code);
+        Assert.Equal(code, (await ErrorOf(command)).Code);
 
-    private async Task<RespReply.Error> ErrorOf(string command, int clusterVersion)
+    [Fact]
+    public async Task A_request_to_a_node_that_is_not_ready_is_to_be_tried_again() =>
+        Assert.Equal(new RespReply.Error("TRYAGAIN", "not ready"), await ErrorOf("GET early"));
+
+    private async Task<RespReply.Error> ErrorOf(string command)
     {
         var config = ConfigurationFactory.ParseString("""
             kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
@@ -59,7 +63,7 @@ public sealed class ProblemsSpec : TestKit
             """);
         var settings = NodeSettings.Read(config.WithFallback(ConfigurationFiles.Reference));
         var ring = RingPlanner.Create(new ClusterId(1, 1), [RingMember.Of(new NodeId(1, 1), "10.0.0.1:4053")], 64, 1);
-        ring = RingSteps.Raise(ring, _ => clusterVersion) ?? ring;
+        ring = RingSteps.Raise(ring, _ => ClusterVersion.Highest)!;
         var coordinator = Sys.ActorOf(Props.Create(() => new Coordinator()));
         var spaces = new KeySpaces(
             new KeyValueGateway(coordinator, settings), new BucketChanges(ActorRefs.Nobody), () => ring, _metrics);
@@ -83,6 +87,9 @@ public sealed class ProblemsSpec : TestKit
         {
             var dot = new Dot(Incarnation.Of(new NodeId(1, 1), 1, 1), 1);
             var state = SiblingSet.Of(VersionVector.Of(dot), [Sibling.OfValue(dot, "7"u8.ToArray())]);
+            Receive<ClientProtocol.Get>(
+                get => Sender.Tell(ClientProtocol.BadRequest.Temporary(get.Request, "not ready")),
+                get => get.Key.Key == Key.Of("early"));
             Receive<ClientProtocol.Get>(get => Sender.Tell(new ClientProtocol.GetDone(
                 get.Request, GetResult.Done, get.Key.Key == Key.Of("absent") ? SiblingSet.Empty : state, default)));
             Receive<ClientProtocol.Put>(put => Sender.Tell(new ClientProtocol.PutDone(

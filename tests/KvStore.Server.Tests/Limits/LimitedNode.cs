@@ -37,7 +37,6 @@ public sealed class LimitedNode : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var node = await TestNodes.Start(_system);
-        await RaisedClusterVersion.Reached(_system, node);
         var changes = new BucketChanges(node.RingOwner);
         var strong = new BucketChange.Create(BucketName.Create("strong"), BucketPolicy.Strong,
             Quorum.OfMajorities(1, sloppy: false));

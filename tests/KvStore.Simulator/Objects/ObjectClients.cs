@@ -2,7 +2,6 @@ using KvStore.Commands;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 
@@ -79,13 +78,9 @@ public sealed class ObjectClients(World world, SimulatedCluster cluster, Scenari
 
     private Task Change(CommandSession session, ObjectKey[] keys)
     {
-        // At older cluster versions, increments are ordinary writes and the last one wins.
-        var addsUp = Enumerable.Range(0, cluster.Count)
-            .All(node => cluster.Ring(node) is not { Level: < ClusterVersion.Objects });
         ObjectKey[] drawn = keys != _strong && world.Random.Chance(0.25) ? [Any(keys), Any(keys)] : [Any(keys)];
         (ObjectKey Key, ObjectChange Change)[] steps =
-            [.. drawn.Distinct().Where(key => key.RestsUntil <= world.Now && (addsUp || key.Type != ObjectType.Bytes))
-                .Select(key => (key, key.Draw()))];
+            [.. drawn.Distinct().Where(key => key.RestsUntil <= world.Now).Select(key => (key, key.Draw()))];
         foreach (var (key, _) in steps.Where(step => scenario.HasDeletes && step.Change.Words is ["DEL", _]))
             key.RestsUntil = world.Now + world.Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(25));
         return steps.Length == 0

@@ -30,9 +30,9 @@ public static class ObjectScenarios
             (world, cluster) => Task.WhenAll(Damages(world, cluster), Faults("partition", world, cluster))),
         new("fetch", "a node that was away dies again while it catches up", 3, Relapses),
         new("flush", "the bucket is emptied while a node is down, or catches up", 3, Flushes),
-        new("upgrade", "the nodes go to the release that has objects, one after the other", 3, Upgrades)
+        new("upgrade", "the nodes go to the next release, one after the other", 3, Upgrades)
         {
-            Level = ClusterVersion.Commands,
+            Level = ClusterVersion.Lowest,
         },
     ];
 
@@ -109,13 +109,11 @@ public static class ObjectScenarios
         for (var node = 0; node < cluster.Count; node++)
         {
             await Within(world, 1);
-            if (StoredObjects.PagesOf(cluster.Node(node)!).Length > 0)
-                throw world.Failed("a node of the earlier release was sent an object");
             await cluster.Stop(node);
             cluster.Install(node, ClusterVersion.Highest);
             await cluster.Start(node);
         }
-        while (cluster.Ring(0)!.Level < ClusterVersion.Objects) await Within(world, 0.1);
+        while (cluster.Ring(0)!.Level < ClusterVersion.Highest) await Within(world, 0.1);
         await Faults("crash", world, cluster);
     }
 }

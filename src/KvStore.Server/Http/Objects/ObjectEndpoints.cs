@@ -1,6 +1,5 @@
 using KvStore.Commands;
 using KvStore.Commands.Calls;
-using KvStore.Core.Placement;
 using KvStore.Server.Keys;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -17,10 +16,6 @@ internal sealed class ObjectEndpoints(KeySpaces spaces, ValueMemoryBudget held)
 {
     /// <summary>Large enough for the largest value in base64.</summary>
     private const int MaxItemsBytes = 12 * 1024 * 1024;
-
-    private static readonly Problem NotYet = new(
-        "TRYAGAIN",
-        "types work only after all nodes have been updated and have connected to each other. Nothing was changed. See kv status");
 
     public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces, ValueMemoryBudget held)
     {
@@ -58,7 +53,6 @@ internal sealed class ObjectEndpoints(KeySpaces spaces, ValueMemoryBudget held)
         if (!isRead && request.Headers.IfMatch.Count + request.Headers.IfNoneMatch.Count > 0)
             return Problem.Wrong(
                 "This request cannot have a condition. Nothing was changed. Leave out If-Match and If-None-Match.");
-        if (spaces.Ring.Level < ClusterVersion.Objects) return NotYet;
         if (!(await BodyOf(request, route.Body, share)).TryGet(out var body, out problem)) return problem;
 
         var call = route.Call(new ObjectRequest(request, asked.Key.Key, body));

@@ -27,7 +27,7 @@ internal static class ConfigCommand
 
     private static IEnumerable<(string Name, string Value)> Parameters(RespListener listener, RespSession session) =>
     [
-        ("databases", session.DatabasesIn(listener.Spaces.Ring).ToString(CultureInfo.InvariantCulture)),
+        ("databases", session.DatabaseCount.ToString(CultureInfo.InvariantCulture)),
         ("maxclients", listener.Connections.Max.ToString(CultureInfo.InvariantCulture)),
         // Keys are never evicted, and idle clients are never disconnected.
         ("maxmemory", "0"), ("maxmemory-policy", "noeviction"), ("timeout", "0"),

@@ -1,5 +1,4 @@
 using KvStore.Commands;
-using KvStore.Core.Buckets;
 using KvStore.Server.Keys;
 
 namespace KvStore.Server.Resp.Commands;
@@ -24,7 +23,7 @@ internal static class ConnectionCommands
         Plain("AUTH", -2, "Authenticates the connection.",
             CommandFlags.ChangesSession | CommandFlags.BeforeAuthentication, request => Authenticate(listener, request)),
         Plain("SELECT", 2, "Selects one of the databases 0 to 15.",
-            CommandFlags.ChangesSession, request => Select(listener, request)),
+            CommandFlags.ChangesSession, Select),
         Plain("RESET", 1, "Restores the connection's initial state.",
             CommandFlags.ChangesSession | CommandFlags.BeforeAuthentication, request =>
         {
@@ -99,19 +98,18 @@ internal static class ConnectionCommands
         return RespReply.Ok;
     }
 
-    private static RespReply Select(RespListener listener, RespRequest request)
+    private static RespReply Select(RespRequest request)
     {
         if (!ArgumentParser.TryInteger(request.Arguments[0], out var index)) return RespArguments.NotAnInteger;
         var session = request.Session;
-        if (index >= 0 && index < session.DatabasesIn(listener.Spaces.Ring))
+        if (index >= 0 && index < session.DatabaseCount)
         {
             (session.Database, session.HasSelected) = ((int)index, true);
             return RespReply.Ok;
         }
         session.HasSelected ??= false;
-        return new RespReply.Error("ERR", session.Slots is not null ? "SELECT is not allowed in cluster mode"
-            : index is < 0 or >= Databases.Count ? "DB index is out of range"
-            : "DB index is out of range until all nodes have been updated. The connection stays at database 0. See kv status.");
+        return new RespReply.Error(
+            "ERR", session.Slots is not null ? "SELECT is not allowed in cluster mode" : "DB index is out of range");
     }
 
     private static RespReply Use(RespListener listener, RespRequest request)

@@ -31,7 +31,7 @@ internal static class ListingCommands
             Listing("KEYS", 2, $"Scans the whole bucket and returns the matching keys, unordered. Fails above {MaxKeys} keys.",
                 request => Keys(listing, request)),
             Listing("SCAN", -2, "Returns one page of keys and the cursor for the next. [MATCH pattern] [COUNT n] [TYPE t]",
-                request => Scan(listing, spaces.Ring, request)),
+                request => Scan(listing, request)),
             Listing("DBSIZE", 1, "Returns the number of keys in the bucket.", request => Count(listing, request)),
             Listing("RANDOMKEY", 1, "Returns a random key. The distribution is not uniform.",
                 request => RandomKey(listing, request)),
@@ -77,15 +77,12 @@ internal static class ListingCommands
         : keys.Count == 0 ? RespReply.Null
         : new RespReply.Bulk(keys[Random.Shared.Next(keys.Count)].Memory);
 
-    private static async ValueTask<RespResult> Scan(KeyListing listing, Ring ring, RespRequest request)
+    private static async ValueTask<RespResult> Scan(KeyListing listing, RespRequest request)
     {
         if (!ScanOptions.Parse(request.Arguments).TryGet(out var options, out var problem)) return RespArguments.Error(problem);
         var found = new List<RespReply>();
         var share = request.Session.Share();
-        // Earlier releases ignore the type filter and have only strings.
-        var isNone = options.IsOfOtherType
-            || (options.Only is not (null or ObjectType.Bytes) && ring.Level < ClusterVersion.Objects);
-        var next = isNone ? null : listing.Within(share, options.From);
+        var next = options.IsOfOtherType ? null : listing.Within(share, options.From);
         for (var pages = 0; next is { } from && found.Count < options.Count && pages < PagesOfScan; pages++)
         {
             if (!(await listing.Page(request.Bucket, from, options.Count, request.Cancelled, options.Only))
@@ -108,7 +105,8 @@ internal static class ListingCommands
                 $"this connection has selected a database that does not exist, and {request.Name} would empty database 0; "
                 + "nothing was done, SELECT 0 first if that is intended");
         }
-        var change = request.Name == "FLUSHALL" && request.Session.DatabasesIn(spaces.Ring) > 1
+        if (spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
+        var change = request.Name == "FLUSHALL" && request.Session.DatabaseCount > 1
             ? new BucketChange.Empty(request.Session.Bucket) { WithDatabases = true }
             : new BucketChange.Empty(request.Bucket);
         return await spaces.Changes.Make(change, request.Cancelled) is { } problem ? RespArguments.Error(problem) : RespReply.Ok;

@@ -62,9 +62,8 @@ internal sealed class InfoCommand(
     private async Task<(string, string)[]?> Keyspace(RespRequest request, TimeSpan timeout)
     {
         var (counting, session) = (listener.Spaces.Counting, request.Session);
-        if (!counting.IsOffered) return null;
         var zero = session.Database == 0 ? request.Bucket : session.Bucket;
-        var (own, others) = session.DatabasesIn(listener.Spaces.Ring) > 1
+        var (own, others) = session.DatabaseCount > 1
             ? await counting.WithDatabases(zero, Databases.Names, timeout)
             : (await counting.Estimate(zero, timeout, session.Share()), []);
         if (own is null || others.Exists(database => database.Tally is null)) return null;

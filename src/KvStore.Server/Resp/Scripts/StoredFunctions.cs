@@ -3,7 +3,6 @@ using KvStore.Commands;
 using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Server.Keys;
 
 namespace KvStore.Server.Resp.Scripts;
@@ -49,7 +48,7 @@ internal sealed class StoredFunctions(KeySpaces spaces)
     public async Task<Problem?> Change(
         bool again, Func<IReadOnlyCollection<FunctionLibrary>, Outcome<FunctionLibrary[]>> change, CancellationToken cancelled)
     {
-        if (spaces.Ring.Level < ClusterVersion.Commands) return MultiKeyRunner.NotYet;
+        if (spaces.NotServing is { } notServing) return notServing;
         for (var i = 0; i < MaxTries; i++)
         {
             if (!(await Read(All, cancelled)).TryGet(out var before, out var problem)) return problem;

@@ -84,7 +84,7 @@ public sealed class CountingSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
         Assert.Equal(":41", await last);
     }
 
-    public async Task InitializeAsync() => await RaisedClusterVersion.Reached(Sys, _node = await TestNodes.Start(Sys));
+    public async Task InitializeAsync() => _node = await TestNodes.Start(Sys);
 
     public Task DisposeAsync() => Task.CompletedTask;
 

@@ -5,8 +5,6 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
-using KvStore.Node;
 using KvStore.Node.Tests;
 using KvStore.Server.Keys;
 using KvStore.Server.Resp;
@@ -21,8 +19,6 @@ public sealed class KeyCommandsSpec : IAsyncLifetime, IDisposable
     private readonly ActorSystem _system = ActorSystem.Create("key-commands", TestNodes.ConfigOf(TestNodes.Alone));
     private readonly ListenerMetrics _metrics = new();
     private RespListener? _listener;
-    private KvNode? _node;
-    private Ring? _first;
 
     [Theory]
     [InlineData("default")]
@@ -58,19 +54,6 @@ public sealed class KeyCommandsSpec : IAsyncLifetime, IDisposable
         ("PEXPIRETIME k", ":9000000000000"),
         ("GET k", "$1 x"));
 
-    /// <summary>A node of an earlier release would keep the value for ever.</summary>
-    [Fact]
-    public async Task Before_all_nodes_can_do_it_strong_keys_do_not_expire()
-    {
-        Open(_first!);
-        await Answers(
-            "strong", ("SET k 1", "+OK"), ("INCR k", ":2"),
-            ("SETEX k 10 x",
-                "-ERR keys of a strong bucket can expire only after all nodes have been updated. "
-                + "Nothing was changed. See kv status."),
-            ("GET k", "$1 2"));
-    }
-
     [Fact]
     public async Task Increments_at_the_same_time_all_count_in_a_strong_bucket()
     {
@@ -86,23 +69,14 @@ public sealed class KeyCommandsSpec : IAsyncLifetime, IDisposable
             new(Strong, RingEpoch.None, BucketPolicy.Strong, Quorum.OfMajorities(1, sloppy: false), DefaultTtl: null),
         ];
         var node = await TestNodes.Start(_system, buckets: new BucketCatalogue(buckets, []));
-        _node = node;
-        _first = node.Ring;
-        await RaisedClusterVersion.Reached(_system, node);
-        Open(ring: null);
+        var gateway = new KeyValueGateway(node.Coordinator, node.Settings);
+        var spaces = new KeySpaces(gateway, new BucketChanges(node.RingOwner), () => node.Ring, _metrics);
+        _listener = new RespListener(spaces, new RespConnections(max: 1, needsPassword: false), password: "", () => []);
     }
 
     public async Task DisposeAsync() => await _system.Terminate();
 
     public void Dispose() => _metrics.Dispose();
-
-    /// <summary>Opens a listener that uses the given ring, or the newest if it is null.</summary>
-    private void Open(Ring? ring)
-    {
-        var gateway = new KeyValueGateway(_node!.Coordinator, _node.Settings);
-        var spaces = new KeySpaces(gateway, new BucketChanges(_node.RingOwner), () => ring ?? _node.Ring, _metrics);
-        _listener = new RespListener(spaces, new RespConnections(max: 1, needsPassword: false), password: "", () => []);
-    }
 
     private async Task Answers(string bucket, params (string Command, string Answer)[] expected)
     {
