@@ -96,7 +96,10 @@ public sealed class MixedVersionSpec
             for (var node = 2; node >= 0; node--) await Restart(cluster, node, Later);
             await world.Delay(TimeSpan.FromSeconds(15));
 
+            // A stopped node counts as reachable until its connection is known to be broken.
+            var stopped = cluster.Node(1)!.Settings.Id;
             await cluster.Stop(1);
+            while (cluster.Node(0)!.IsReachable(stopped)) await world.Delay(TimeSpan.FromSeconds(1));
             await cluster.Stop(2);
             cluster.Set(2, "");
             await cluster.Start(2);

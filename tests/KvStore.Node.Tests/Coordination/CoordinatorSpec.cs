@@ -109,7 +109,7 @@ public sealed class CoordinatorSpec : TestKit
         coordinator.Tell(PutOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() }, TestActor);
         ExpectMsg<ReplicaActor.MintReplica>();
         coordinator.Tell(DoOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() }, TestActor);
-        ExpectMsg<ReplicaProtocol.PrepareRegister>();
+        ExpectMsg<ReplicaProtocol.ReadRegister>();
     }
 
     [Fact]

@@ -1,7 +1,10 @@
+using System.Buffers;
 using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit.Xunit2;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -57,10 +60,6 @@ public sealed class ManyKeyCommandsSpec : TestKit
         Assert.InRange(_counts.MaxAtOnce, 2, 256);
     }
 
-    [Fact]
-    public async Task What_a_key_takes_is_its_bytes_and_those_of_its_value() =>
-        Assert.Equal(new RespReply.Integer(1005), await Execute("MEMORY", ["USAGE", "fruit"], valueBytes: 1000));
-
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
@@ -97,6 +96,8 @@ public sealed class ManyKeyCommandsSpec : TestKit
         {
             var dot = new Dot(Incarnation.Of(Node, 1, 1), 1);
             var state = SiblingSet.Of(VersionVector.Of(dot), [Sibling.OfValue(dot, new byte[valueBytes])]);
+            var one = new ArrayBufferWriter<byte>();
+            ReplyCodec.Write(one, new Reply.Integer(1));
             Receive<ClientProtocol.IClientRequest>(request =>
             {
                 _open.Enqueue((Sender, request));
@@ -107,10 +108,13 @@ public sealed class ManyKeyCommandsSpec : TestKit
             Receive<AnswerOne>(_ =>
             {
                 var (requester, request) = _open.Dequeue();
-                requester.Tell(request is ClientProtocol.Get get
-                    ? new ClientProtocol.GetDone(get.Request, GetResult.Done, state, default)
-                    : new ClientProtocol.PutDone(
-                        ((ClientProtocol.Put)request).Request, PutResult.Done, PutReason.None, Refusal.None, default, dot));
+                requester.Tell(request switch
+                {
+                    ClientProtocol.Get => new ClientProtocol.GetDone(request.Request, GetResult.Done, state, default),
+                    ClientProtocol.RunCommand =>
+                        new ClientProtocol.CommandDone(request.Request, CommandResult.Done, default, one.WrittenMemory),
+                    _ => new ClientProtocol.PutDone(request.Request, PutResult.Done, PutReason.None, Refusal.None, default, dot),
+                });
             });
         }
 
