@@ -59,7 +59,7 @@ public sealed class BucketsSpec(ITestOutputHelper output) : TestKit(TestNodes.Co
             _node = await Start(again, init: false, after);
             var listed = await _node.Coordinator.Ask<ClientProtocol.KeysListed>(
                 new ClientProtocol.ListKeys(
-                    Next(), Lent, ScanPosition.Of(Token.Of(new BucketKey(Lent, Key.Of("new")))), 10, Budget),
+                    Next(), Lent, ScanPosition.Of(_node.Ring.Buckets.Find(Lent)!.TokenOf(Key.Of("new"))), 10, Budget),
                 Soon);
             Assert.Equal("new", Assert.Single(listed.Outcome.Keys).Key.ToString());
             var got = await _node.Coordinator.Ask<ClientProtocol.GetDone>(
