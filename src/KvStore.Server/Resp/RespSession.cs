@@ -2,7 +2,6 @@ using System.Net;
 using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Server.Resp.Slots;
 using KvStore.Server.Resp.Statistics;
 

@@ -62,7 +62,6 @@ internal sealed class InfoCommand(
     private async Task<(string, string)[]?> Keyspace(RespRequest request, TimeSpan timeout)
     {
         var (counting, session) = (listener.Spaces.Counting, request.Session);
-        if (!counting.IsOffered) return null;
         var zero = session.Database == 0 ? request.Bucket : session.Bucket;
         var (own, others) = session.DatabaseCount > 1
             ? await counting.WithDatabases(zero, Databases.Names, timeout)
