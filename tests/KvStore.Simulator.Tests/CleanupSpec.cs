@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Simulator.Worlds;
@@ -18,7 +17,7 @@ public sealed class CleanupSpec
     public void After_a_node_has_joined_the_others_hold_nothing_that_is_not_theirs()
     {
         using var world = new World(SimulationOptions.Draw(1, "leftovers"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None);
+        var cluster = new SimulatedCluster(world, nodes: 3);
         var (moved, held) = (0L, 0L);
         world.Run(async () =>
         {

@@ -1,5 +1,3 @@
-using KvStore.Core;
-using KvStore.Core.Leaders;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 
@@ -41,7 +39,7 @@ public sealed class ClusterSimulationSpec
     {
         var endless = new Scenario("endless", "nobody ever joins", 3, (_, cluster) => cluster.CommitStaged(0, _ => false));
         var failure = Assert.Throws<SimulationException>(
-            () => ClusterSimulation.Run(endless, 1, PlantedBugs.None, longest: TimeSpan.FromSeconds(30)));
+            () => ClusterSimulation.Run(endless, 1, longest: TimeSpan.FromSeconds(30)));
         Assert.StartsWith(
             "the run has not ended after 00:00:30: it waits for what is staged at n1 to be decided; n1 has 1.1, 3 members",
             failure.Message, StringComparison.Ordinal);
@@ -49,33 +47,34 @@ public sealed class ClusterSimulationSpec
     }
 
     /// <summary>The general checker must find bugs that lose data, without dedicated tests.</summary>
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData(nameof(PlantedBugs.AckCountedTwice), "partition")]
-    [InlineData(nameof(PlantedBugs.AckBeforeDurable), "outage")]
-    [InlineData(nameof(PlantedBugs.EmptyReplicaVotes), "emptied")]
-    [InlineData(nameof(PlantedBugs.MergeKeepsArriving), "crash")]
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("AckCountedTwice", "partition")]
+    [InlineData("AckBeforeDurable", "outage")]
+    [InlineData("EmptyReplicaVotes", "emptied")]
+    [InlineData("MergeKeepsArriving", "crash")]
     public void A_planted_bug_is_caught(string bug, string scenario)
     {
+        using var planted = PlantedBug.Enable(bug);
         var caught = Enumerable.Range(1, 300)
-            .Select(seed => ClusterSimulation.Run(Scenario.Named(scenario)!, (ulong)seed, Enum.Parse<PlantedBugs>(bug)))
+            .Select(seed => ClusterSimulation.Run(Scenario.Named(scenario)!, (ulong)seed, hasPlantedBug: true))
             .FirstOrDefault(
                 result => result.Violations.Any(violation => violation.StartsWith("lost write", StringComparison.Ordinal)));
         Assert.NotNull(caught);
     }
 
     /// <summary>As above, for increments.</summary>
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData(nameof(PlantedLeaderBugs.RepeatRuns), "commands")]
-    [InlineData(nameof(PlantedLeaderBugs.NoReading), "commands")]
-    [InlineData(nameof(PlantedLeaderBugs.SendsOneKey), "commands")]
-    [InlineData(nameof(PlantedLeaderBugs.NoHandover), "commands-restart")]
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("RepeatRuns", "commands")]
+    [InlineData("NoReading", "commands")]
+    [InlineData("SendsOneKey", "commands")]
+    [InlineData("NoHandover", "commands-restart")]
     public void A_planted_bug_of_leaders_is_caught(string bug, string scenario)
     {
+        using var planted = PlantedBug.Enable(bug);
         var caught = Enumerable.Range(1, 100)
-            .Select(seed => ClusterSimulation.Run(
-                Scenario.Named(scenario)!, (ulong)seed, PlantedBugs.None, leaderBugs: Enum.Parse<PlantedLeaderBugs>(bug)))
+            .Select(seed => ClusterSimulation.Run(Scenario.Named(scenario)!, (ulong)seed, hasPlantedBug: true))
             .FirstOrDefault(
                 result => result.Violations.Any(violation => violation.Contains("increment", StringComparison.Ordinal)));
         Assert.NotNull(caught);

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -103,7 +102,7 @@ public sealed class CountsSpec : IDisposable
 
     private void Run(Func<Task> test, int clusterVersion = ClusterVersion.Commands)
     {
-        _cluster = new SimulatedCluster(_world, nodes: 3, PlantedBugs.None, "", Scenario.Named("strong")!.Buckets);
+        _cluster = new SimulatedCluster(_world, nodes: 3, "", Scenario.Named("strong")!.Buckets);
         _world.Run(async () =>
         {
             for (var node = 0; node < 3; node++) _cluster.Install(node, clusterVersion);

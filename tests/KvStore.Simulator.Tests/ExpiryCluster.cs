@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -36,7 +35,7 @@ internal sealed class ExpiryCluster
             buckets = created!;
         }
         using var world = new World(new SimulationOptions());
-        var cluster = new SimulatedCluster(world, nodes, PlantedBugs.None, settings, buckets);
+        var cluster = new SimulatedCluster(world, nodes, settings, buckets);
         world.Run(async () =>
         {
             var driver = new ExpiryCluster(world, cluster);

@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -154,7 +153,7 @@ public sealed class InterruptedChangeSpec
         Assert.Null(BucketCatalogue.New(Quorum.Create(3, 2, 2, sloppy: false))
             .Apply(create, RingEpoch.First, replicas: 3, out var buckets));
         using var world = new World(SimulationOptions.Draw(seed, $"interrupted {kind}") with { MaxSteps = 5_000_000 });
-        var cluster = new SimulatedCluster(world, Founders[kind], PlantedBugs.None, buckets: buckets);
+        var cluster = new SimulatedCluster(world, Founders[kind], buckets: buckets);
         world.Run(async () =>
         {
             using var thrown = new BugExceptionMonitor();

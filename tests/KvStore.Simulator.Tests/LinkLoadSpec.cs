@@ -35,7 +35,7 @@ public sealed class LinkLoadSpec
     private static (double Messages, double Items) MessagesPerOperation(int atATime)
     {
         using var world = new World(SimulationOptions.Draw(1, "calm"));
-        var cluster = new SimulatedCluster(world, 3, default);
+        var cluster = new SimulatedCluster(world, 3);
         var (messages, items) = (0L, 0L);
         world.Run(async () =>
         {

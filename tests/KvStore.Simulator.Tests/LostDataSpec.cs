@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
 using KvStore.Simulator.Machines;
@@ -29,7 +28,7 @@ public sealed class LostDataSpec
     public void A_node_without_its_data_votes_on_no_strong_key_however_often_it_is_started_as_if_the_cluster_were_new(int seed)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "lost data"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None, buckets: Scenario.Named("strong")!.Buckets);
+        var cluster = new SimulatedCluster(world, nodes: 3, buckets: Scenario.Named("strong")!.Buckets);
         string? shown = null;
         world.Run(async () =>
         {

@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -35,7 +34,7 @@ public sealed class LostPrimarySpec
         int nodes, bool isReplaced, int seed)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "lost owner"));
-        var cluster = new SimulatedCluster(world, nodes, PlantedBugs.None, "kv-store.quorum.sloppy = on");
+        var cluster = new SimulatedCluster(world, nodes, "kv-store.quorum.sloppy = on");
         var (before, after, copies) = (0L, 0L, 0L);
         world.Run(async () =>
         {

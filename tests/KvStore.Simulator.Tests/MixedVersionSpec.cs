@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -27,7 +26,7 @@ public sealed class MixedVersionSpec
     public void They_work_together_and_the_cluster_version_rises_once_the_last_of_them_can_do_it(int seed)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None, settings: "kv-store.cluster.placement = key");
+        var cluster = new SimulatedCluster(world, nodes: 3, settings: "kv-store.cluster.placement = key");
         world.Run(async () =>
         {
             for (var node = 0; node < 3; node++) cluster.Install(node, node == 2 ? Earlier : Later);
@@ -50,7 +49,7 @@ public sealed class MixedVersionSpec
     public void After_that_no_older_node_is_let_in_be_it_new_or_a_member_that_goes_back()
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None);
+        var cluster = new SimulatedCluster(world, nodes: 3);
         world.Run(async () =>
         {
             for (var node = 0; node < 3; node++) cluster.Install(node, Later);
@@ -87,7 +86,7 @@ public sealed class MixedVersionSpec
         const string held = "kv-store.node.max-level = 1";
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
         var cluster = new SimulatedCluster(
-            world, nodes: 3, PlantedBugs.None,
+            world, nodes: 3,
             settings: "kv-store.cluster.placement = key\nkv-store.timeouts.gossip-interval = 5s");
         world.Run(async () =>
         {

@@ -1,4 +1,3 @@
-using KvStore.Core;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Tests;
@@ -11,7 +10,7 @@ public sealed class MovePaceSpec
     {
         // On a fast network, so that the round trips of the move do not count.
         using var world = new World(SimulationOptions.Draw(1, "pace") with { MeanDelay = TimeSpan.FromMicroseconds(500) });
-        var cluster = new SimulatedCluster(world, nodes: 1, PlantedBugs.None);
+        var cluster = new SimulatedCluster(world, nodes: 1);
         var took = TimeSpan.Zero;
         world.Run(async () =>
         {

@@ -1,8 +1,6 @@
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
 using KvStore.Data;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Scenarios;
@@ -36,15 +34,17 @@ public sealed class ObjectSimulationSpec
         Assert.Single(
             Enumerable.Range(0, 2).DistinctBy(_ => ClusterSimulation.Run(Scenario.Named("objects-restart")!, 7).TraceHash));
 
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData(nameof(PlantedLeaderBugs.NoReading), "objects-restart", "lost member")]
-    [InlineData(nameof(PlantedLeaderBugs.RepeatRuns), "objects-lines", "doubled member")]
-    public void A_planted_bug_is_caught(string bug, string scenario, string violation) => Assert.Contains(true,
-        Enumerable.Range(1, 100).Select(seed =>
-            ClusterSimulation.Run(
-                Scenario.Named(scenario)!, (ulong)seed, PlantedBugs.None, leaderBugs: Enum.Parse<PlantedLeaderBugs>(bug))
-                .Violations.Any(found => found.StartsWith(violation, StringComparison.Ordinal))));
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("NoReading", "objects-restart", "lost member")]
+    [InlineData("RepeatRuns", "objects-lines", "doubled member")]
+    public void A_planted_bug_is_caught(string bug, string scenario, string violation)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(Enumerable.Range(1, 100), seed =>
+            ClusterSimulation.Run(Scenario.Named(scenario)!, (ulong)seed, hasPlantedBug: true)
+                .Violations.Any(found => found.StartsWith(violation, StringComparison.Ordinal)));
+    }
 
     [Fact]
     public void A_thousand_changes_to_one_hash_on_each_side_of_a_network_partition_are_all_there_when_it_has_healed() =>
@@ -122,7 +122,7 @@ public sealed class ObjectSimulationSpec
     private static void WithHash(Func<World, SimulatedCluster, int[], Task> test)
     {
         using var world = new World(new SimulationOptions());
-        var cluster = new SimulatedCluster(world, nodes: 5, PlantedBugs.None, buckets: Scenario.Named("objects-away")!.Buckets);
+        var cluster = new SimulatedCluster(world, nodes: 5, buckets: Scenario.Named("objects-away")!.Buckets);
         world.Run(async () =>
         {
             await cluster.StartAll();

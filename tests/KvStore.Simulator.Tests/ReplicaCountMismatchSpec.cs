@@ -1,4 +1,3 @@
-using KvStore.Core;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Tests;
@@ -12,7 +11,7 @@ public sealed class ReplicaCountMismatchSpec
     public void A_node_that_joins_a_ring_of_more_copies_than_its_settings_say_gets_all_that_is_its_own()
     {
         using var world = new World(SimulationOptions.Draw(1, "other numbers"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None);
+        var cluster = new SimulatedCluster(world, nodes: 3);
         var (isSettled, owned) = (false, new List<int>());
         world.Run(async () =>
         {
@@ -32,7 +31,7 @@ public sealed class ReplicaCountMismatchSpec
     public void A_node_that_is_started_again_with_fewer_copies_goes_on_as_the_primary_that_it_was()
     {
         using var world = new World(SimulationOptions.Draw(1, "other numbers"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None);
+        var cluster = new SimulatedCluster(world, nodes: 3);
         var owned = 0;
         world.Run(async () =>
         {

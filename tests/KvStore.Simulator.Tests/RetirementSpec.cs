@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Node.AntiEntropy;
@@ -26,7 +25,7 @@ public sealed class RetirementSpec
     public void A_tombstone_that_names_a_fallback_is_reaped(int seed)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "retirement"));
-        var cluster = new SimulatedCluster(world, nodes: 5, PlantedBugs.None, """
+        var cluster = new SimulatedCluster(world, nodes: 5, """
             kv-store.quorum.sloppy = on
             kv-store.anti-entropy { interval = 8s, reap-interval = 6s }
             """);

@@ -2,7 +2,6 @@ using System.Text;
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
-using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -116,7 +115,7 @@ public sealed class SlowClusterSpec : IDisposable
     private void Run(int syncMs, int roundTripMs, Func<Task> test, string settings = "")
     {
         var world = _world = new World(new SimulationOptions());
-        _cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None, settings, Scenario.Named("strong")!.Buckets);
+        _cluster = new SimulatedCluster(world, nodes: 3, settings, Scenario.Named("strong")!.Buckets);
         _syncDelay = TimeSpan.FromMilliseconds(syncMs);
         world.Run(async () =>
         {

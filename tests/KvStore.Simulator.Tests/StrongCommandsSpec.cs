@@ -3,7 +3,6 @@ using System.Text;
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
-using KvStore.Core;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -115,7 +114,7 @@ public sealed partial class StrongCommandsSpec
     private static void Run(int seed, Func<World, SimulatedCluster, Task> what, string settings = "", int nodes = 3)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "strong commands"));
-        var cluster = new SimulatedCluster(world, nodes, PlantedBugs.None, settings, Scenario.Named("strong")!.Buckets);
+        var cluster = new SimulatedCluster(world, nodes, settings, Scenario.Named("strong")!.Buckets);
         world.Run(async () =>
         {
             await cluster.StartAll();

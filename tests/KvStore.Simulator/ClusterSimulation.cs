@@ -1,5 +1,3 @@
-using KvStore.Core;
-using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Histories;
@@ -31,12 +29,8 @@ public static class ClusterSimulation
 
     /// <exception cref="SimulationException">The run failed or did not terminate. The message names what it waited for and how to
     /// replay it.</exception>
-    public static SimulationResult Run(Scenario scenario, ulong seed, TextWriter? trace = null) =>
-        Run(scenario, seed, PlantedBugs.None, trace);
-
-    internal static SimulationResult Run(
-        Scenario scenario, ulong seed, PlantedBugs bugs, TextWriter? trace = null, TimeSpan? longest = null,
-        PlantedLeaderBugs leaderBugs = PlantedLeaderBugs.None)
+    public static SimulationResult Run(
+        Scenario scenario, ulong seed, TextWriter? trace = null, TimeSpan? longest = null, bool hasPlantedBug = false)
     {
         var options = SimulationOptions.Draw(seed, scenario.Name) with
         {
@@ -45,9 +39,8 @@ public static class ClusterSimulation
             Trace = trace,
         };
         using var world = new World(options);
-        var cluster = new SimulatedCluster(world, scenario.Nodes, bugs, scenario.Settings, scenario.Buckets)
+        var cluster = new SimulatedCluster(world, scenario.Nodes, scenario.Settings, scenario.Buckets)
         {
-            LeaderBugs = leaderBugs,
             ReplicaOptions = new ReplicaOptions
             {
                 SmallObjectBytes = SmallObjectBytes[world.Fork("objects").Next(SmallObjectBytes.Length)],
@@ -60,7 +53,7 @@ public static class ClusterSimulation
         var commands = scenario.HasCommands ? new CommandClients(world, cluster, Clients, keys: 4) : null;
         var (healed, violations) = (TimeSpan.Zero, new List<string>());
         world.Run(() => Bounded(
-            world, cluster, longest ?? Longest, isSound: bugs == PlantedBugs.None && leaderBugs == PlantedLeaderBugs.None,
+            world, cluster, longest ?? Longest, isSound: !hasPlantedBug,
             async () =>
             {
                 await cluster.StartAll();

@@ -1,9 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
-using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
@@ -35,21 +33,17 @@ public sealed class SimulatedCluster
     private readonly World _world;
     private readonly string _members;
     private readonly List<Member> _nodes;
-    private readonly PlantedBugs _bugs;
     private readonly string _settings;
     private readonly BucketCatalogue? _buckets;
     private readonly List<string> _waits = [];
 
-    internal SimulatedCluster(World world, int nodes, PlantedBugs bugs, string settings = "", BucketCatalogue? buckets = null)
+    internal SimulatedCluster(World world, int nodes, string settings = "", BucketCatalogue? buckets = null)
     {
-        (_world, _bugs, _settings, _buckets) = (world, bugs, settings, buckets);
+        (_world, _settings, _buckets) = (world, settings, buckets);
         _nodes =
             [.. Enumerable.Range(1, nodes).Select(i => new Member(world.AddMachine($"n{i}"), $"{i:x2}{new string('0', 30)}"))];
         _members = string.Join(", ", _nodes.Select(node => $"\"{node.Id}@{node.Machine.Host}:{Port}\""));
     }
-
-    /// <summary>The bugs planted in command execution.</summary>
-    internal PlantedLeaderBugs LeaderBugs { get; init; }
 
     public ReplicaOptions ReplicaOptions { get; init; } = new();
 
@@ -270,7 +264,7 @@ public sealed class SimulatedCluster
             Network = _ => _world.Network.RouteOf(process, Port),
         };
         node.System = process.Start("kv", config);
-        node.Node = await KvNode.Start(node.System, NodeSettings.Read(config), startup, _bugs, LeaderBugs);
+        node.Node = await KvNode.Start(node.System, NodeSettings.Read(config), startup);
     }
 
     private string Standing(int index)

@@ -28,9 +28,6 @@ public sealed class ExchangeResponder
     public ExchangeResponder(HashTree tree, Func<SeenClaim> seenClaim, RingEpoch epoch, ulong number, ExchangeOptions options) =>
         (_tree, _seenClaim, _epoch, _number, _options) = (tree, seenClaim, epoch, number, options);
 
-    /// <summary>Defects that tests switch on.</summary>
-    internal PlantedBugs Bugs { get; init; }
-
     /// <summary>Handles a request from the initiator.</summary>
     public void OnMessage(ExchangeMessage message, List<ExchangeEffect> effects)
     {
@@ -128,8 +125,6 @@ public sealed class ExchangeResponder
         }
 
         _byInitiator = open.SeenClaim;
-        if ((Bugs & PlantedBugs.WatermarkByMaximum) != 0)
-            effects.Add(new ExchangeEffect.RaiseWatermarks(open.SeenClaim));
         var seenClaim = _seenClaim();
         Answer(new ExchangeMessage.Opened(_tree.Depth, _tree.Root, seenClaim), effects);
     }

@@ -49,9 +49,6 @@ public sealed class ExchangeSession
     public ExchangeSession(RingEpoch epoch, HashTree tree, SeenClaim seenClaim, ExchangeOptions options) =>
         (_epoch, _tree, _seenClaim, _options) = (epoch, tree, seenClaim, options);
 
-    /// <summary>Defects that tests switch on.</summary>
-    internal PlantedBugs Bugs { get; init; }
-
     /// <summary>Starts the exchange.</summary>
     public void Start(List<ExchangeEffect> effects)
     {
@@ -155,8 +152,6 @@ public sealed class ExchangeSession
     private void OnOpened(ExchangeMessage.Opened opened, List<ExchangeEffect> effects)
     {
         (_byPeer, _responder) = (opened.SeenClaim, opened.Responder);
-        if ((Bugs & PlantedBugs.WatermarkByMaximum) != 0)
-            effects.Add(new ExchangeEffect.RaiseWatermarks(_byPeer!));
         _leafLevel = Math.Min(_tree.Depth, opened.Depth);
         if (opened.Root != _tree.Root)
             _toCompare.Enqueue((0, 0));

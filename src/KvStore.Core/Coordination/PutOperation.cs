@@ -34,7 +34,6 @@ public sealed class PutOperation
     private bool _replied;
     private bool _finished;
     private bool _minting;
-    private int _countedTwice;
     private RingEpoch _awaitedRing;
 
     /// <param name="self">The coordinating node, which must be in the plan.</param>
@@ -51,9 +50,6 @@ public sealed class PutOperation
         (_ofOld, _ofNew) = (quorum, quorum);
         BuildSlots();
     }
-
-    /// <summary>Defects that tests switch on.</summary>
-    internal PlantedBugs Bugs { get; init; }
 
     /// <summary>
     /// If true, fallbacks count toward W only while fewer than W primaries are reachable. Without this rule, a later read from R
@@ -122,7 +118,6 @@ public sealed class PutOperation
         {
             if (slot.Primary == from)
             {
-                _countedTwice += (slot.PrimaryAcked || from == _self) && (Bugs & PlantedBugs.AckCountedTwice) != 0 ? 1 : 0;
                 slot.PrimaryAcked = true;
                 slot.PrimaryPending = false;
                 slot.Durable |= durable;
@@ -400,16 +395,13 @@ public sealed class PutOperation
     private bool Meets(Func<PutOperation, WriteSlot, bool> counts, Func<Quorum, int> needed, int more = 0)
     {
         var (old, @new) = InEachSet(counts);
-        more += _countedTwice;
-        return old + more >= needed(_ofOld) && (IsOneSet || @new + more >= needed(_ofNew));
+        return old + more >= needed(_ofOld) && (!_plan.IsMoving || @new + more >= needed(_ofNew));
     }
-
-    private bool IsOneSet => !_plan.IsMoving || (Bugs & PlantedBugs.OnlyOldPrimariesCounted) != 0;
 
     private int SmallerOf(Func<PutOperation, WriteSlot, bool> counts)
     {
         var (old, @new) = InEachSet(counts);
-        return IsOneSet ? old : Math.Min(old, @new);
+        return _plan.IsMoving ? Math.Min(old, @new) : old;
     }
 
     /// <summary>

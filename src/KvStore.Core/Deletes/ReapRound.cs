@@ -27,9 +27,6 @@ public sealed class ReapRound
     public ReapRound(RingEpoch epoch, IEnumerable<NodeId> others, IEnumerable<KeyHash> candidates) =>
         (_epoch, _others, _agreed) = (epoch, [.. others], candidates.ToDictionary(entry => entry.Key, entry => entry.Hash));
 
-    /// <summary>Defects that tests switch on.</summary>
-    internal PlantedBugs Bugs { get; init; }
-
     /// <summary>Starts the round by querying every other primary.</summary>
     public void Start(List<ReapEffect> effects)
     {
@@ -66,8 +63,7 @@ public sealed class ReapRound
 
     private void Decide(List<ReapEffect> effects)
     {
-        var needed = (Bugs & PlantedBugs.TombstoneReapedEarly) != 0 ? Math.Min(1, _others.Count) : _others.Count;
-        if (_agreed.Count > 0 && _answered.Count < needed)
+        if (_agreed.Count > 0 && _answered.Count < _others.Count)
             return;
         if (_agreed.Count > 0)
         {

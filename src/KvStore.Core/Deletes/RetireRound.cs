@@ -24,9 +24,6 @@ public sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector o
     private Incarnation _under;
     private bool _ended;
 
-    /// <summary>Defects that tests switch on.</summary>
-    internal PlantedBugs Bugs { get; init; }
-
     /// <summary>Starts the round.</summary>
     public void Start(List<RetireEffect> effects)
     {
@@ -44,8 +41,6 @@ public sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector o
         (_under, _seen) = (under, seen);
         if (seen.Covers(origins))
             Retire(effects);
-        else if ((Bugs & PlantedBugs.RetiredUnseen) != 0)
-            AdoptWhenAllIsThere(effects);
         else
             effects.Add(RetireEffect.ListKeys.Instance);
     }

@@ -22,9 +22,6 @@ public sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progress,
     private VersionVector? _seen = progress.Seen;
     private bool _isFilled;
 
-    /// <summary>Set in tests only.</summary>
-    internal PlantedRingBugs Bugs { get; init; }
-
     /// <summary>The identifier of the stream.</summary>
     public HandoffId Handoff => handoff;
 
@@ -57,8 +54,6 @@ public sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progress,
         if (_waiting.Count == 1)
             effects.Add(store);
         effects.Add(new HandoffEffect.StartTimer(TimerNumber, options.Timeout));
-        if (batch.IsLast && Bugs.HasFlag(PlantedRingBugs.HandedOverBeforeDurable))
-            Finish(effects);
     }
 
     /// <summary>Records that a batch and its progress are durable.</summary>

@@ -20,9 +20,6 @@ public sealed class MoveCoordinator(MoveOptions options)
     private Ring? _ring;
     private bool _proposed;
 
-    /// <summary>Set in tests only.</summary>
-    internal PlantedRingBugs Bugs { get; init; }
-
     /// <summary>The number of partitions that are moving, and the number that have not started.</summary>
     public (int Moving, int Waiting) Progress =>
         (_moving.Count, _ring?.Phases.Count(phase => phase == MovePhase.Waiting) ?? 0);
@@ -101,13 +98,12 @@ public sealed class MoveCoordinator(MoveOptions options)
             _moving[partition] = new PartitionProgress(PartitionMove.Of(ring, partition)!, phase, ring.Epoch, ring.IsLost);
     }
 
-    private void Ask(PartitionProgress progress, Func<NodeId, bool> isLive, List<MoveEffect> effects)
+    private static void Ask(PartitionProgress progress, Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {
         var partition = progress.Move.Partition;
         foreach (var primary in progress.Owners.Where(primary => isLive(primary) && !progress.HasFenced(primary)))
             effects.Add(new MoveEffect.AskFence(primary, partition, progress.Epoch));
-        var mayFill = progress.IsFenced(isLive) || Bugs.HasFlag(PlantedRingBugs.SnapshotBeforeFence);
-        if (progress.Phase != MovePhase.WriteBothReadOld || !mayFill)
+        if (progress.Phase != MovePhase.WriteBothReadOld || !progress.IsFenced(isLive))
             return;
         foreach (var fill in progress.Move.Fills.Where(fill => !progress.IsFilled(fill.Receiver)))
             effects.Add(new MoveEffect.AskFill(partition, progress.Epoch, fill));
@@ -146,14 +142,13 @@ public sealed class MoveCoordinator(MoveOptions options)
         return steps;
     }
 
-    private bool MayAdvance(PartitionProgress progress, Func<NodeId, bool> isLive)
+    private static bool MayAdvance(PartitionProgress progress, Func<NodeId, bool> isLive)
     {
-        if (!progress.IsFenced(isLive) && !Bugs.HasFlag(PlantedRingBugs.PhaseBeforeFence))
+        if (!progress.IsFenced(isLive))
             return false;
         return progress.Phase switch
         {
-            MovePhase.WriteBothReadOld => progress.IsFilled()
-                && (progress.IsReaffirmed() || Bugs.HasFlag(PlantedRingBugs.ReadNewBeforeReaffirmed)),
+            MovePhase.WriteBothReadOld => progress.IsFilled() && progress.IsReaffirmed(),
             MovePhase.WriteBothReadNew => true,
             _ => false,
         };

@@ -26,9 +26,6 @@ public sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     private ulong _lastGeneration = firstGeneration;
     private int _inFlight;
 
-    /// <summary>Set in tests only.</summary>
-    internal PlantedRingBugs Bugs { get; init; }
-
     /// <summary>The number of hints.</summary>
     public int Count => _entries.Count;
 
@@ -137,10 +134,8 @@ public sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
             bytes -= hint.Bytes;
             hint.InFlightTo = target;
             _inFlight++;
-            var isOnBehalf = target != hint.Id.Primary && !Bugs.HasFlag(PlantedRingBugs.ExpiredHintForgotten);
+            var isOnBehalf = target != hint.Id.Primary;
             effects.Add(new HintEffect.Deliver(target, hint.Id, hint.Generation, isOnBehalf));
-            if (Bugs.HasFlag(PlantedRingBugs.HintDroppedWhenSent))
-                End(hint, effects);
         }
     }
 
@@ -223,11 +218,8 @@ public sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
             End(hint, effects);
     }
 
-    private void Dirty(HintEntry hint, List<HintEffect> effects)
-    {
-        if (!Bugs.HasFlag(PlantedRingBugs.ExpiredHintForgotten))
-            effects.Add(new HintEffect.MarkDirty(hint.Id.Primary, hint.Id.Partition));
-    }
+    private static void Dirty(HintEntry hint, List<HintEffect> effects) =>
+        effects.Add(new HintEffect.MarkDirty(hint.Id.Primary, hint.Id.Partition));
 
     private void Insert(HintEntry hint)
     {

@@ -60,9 +60,6 @@ public sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition
     /// <summary>Whether the batch may store a value. Other batches still run when the disk is full.</summary>
     public bool MayStoreValue => Calls.Any(static call => call.Function.MayStoreValue);
 
-    /// <summary>Defects that tests switch on.</summary>
-    internal PlantedLeaderBugs Bugs { get; init; }
-
     /// <summary>
     /// Returns a call's failure when its batch fails. If the batch exceeded a size limit and the call uses only some of its keys,
     /// the failure is reported as Unreachable, so that the sender retries.
@@ -97,8 +94,7 @@ public sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition
         {
             memory.Settle(call.Request.Session, call.Settled);
             if (call.Function.OnlyReads) TryRun(call, time);
-            else if (call.IsRepeat && (Bugs & PlantedLeaderBugs.RepeatRuns) == 0)
-                Recall(call, memory, _answers.AsSpan(0, ran), time.Now);
+            else if (call.IsRepeat) Recall(call, memory, _answers.AsSpan(0, ran), time.Now);
             else if (TryRun(call, time)) _answers[ran++] = new CachedReply(call.Request, ReplyCache.Kept(call.Answer));
         }
         if (ran < _answers.Length) Array.Resize(ref _answers, ran);
@@ -112,7 +108,6 @@ public sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition
         {
             if (Keys[i].IsChanged || HasRecalled) states.Add(new KeyState(Keys[i].Name, held[i]));
         }
-        if ((Bugs & PlantedLeaderBugs.SendsOneKey) != 0) states.Count = Math.Min(states.Count, 1);
         States = states.DrainToImmutable();
     }
 

@@ -52,15 +52,6 @@ public sealed class Leader(NodeId self)
     /// <summary>The number of tracked keys.</summary>
     public int Keys => _queues.Count;
 
-    /// <summary>Defects that tests switch on.</summary>
-    internal PlantedLeaderBugs Bugs
-    {
-        get => _queues.Bugs;
-        init => _queues.Bugs = value;
-    }
-
-    private TimeSpan Timeout => (Bugs & PlantedLeaderBugs.PromiseNeverExpires) == 0 ? Freshness : TimeSpan.FromDays(1);
-
     /// <summary>
     /// Returns the quorum of a batch. A node that has just started uses no fallbacks: the primaries that it has not reached yet
     /// are probably up, and one of them is the leader.
@@ -141,7 +132,7 @@ public sealed class Leader(NodeId self)
     public void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? readAt, in LeaderView view, List<LeaderEffect> effects)
     {
         _batches--;
-        _queues.End(batch, isDone ? readAt + Timeout : TimeSpan.Zero);
+        _queues.End(batch, isDone ? readAt + Freshness : TimeSpan.Zero);
         if (readAt > _heardAt) _heardAt = readAt.Value;
         Advance(view, effects);
     }
@@ -190,7 +181,7 @@ public sealed class Leader(NodeId self)
             _relayedYields.Clear();
             _isHolderAway = false;
         }
-        if (isChanged || view.Now - _heardAt >= Timeout) NewTerm();
+        if (isChanged || view.Now - _heardAt >= Freshness) NewTerm();
         (_epoch, _opinion, _unreachable) = (view.Plan.Epoch, view.Opinion, away);
         _queues.Forget(_term, view.Now);
     }
@@ -252,7 +243,6 @@ public sealed class Leader(NodeId self)
     /// </summary>
     private bool IsHandoverConfirmed(ImmutableArray<NodeId> away, NodeId @for, in LeaderView view, List<LeaderEffect> effects)
     {
-        if ((Bugs & PlantedLeaderBugs.HandoverUnconfirmed) != 0) return true;
         var are = true;
         foreach (var node in away)
         {
@@ -277,7 +267,6 @@ public sealed class Leader(NodeId self)
     /// <summary>Whether every other reachable primary has yielded. Asks those that have not.</summary>
     private bool MayBegin(in LeaderView view, List<LeaderEffect> effects)
     {
-        if ((Bugs & PlantedLeaderBugs.NoHandover) != 0) return true;
         var may = true;
         foreach (var primary in view.Plan.WriteTargets)
         {

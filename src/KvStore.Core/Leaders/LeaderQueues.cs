@@ -26,8 +26,6 @@ internal sealed class LeaderQueues
     /// <summary>Whether a call may be able to begin.</summary>
     public bool HasReady => _ready.Count > 0;
 
-    public PlantedLeaderBugs Bugs { get; set; }
-
     /// <summary>Queues a call; returns false if other calls are ahead of it.</summary>
     public bool Add(ReadOnlySpan<BucketKey> keys, BucketDefinition bucket, BatchCall call)
     {
@@ -37,7 +35,6 @@ internal sealed class LeaderQueues
             if (!_keys.TryGetValue(keys[i], out var known)) _keys.Add(keys[i], known = new LeaderKey(keys[i]));
             (waiting.Keys[i] = known).Waiting.Enqueue(waiting);
         }
-        if ((Bugs & PlantedLeaderBugs.HoldsItsFirstKey) != 0) PushIn(waiting);
         if (!waiting.IsFirst()) return false;
         Release(waiting.Keys[0]);
         return true;
@@ -166,11 +163,10 @@ internal sealed class LeaderQueues
             (key.IsInBatch, key.Term, key.Place) = (true, term, null);
             if (!isFresh) key.FreshUntil = TimeSpan.Zero;
             if (key.Waiting.TryPeek(out var next)) next.LookAgain();
-            keys.Add(
-                new BatchKey(key.Key) { NeedsReading = (!isFresh || hasRepeats) && (Bugs & PlantedLeaderBugs.NoReading) == 0 });
+            keys.Add(new BatchKey(key.Key) { NeedsReading = !isFresh || hasRepeats });
         }
         _gathered.Clear();
-        return new CommandBatch(keys.MoveToImmutable(), bucket, calls) { Bugs = Bugs };
+        return new CommandBatch(keys.MoveToImmutable(), bucket, calls);
     }
 
     /// <summary>Marks a key ready for its next call. An idle key is tracked for as long as its read is fresh.</summary>
@@ -186,12 +182,5 @@ internal sealed class LeaderQueues
             key.IsCooling = true;
             _cooling.Enqueue(key);
         }
-    }
-
-    private static void PushIn(WaitingCall waiting)
-    {
-        var queue = waiting.Keys[0].Waiting;
-        queue.Peek().LookAgain();
-        while (queue.Peek() != waiting) queue.Enqueue(queue.Dequeue());
     }
 }

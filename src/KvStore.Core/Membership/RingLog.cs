@@ -41,9 +41,6 @@ public sealed class RingLog
         _backoff = new RoundBackoff(options);
     }
 
-    /// <summary>Set in tests only.</summary>
-    internal PlantedRingBugs Bugs { get; init; }
-
     /// <summary>The highest cluster version that this node supports.</summary>
     public int Highest { get; init; } = ClusterVersion.Highest;
 
@@ -100,7 +97,7 @@ public sealed class RingLog
         {
             case RingLogMessage.Prepare prepare when MayVote(from, prepare.Slot, effects):
                 var promise = _vote.OnPrepare(prepare.Ballot, out var promised);
-                Vote(from, prepare.Slot, promise, Bugs.HasFlag(PlantedRingBugs.PromiseForgotten) ? _vote : promised, effects);
+                Vote(from, prepare.Slot, promise, promised, effects);
                 break;
             case RingLogMessage.Accept accept when MayVote(from, accept.Ring.Epoch, effects):
                 var answer = _vote.OnAccept(accept.Ballot, accept.Ring, out var accepted);
@@ -204,7 +201,7 @@ public sealed class RingLog
     {
         _attempt++;
         _highest = _round is { } last && last.Highest > _highest ? last.Highest : _highest;
-        _round = new PaxosRound<Ring>(_ballots.Next(Epoch.Next(), _highest), Voters()) { Bugs = Bugs };
+        _round = new PaxosRound<Ring>(_ballots.Next(Epoch.Next(), _highest), Voters());
         RequestVotes(_round, effects);
         effects.Add(new RingLogEffect.StartTimer(_attempt, _options.RoundTimeout));
     }

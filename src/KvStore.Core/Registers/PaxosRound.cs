@@ -47,9 +47,6 @@ public sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
 
     public Ballot Ballot { get; } = ballot;
 
-    /// <summary>Set in tests only.</summary>
-    internal PlantedRingBugs Bugs { get; init; }
-
     public RoundStage Stage { get; private set; } = RoundStage.Preparing;
 
     /// <summary>The highest ballot at which a promising acceptor had accepted a value, or none.</summary>
@@ -157,7 +154,7 @@ public sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
         if (!_votes.Add(from))
             return;
         _acceptedAt.Add(promised.AcceptedAt);
-        if (promised.AcceptedAt > ValueAt && !Bugs.HasFlag(PlantedRingBugs.AcceptedValueIgnored))
+        if (promised.AcceptedAt > ValueAt)
         {
             ValueAt = promised.AcceptedAt;
             Value = promised.Value;

@@ -14,7 +14,6 @@ namespace KvStore.Core.Registers;
 internal sealed class RegisterBatch
 {
     private readonly RegisterValue _before;
-    private readonly PlantedRingBugs _bugs;
     private readonly long _wall;
     private readonly MajorityTime _majority;
     private readonly bool _keepsMemory;
@@ -23,16 +22,16 @@ internal sealed class RegisterBatch
     private RegisterContent _content;
     private bool _isNoted;
 
-    public RegisterBatch(RegisterValue before, long wall, PlantedRingBugs bugs, MajorityTime majority = default)
+    public RegisterBatch(RegisterValue before, long wall, MajorityTime majority = default)
     {
-        (_before, _wall, _bugs, _majority) = (before, wall, bugs, majority);
+        (_before, _wall, _majority) = (before, wall, majority);
         var reached = majority.ExpiryTime(wall);
         _content = new RegisterContent(before.Data, before.ExpiresAt, before.Version, before.Floor)
         {
             Packed = PackedMembers.Of(before.Type, before.Data),
         };
         if (before.ExpiresAt != 0 && before.ExpiresAt <= reached)
-            _content = new RegisterContent(null, 0, before.Version + (SkipsExpiryWrite ? 0u : 1u));
+            _content = new RegisterContent(null, 0, before.Version + 1);
         _keepsMemory = before.Memory is not { } memory
             || reached - memory.ChangedAt < RegisterRequestHistory.Window.TotalMilliseconds;
         _settled = before.Memory is { } known && _keepsMemory ? [.. known.Settled] : [];
@@ -47,8 +46,6 @@ internal sealed class RegisterBatch
     /// </summary>
     private ulong EvictedVersionWithoutHistory =>
         _before.Recent.Length < RegisterValue.MaxRecent ? 0 : _before.Recent[0].Version - 1;
-
-    private bool SkipsExpiryWrite => _bugs.HasFlag(PlantedRingBugs.ExpiryNotWritten);
 
     /// <summary>Runs a request, unless it has run before.</summary>
     /// <returns>The version that it produced; 0 if it changes nothing.</returns>
@@ -120,8 +117,6 @@ internal sealed class RegisterBatch
     private bool TryRecall(RequestId id, out RecentRequest found)
     {
         found = default;
-        if (_bugs.HasFlag(PlantedRingBugs.RequestIdForgotten))
-            return false;
         foreach (var entry in _before.Recent)
         {
             if (entry.Id == id)
@@ -208,10 +203,7 @@ internal sealed class RegisterBatch
             {
                 if (entry.Id.Sequence <= upTo)
                     continue;
-                if (awaited
-                    == (_bugs.HasFlag(PlantedRingBugs.RememberedByCount)
-                        ? RegisterValue.MaxRecent
-                        : RegisterRequestHistory.MaxAwaited))
+                if (awaited == RegisterRequestHistory.MaxAwaited)
                 {
                     lost = Math.Max(lost, entry.Version);
                     continue;

@@ -48,9 +48,6 @@ public sealed class RegisterLeader(BallotSource ballots, RegisterOptions options
     /// <summary>The driver's current view of reachability. No new round begins while a majority is unreachable.</summary>
     public Func<NodeId, bool> IsReachable { get; init; } = static _ => true;
 
-    /// <summary>Set in tests only.</summary>
-    internal PlantedRingBugs Bugs { get; init; }
-
     /// <summary>The voters in the ring that the leader uses. Set by the first request.</summary>
     public PreferenceList List => _list;
 
@@ -217,7 +214,7 @@ public sealed class RegisterLeader(BallotSource ballots, RegisterOptions options
     private void Follow(PreferenceList list)
     {
         _list = list;
-        _voting = Bugs.HasFlag(PlantedRingBugs.OneElectorateWhileMoving) ? Electorate.Of(list.Primaries) : Electorate.Of(list);
+        _voting = Electorate.Of(list);
         _isStale = false;
         // The voters may differ between epochs, so a promise from one epoch is not valid in the next.
         _next = Ballot.None;
@@ -291,14 +288,14 @@ public sealed class RegisterLeader(BallotSource ballots, RegisterOptions options
 
     private void Prepare(List<RegisterLeaderEffect> effects)
     {
-        _round = new PaxosRound<RegisterValue>(ballots.Next(_list.Epoch, _highest), _voting) { Bugs = Bugs };
+        _round = new PaxosRound<RegisterValue>(ballots.Next(_list.Epoch, _highest), _voting);
         _next = Ballot.None;
         effects.Add(new RegisterLeaderEffect.Prepare(_voting.Voters, _round.Ballot));
     }
 
     private void Read(in LeaderTime at, List<RegisterLeaderEffect> effects)
     {
-        _reading = new RegisterRead(_voting, _knownAt, _known) { Bugs = Bugs };
+        _reading = new RegisterRead(_voting, _knownAt, _known);
         var first = PickReadMajority(at.Random);
         _unasked = [.. _voting.Voters.Except(first)];
         if (!_unasked.IsEmpty)
@@ -430,7 +427,7 @@ public sealed class RegisterLeader(BallotSource ballots, RegisterOptions options
     /// </summary>
     private RegisterBatch Run(RegisterValue found, in LeaderTime at, out bool isOpen)
     {
-        var batch = new RegisterBatch(found, at.Wall, Bugs, at.Majority);
+        var batch = new RegisterBatch(found, at.Wall, at.Majority);
         isOpen = false;
         for (var i = 0; i < _batch.Count; i++)
         {
@@ -452,7 +449,7 @@ public sealed class RegisterLeader(BallotSource ballots, RegisterOptions options
 
         _proposed = batch.End();
         AllowFor(_proposed);
-        var next = Bugs.HasFlag(PlantedRingBugs.BallotUsedTwice) ? Ballot.None : ballots.Next(_list.Epoch, round.Ballot);
+        var next = ballots.Next(_list.Epoch, round.Ballot);
         round.BeginAccept(next);
         (_next, _hasOpenProposal) = (Ballot.None, true);
         effects.Add(new RegisterLeaderEffect.Accept(_voting.Voters, round.Ballot, _proposed, next));
@@ -461,9 +458,7 @@ public sealed class RegisterLeader(BallotSource ballots, RegisterOptions options
     private void OnChosen(PaxosRound<RegisterValue> round, in LeaderTime at, List<RegisterLeaderEffect> effects)
     {
         (_knownAt, _known) = (round.Ballot, _proposed);
-        _next = round.IsNextPromised || Bugs.HasFlag(PlantedRingBugs.NextBallotNotPromised) ? round.Next : Ballot.None;
-        if (Bugs.HasFlag(PlantedRingBugs.BallotUsedTwice))
-            _next = round.Ballot;
+        _next = round.IsNextPromised ? round.Next : Ballot.None;
         (_round, _hasOpenProposal) = (null, false);
         Stop();
         End(at, effects);

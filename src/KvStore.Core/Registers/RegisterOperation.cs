@@ -46,18 +46,13 @@ public sealed class RegisterOperation(
     /// </summary>
     public bool IsRepeat { get; init; }
 
-    /// <summary>Set in tests only.</summary>
-    internal PlantedRingBugs Bugs { get; init; }
-
     /// <summary>The request id.</summary>
     public RequestId Request => request;
 
     /// <summary>Whether a change was proposed, and so may have taken effect or may still do so.</summary>
     public bool HasProposed => _firstProposedVersion is not null;
 
-    private Electorate Voting => _electorate ??= Bugs.HasFlag(PlantedRingBugs.OneElectorateWhileMoving)
-        ? Electorate.Of(_list.Primaries)
-        : Electorate.Of(_list);
+    private Electorate Voting => _electorate ??= Electorate.Of(_list);
 
     /// <summary>The lowest version at which this request's change may be chosen; null if none was proposed.</summary>
     private ulong? ProposedSince => IsRepeat ? command.EarliestVersion : _firstProposedVersion;
@@ -198,7 +193,7 @@ public sealed class RegisterOperation(
 
         _attempt++;
         _highest = _round?.Highest ?? _highest;
-        _round = new PaxosRound<RegisterValue>(ballots.Next(_list.Epoch, _highest), Voting) { Bugs = Bugs };
+        _round = new PaxosRound<RegisterValue>(ballots.Next(_list.Epoch, _highest), Voting);
         foreach (var acceptor in Voting.Voters)
             effects.Add(new RegisterEffect.SendPrepare(acceptor, _round.Ballot));
         effects.Add(new RegisterEffect.StartTimer(_attempt, options.RoundTimeout + _transferAllowance));
@@ -220,10 +215,9 @@ public sealed class RegisterOperation(
             return;
         }
 
-        var known = Bugs.HasFlag(PlantedRingBugs.RequestIdForgotten) ? current with { Recent = [] } : current;
-        _proposed = command.Apply(known, request);
-        var isUnchanged = ReferenceEquals(_proposed, known);
-        var isApplied = known.HasApplied(request, out _);
+        _proposed = command.Apply(current, request);
+        var isUnchanged = ReferenceEquals(_proposed, current);
+        var isApplied = current.HasApplied(request, out _);
         if (isUnchanged && round.IsUnanimous && (isApplied || ProposedSince is null))
         {
             Reply(OutcomeOf(current), effects);

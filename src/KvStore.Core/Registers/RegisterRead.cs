@@ -16,9 +16,6 @@ internal sealed class RegisterRead(Electorate electorate, Ballot knownAt, Regist
     private readonly List<(NodeId Node, Ballot At)> _answers = [];
     private readonly HashSet<NodeId> _silent = [];
 
-    /// <summary>Set in tests only.</summary>
-    internal PlantedRingBugs Bugs { get; init; }
-
     /// <summary>The ballot of the value that was read.</summary>
     public Ballot ValueAt { get; private set; } = knownAt;
 
@@ -51,8 +48,6 @@ internal sealed class RegisterRead(Electorate electorate, Ballot knownAt, Regist
         _answers.Add((from, holds.AcceptedAt));
         if (holds.AcceptedAt > ValueAt)
             (ValueAt, Value) = (holds.AcceptedAt, holds.Value ?? RegisterValue.Absent);
-        if (Bugs.HasFlag(PlantedRingBugs.ReadBeforeChosen))
-            return HasMajority;
         // The value that the requester knows has since been purged.
         if (holds.AcceptedAt.IsNone && !ValueAt.IsNone && _answers.TrueForAll(answer => answer.At.IsNone) && HasMajority)
             (ValueAt, Value) = (Ballot.None, RegisterValue.Absent);

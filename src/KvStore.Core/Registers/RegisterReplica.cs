@@ -14,9 +14,6 @@ public sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = defau
 {
     private readonly InFlightCalls _inside = new();
 
-    /// <summary>Set in tests only.</summary>
-    internal PlantedRingBugs Bugs { get; init; }
-
     /// <summary>Messages of epochs below this are refused.</summary>
     public RingEpoch Fence { get; private set; } = fence;
 
@@ -56,8 +53,7 @@ public sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = defau
         var reply = OrFloor(stored).OnPrepare(ballot, out var after);
         if (reply is not AcceptorReply<RegisterValue>.Promised promised)
             return reply;
-        if (!Bugs.HasFlag(PlantedRingBugs.PromiseForgotten))
-            next = after;
+        next = after;
         return promised.Value is null && Floor.Version > 0
             ? promised with { Value = RegisterValue.Blank(Floor.Version) }
             : promised;
@@ -96,7 +92,7 @@ public sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = defau
             return null;
         if (stored.Accepted == ballot && stored.Value is { IsBlank: true } blank)
         {
-            OnFloor(new RegisterFloor(stored.Promised, Bugs.HasFlag(PlantedRingBugs.NoVersionFloor) ? 0 : blank.Floor));
+            OnFloor(new RegisterFloor(stored.Promised, blank.Floor));
             next = AcceptorState<RegisterValue>.Empty;
         }
 
@@ -109,9 +105,7 @@ public sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = defau
         IsStale(epoch) ? null : stored.OnRead(known);
 
     private AcceptorState<RegisterValue> OrFloor(AcceptorState<RegisterValue> stored) =>
-        stored.Promised.IsNone && !Floor.Ballot.IsNone && !Bugs.HasFlag(PlantedRingBugs.NoBallotFloor)
-            ? stored with { Promised = Floor.Ballot }
-            : stored;
+        stored.Promised.IsNone && !Floor.Ballot.IsNone ? stored with { Promised = Floor.Ballot } : stored;
 
-    private bool IsStale(RingEpoch epoch) => epoch < Fence && !Bugs.HasFlag(PlantedRingBugs.StaleEpochAccepted);
+    private bool IsStale(RingEpoch epoch) => epoch < Fence;
 }

@@ -33,9 +33,6 @@ public sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
     /// <summary>Whether the sweep has ended.</summary>
     public bool IsEnded { get; private set; }
 
-    /// <summary>Set in tests only.</summary>
-    internal PlantedRingBugs Bugs { get; init; }
-
     /// <summary>Returns the time at which a record needs a sweep, in milliseconds since 1970 (UTC).</summary>
     /// <param name="value">The accepted value; null if the record holds only a promise.</param>
     public static long DueAt(RegisterValue? value) => value switch
@@ -75,9 +72,7 @@ public sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
                 return new SweepStep.Accept(_round.Ballot, _proposed);
             case AcceptorReply<RegisterValue>.Accepted when _proposed is not null:
                 _accepted.Add(from);
-                IsEnded = Bugs.HasFlag(PlantedRingBugs.ForgottenAtMajority)
-                    ? _voting.IsMajority(_accepted)
-                    : _accepted.Count == _voting.Voters.Length;
+                IsEnded = _accepted.Count == _voting.Voters.Length;
                 return IsEnded && _proposed.IsBlank ? new SweepStep.Forget(_round.Ballot) : null;
             default:
                 return null;
@@ -87,14 +82,14 @@ public sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
     /// <summary>
     /// Returns the value to propose. One that is not due is written back, because the acceptor that started the sweep was stale.
     /// </summary>
-    private RegisterValue After(RegisterValue found, long wall)
+    private static RegisterValue After(RegisterValue found, long wall)
     {
         if (found.IsBlank || DueAt(found) > wall)
             return found;
         if (found is { Data: null, Memory: not null })
             return RegisterValue.Blank(Math.Max(found.Version, found.Floor));
         // The value has expired, or is a tombstone of the first cluster version, which has no age. The retry window starts now.
-        var batch = new RegisterBatch(found, wall, Bugs);
+        var batch = new RegisterBatch(found, wall);
         batch.Touch();
         return batch.End();
     }

@@ -34,13 +34,13 @@ internal sealed class ClientWrites(ReplicaOptions options)
     /// Applies a write and outputs its dot (new, or from an earlier attempt) and the new state, or returns a refusal.
     /// </summary>
     public Refusal Apply(
-        WriteRequest write, SiblingSet held, ReplicaIncarnation incarnation, SeenEvents seen, ReplicaTime time, PlantedBugs bugs,
+        WriteRequest write, SiblingSet held, ReplicaIncarnation incarnation, SeenEvents seen, ReplicaTime time,
         out Dot dot, out SiblingSet after)
     {
         if (write.Restored is { Part: null } restored)
             return Restore(restored, held, incarnation, time, out dot, out after);
         after = held;
-        if (IsRepeated(write.Request, held, out dot) && (bugs & PlantedBugs.RetryMintsAgain) == 0)
+        if (IsRepeated(write.Request, held, out dot))
             return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOn;
         if (time.Now > write.Until)
             return Refusal.Expired;
@@ -51,7 +51,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
         if (!incarnation.TryMint(out dot)
             || ((write.History.Added is not null || !held.IsPlain) && !incarnation.TryMint(out second)))
             return Refusal.NotReady;
-        var refusal = Mint(write, dot, second, held, time, bugs, out after);
+        var refusal = Mint(write, dot, second, held, time, out after);
         if (refusal != Refusal.None)
             return refusal;
         _recent.Remember(held, time.Now);
@@ -92,15 +92,12 @@ internal sealed class ClientWrites(ReplicaOptions options)
         return true;
     }
 
-    private Refusal Mint(
-        WriteRequest write, Dot dot, Dot second, SiblingSet held, ReplicaTime time, PlantedBugs bugs, out SiblingSet after)
+    private Refusal Mint(WriteRequest write, Dot dot, Dot second, SiblingSet held, ReplicaTime time, out SiblingSet after)
     {
         after = held;
         var context = write.Context.Seen;
         if (ClaimsOwnFuture(context, dot))
             return Refusal.ContextFromFuture;
-        if ((bugs & PlantedBugs.BlindWriteSupersedes) != 0 && context.IsEmpty)
-            context = held.Context;
         _clock.Observe(CausalContext.Of(held).Latest, time.WallMilliseconds);
         _clock.Observe(write.Context.Latest, time.WallMilliseconds);
         var stamp = NextStamp(time);

@@ -38,7 +38,7 @@ internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
     public CommandBatch? Batch { get; init; }
 
     /// <summary>The replies of the commands whose changes are in the state to merge.</summary>
-    public ImmutableArray<CachedReply> Answers { get; init; } = [];
+    public ImmutableArray<CachedReply> Replies { get; init; } = [];
 
     /// <summary>The state to merge.</summary>
     public SiblingSet? Set { get; init; }
@@ -83,6 +83,13 @@ internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
     public bool HasFetched(SiblingSet state) => _fetched?.Contains(state) == true;
 
     public void OnFetched(SiblingSet state) => (_fetched ??= []).Add(state);
+
+    /// <summary>Removes a multi-key call that was refused at one key from the queues of all its keys.</summary>
+    public void Withdraw()
+    {
+        foreach (var key in Keys ?? [])
+            key.Waiting.Remove(this);
+    }
 
     /// <summary>Resets the progress of <c>IsFirstEverywhere</c>, because one of the keys is busy again.</summary>
     public void WaitAgain() => _firstIn = 0;

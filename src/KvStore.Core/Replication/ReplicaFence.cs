@@ -43,16 +43,14 @@ internal sealed class ReplicaFence(RingEpoch epoch)
     }
 
     /// <summary>Replies to the fence calls whose fence is now durable and drained.</summary>
-    public void Confirm(PlantedBugs bugs, List<ReplicaEffect> effects)
+    public void Confirm(List<ReplicaEffect> effects)
     {
         if (_waiting.Count == 0)
             return;
         for (var i = 0; i < _waiting.Count; i++)
         {
             var (call, fence) = _waiting[i];
-            if (fence > _durable)
-                continue;
-            if (!_inside.IsDrainedBelow(fence) && (bugs & PlantedBugs.FenceNotDrained) == 0)
+            if (fence > _durable || !_inside.IsDrainedBelow(fence))
                 continue;
             if (fence > Confirmed)
                 Confirmed = fence;

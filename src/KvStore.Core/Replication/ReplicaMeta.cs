@@ -32,16 +32,14 @@ public sealed record ReplicaMeta(
     /// </summary>
     public bool MustCompare { get; init; }
 
+    internal bool IsCompletePrimary => Role == ReplicaRole.Primary && IsWhole;
+
     /// <summary>Returns the metadata after all streams arrived: complete, unless data was lost meanwhile.</summary>
     internal ReplicaMeta Filled(VersionVector seenBySources) =>
         MustCompare ? this : this with { IsWhole = true, Watermarks = Watermarks.Join(seenBySources) };
 
     /// <summary>Returns the read reply for a stored state. Only a complete primary may reply "not found".</summary>
-    internal ReadReply AnswerOf(SiblingSet held, PlantedBugs bugs)
-    {
-        var authoritative = (Role == ReplicaRole.Primary && IsWhole) || (bugs & PlantedBugs.EmptyReplicaVotes) != 0;
-        if (!held.IsEmpty)
-            return ReadReply.Found(held, provisional: !authoritative);
-        return authoritative ? ReadReply.NotFound : ReadReply.NoInformation;
-    }
+    internal ReadReply ReplyTo(SiblingSet held) => !held.IsEmpty ? ReadReply.Found(held, provisional: !IsCompletePrimary)
+        : IsCompletePrimary ? ReadReply.NotFound
+        : ReadReply.NoInformation;
 }

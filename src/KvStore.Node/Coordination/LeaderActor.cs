@@ -35,7 +35,7 @@ public sealed class LeaderActor : UntypedActor
     public LeaderActor(RequestContext context, PartitionId partition)
     {
         (_context, _partition, _isReachable) = (context, partition, context.IsReachable);
-        _leader = new Leader(context.Self) { Bugs = context.LeaderBugs };
+        _leader = new Leader(context.Self);
     }
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;

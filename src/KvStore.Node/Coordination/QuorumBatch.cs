@@ -139,7 +139,6 @@ public sealed class QuorumBatch : UntypedActor
         _sentAt = Now;
         _put = new PutOperation(_context.Self, _plan, _quorum, _context.IsReachable, Rest, _context.Timeouts.Replica)
         {
-            Bugs = _context.Bugs,
             PrimariesFirst = true,
         };
         _put.Start(_effects);

@@ -39,10 +39,7 @@ public sealed class QuorumWrite : UntypedActor
     {
         (_context, _plan, _quorum, _write, _client) = (context, plan, quorum, write, client);
         _put = write.Put;
-        _operation = new PutOperation(context.Self, plan, quorum, context.IsReachable, _put.Budget, context.Timeouts.Replica)
-        {
-            Bugs = context.Bugs,
-        };
+        _operation = new PutOperation(context.Self, plan, quorum, context.IsReachable, _put.Budget, context.Timeouts.Replica);
     }
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;

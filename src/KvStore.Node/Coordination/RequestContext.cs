@@ -1,9 +1,7 @@
 using Akka.Actor;
 using KvStore.Commands.Objects;
-using KvStore.Core;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Node.Membership;
@@ -38,12 +36,6 @@ public sealed record RequestContext(
 
     /// <summary>Delivers the timeouts of requests.</summary>
     public required Alarms Alarms { get; init; }
-
-    /// <summary>Defects that tests switch on.</summary>
-    internal PlantedBugs Bugs { get; init; }
-
-    /// <summary>Defects of leaders that tests switch on.</summary>
-    internal PlantedLeaderBugs LeaderBugs { get; init; }
 
     /// <summary>The maximum size of a value that a command may write, in bytes.</summary>
     public int MaxValueBytes { get; init; } = LimitSettings.LargestString;

@@ -143,7 +143,7 @@ public sealed partial class ReplicaActor : ReceiveActor, IWithTimers
         var unbroken = opened.Meta is not null && _context.Disk.TakesOver(_partition);
         var tree = ReplicaDisk.TreeOf(opened.Tree, unbroken);
         var pages = new StoredPages(_context.Disk.Store, _context.Self, _partition);
-        _replica = new Replica(_partition, meta, unbroken, tree, _context.Options) { Bugs = _context.Bugs, Pages = pages };
+        _replica = new Replica(_partition, meta, unbroken, tree, _context.Options) { Pages = pages };
         if (!unbroken) _lastIncarnation = meta.Tenure;
         _replica.Start(_effects);
     }

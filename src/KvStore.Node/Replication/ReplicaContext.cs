@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
@@ -37,7 +36,4 @@ public sealed record ReplicaContext(NodeSettings Settings, CurrentRing Current, 
 
     /// <summary>The time at which each partition next has strong keys to sweep.</summary>
     internal SweepTimes Sweeps { get; } = new();
-
-    /// <summary>Defects that tests switch on.</summary>
-    internal PlantedBugs Bugs { get; init; }
 }

@@ -16,7 +16,8 @@ public sealed partial class EdgeCaseTableSpec
         var named = Name().Matches(table).Select(match => match.Groups[1].Value).Distinct().ToList();
         Assert.True(named.Count > 40);
         Assert.DoesNotContain(named, name => !tests.Contains(name));
-        var bugs = Enum.GetNames<PlantedBugs>().Concat(Enum.GetNames<PlantedRingBugs>()).ToHashSet();
+        var bugs = File.ReadLines(Path.Combine(Root, "tests", "PlantedBugs", "protocols.txt"))
+            .Select(line => line.Split(':')[0]).ToHashSet();
         var listed = Bugs().Matches(table).SelectMany(match => match.Groups[1].Value.Split(", "))
             .Where(word => char.IsUpper(word[0]) && word.Length > 5);
         Assert.DoesNotContain(listed, name => name != nameof(Simulation.SimOptions.Wipes) && !bugs.Contains(name));

@@ -94,8 +94,7 @@ public sealed class PutOperationSpec
     }
 
     /// <summary>
-    /// The next leader reads from R primaries. Without the rule, which is the planted bug, some order of replies lets it miss a
-    /// change.
+    /// The next leader reads from R primaries. Without the rule, some order of replies lets it miss a change.
     /// </summary>
     [Theory]
     [InlineData(true)]

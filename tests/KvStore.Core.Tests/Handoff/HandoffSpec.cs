@@ -20,7 +20,7 @@ public sealed class HandoffSpec
         var filled = 0;
         for (var seed = 0; seed < 500; seed++)
         {
-            var world = Run(seed, PlantedRingBugs.None);
+            var world = Run(seed);
             Assert.True(!world.IsFilled || world.HasAll, $"seed {seed}");
             Assert.True(world.HasAllItClaims, $"seed {seed}: {world.Seen}");
             filled += world.IsFilled ? 1 : 0;
@@ -54,11 +54,14 @@ public sealed class HandoffSpec
         Assert.IsType<HandoffEffect.Filled>(_stream[^1]);
     }
 
-    [Fact]
-    public void Handing_over_before_the_disk_has_it_is_caught() =>
-        Assert.Contains(
-            Enumerable.Range(0, 500).Select(seed => Run(seed, PlantedRingBugs.HandedOverBeforeDurable)),
-            world => world.IsFilled && !world.HasAll);
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("HandedOverBeforeDurable")]
+    public void Handing_over_before_the_disk_has_it_is_caught(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(Enumerable.Range(0, 500).Select(Run), world => world.IsFilled && !world.HasAll);
+    }
 
     [Fact]
     public void A_partition_takes_its_three_epochs_one_fence_after_the_other()
@@ -174,9 +177,9 @@ public sealed class HandoffSpec
         receiver.OnStored(receiver.Session, store.Number, store.Progress, _stream);
     }
 
-    private static HandoffWorld Run(int seed, PlantedRingBugs bugs)
+    private static HandoffWorld Run(int seed)
     {
-        var world = new HandoffWorld(seed, bugs);
+        var world = new HandoffWorld(seed);
         world.Run();
         return world;
     }

@@ -15,7 +15,6 @@ namespace KvStore.Core.Tests.Handoff;
 internal sealed class HandoffWorld
 {
     private readonly Random _random;
-    private readonly PlantedRingBugs _bugs;
     private readonly List<Action> _bag = [];
     private readonly List<Action> _timers = [];
     private readonly List<Action> _unwritten = [];
@@ -29,17 +28,16 @@ internal sealed class HandoffWorld
     private HandoffReceiver _receiver;
     private HandoffProgress _progress;
 
-    public HandoffWorld(int seed, PlantedRingBugs bugs)
+    public HandoffWorld(int seed)
     {
         _random = new Random(seed);
-        _bugs = bugs;
         for (var key = 0; key < 20; key++)
             WriteAtSource(50 * key);
         _forgotten =
             [.. Enumerable.Range(0, 12).Select(_ => Name($"key-{_random.Next(1_000):d3}-forgotten")), Name("a"), Name("z")];
         Disk.UnionWith(_forgotten);
         _sender = new HandoffSender(_id, _options);
-        _receiver = new HandoffReceiver(_id, default, _options) { Bugs = bugs };
+        _receiver = new HandoffReceiver(_id, default, _options);
     }
 
     public HashSet<BucketKey> Disk { get; } = [];
@@ -112,7 +110,7 @@ internal sealed class HandoffWorld
     private void CrashReceiver()
     {
         _unwritten.Clear();
-        _receiver = new HandoffReceiver(_id, _progress, _options) { Bugs = _bugs };
+        _receiver = new HandoffReceiver(_id, _progress, _options);
         Receive(list => _receiver.Start(Next(), list));
     }
 

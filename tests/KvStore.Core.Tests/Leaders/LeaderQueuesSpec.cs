@@ -13,17 +13,22 @@ public sealed class LeaderQueuesSpec
     public void Each_call_ends_once_in_its_order_at_every_key_and_no_key_is_in_two_batches()
     {
         for (var seed = 1; seed <= 500; seed++)
-            Assert.True(Run(seed, PlantedLeaderBugs.None) == 0, $"seed {seed}: calls wait for ever");
+            Assert.True(Run(seed) == 0, $"seed {seed}: calls wait for ever");
     }
 
-    [Fact]
-    public void Calls_that_each_hold_one_key_and_wait_for_another_are_found() =>
-        Assert.Contains(Enumerable.Range(1, 20), seed => Run(seed, PlantedLeaderBugs.HoldsItsFirstKey) > 0);
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("HoldsItsFirstKey")]
+    public void Calls_that_each_hold_one_key_and_wait_for_another_are_found(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(Enumerable.Range(1, 20), seed => Run(seed, checksOrder: false) > 0);
+    }
 
     /// <summary>Returns the number of calls that never complete.</summary>
-    private static int Run(int seed, PlantedLeaderBugs bugs)
+    private static int Run(int seed, bool checksOrder = true)
     {
-        var (random, queues, effects) = (new Random(seed), new LeaderQueues { Bugs = bugs }, new List<LeaderEffect>());
+        var (random, queues, effects) = (new Random(seed), new LeaderQueues(), new List<LeaderEffect>());
         BucketKey[] keys =
             [.. Enumerable.Range(0, random.Next(2, 40)).Select(key => new BucketKey(BucketName.Default, Key.Of($"k{key}")))];
         var (open, batches, last) =
@@ -57,7 +62,7 @@ public sealed class LeaderQueuesSpec
                     Assert.True(open.Remove(call, out var named));
                     Assert.Equal(named, call.Places.Select(place => batch.Keys[place].Name));
                     Assert.True(
-                        bugs != PlantedLeaderBugs.None || named.All(key => last.GetValueOrDefault(key) < call.Request.Sequence),
+                        !checksOrder || named.All(key => last.GetValueOrDefault(key) < call.Request.Sequence),
                         $"seed {seed}");
                     foreach (var key in named) last[key] = call.Request.Sequence;
                 }

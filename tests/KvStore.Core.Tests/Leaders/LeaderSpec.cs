@@ -43,24 +43,22 @@ public sealed class LeaderSpec
         }
     }
 
-    [Fact]
-    public void A_leader_that_does_not_wait_for_the_one_before_it_is_found() => Assert.Contains(Enumerable.Range(1, 20), seed =>
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("NoHandover")]
+    public void A_leader_that_does_not_wait_for_the_one_before_it_is_found(string bug)
     {
-        var world = new LeaderWorld(seed, cut: null, PlantedLeaderBugs.NoHandover);
-        world.Run(calls: 40);
-        return world.MaxConcurrentBatches > 1;
-    });
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(Enumerable.Range(1, 20), seed => HasTwoLeaders(new LeaderWorld(seed, cut: null)));
+    }
 
-    /// <summary>The last row shows the effect of a planted bug.</summary>
     [Theory]
-    [InlineData(nameof(PlantedLeaderBugs.None), 0.5, "begin")]
-    [InlineData(nameof(PlantedLeaderBugs.None), 1.5, "ask, ask")]
-    [InlineData(nameof(PlantedLeaderBugs.PromiseNeverExpires), 1.5, "begin")]
+    [InlineData(0.5, "begin")]
+    [InlineData(1.5, "ask, ask")]
     public void A_hot_key_reads_once_and_a_leader_that_may_have_been_taken_for_away_asks_again(
-        string bug, double secondsLater, string expected)
+        double secondsLater, string expected)
     {
-        var (leader, effects, began) =
-            (new Leader(A) { Bugs = Enum.Parse<PlantedLeaderBugs>(bug) }, new List<LeaderEffect>(), TimeSpan.FromSeconds(10));
+        var (leader, effects, began) = (new Leader(A), new List<LeaderEffect>(), TimeSpan.FromSeconds(10));
         var view = new LeaderView(Settled(), 1, AllReachable, began);
         leader.OnCall([SomeKey], Bucket, Call(1), view, effects);
         foreach (var ask in effects.OfType<LeaderEffect.Ask>().ToList())
@@ -117,14 +115,14 @@ public sealed class LeaderSpec
         Assert.Equal(new LeaderEffect.Yield(B, B, 1), effects[^1]);
     }
 
-    [Fact]
-    public void A_leader_that_begins_though_the_one_before_it_was_not_asked_is_found() =>
-        Assert.Contains(Enumerable.Range(1, 200), seed =>
-        {
-            var world = new LeaderWorld(seed, cut: null, PlantedLeaderBugs.HandoverUnconfirmed, breaks: true);
-            world.Run(calls: 40);
-            return world.MaxConcurrentBatches > 1;
-        });
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("HandoverUnconfirmed")]
+    public void A_leader_that_begins_though_the_one_before_it_was_not_asked_is_found(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(Enumerable.Range(1, 200), seed => HasTwoLeaders(new LeaderWorld(seed, cut: null, breaks: true)));
+    }
 
     [Fact]
     public void A_node_that_cannot_be_answered_yet_is_given_no_promise_that_would_be_old_when_it_arrives()
@@ -177,4 +175,10 @@ public sealed class LeaderSpec
         "B-C" => (B, C),
         _ => null,
     };
+
+    private static bool HasTwoLeaders(LeaderWorld world)
+    {
+        world.Run(calls: 40);
+        return world.MaxConcurrentBatches > 1;
+    }
 }

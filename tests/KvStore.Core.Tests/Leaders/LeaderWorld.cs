@@ -35,12 +35,12 @@ internal sealed class LeaderWorld
     private (NodeId One, NodeId Other)? _cut;
     private ulong _requests;
 
-    public LeaderWorld(int seed, (NodeId, NodeId)? cut, PlantedLeaderBugs bugs = PlantedLeaderBugs.None, bool breaks = false)
+    public LeaderWorld(int seed, (NodeId, NodeId)? cut, bool breaks = false)
     {
         (_random, _cut, _breaks) = (new Random(seed), cut, breaks);
         foreach (var node in _nodes)
         {
-            _leaders.Add(node, new Leader(node) { Bugs = bugs });
+            _leaders.Add(node, new Leader(node));
             _opinions.Add(node, 1);
         }
     }

@@ -17,7 +17,7 @@ public sealed class RingLogSpec
         var (epochs, proposals) = (0, 0);
         for (var seed = 0; seed < 300; seed++)
         {
-            var world = new RingLogWorld(seed, PlantedRingBugs.None);
+            var world = new RingLogWorld(seed);
             world.Run(steps: 1_500);
             Assert.True(world.Decided.Values.All(rings => rings.Count == 1), $"seed {seed}");
             Assert.True(WglChecker.Check(world.History) == LinearizabilityVerdict.Linearizable, $"seed {seed}");
@@ -29,15 +29,16 @@ public sealed class RingLogSpec
         Assert.True(proposals > 1_000, $"only {proposals} proposers learnt that they had won");
     }
 
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData(nameof(PlantedRingBugs.PromiseForgotten))]
-    [InlineData(nameof(PlantedRingBugs.AcceptedValueIgnored))]
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("PromiseForgotten")]
+    [InlineData("AcceptedValueIgnored")]
     public void A_planted_bug_is_caught(string bug)
     {
+        using var planted = PlantedBug.Enable(bug);
         var caught = Enumerable.Range(0, 5_000).Any(seed =>
         {
-            var world = new RingLogWorld(seed, Enum.Parse<PlantedRingBugs>(bug));
+            var world = new RingLogWorld(seed);
             world.Run(steps: 1_500);
             return WglChecker.Check(world.History) == LinearizabilityVerdict.Violation;
         });

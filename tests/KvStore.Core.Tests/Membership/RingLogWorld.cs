@@ -17,7 +17,6 @@ internal sealed class RingLogWorld
     private static readonly Ring First = Rings.Of(3, partitions: 64);
 
     private readonly Random _random;
-    private readonly PlantedRingBugs _bugs;
     private readonly List<Action> _bag = [];
     private readonly List<Action> _timers = [];
     private readonly Dictionary<NodeId, RingLog> _logs = [];
@@ -29,10 +28,9 @@ internal sealed class RingLogWorld
     private long _now;
     private int _proposals;
 
-    public RingLogWorld(int seed, PlantedRingBugs bugs)
+    public RingLogWorld(int seed)
     {
         _random = new Random(seed);
-        _bugs = bugs;
         foreach (var node in Enumerable.Range(1, 6).Select(Rings.Node))
         {
             _disks[node] = (First.Contains(node) ? First : null, RingEpoch.None, AcceptorState<Ring>.Empty);
@@ -74,7 +72,7 @@ internal sealed class RingLogWorld
         var start = _starts[node] = _starts.GetValueOrDefault(node) + 1;
         var (ring, slot, vote) = _disks[node];
         var cluster = ring?.Cluster ?? ClusterId.None;
-        var log = new RingLog(node, cluster, new BallotSource(node, start), new RegisterOptions()) { Bugs = _bugs };
+        var log = new RingLog(node, cluster, new BallotSource(node, start), new RegisterOptions());
         log.Recover(ring, slot, vote);
         _logs[node] = log;
         if (_inFlight.Remove(node, out var lost))

@@ -18,7 +18,7 @@ public sealed class ForgettingHistorySpec
         var begunAgain = 0;
         for (var seed = 0; seed < Seeds; seed++)
         {
-            var run = Run(seed, PlantedRingBugs.None);
+            var run = Run(seed);
             Assert.True(run is { Verdict: LinearizabilityVerdict.Linearizable, RepeatsVersion: false }, $"seed {seed}: {run}");
             begunAgain += run.BegunAgain;
         }
@@ -26,22 +26,29 @@ public sealed class ForgettingHistorySpec
         Assert.True(begunAgain > Seeds / 5, $"only {begunAgain} puts on version 0 met a key that was forgotten");
     }
 
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData(nameof(PlantedRingBugs.ForgottenAtMajority))]
-    [InlineData(nameof(PlantedRingBugs.NoBallotFloor))]
-    public void A_planted_bug_breaks_linearizability(string bug) => Assert.Contains(
-        Enumerable.Range(0, 20 * Seeds),
-        seed => Run(seed, Enum.Parse<PlantedRingBugs>(bug)).Verdict == LinearizabilityVerdict.Violation);
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("ForgottenAtMajority")]
+    [InlineData("NoBallotFloor")]
+    public void A_planted_bug_breaks_linearizability(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(Enumerable.Range(0, 20 * Seeds), seed => Run(seed).Verdict == LinearizabilityVerdict.Violation);
+    }
 
-    [Fact]
-    public void Without_a_floor_of_versions_one_comes_twice() =>
-        Assert.Contains(Enumerable.Range(0, 20 * Seeds), seed => Run(seed, PlantedRingBugs.NoVersionFloor).RepeatsVersion);
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("NoVersionFloor")]
+    public void Without_a_floor_of_versions_one_comes_twice(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(Enumerable.Range(0, 20 * Seeds), seed => Run(seed).RepeatsVersion);
+    }
 
-    private static (LinearizabilityVerdict Verdict, bool RepeatsVersion, int BegunAgain) Run(int seed, PlantedRingBugs bugs)
+    private static (LinearizabilityVerdict Verdict, bool RepeatsVersion, int BegunAgain) Run(int seed)
     {
         var (clients, inFlight) = (new List<DeletingClient>(), new HashSet<RequestId>());
-        var world = new RegisterWorld(seed, bugs, world =>
+        var world = new RegisterWorld(seed, world =>
         {
             LeaderNode[] leaders = [new(world, Rings.Node(2), 0), new(world, Rings.Node(3), 0)];
             clients.AddRange([new(world, leaders, 1, inFlight), new(world, leaders, 2, inFlight)]);

@@ -7,22 +7,16 @@ namespace KvStore.Core.Tests.Registers;
 public sealed class RegisterBatchSpec
 {
     private long _wall = 1_000_000;
-    private PlantedRingBugs _bugs;
 
-    [Theory]
-    [InlineData(nameof(PlantedRingBugs.None), 0)]
-    [InlineData(nameof(PlantedRingBugs.RememberedByCount), RegisterLeader.MaxBatchCommands - RegisterValue.MaxRecent)]
-    public void Of_a_whole_round_whose_answers_were_lost_none_is_unknown_unless_a_bug_is_planted(string bug, int unknown)
+    [Fact]
+    public void Of_a_batch_whose_replies_were_lost_no_command_is_unknown()
     {
-        _bugs = Enum.Parse<PlantedRingBugs>(bug);
         var numbers = Enumerable.Range(1, RegisterLeader.MaxBatchCommands).Select(number => (ulong)number).ToList();
-        var batch = new RegisterBatch(RegisterValue.Absent, _wall, _bugs);
+        var batch = new RegisterBatch(RegisterValue.Absent, _wall);
         foreach (var number in numbers) batch.Run(Add(session: 1, number, settled: 0), random: 0);
         var value = batch.End();
-        Assert.Equal(
-            unknown,
-            numbers.Count(
-                number => !Run(value, Add(session: 1, number, settled: 0, isRepeat: true)).Answer.Equals(((long)number, true))));
+        Assert.All(numbers, number =>
+            Assert.Equal(((long)number, true), Run(value, Add(session: 1, number, settled: 0, isRepeat: true)).Answer));
     }
 
     [Fact]
@@ -107,7 +101,7 @@ public sealed class RegisterBatchSpec
     /// <summary>Returns the value after a request, and the reply or the reason why there is none.</summary>
     private (RegisterValue Value, object Answer) Run(RegisterValue before, RegisterRequest request)
     {
-        var batch = new RegisterBatch(before, _wall, _bugs);
+        var batch = new RegisterBatch(before, _wall);
         batch.Run(request, random: 0);
         return (batch.End(),
             request.Result is RegisterResult.Done done ? done.Answer : ((RegisterResult.Unknown)request.Result).Reason);

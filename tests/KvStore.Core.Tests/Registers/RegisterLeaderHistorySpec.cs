@@ -17,7 +17,7 @@ public sealed class RegisterLeaderHistorySpec
         var calls = 0;
         for (var seed = 0; seed < Seeds; seed++)
         {
-            var world = Run(seed, PlantedRingBugs.None);
+            var world = Run(seed);
             calls += world.History.Count(call => !call.IsUnknown);
             Assert.True(WglChecker.Check(world.History) == LinearizabilityVerdict.Linearizable, $"seed {seed}");
         }
@@ -25,28 +25,28 @@ public sealed class RegisterLeaderHistorySpec
         Assert.True(calls > Seeds * 15, $"only {calls} operations came to an end");
     }
 
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData(nameof(PlantedRingBugs.BallotUsedTwice))]
-    [InlineData(nameof(PlantedRingBugs.NextBallotNotPromised))]
-    [InlineData(nameof(PlantedRingBugs.ExpiryNotWritten))]
-    [InlineData(nameof(PlantedRingBugs.ReadBeforeChosen))]
-    [InlineData(nameof(PlantedRingBugs.PromiseForgotten))]
-    [InlineData(nameof(PlantedRingBugs.AcceptedValueIgnored))]
-    [InlineData(nameof(PlantedRingBugs.RequestIdForgotten))]
-    [InlineData(nameof(PlantedRingBugs.OneElectorateWhileMoving))]
-    [InlineData(nameof(PlantedRingBugs.ReadNewBeforeReaffirmed))]
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("BallotUsedTwice")]
+    [InlineData("NextBallotNotPromised")]
+    [InlineData("ExpiryNotWritten")]
+    [InlineData("ReadBeforeChosen")]
+    [InlineData("PromiseForgotten")]
+    [InlineData("AcceptedValueIgnored")]
+    [InlineData("RequestIdForgotten")]
+    [InlineData("OneElectorateWhileMoving")]
+    [InlineData("ReadNewBeforeReaffirmed")]
     public void A_planted_bug_is_caught(string bug)
     {
-        var planted = Enum.Parse<PlantedRingBugs>(bug);
+        using var planted = PlantedBug.Enable(bug);
         var caught = Enumerable.Range(0, 20 * Seeds)
-            .Any(seed => WglChecker.Check(Run(seed, planted).History) == LinearizabilityVerdict.Violation);
+            .Any(seed => WglChecker.Check(Run(seed).History) == LinearizabilityVerdict.Violation);
         Assert.True(caught, $"{bug} went unnoticed");
     }
 
-    private static RegisterWorld Run(int seed, PlantedRingBugs bugs)
+    private static RegisterWorld Run(int seed)
     {
-        var world = new RegisterWorld(seed, bugs, world =>
+        var world = new RegisterWorld(seed, world =>
         {
             var half = LeaderClient.MaxSkew / 2;
             LeaderNode[] leaders =

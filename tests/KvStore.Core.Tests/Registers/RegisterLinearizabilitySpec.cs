@@ -16,7 +16,7 @@ public sealed class RegisterLinearizabilitySpec
         var calls = 0;
         for (var seed = 0; seed < Seeds; seed++)
         {
-            var world = Run(seed, PlantedRingBugs.None);
+            var world = Run(seed);
             calls += world.History.Count(call => !call.IsUnknown);
             Assert.True(Verdict(world) == LinearizabilityVerdict.Linearizable, $"seed {seed}");
         }
@@ -24,23 +24,23 @@ public sealed class RegisterLinearizabilitySpec
         Assert.True(calls > Seeds * 15, $"only {calls} operations came to an end");
     }
 
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData(nameof(PlantedRingBugs.PromiseForgotten))]
-    [InlineData(nameof(PlantedRingBugs.AcceptedValueIgnored))]
-    [InlineData(nameof(PlantedRingBugs.RequestIdForgotten))]
-    [InlineData(nameof(PlantedRingBugs.OneElectorateWhileMoving))]
-    [InlineData(nameof(PlantedRingBugs.ReadNewBeforeReaffirmed))]
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("PromiseForgotten")]
+    [InlineData("AcceptedValueIgnored")]
+    [InlineData("RequestIdForgotten")]
+    [InlineData("OneElectorateWhileMoving")]
+    [InlineData("ReadNewBeforeReaffirmed")]
     public void A_planted_bug_is_caught(string bug)
     {
-        var planted = Enum.Parse<PlantedRingBugs>(bug);
-        var caught = Enumerable.Range(0, 20 * Seeds).Any(seed => Verdict(Run(seed, planted)) == LinearizabilityVerdict.Violation);
+        using var planted = PlantedBug.Enable(bug);
+        var caught = Enumerable.Range(0, 20 * Seeds).Any(seed => Verdict(Run(seed)) == LinearizabilityVerdict.Violation);
         Assert.True(caught, $"{bug} went unnoticed");
     }
 
-    private static RegisterWorld Run(int seed, PlantedRingBugs bugs)
+    private static RegisterWorld Run(int seed)
     {
-        var world = new RegisterWorld(seed, bugs);
+        var world = new RegisterWorld(seed);
         world.Run();
         return world;
     }

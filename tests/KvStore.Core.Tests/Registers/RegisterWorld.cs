@@ -19,7 +19,6 @@ internal sealed class RegisterWorld
     private static readonly RingPlan Replacement = Plan();
 
     private readonly Random _random;
-    private readonly PlantedRingBugs _bugs;
     private readonly PartitionId _partition;
     private readonly List<Action> _bag = [];
     private readonly List<Action> _timers = [];
@@ -36,19 +35,17 @@ internal sealed class RegisterWorld
     private ulong _requests;
 
     /// <param name="seed">The seed that picks each next event.</param>
-    /// <param name="bugs">The planted bugs.</param>
     /// <param name="clients">Creates the clients; null for three that run their own operations.</param>
-    public RegisterWorld(int seed, PlantedRingBugs bugs, Func<RegisterWorld, IEnumerable<IWorldClient>>? clients = null)
+    public RegisterWorld(int seed, Func<RegisterWorld, IEnumerable<IWorldClient>>? clients = null)
     {
         _random = new Random(seed);
-        _bugs = bugs;
         _ring = FirstRing;
-        _moveCoordinator = new MoveCoordinator(new MoveOptions { MaxMoving = 64 }) { Bugs = bugs };
+        _moveCoordinator = new MoveCoordinator(new MoveOptions { MaxMoving = 64 });
         var victim = Rings.Node(1);
         _partition = _ring.Partitions.First(partition => _ring.PreferenceList(partition, 3).Primaries.Contains(victim));
         foreach (var node in Enumerable.Range(1, 5).Select(Rings.Node))
         {
-            _replicas[node] = new RegisterReplica(_ring.Epoch) { Bugs = bugs };
+            _replicas[node] = new RegisterReplica(_ring.Epoch);
             _stored[node] = AcceptorState<RegisterValue>.Empty;
             _ballots[node] = new BallotSource(node, 1);
             _known[node] = _ring;
@@ -68,8 +65,6 @@ internal sealed class RegisterWorld
     public bool HasEchoes { get; init; }
 
     public Random Random => _random;
-
-    public PlantedRingBugs Bugs => _bugs;
 
     public long Time => _time;
 
@@ -101,7 +96,6 @@ internal sealed class RegisterWorld
         _known[at].PreferenceList(_partition, 3), command, request, TimeSpan.FromSeconds(5), _ballots[at],
         new RegisterOptions())
     {
-        Bugs = _bugs,
         IsRepeat = isRepeat,
     };
 

@@ -20,7 +20,7 @@ internal sealed class SweepingClient(RegisterWorld world, NodeId self, IReadOnly
         world.MuchLater(Next);
         if (world.ListAt(self) is not { IsMoving: false } list)
             return;
-        var sweep = new RegisterSweep(list, _ballots) { Bugs = world.Bugs };
+        var sweep = new RegisterSweep(list, _ballots);
         Send(sweep, sweep.Begin(Ballot.None));
     }
 

@@ -62,7 +62,7 @@ public sealed class TypedRegisterSpec
         ];
         foreach (var command in commands)
         {
-            var (batch, request) = (new RegisterBatch(Hash, Wall, PlantedRingBugs.None),
+            var (batch, request) = (new RegisterBatch(Hash, Wall),
                 new RegisterRequest(new RequestId(1, 1), command, TimeSpan.MaxValue));
             batch.Run(request, random: 0);
             Assert.Equal(
@@ -76,8 +76,7 @@ public sealed class TypedRegisterSpec
     [InlineData(Wall + 1, ObjectType.Bytes)]
     public void An_object_that_is_written_back_keeps_its_type_until_its_time_is_over(long wall, ObjectType type)
     {
-        var batch = new RegisterBatch(
-            new RegisterCommand.Reaffirm().Apply(Hash, new RequestId(1, 1)), wall, PlantedRingBugs.None);
+        var batch = new RegisterBatch(new RegisterCommand.Reaffirm().Apply(Hash, new RequestId(1, 1)), wall);
         batch.Touch();
         var after = batch.End();
         Assert.Equal(type, after.Type);

@@ -8,8 +8,6 @@ namespace KvStore.Core.Tests.Simulation;
 /// </summary>
 public sealed class GrowingRingSpec(ITestOutputHelper output)
 {
-    private const int MaxRuns = 20_000;
-
     /// <summary>
     /// A twentieth of the runs of <see cref="SimulationSpec"/>, because these are longer. KV_SIM_RUNS overrides the number here
     /// too.
@@ -43,17 +41,18 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     [Fact]
     public void A_strong_key_stays_linearizable_while_one_primary_becomes_two_and_three() => FindNothing(GrowingStrong);
 
-    [Theory]
-    [InlineData(nameof(PlantedBugs.OnlyOldPrimariesCounted))]
-    [InlineData(nameof(PlantedBugs.FilledTooEarly))]
-    public void A_defect_of_growing_is_caught(string bug) =>
-        Catch(seed => Growing(seed) with { Bugs = Enum.Parse<PlantedBugs>(bug) }, bug);
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("OnlyOldPrimariesCounted")]
+    [InlineData("FilledTooEarly")]
+    public void A_defect_of_growing_is_caught(string bug) => PlantedBugSpec.Catch(bug, Growing, output);
 
-    [Theory]
-    [InlineData(nameof(PlantedRingBugs.OneElectorateWhileMoving))]
-    [InlineData(nameof(PlantedRingBugs.ReadNewBeforeReaffirmed))]
+    [PlantedBugTheory]
+    [Trait("Run", "Planted")]
+    [InlineData("OneElectorateWhileMoving")]
+    [InlineData("ReadNewBeforeReaffirmed")]
     public void A_defect_of_growing_that_strong_keys_meet_is_caught(string bug) =>
-        Catch(seed => GrowingStrong(seed) with { RingBugs = Enum.Parse<PlantedRingBugs>(bug) }, bug);
+        PlantedBugSpec.Catch(bug, GrowingStrong, output);
 
     private static SimOptions Growing(int seed) =>
         SimOptions.Draw(seed) with
@@ -87,20 +86,5 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
         foreach (var failure in failures)
             output.WriteLine(failure);
         Assert.Empty(failures);
-    }
-
-    private void Catch(Func<int, SimOptions> draw, string bug)
-    {
-        string? caught = null;
-        Parallel.For(1, MaxRuns + 1, (seed, loop) =>
-        {
-            var found = SimulationSpec.Run(draw(seed));
-            if (found.Count == 0)
-                return;
-            Interlocked.CompareExchange(ref caught, $"seed {seed}: {found[0]}", null);
-            loop.Stop();
-        });
-        Assert.True(caught is not null, $"{bug} went unnoticed");
-        output.WriteLine($"{bug}: {caught}");
     }
 }

@@ -51,7 +51,7 @@ internal sealed class SimAntiEntropy(SimNode node)
             .Where(key => node.Replica!.CanReap(node.Disk.Durable(key), node.Time))
             .Select(key => new KeyHash(key, node.Disk.Durable(key).Hash));
         var others = node.List.WriteTargets.Where(other => other != node.Id);
-        var round = new ReapRound(node.List.Epoch, others, candidates) { Bugs = node.World.Options.Bugs };
+        var round = new ReapRound(node.List.Epoch, others, candidates);
         Run(round, round.Start);
         node.Later(TimeSpan.FromSeconds(5), () => Run(round, round.OnFailed));
     }
@@ -110,10 +110,7 @@ internal sealed class SimAntiEntropy(SimNode node)
     {
         var number = ++_sessions;
         var replica = node.Replica!;
-        var session = new ExchangeSession(replica.ConfirmedFence, replica.Tree, replica.SeenClaim, Options)
-        {
-            Bugs = node.World.Options.Bugs,
-        };
+        var session = new ExchangeSession(replica.ConfirmedFence, replica.Tree, replica.SeenClaim, Options);
         void Run(Action<List<ExchangeEffect>> told) => Perform(told, new Side(
             peer,
             message => node.World.Send(node.Id, peer, to => to.OnExchange(node.Id, number, message, Back)),
@@ -139,10 +136,7 @@ internal sealed class SimAntiEntropy(SimNode node)
             var replica = node.Replica!;
             var opening = (ulong)node.World.Random.NextInt64();
             _responders.Add((from, number), responder = new ExchangeResponder(
-                replica.Tree, () => replica.SeenClaim, replica.ConfirmedFence, opening, Options)
-            {
-                Bugs = node.World.Options.Bugs,
-            });
+                replica.Tree, () => replica.SeenClaim, replica.ConfirmedFence, opening, Options));
         }
 
         Perform(effects => responder.OnMessage(message, effects), new Side(

@@ -51,7 +51,7 @@ internal sealed class SimHandoff(SimNode node)
     public void FillFrom(NodeId source, RingEpoch epoch)
     {
         var handoff = new HandoffId(new PartitionId(0), source, node.Id, epoch);
-        var tooEarly = node.World.Options.Bugs.HasFlag(PlantedBugs.FilledTooEarly) && node.Replica!.Meta.IsWhole;
+        var tooEarly = PlantedBug.IsEnabled("FilledTooEarly") && node.Replica!.Meta.IsWhole;
         if (_filled?.Handoff == handoff || tooEarly)
             node.OnFilled(epoch, _filled?.Seen ?? VersionVector.Empty);
         else if (_receiver?.Handoff != handoff)
@@ -70,7 +70,7 @@ internal sealed class SimHandoff(SimNode node)
 
     private void Begin(HandoffId handoff)
     {
-        _receiver = new HandoffReceiver(handoff, node.Disk.ProgressOf(handoff), Options) { Bugs = node.World.Options.RingBugs };
+        _receiver = new HandoffReceiver(handoff, node.Disk.ProgressOf(handoff), Options);
         Receive(list => _receiver.Start(Next(), list));
     }
 
@@ -164,8 +164,7 @@ internal sealed class SimHandoff(SimNode node)
     private void TakeSnapshot(HandoffSender sender, HandoffEffect.TakeSnapshot take)
     {
         var replica = node.Replica!;
-        var isFenced = replica.ConfirmedFence >= take.Handoff.Epoch
-            || node.World.Options.RingBugs.HasFlag(PlantedRingBugs.SnapshotBeforeFence);
+        var isFenced = replica.ConfirmedFence >= take.Handoff.Epoch || PlantedBug.IsEnabled("SnapshotBeforeFence");
         if (!isFenced || !replica.Meta.IsWhole || node.Disk.Damaged.Count > 0)
         {
             node.Later(TimeSpan.FromMilliseconds(500), () => TakeSnapshot(sender, take));

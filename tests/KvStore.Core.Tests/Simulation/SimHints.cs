@@ -24,7 +24,7 @@ internal sealed class SimHints
     public SimHints(SimNode node)
     {
         _node = node;
-        _book = new HintTable(Options) { Bugs = node.World.Options.RingBugs };
+        _book = new HintTable(Options);
         foreach (var (key, primaries) in node.Disk.Hints)
         {
             foreach (var (primary, hint) in primaries)

@@ -64,10 +64,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         var role = List.IsPrimary(Id) ? ReplicaRole.Primary : ReplicaRole.Fallback;
         var meta = Disk.Meta ?? (role == ReplicaRole.Primary ? ReplicaMeta.New : ReplicaMeta.StandIn) with { Fence = List.Epoch };
         var options = new ReplicaOptions { LeaseBlock = 8 };
-        Replica = new Replica(List.Partition, meta, !isNew && _stoppedClean, new HashTree(1, isComplete: false), options)
-        {
-            Bugs = World.Options.Bugs,
-        };
+        Replica = new Replica(List.Partition, meta, !isNew && _stoppedClean, new HashTree(1, isComplete: false), options);
         (_antiEntropy, _handoff, _hints) = (new SimAntiEntropy(this), new SimHandoff(this), new SimHints(this));
         Registers = new SimRegisters(this, meta.Fence);
         Retirement = new SimRetirement(this);

@@ -16,10 +16,7 @@ internal sealed class SimPut(SimNode node, BucketKey key, WriteRequest write, Qu
             return;
         var hedge = node.World.Random.Next(2) == 0 ? TimeSpan.FromMilliseconds(200) : TimeSpan.Zero;
         _operation = new PutOperation(
-            node.Id, node.List, quorum, to => node.World.CanReach(node.Id, to), TimeSpan.FromSeconds(5), hedge)
-        {
-            Bugs = node.World.Options.Bugs,
-        };
+            node.Id, node.List, quorum, to => node.World.CanReach(node.Id, to), TimeSpan.FromSeconds(5), hedge);
         _operation.Start(_effects);
         Perform();
     }

@@ -76,10 +76,6 @@ internal sealed record SimOptions
     /// <summary>Whether clients of a strong key run as well.</summary>
     public required bool Strong { get; init; }
 
-    internal PlantedBugs Bugs { get; init; }
-
-    internal PlantedRingBugs RingBugs { get; init; }
-
     public static SimOptions Draw(int seed)
     {
         var random = new Random(seed);

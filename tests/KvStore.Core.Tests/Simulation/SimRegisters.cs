@@ -8,7 +8,7 @@ namespace KvStore.Core.Tests.Simulation;
 /// </summary>
 internal sealed class SimRegisters(SimNode node, RingEpoch fence)
 {
-    private readonly RegisterReplica _acceptor = new(fence) { Bugs = node.World.Options.RingBugs };
+    private readonly RegisterReplica _acceptor = new(fence);
     private readonly BallotSource _ballots = new(node.Id, node.Disk.Starts);
     private bool _isReaffirming;
 
@@ -20,7 +20,6 @@ internal sealed class SimRegisters(SimNode node, RingEpoch fence)
         var operation = new RegisterOperation(
             node.List, command, request, node.World.Now + TimeSpan.FromSeconds(5), _ballots, new RegisterOptions())
         {
-            Bugs = node.World.Options.RingBugs,
             IsRepeat = isRepeat,
         };
         Carry(operation, effects => operation.Start(node.World.Now, effects), reply);

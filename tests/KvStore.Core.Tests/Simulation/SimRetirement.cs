@@ -42,10 +42,7 @@ internal sealed class SimRetirement(SimNode node)
         if (primaries.Length == 0)
             return;
         _isInFlight = true;
-        var round = new RetireRound(node.List.Epoch, primaries[node.World.Random.Next(primaries.Length)], node.Replica.ToRetire)
-        {
-            Bugs = node.World.Options.Bugs,
-        };
+        var round = new RetireRound(node.List.Epoch, primaries[node.World.Random.Next(primaries.Length)], node.Replica.ToRetire);
         Run(round, round.Start);
         node.Later(TimeSpan.FromSeconds(5), () => Run(round, round.OnFailed));
     }

@@ -26,7 +26,7 @@ internal sealed class SimRing
         _world = world;
         Members = [.. members];
         _order = world.Options.Grows ? Members[..1] : Members;
-        _moveCoordinator = new MoveCoordinator(new MoveOptions()) { Bugs = world.Options.RingBugs };
+        _moveCoordinator = new MoveCoordinator(new MoveOptions());
         _ring = Make(RingEpoch.First, _order, MovePhase.None);
         List = _ring.PreferenceList(Partition, 3);
     }

@@ -4,19 +4,25 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Replication;
 
 /// <summary>
-/// Both sides of a RetireRound, in which a primary adopts a fallback's events before the fallback drops its copies.
+/// Both sides of a <see cref="Deletes.RetireRound"/>, in which a primary adopts a fallback's events before the fallback drops its
+/// copies. Owned by one <see cref="Replica"/>; not thread-safe.
+/// <para>Invariant: only a complete primary adopts events, and only if it has lost nothing since the round began.</para>
 /// </summary>
-public sealed partial class Replica
+internal sealed class RetiredEvents(ReplicaState state)
 {
     private VersionVector _retired = VersionVector.Empty;
 
     /// <summary>The events of this fallback that no primary has adopted. They are handed over before the first drop.</summary>
-    public VersionVector ToRetire => Role == ReplicaRole.Fallback && !_retired.Covers(Origins) ? Origins : VersionVector.Empty;
+    public VersionVector Remaining =>
+        state.Role == ReplicaRole.Fallback && !_retired.Covers(state.Origins) ? state.Origins : VersionVector.Empty;
 
     /// <summary>
     /// Whether a primary has adopted every dot minted here, including those not yet stored, so that a drop has no cost.
     /// </summary>
-    public bool IsRetired => _retired.Covers(Meta.Origins) && _retired.Covers(_incarnation.LastDot);
+    public bool CoversAll => _retired.Covers(state.Meta.Origins) && _retired.Covers(state.Incarnation.LastDot);
+
+    /// <summary>Records that a primary has adopted this fallback's events up to these counters.</summary>
+    public void Add(VersionVector origins) => _retired = _retired.Join(origins);
 
     /// <summary>
     /// Tells a fallback which events this primary has seen. The result is valid for the returned incarnation. Returns null, and
@@ -24,11 +30,11 @@ public sealed partial class Replica
     /// </summary>
     public (Incarnation Under, VersionVector Seen)? OnAskedSeen(RingEpoch epoch, List<ReplicaEffect> effects)
     {
-        if (epoch != _fence.Epoch || Role != ReplicaRole.Primary || !Meta.IsWhole)
+        if (epoch != state.Fence.Epoch || !state.Meta.IsCompletePrimary)
             return null;
-        if (Tenure is { } current)
-            return (current, Meta.Watermarks.Join(Origins));
-        _incarnation.Ask(effects);
+        if (state.Incarnation.Current is { } current)
+            return (current, state.Meta.Watermarks.Join(state.Origins));
+        state.Incarnation.Ask(effects);
         return null;
     }
 
@@ -38,12 +44,9 @@ public sealed partial class Replica
     /// </summary>
     public bool TryAdopt(RingEpoch epoch, Incarnation under, VersionVector origins, List<ReplicaEffect> effects)
     {
-        var may = epoch == _fence.Epoch && Role == ReplicaRole.Primary && Meta.IsWhole && Tenure == under;
+        var may = epoch == state.Fence.Epoch && state.Meta.IsCompletePrimary && state.Incarnation.Current == under;
         if (may)
-            AdoptOrigins(origins, effects);
+            state.AdoptOrigins(origins, effects);
         return may;
     }
-
-    /// <summary>Records that a primary has adopted this fallback's events up to these counters.</summary>
-    public void OnRetired(VersionVector origins) => _retired = _retired.Join(origins);
 }

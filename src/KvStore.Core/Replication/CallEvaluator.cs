@@ -1,0 +1,173 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
+namespace KvStore.Core.Replication;
+
+/// <summary>
+/// Computes the state of a key after a call: a read, merge, client write, batch of commands, drop or reap. Owned by one
+/// <see cref="Replica"/>; not thread-safe.
+/// <para>Invariant: a method that returns false has ended the call, with a read reply or a refusal. Otherwise the call stays in
+/// flight until the new state is stored.</para>
+/// </summary>
+internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, ClientWrites writes, RetiredEvents retired)
+{
+    /// <summary>A fallback drops keys that it has seen, so only a primary can recognize a late copy of a reaped key.</summary>
+    private SeenEvents SeenAsPrimary => state.Role == ReplicaRole.Primary ? state.Seen : SeenEvents.None;
+
+    /// <summary>Returns the merge that needs a fetch before the call can be applied to one of its keys, or null.</summary>
+    public LargeMerge? Lacks(PendingCall call, int place, SiblingSet held)
+    {
+        for (var i = 0; call.StateAt(place, i) is { } arriving; i++)
+        {
+            if (MergeOf(held, arriving, call.SeenBySender) is { NeedsFetch: true } merge && !call.HasFetched(arriving))
+                return merge;
+        }
+
+        return null;
+    }
+
+    /// <summary>Applies a single-key call to <paramref name="next"/>.</summary>
+    public bool TryApply(PendingKey pending, PendingCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        try
+        {
+            return Apply(pending, call, ref next, time, effects);
+        }
+        catch (CellsException unread)
+        {
+            return RefuseUnread(call, unread, effects);
+        }
+    }
+
+    /// <summary>Applies a multi-key call to the states of its keys.</summary>
+    public bool TryApplyTogether(PendingCall call, SiblingSet[] next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        if (call.Kind == CallKind.Discard && next[0].Cells.IsLarge)
+        {
+            state.OnDamageFound(call.Keys![0].Key, effects);
+            next[0] = SiblingSet.Empty;
+        }
+
+        try
+        {
+            for (var i = 0; i < call.States.Length; i++)
+                next[i] = Merge(call.Keys![i].Key, next[i], call.States[i].Set, SeenEvents.None, time);
+            return call.Batch is null || RunBatch(call, next, time, effects);
+        }
+        catch (CellsException unread)
+        {
+            return RefuseUnread(call, unread, effects);
+        }
+    }
+
+    /// <summary>Records the requests, timestamps and conflicts of a merge that a fetch has computed.</summary>
+    public void ObserveFetched(PendingKey pending, SiblingSet merged, ReplicaTime time)
+    {
+        if (merged.HeadCount > 1)
+            state.Replies.Doubted.Add(pending.Key, time.Now);
+        writes.Observe(pending.Held!, merged, time);
+    }
+
+    private bool Apply(PendingKey pending, PendingCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        switch (call.Kind)
+        {
+            case CallKind.Read:
+                queues.End(call, new ReplicaEffect.Answered(call.Id, state.Meta.ReplyTo(pending.Held!)), effects);
+                return false;
+            case CallKind.Merge:
+                next = Merge(pending.Key, next, call.Set!, call.SeenBySender, time);
+                return true;
+            case CallKind.Coordinate:
+                return call.Write is { } write
+                    ? Write(call, write, ref next, time, effects)
+                    : RunBatch(call, new Span<SiblingSet>(ref next), time, effects);
+            case CallKind.Drop:
+                if (state.Role == ReplicaRole.Primary || !pending.MayDrop(next, call) || (call.IfRetired && !retired.CoversAll))
+                    return true;
+                next = SiblingSet.Empty;
+                state.OnDropped(effects);
+                return true;
+            case CallKind.Reap or CallKind.Forget:
+                if (next.Hash == call.Hash && (call.Kind == CallKind.Forget || state.CanReap(next, time)))
+                    next = next.IsPlain || call.Kind == CallKind.Forget ? SiblingSet.Empty : EndObject(next, effects);
+                return true;
+            default:
+                throw new InvariantViolationException($"No such call: {call.Kind}.");
+        }
+    }
+
+    private SiblingSet Merge(BucketKey key, SiblingSet held, SiblingSet arriving, SeenEvents seenBySender, ReplicaTime time)
+    {
+        writes.Observe(held, arriving, time);
+        var merged = MergeOf(held, arriving, seenBySender).Result();
+        // Distrust cached replies after concurrent writes. Concurrent increments merge into one version, but may have returned
+        // the same number.
+        if (merged.HeadCount > 1
+            || (!merged.IsPlain && !held.Context.Covers(arriving.Context) && !arriving.Context.Covers(held.Context)))
+            state.Replies.Doubted.Add(key, time.Now);
+        return merged;
+    }
+
+    private LargeMerge MergeOf(SiblingSet held, SiblingSet arriving, SeenEvents seenBySender) =>
+        new(held, arriving, SeenAsPrimary, seenBySender);
+
+    private bool Write(PendingCall call, WriteRequest write, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        var refusal = writes.Apply(write, next, state.Incarnation, SeenAsPrimary, time, out var dot, out var after);
+        if (refusal != Refusal.None)
+            return Refuse(call, refusal, effects);
+        (next, call.Result) = (after, dot);
+        return true;
+    }
+
+    private bool RunBatch(PendingCall call, Span<SiblingSet> next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        var batch = call.Batch!;
+        // A batch that skipped the quorum read relies on the local copy. If that was lost, the refusal makes the leader read the
+        // key from the other primaries.
+        var isBlind = false;
+        foreach (var key in batch.Keys) isBlind |= state.ClearLossSinceBatch(key.Name) && !key.NeedsReading;
+        if (isBlind) return Refuse(call, Refusal.NotReady, effects);
+        for (var i = 0; i < next.Length; i++)
+        {
+            foreach (var reading in batch.Keys[i].Readings)
+                next[i] = Merge(batch.Keys[i].Name, next[i], reading, SeenEvents.None, time);
+            if (time.CannotJudge(next[i])) return Refuse(call, Refusal.NotReady, effects);
+        }
+
+        batch.Run(next, state.Replies, time);
+        for (var i = 0; i < next.Length; i++)
+        {
+            if (batch.Keys[i].Write(batch.Bucket.Conflicts) is { } write && !Write(call, write, ref next[i], time, effects))
+                return false;
+        }
+
+        batch.OnMinted(next);
+        return true;
+    }
+
+    /// <summary>Replaces a dead object with a tombstone. If no dot is available, the next round retries.</summary>
+    private SiblingSet EndObject(SiblingSet dead, List<ReplicaEffect> effects)
+    {
+        if (state.Incarnation.Current is null)
+            state.Incarnation.Ask(effects);
+        return state.Incarnation.TryMint(out var dot) ? ObjectWrites.End(dead, dot) : dead;
+    }
+
+    private bool RefuseUnread(PendingCall call, CellsException unread, List<ReplicaEffect> effects)
+    {
+        if (unread.Problem == CellsProblem.Damaged)
+            effects.Add(new ReplicaEffect.PageLost(unread.Key));
+        return Refuse(call, Refusal.Unreadable, effects);
+    }
+
+    private bool Refuse(PendingCall call, Refusal refusal, List<ReplicaEffect> effects)
+    {
+        queues.Refuse(call, refusal, effects);
+        return false;
+    }
+}
