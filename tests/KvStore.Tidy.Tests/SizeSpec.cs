@@ -2,13 +2,17 @@ using System.Text.RegularExpressions;
 
 namespace KvStore.Tidy;
 
-/// <summary>Files and methods stay small enough to be read at one sitting.</summary>
+/// <summary>Files, types and methods stay small enough to be read at one sitting.</summary>
 public sealed partial class SizeSpec
 {
     private const int MaxFileLines = 600;
+    private const int MaxTypeLines = 600;
     private const int MaxMethodLines = 70;
     private const int MaxMedianFileLines = 120;
     private const int MaxColumns = 130;
+
+    /// <summary>A shipped facade: its many small methods are public API, so they cannot move to other types.</summary>
+    private const string ExemptType = "KvStore.Client.KvClient";
 
     private static IEnumerable<string> Sources =>
         Repository.FilesUnder("src", ".cs").Concat(Repository.FilesUnder("tests", ".cs"));
@@ -21,6 +25,18 @@ public sealed partial class SizeSpec
             where lines > MaxFileLines
             select $"{file}: {lines} lines",
             "A file that long holds more than one thing:");
+
+    /// <summary>Only a partial type can exceed the limit for files. All lines of the files that declare it count.</summary>
+    [Fact]
+    public void No_type_of_src_is_longer_than_600_lines() =>
+        Repository.AssertNone(
+            from file in Repository.FilesUnder("src", ".cs")
+            let text = Repository.Text(file)
+            from name in PartialType().Matches(text).Select(match => match.Groups[1].Value).Distinct()
+            group Repository.Lines(file).Length by $"{Namespace().Match(text).Groups[1].Value}.{name}" into type
+            where type.Key != ExemptType && type.Sum() > MaxTypeLines
+            select $"{type.Key}: {type.Sum()} lines in {type.Count()} files",
+            "A type that long has more than one responsibility:");
 
     [Fact]
     public void The_median_file_of_src_is_at_most_120_lines()
@@ -84,6 +100,12 @@ public sealed partial class SizeSpec
         while (start > 0 && lines[start].Length > indent && lines[start][indent] == ' ') start--;
         return string.Join(' ', lines[start..brace]);
     }
+
+    [GeneratedRegex(@"\bpartial (?:record )?(?:class|struct|record|interface) (\w+)")]
+    private static partial Regex PartialType();
+
+    [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
+    private static partial Regex Namespace();
 
     [GeneratedRegex("\"{3,}")]
     private static partial Regex RawStringDelimiter();
