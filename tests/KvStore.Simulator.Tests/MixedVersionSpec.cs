@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Core;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -28,7 +27,7 @@ public sealed class MixedVersionSpec
     public void They_work_together_and_the_cluster_version_rises_once_the_last_of_them_can_do_it(int seed)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None);
+        var cluster = new SimulatedCluster(world, nodes: 3);
         world.Run(async () =>
         {
             await Found(cluster, Earlier);
@@ -51,7 +50,7 @@ public sealed class MixedVersionSpec
     public void After_that_no_older_node_is_let_in_be_it_new_or_a_member_that_goes_back()
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None);
+        var cluster = new SimulatedCluster(world, nodes: 3);
         world.Run(async () =>
         {
             for (var node = 0; node < 3; node++) cluster.Install(node, Later);
@@ -88,7 +87,7 @@ public sealed class MixedVersionSpec
         // Versions 1 and 2 are treated as 3.
         var held = $"kv-store.node.max-level = {seed}";
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None, settings: "kv-store.timeouts.gossip-interval = 5s");
+        var cluster = new SimulatedCluster(world, nodes: 3, settings: "kv-store.timeouts.gossip-interval = 5s");
         world.Run(async () =>
         {
             await Found(cluster, Earlier);
@@ -123,7 +122,7 @@ public sealed class MixedVersionSpec
     public void A_new_node_waits_and_changes_nothing_while_another_is_held_below_version_3(int version)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None);
+        var cluster = new SimulatedCluster(world, nodes: 3);
         world.Run(async () =>
         {
             await Found(cluster, version);
@@ -149,7 +148,7 @@ public sealed class MixedVersionSpec
     public void A_request_waits_until_an_old_ring_is_raised(int version, string settings, int raisedTo)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3, PlantedBugs.None, settings);
+        var cluster = new SimulatedCluster(world, nodes: 3, settings);
         world.Run(async () =>
         {
             await Found(cluster, version);
@@ -168,7 +167,7 @@ public sealed class MixedVersionSpec
     public void An_old_ring_with_a_lost_member_is_raised_once_that_member_is_removed()
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 4, PlantedBugs.None);
+        var cluster = new SimulatedCluster(world, nodes: 4);
         world.Run(async () =>
         {
             await Found(cluster, ClusterVersion.First);

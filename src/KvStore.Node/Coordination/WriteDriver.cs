@@ -37,7 +37,6 @@ internal abstract class WriteDriver(RequestContext context, PreferenceList plan,
     {
         _operation = new PutOperation(context.Self, Plan, quorum, context.IsReachable, timeout, context.Timeouts.Replica)
         {
-            Bugs = context.Bugs,
             PrimariesFirst = primariesFirst,
         };
         _operation.Start(_effects);

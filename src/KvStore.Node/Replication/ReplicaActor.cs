@@ -153,7 +153,7 @@ public sealed class ReplicaActor : ReceiveActor, IWithTimers
         var unbroken = opened.Meta is not null && _context.Disk.TakesOver(_partition);
         var tree = ReplicaDisk.TreeOf(opened.Tree, unbroken);
         var pages = new StoredPages(_context.Disk.Store, _context.Self, _partition);
-        var replica = new Replica(_partition, meta, unbroken, tree, _context.Options) { Bugs = _context.Bugs, Pages = pages };
+        var replica = new Replica(_partition, meta, unbroken, tree, _context.Options) { Pages = pages };
         _driver.Start(replica, unbroken ? null : meta.Tenure);
     }
 
