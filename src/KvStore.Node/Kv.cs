@@ -15,7 +15,7 @@ namespace KvStore.Node;
 public sealed class Kv : IExtension
 {
     /// <summary>Settings that users have no reason to set, so their presence shows that the defaults were included.</summary>
-    private const string OfDefaults = "kv-store.storage.gather-bytes", Serializer = "akka.actor.serializers.kv";
+    private const string OfDefaults = "kv-store.storage.batch-bytes", Serializer = "akka.actor.serializers.kv";
 
     internal Kv(ActorSystem system)
     {

@@ -10,7 +10,7 @@ namespace KvStore.EndToEnd;
 /// </summary>
 public sealed class ClusterClientsSpec
 {
-    private const string Settings = "kv-store { doors.resp.cluster.enabled = on, cluster.partitions = 64 }";
+    private const string Settings = "kv-store { listeners.resp.cluster.enabled = on, cluster.partitions = 64 }";
     private const int KeysOfEach = 32;
     private static readonly RedisKey[] Keys = [.. Enumerable.Range(0, KeysOfEach).Select(i => (RedisKey)$"dotnet:{i}")];
 

@@ -183,14 +183,15 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     {
         var folder = Directory.CreateTempSubdirectory("kv-test-settings-");
         var file = Path.Combine(folder.FullName, "n.conf");
-        await File.WriteAllTextAsync(file, "kv-store {\n  quorum.r = 9\n  dors.resp.port = 1\n  doors.http.port = many\n}");
+        await File.WriteAllTextAsync(
+            file, "kv-store {\n  quorum.r = 9\n  listners.resp.port = 1\n  listeners.http.port = many\n}");
         var ended = await Programs.Kv("node", "--config", file);
         Assert.Equal(3, ended.ExitCode);
         string[] mistakes =
         [
             "n.conf:2: kv-store.quorum.r: is 9",
-            "n.conf:3: kv-store.dors.resp.port: is not a setting. Use kv-store.doors.resp.port",
-            "n.conf:4: kv-store.doors.http.port: cannot be read", "kv-store.cluster.members: is empty",
+            "n.conf:3: kv-store.listners.resp.port: is not a setting. Use kv-store.listeners.resp.port",
+            "n.conf:4: kv-store.listeners.http.port: cannot be read", "kv-store.cluster.members: is empty",
             "4 mistake(s); nothing was started",
         ];
         Assert.All(mistakes, mistake => Assert.Contains(mistake, ended.Errors, StringComparison.Ordinal));

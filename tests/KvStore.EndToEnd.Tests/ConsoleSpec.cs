@@ -92,7 +92,7 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
         var offset = TestPorts.OffsetOf(nameof(ConsoleSpec));
         var folder = Directory.CreateTempSubdirectory("kv-test-console-");
         await using (var node = Alone(
-            Path.Combine(folder.FullName, "8"), offset, 8, "kv-store.doors.resp.password = \"open \\\"sesame\\\"\""))
+            Path.Combine(folder.FullName, "8"), offset, 8, "kv-store.listeners.resp.password = \"open \\\"sesame\\\"\""))
         await using (var shut = Alone(Path.Combine(folder.FullName, "9"), offset, 9, ""))
         {
             node.Start(init: true);

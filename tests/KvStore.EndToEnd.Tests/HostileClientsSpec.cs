@@ -173,7 +173,7 @@ public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFix
         public async Task InitializeAsync() =>
             _group = await NodeGroup.Up(nodes: 1, TestPorts.OffsetOf(nameof(HostileClientsSpec)), """
             kv-store.quorum { n = 1, r = 1, w = 1 }
-            kv-store.doors.resp.password = secret
+            kv-store.listeners.resp.password = secret
             """);
 
         public async Task DisposeAsync() => await _group.DisposeAsync();

@@ -89,7 +89,7 @@ public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, I
         public async Task InitializeAsync()
         {
             Group = await NodeGroup.Up(
-                nodes: 3, TestPorts.OffsetOf(nameof(LocksAndCountersSpec)), $"kv-store.doors.resp.bucket = {Strong}");
+                nodes: 3, TestPorts.OffsetOf(nameof(LocksAndCountersSpec)), $"kv-store.listeners.resp.bucket = {Strong}");
             await Group[1].Api.Put($"buckets/{Strong}?policy=strong");
             foreach (var node in Group.Nodes)
             {

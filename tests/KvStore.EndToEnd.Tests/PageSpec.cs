@@ -56,7 +56,8 @@ public sealed class PageSpec(ITestOutputHelper output)
         // Start the node manually, with the same files and the same variable.
         var config = Path.Combine(cluster.Folder, "1", "node.conf");
         using var byHand = Process.Start(
-            new ProcessStartInfo("dotnet", [Programs.Server, "--config", config, "--set", "kv-store.doors.http.password=secret"])
+            new ProcessStartInfo(
+                "dotnet", [Programs.Server, "--config", config, "--set", "kv-store.listeners.http.password=secret"])
             {
                 Environment = { ["KV_UP_PROGRAM"] = Programs.Cli },
                 RedirectStandardOutput = true,

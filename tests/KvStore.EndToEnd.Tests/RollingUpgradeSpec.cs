@@ -73,7 +73,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         for (var node = 1; node <= 3; node++) await Install(node, NodeBuild.Today.HeldAt(version));
         foreach (var node in _group.Nodes) await node.UntilReady();
         Assert.Equal(ClusterVersion.Lowest, await _group[1].Api.Number("status", "level"));
-        Assert.Contains($"max-level = {version} is treated as 3", _group[1].Log, StringComparison.Ordinal);
+        Assert.Contains($"max-cluster-version = {version} is treated as 3", _group[1].Log, StringComparison.Ordinal);
         Assert.Equal("$before", await Ask(1, "GET", "k"));
     }
 
@@ -240,7 +240,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         node.Start();
         Assert.NotEqual(0, await node.Ended());
         var why = build.MaxLevel is { } held
-            ? $"kv-store.node.max-level holds this node at version {held}"
+            ? $"kv-store.node.max-cluster-version holds this node at version {held}"
             : $"The cluster is at level {ClusterVersion.Highest}, and this release of KvStore can do level {Released} at most";
         Assert.True(node.Log[logged..].Contains(why, StringComparison.Ordinal), node.Log[logged..]);
         Assert.NotEqual(0, DataDumps.AssertAlike([before, await DataDumps.Of(node.Data)], replicas: 2));

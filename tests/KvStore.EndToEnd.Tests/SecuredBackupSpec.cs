@@ -54,7 +54,7 @@ public sealed class SecuredBackupSpec : IAsyncLifetime
 
     private RealNode Node(int number) => new(File($"{number}"), NodePorts.Of(Offset, number), $$"""
         kv-store.tls { certificate = "../n.pem", key = "../n.key", ca = "../ca.pem" }
-        kv-store.doors { resp { host = "0.0.0.0", password = "secret" }, http { host = "0.0.0.0", password = "secret" } }
+        kv-store.listeners { resp { host = "0.0.0.0", password = "secret" }, http { host = "0.0.0.0", password = "secret" } }
         kv-store.node.id = "{{NodeGroup.IdOf(number)}}"
         kv-store.cluster { members = [{{Member(1)}}, {{Member(2)}}, {{Member(3)}}], partitions = 64 }
         """);

@@ -27,7 +27,7 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
     public async Task A_listener_for_others_without_TLS_or_a_password_stops_the_start()
     {
         await using var node = Node(
-            """kv-store.doors { resp.host = "0.0.0.0", http { host = "0.0.0.0", password = "secret" } }""");
+            """kv-store.listeners { resp.host = "0.0.0.0", http { host = "0.0.0.0", password = "secret" } }""");
         node.Start();
         Assert.Equal(WrongConfiguration, await node.Ended());
         Assert.Contains(
@@ -42,7 +42,7 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
     [Fact]
     public async Task By_the_primaries_leave_it_is_open_and_says_so()
     {
-        await using var node = Node("""kv-store.doors { insecure = on, resp.host = "0.0.0.0" }""");
+        await using var node = Node("""kv-store.listeners { insecure = on, resp.host = "0.0.0.0" }""");
         node.Start(init: true);
         await Serves(node);
         await Waiting.Until(
@@ -56,7 +56,7 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
     {
         await using var node = Node($$"""
             {{Tls()}}
-            kv-store.doors { resp { host = "0.0.0.0", password = "secret" }, http { host = "0.0.0.0", password = "secret" } }
+            kv-store.listeners { resp { host = "0.0.0.0", password = "secret" }, http { host = "0.0.0.0", password = "secret" } }
             """);
         node.Start(init: true);
         await Serves(node);
@@ -75,7 +75,7 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
     {
         await using var node = Node($$"""
             {{Tls("client-certificates = required")}}
-            kv-store.doors { resp.host = "0.0.0.0", http.host = "0.0.0.0" }
+            kv-store.listeners { resp.host = "0.0.0.0", http.host = "0.0.0.0" }
             """);
         node.Start(init: true);
         await Serves(node);
@@ -101,7 +101,7 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
     /// <summary>The container's probe, with the node's own certificate.</summary>
     private Task<Ended> Probe(string check) => Programs.Run("env",
     [
-        $"KV_CERT={File("n1.pem")}", $"KV_KEY={File("n1.key")}", $"KV_STORE__DOORS__HTTP__PORT={_ports.Http}",
+        $"KV_CERT={File("n1.pem")}", $"KV_KEY={File("n1.key")}", $"KV_STORE__LISTENERS__HTTP__PORT={_ports.Http}",
         Path.Combine(Programs.Root, "docker", "probe"), check,
     ]);
 

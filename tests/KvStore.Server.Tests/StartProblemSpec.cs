@@ -46,14 +46,15 @@ public sealed class StartProblemSpec
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
         var listeners = ListenerSettings.Read(
-            ConfigurationFiles.Parse($"kv-store.doors {{ resp.port = 0, http.port = {((IPEndPoint)other.LocalEndpoint).Port} }}")
-            .WithFallback(ConfigurationFiles.Reference));
+            ConfigurationFiles.Parse(
+                $"kv-store.listeners {{ resp.port = 0, http.port = {((IPEndPoint)other.LocalEndpoint).Port} }}")
+                .WithFallback(ConfigurationFiles.Reference));
         var said = StartProblem.Of(Assert.Throws<IOException>(() => ListenerPorts.EnsureFree(listeners)));
         Assert.Equal(ExitCode.Ports, said.Code);
         Assert.StartsWith(
             $"The HTTP port cannot listen on {other.LocalEndpoint}: another program uses this port", said.Message,
             StringComparison.Ordinal);
         Assert.EndsWith(
-            "set another port in kv-store.doors.http.port. Nothing was started.", said.Message, StringComparison.Ordinal);
+            "set another port in kv-store.listeners.http.port. Nothing was started.", said.Message, StringComparison.Ordinal);
     }
 }

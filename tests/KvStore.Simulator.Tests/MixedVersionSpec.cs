@@ -85,7 +85,7 @@ public sealed class MixedVersionSpec
         int seed)
     {
         // Versions 1 and 2 are treated as 3.
-        var held = $"kv-store.node.max-level = {seed}";
+        var held = $"kv-store.node.max-cluster-version = {seed}";
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3, settings: "kv-store.timeouts.gossip-interval = 5s");
         world.Run(async () =>
@@ -144,7 +144,7 @@ public sealed class MixedVersionSpec
     [Theory]
     [InlineData(ClusterVersion.First, "", Later)]
     [InlineData(ClusterVersion.Commands, "", Later)]
-    [InlineData(ClusterVersion.First, "kv-store.node.max-level = 1", ClusterVersion.Lowest)]
+    [InlineData(ClusterVersion.First, "kv-store.node.max-cluster-version = 1", ClusterVersion.Lowest)]
     public void A_request_waits_until_an_old_ring_is_raised(int version, string settings, int raisedTo)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));

@@ -295,7 +295,7 @@ public sealed class SimulatedCluster
         kv-store.cluster.seeds = ["{{_nodes[0].Machine.Host}}:{{Port}}"]
         kv-store.cluster { partitions = 64, insecure = on }
         kv-store.quorum.sloppy = off
-        kv-store.anti-entropy { interval = 5m, retry-after = 1s, second-look = 500ms }
+        kv-store.anti-entropy { interval = 5m, retry-after = 1s, recheck-after = 500ms }
         {{_settings}}
         {{node.Settings}}
         kv-store.storage { directory = "/data", memtable-bytes = 64 KiB, cache-bytes = 256 KiB, reserve-bytes = 0 b, readers = 1 }

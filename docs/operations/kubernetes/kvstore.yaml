@@ -77,8 +77,8 @@ spec:
             - { name: NEW_IDS, value: "" }
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME, value: $(POD).kvstore }
-            - { name: KV_STORE__DOORS__RESP__PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
-            - { name: KV_STORE__DOORS__HTTP__PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
+            - { name: KV_STORE__LISTENERS__RESP__PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
+            - { name: KV_STORE__LISTENERS__HTTP__PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
             - { name: KV_STORE__CLUSTER__SECRET, valueFrom: { secretKeyRef: { name: kvstore, key: secret } } }
             # Used by kv inside the pod.
             - { name: KV_PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }

@@ -35,7 +35,7 @@ internal sealed class MemberEndpoints : IDisposable
     public CheckpointClient this[NodeId node] =>
         _problems.TryGetValue(node, out var problem) || !_endpoints.TryGetValue(node, out var endpoint)
             ? throw new NodeUnavailableException(
-                problem ?? "Its HTTP address is not known. If it runs, set its kv-store.doors.http.public-address.")
+                problem ?? "Its HTTP address is not known. If it runs, set its kv-store.listeners.http.public-address.")
             : endpoint;
 
     public static async Task<MemberEndpoints> Open(ClusterAccess access, CancellationToken cancelled)
@@ -89,7 +89,7 @@ internal sealed class MemberEndpoints : IDisposable
         {
             var status = await _endpoints[node].AskOnce<Status>(HttpMethod.Get, "/v1/status", cancelled);
             if (status.NodeId == node && status.Cluster == Cluster) return status;
-            _problems[node] = "Another node answers at its HTTP address. Correct its kv-store.doors.http.public-address.";
+            _problems[node] = "Another node answers at its HTTP address. Correct its kv-store.listeners.http.public-address.";
         }
         catch (NodeUnavailableException problem)
         {

@@ -134,9 +134,9 @@ public sealed class ClusterDirectory
             text.AppendLine("  ]");
         }
         else text.AppendLine($"  cluster.seeds = [\"{node.Seed}\"]");
-        text.AppendLine($"  doors.resp.port = {node.RespPort}");
-        text.AppendLine($"  doors.resp.cluster.port = {node.RespPort - 1000}");
-        text.AppendLine($"  doors.http.port = {node.HttpPort}");
+        text.AppendLine($"  listeners.resp.port = {node.RespPort}");
+        text.AppendLine($"  listeners.resp.cluster.port = {node.RespPort - 1000}");
+        text.AppendLine($"  listeners.http.port = {node.HttpPort}");
         if (cluster.HasTls)
         {
             var name = NameOf(node);

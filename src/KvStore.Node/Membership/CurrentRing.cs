@@ -32,7 +32,7 @@ public sealed class CurrentRing
 
         /// <summary>The message for when the release supports the version, but a setting holds the node back.</summary>
         internal string MessageWhenHeld =>
-            $"The cluster version is {Ring.Level}, and kv-store.node.max-level holds this node at version {Highest}. "
+            $"The cluster version is {Ring.Level}, and kv-store.node.max-cluster-version holds this node at version {Highest}. "
             + "The version cannot be lowered. This node stops with its data intact. Start it without that setting.";
     }
 

@@ -17,18 +17,19 @@ public sealed record AntiEntropySettings(
     internal static AntiEntropySettings Read(SettingsReader reader)
     {
         var (least, most) = (TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(365));
-        var secondLook = reader.Duration("kv-store.anti-entropy.second-look", TimeSpan.Zero, TimeSpan.FromMinutes(1));
+        var secondLook = reader.Duration("kv-store.anti-entropy.recheck-after", TimeSpan.Zero, TimeSpan.FromMinutes(1));
         var settings = new AntiEntropySettings(
             reader.Duration("kv-store.anti-entropy.interval", least, most),
             reader.Duration("kv-store.anti-entropy.retry-after", least, most),
-            reader.Int("kv-store.anti-entropy.at-once", 1, 1000),
+            reader.Int("kv-store.anti-entropy.max-concurrent", 1, 1000),
             reader.Duration("kv-store.anti-entropy.timeout", least, TimeSpan.FromHours(1)),
             reader.Duration("kv-store.anti-entropy.reap-interval", least, most),
-            reader.Duration("kv-store.anti-entropy.keeper-interval", least, most),
+            reader.Duration("kv-store.anti-entropy.maintenance-interval", least, most),
             new ExchangeOptions { SecondLookAfter = secondLook });
-        if (reader.AreGood("kv-store.anti-entropy.timeout", "kv-store.anti-entropy.second-look")
+        if (reader.AreGood("kv-store.anti-entropy.timeout", "kv-store.anti-entropy.recheck-after")
             && settings.Timeout <= secondLook)
-            reader.Mistake("kv-store.anti-entropy.timeout", $"{settings.Timeout} must be longer than second-look ({secondLook})");
+            reader.Mistake(
+                "kv-store.anti-entropy.timeout", $"{settings.Timeout} must be longer than recheck-after ({secondLook})");
         return settings;
     }
 }

@@ -18,7 +18,7 @@ public sealed record HintSettings(HintOptions Keeping, HintAdmissionOptions Taki
             MaxBytes = reader.Bytes("kv-store.hints.max-bytes", 0, LargestStore),
             MaxHints = reader.Int("kv-store.hints.max-hints", 0, 100_000_000),
             MaxInFlight = reader.Int("kv-store.hints.in-flight", 1, 100_000),
-            MaxAsk = reader.Int("kv-store.hints.at-once", 1, 10_000),
+            MaxAsk = reader.Int("kv-store.hints.in-flight-per-node", 1, 10_000),
         };
         var taking = new HintAdmissionOptions
         {

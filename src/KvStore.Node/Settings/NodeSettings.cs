@@ -116,7 +116,7 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
             Seeds = [.. seeds],
             Rack = reader.Text("kv-store.node.rack"),
             Placement = ReadPlacement(reader),
-            MaxLevel = reader.Int("kv-store.node.max-level", 0, ClusterVersion.Most) is > 0 and var clusterVersion
+            MaxLevel = reader.Int("kv-store.node.max-cluster-version", 0, ClusterVersion.Most) is > 0 and var clusterVersion
                 ? clusterVersion : null,
         };
     }

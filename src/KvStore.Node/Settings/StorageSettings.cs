@@ -35,7 +35,7 @@ public sealed record StorageSettings(
             reader.Int($"{Section}.compaction-threads", 1, 64),
             reader.Bytes($"{Section}.compaction-rate", 0, 1L << 40),
             reader.Bytes($"{Section}.reserve-bytes", 0, 1L << 40),
-            (int)reader.Bytes($"{Section}.gather-bytes", 4 << 10, 16 << 20),
+            (int)reader.Bytes($"{Section}.batch-bytes", 4 << 10, 16 << 20),
             reader.Int($"{Section}.readers", 1, 256))
         {
             InMemory = reader.Flag($"{Section}.in-memory") || !OperatingSystem.IsLinux(),

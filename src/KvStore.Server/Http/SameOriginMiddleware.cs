@@ -25,7 +25,7 @@ internal sealed class SameOriginMiddleware(bool isLoopback, string? publicName)
         if (isLoopback && !HttpPassword.IsAboutHealth(context.Request.Path) && !IsThisMachine(context.Request.Host))
             return Refuse(context,
                 "The request has a host name that is not this machine's. Nothing was changed. Use localhost, 127.0.0.1 or [::1]. "
-                + "For a proxy on this machine, set kv-store.doors.http.public-address to the name that clients use.");
+                + "For a proxy on this machine, set kv-store.listeners.http.public-address to the name that clients use.");
         var origin = context.Request.Headers.Origin.ToString();
         return origin.Length == 0 || origin == $"{context.Request.Scheme}://{context.Request.Host}"
             ? next(context)

@@ -13,8 +13,8 @@ internal static class ListenerPorts
     /// <exception cref="IOException">A port is unavailable; the message says why and what to do.</exception>
     public static void EnsureFree(ListenerSettings listeners)
     {
-        Try("Redis", "kv-store.doors.resp", listeners.Resp.Endpoint);
-        Try("HTTP", "kv-store.doors.http", listeners.Http.Endpoint);
+        Try("Redis", "kv-store.listeners.resp", listeners.Resp.Endpoint);
+        Try("HTTP", "kv-store.listeners.http", listeners.Http.Endpoint);
     }
 
     private static void Try(string listener, string section, IPEndPoint endpoint)

@@ -52,7 +52,7 @@ internal sealed class SecurityWatchActor : ReceiveActor
     {
         foreach (var listener in _listeners.Exposed)
             _log.Warning(
-                "A port is open outside this machine without protection (kv-store.doors.insecure = on): {0}. "
+                "A port is open outside this machine without protection (kv-store.listeners.insecure = on): {0}. "
                 + "Anyone who reaches it can read and write everything.",
                 listener);
     }

@@ -7,7 +7,7 @@ using KvStore.Node.Settings;
 namespace KvStore.Server.Settings;
 
 /// <summary>
-/// Section <c>kv-store.doors</c>: the listeners for clients.
+/// Section <c>kv-store.listeners</c>: the listeners for clients.
 /// <para>Invariant: a listener that is not on loopback has TLS and authentication, unless the operator has opted out.</para>
 /// </summary>
 /// <param name="Resp">The Redis listener.</param>
@@ -15,7 +15,7 @@ namespace KvStore.Server.Settings;
 /// <param name="Console">The console's endpoint; null if the console is disabled.</param>
 public sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerSettings Http, IPEndPoint? Console)
 {
-    private const string Section = "kv-store.doors", ConsoleHost = "petabridge.cmd", Escape = $"{Section}.insecure";
+    private const string Section = "kv-store.listeners", ConsoleHost = "petabridge.cmd", Escape = $"{Section}.insecure";
 
     /// <summary>Descriptions of the unprotected listeners that the operator has allowed outside loopback.</summary>
     public IReadOnlyList<string> Exposed { get; private init; } = [];
@@ -157,7 +157,7 @@ public sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerSet
     }
 }
 
-/// <summary>Section <c>kv-store.doors.resp</c>.</summary>
+/// <summary>Section <c>kv-store.listeners.resp</c>.</summary>
 public sealed record RespListenerSettings(IPEndPoint Endpoint, int MaxConnections, string Password)
 {
     /// <summary>The endpoint for Redis Cluster clients; null if the cluster port is disabled.</summary>
@@ -173,7 +173,7 @@ public sealed record RespListenerSettings(IPEndPoint Endpoint, int MaxConnection
     public PublicAddress Public { get; init; } = PublicAddress.None;
 }
 
-/// <summary>Section <c>kv-store.doors.http</c>.</summary>
+/// <summary>Section <c>kv-store.listeners.http</c>.</summary>
 public sealed record HttpListenerSettings(IPEndPoint Endpoint, string Password)
 {
     /// <summary>The HTTP port's external address.</summary>

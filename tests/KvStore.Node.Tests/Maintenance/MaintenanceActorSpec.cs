@@ -15,7 +15,7 @@ public sealed class MaintenanceActorSpec(ITestOutputHelper output) : TestKit(Tes
         kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
         kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
         kv-store.quorum { n = 1, r = 1, w = 1 }
-        kv-store.anti-entropy { reap-interval = 365d, keeper-interval = 100ms }
+        kv-store.anti-entropy { reap-interval = 365d, maintenance-interval = 100ms }
         akka {
           actor.provider = cluster
           remote.dot-netty.tcp.port = 0

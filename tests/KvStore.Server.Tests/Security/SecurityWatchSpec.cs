@@ -23,10 +23,10 @@ public sealed class SecurityWatchSpec : TestKit
     [Fact]
     public void A_listener_open_by_leave_is_spoken_of_at_once_and_every_minute()
     {
-        Sys.ActorOf(SecurityWatchActor.Props(Listeners("kv-store.doors { insecure = on, resp.host = 0.0.0.0 }"), tls: null));
+        Sys.ActorOf(SecurityWatchActor.Props(Listeners("kv-store.listeners { insecure = on, resp.host = 0.0.0.0 }"), tls: null));
         for (var minute = 0; minute < 3; minute++)
         {
-            Said<Warning>("(kv-store.doors.insecure = on): kv-store.doors.resp (0.0.0.0:6380): no TLS");
+            Said<Warning>("(kv-store.listeners.insecure = on): kv-store.listeners.resp (0.0.0.0:6380): no TLS");
             Advance(TimeSpan.FromMinutes(1));
         }
     }

@@ -12,7 +12,7 @@ public sealed class ConsoleSettingsSpec
     public void It_is_on_loopback_and_can_be_shut()
     {
         Assert.Equal("127.0.0.1:9110", $"{ListenerSettings.Read(With("")).Console}");
-        Assert.Null(ListenerSettings.Read(With("kv-store.doors.console.enabled = off")).Console);
+        Assert.Null(ListenerSettings.Read(With("kv-store.listeners.console.enabled = off")).Console);
     }
 
     [Fact]
@@ -22,14 +22,14 @@ public sealed class ConsoleSettingsSpec
         Assert.Contains(
             "petabridge.cmd.host: 0.0.0.0 is not loopback, and the console has no TLS", refused.Message,
             StringComparison.Ordinal);
-        var allowed = ListenerSettings.Read(With("petabridge.cmd.host = \"0.0.0.0\", kv-store.doors.insecure = on"));
+        var allowed = ListenerSettings.Read(With("petabridge.cmd.host = \"0.0.0.0\", kv-store.listeners.insecure = on"));
         Assert.Equal("petabridge.cmd (0.0.0.0:9110): no TLS. The console does not support it", Assert.Single(allowed.Exposed));
     }
 
     [Theory]
     [InlineData("", "")]
-    [InlineData("kv-store.doors.resp.password = \"a \\\"b\\\" \\\\ c\"", "a \"b\" \\ c")]
-    [InlineData("kv-store.doors.resp.password = x, petabridge.cmd.password = y", "y")]
+    [InlineData("kv-store.listeners.resp.password = \"a \\\"b\\\" \\\\ c\"", "a \"b\" \\ c")]
+    [InlineData("kv-store.listeners.resp.password = x, petabridge.cmd.password = y", "y")]
     public void It_wants_the_password_of_the_Redis_listener_unless_it_has_its_own(string settings, string password)
     {
         var config = With(settings);

@@ -48,7 +48,8 @@ public sealed partial class DocumentedSettingsSpec : IDisposable
         var isWhole = shown.Contains("members", StringComparison.Ordinal) || shown.Contains("seeds", StringComparison.Ordinal);
         // The image gets its passwords from the environment.
         string[] passwords = page.StartsWith("docker/", StringComparison.Ordinal) ? ["RESP", "HTTP"] : [];
-        var environment = passwords.Select(listener => KeyValuePair.Create($"KV_STORE__DOORS__{listener}__PASSWORD", "secret"));
+        var environment = passwords.Select(
+            listener => KeyValuePair.Create($"KV_STORE__LISTENERS__{listener}__PASSWORD", "secret"));
         var configuration = NodeConfiguration.Load(file, environment, isWhole ? [] : ["kv-store.cluster.seeds=192.0.2.11:4053"]);
         using var keys = RemotingKeys.AreWanted(configuration.Settings) ? new RemotingKeys() : null;
         var reader = (keys is null ? configuration : configuration.With(keys.Settings)).NewReader();

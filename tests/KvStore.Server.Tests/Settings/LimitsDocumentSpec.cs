@@ -79,7 +79,7 @@ public sealed class LimitsDocumentSpec
     [Fact]
     public void The_manual_has_the_limits_of_the_Redis_port() => AssertTable("Redis port",
     [
-        ("connections", $"{Number(Default("doors.resp.max-connections"))} (`kv-store.doors.resp.max-connections`), "
+        ("connections", $"{Number(Default("listeners.resp.max-connections"))} (`kv-store.listeners.resp.max-connections`), "
             + "within the [limit of open files](../operations/running-a-node.md#open-files)",
             "an error, and the connection is closed"),
         ("arguments of a command", Number(Resp.MaxArguments), Protocol),

@@ -9,60 +9,63 @@ public sealed class ListenerSettingsSpec
     private const string Tls = "kv-store.tls { certificate = c, key = k, ca = a }";
 
     [Theory]
-    [InlineData("kv-store.doors.resp.host = 0.0.0.0", "resp", "no TLS (", "no authentication (kv-store.doors.resp.password, or")]
-    [InlineData("kv-store.doors.http.host = 10.0.0.7", "http", "no TLS (", "no authentication (kv-store.doors.http.password, or")]
     [InlineData(
-        "kv-store.doors.http { host = \"::\", password = p }", "http", "no TLS (kv-store.tls.certificate, key and ca). Set that",
-        "")]
-    [InlineData(Tls + "\nkv-store.doors.http { host = \"::\" }", "http", "this port has no authentication (", "")]
+        "kv-store.listeners.resp.host = 0.0.0.0", "resp", "no TLS (", "no authentication (kv-store.listeners.resp.password, or")]
+    [InlineData(
+        "kv-store.listeners.http.host = 10.0.0.7", "http", "no TLS (", "no authentication (kv-store.listeners.http.password, or")]
+    [InlineData(
+        "kv-store.listeners.http { host = \"::\", password = p }", "http",
+        "no TLS (kv-store.tls.certificate, key and ca). Set that", "")]
+    [InlineData(Tls + "\nkv-store.listeners.http { host = \"::\" }", "http", "this port has no authentication (", "")]
     public void A_listener_beyond_this_machine_that_lacks_something_stops_the_start_and_says_what(
         string settings, string listener, string one, string two)
     {
         var mistake = Assert.Single(Assert.Throws<SettingsException>(() => Read(settings)).Mistakes);
-        Assert.StartsWith($"kv-store.doors.{listener}.host: ", mistake, StringComparison.Ordinal);
+        Assert.StartsWith($"kv-store.listeners.{listener}.host: ", mistake, StringComparison.Ordinal);
         Assert.Contains("is not loopback", mistake, StringComparison.Ordinal);
         Assert.Contains(one, mistake, StringComparison.Ordinal);
         Assert.Contains(two, mistake, StringComparison.Ordinal);
-        Assert.Contains("kv-store.doors.insecure = on", mistake, StringComparison.Ordinal);
+        Assert.Contains("kv-store.listeners.insecure = on", mistake, StringComparison.Ordinal);
         Assert.StartsWith(
-            $"kv-store.doors.{listener} (", Assert.Single(Read($"{settings}\nkv-store.doors.insecure = on").Exposed),
+            $"kv-store.listeners.{listener} (", Assert.Single(Read($"{settings}\nkv-store.listeners.insecure = on").Exposed),
             StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("")]
-    [InlineData("kv-store.doors { insecure = on, resp.host = \"::1\", http.host = 127.0.0.2 }")]
-    [InlineData(Tls + "\nkv-store.doors { resp { host = 0.0.0.0, password = p }, http { host = 0.0.0.0, password = q } }")]
-    [InlineData(Tls + "\nkv-store { tls.client-certificates = required, doors { resp.host = 0.0.0.0, http.host = \"::\" } }")]
+    [InlineData("kv-store.listeners { insecure = on, resp.host = \"::1\", http.host = 127.0.0.2 }")]
+    [InlineData(Tls + "\nkv-store.listeners { resp { host = 0.0.0.0, password = p }, http { host = 0.0.0.0, password = q } }")]
+    [InlineData(Tls + "\nkv-store { tls.client-certificates = required, listeners { resp.host = 0.0.0.0, http.host = \"::\" } }")]
     public void A_listener_on_loopback_or_with_TLS_and_authentication_needs_no_leave(string settings) =>
         Assert.Empty(Read(settings).Exposed);
 
     [Theory]
-    [InlineData("kv-store.doors.resp.port = 99999", "kv-store.doors.resp.port: 99999 is out of range")]
-    [InlineData("kv-store.doors.http.port = -1", "kv-store.doors.http.port: -1 is out of range")]
-    [InlineData("kv-store.doors.resp.port = null", "kv-store.doors.resp.port: cannot be read")]
+    [InlineData("kv-store.listeners.resp.port = 99999", "kv-store.listeners.resp.port: 99999 is out of range")]
+    [InlineData("kv-store.listeners.http.port = -1", "kv-store.listeners.http.port: -1 is out of range")]
+    [InlineData("kv-store.listeners.resp.port = null", "kv-store.listeners.resp.port: cannot be read")]
     public void A_port_that_is_none_is_a_mistake_among_others(string settings, string mistake) =>
         Assert.StartsWith(
             mistake, Assert.Single(Assert.Throws<SettingsException>(() => Read(settings)).Mistakes), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(
-        "kv-store.doors { resp.port = 7000, http.port = 7000 }",
-        "kv-store.doors.http.port: 7000 is also kv-store.doors.resp.port")]
-    [InlineData("kv-store.doors.resp.port = 4053", "kv-store.doors.resp.port: 4053 is also akka.remote.dot-netty.tcp.port")]
+        "kv-store.listeners { resp.port = 7000, http.port = 7000 }",
+        "kv-store.listeners.http.port: 7000 is also kv-store.listeners.resp.port")]
     [InlineData(
-        "kv-store.doors.resp.cluster { enabled = on, port = 6380 }",
-        "kv-store.doors.resp.cluster.port: 6380 is also kv-store.doors.resp.port")]
+        "kv-store.listeners.resp.port = 4053", "kv-store.listeners.resp.port: 4053 is also akka.remote.dot-netty.tcp.port")]
+    [InlineData(
+        "kv-store.listeners.resp.cluster { enabled = on, port = 6380 }",
+        "kv-store.listeners.resp.cluster.port: 6380 is also kv-store.listeners.resp.port")]
     [InlineData(
         "akka.remote.dot-netty.tcp { hostname = \"\", port = 8080 }",
-        "kv-store.doors.http.port: 8080 is also akka.remote.dot-netty.tcp.port")]
+        "kv-store.listeners.http.port: 8080 is also akka.remote.dot-netty.tcp.port")]
     public void One_port_is_not_given_to_two(string settings, string mistake) =>
         Assert.StartsWith(
             mistake, Assert.Single(Assert.Throws<SettingsException>(() => Read(settings)).Mistakes), StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("kv-store.doors { resp.port = 0, http.port = 0 }")]
-    [InlineData("kv-store.doors { resp { host = 127.0.0.2, port = 7000 }, http.port = 7000 }")]
+    [InlineData("kv-store.listeners { resp.port = 0, http.port = 0 }")]
+    [InlineData("kv-store.listeners { resp { host = 127.0.0.2, port = 7000 }, http.port = 7000 }")]
     [InlineData("akka.remote.dot-netty.tcp { hostname = n1.example.org, port = 8080 }")]
     [InlineData("petabridge.cmd.port = 8080")]
     public void One_port_at_two_addresses_is_two(string settings) => Read(settings);

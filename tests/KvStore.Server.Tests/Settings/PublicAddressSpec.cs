@@ -33,10 +33,10 @@ public sealed class PublicAddressSpec
     [InlineData(" ")]
     public void What_is_no_address_is_a_mistake(string given)
     {
-        var settings = ConfigurationFiles.Parse($"kv-store.doors.resp.public-address = \"{given}\"")
+        var settings = ConfigurationFiles.Parse($"kv-store.listeners.resp.public-address = \"{given}\"")
             .WithFallback(ConfigurationFiles.Reference);
         Assert.StartsWith(
-            $"kv-store.doors.resp.public-address: '{given}' is not of the form HOST or HOST:PORT",
+            $"kv-store.listeners.resp.public-address: '{given}' is not of the form HOST or HOST:PORT",
             Assert.Single(Assert.Throws<SettingsException>(() => ListenerSettings.Read(settings)).Mistakes),
             StringComparison.Ordinal);
     }

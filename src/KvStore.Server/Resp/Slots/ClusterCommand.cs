@@ -15,7 +15,7 @@ internal static class ClusterCommand
 
     private static readonly RespReply.Error NoAddress = new("CLUSTERDOWN",
         "this node has no address to advertise to clients; nothing was done. "
-        + "If this persists, set kv-store.doors.resp.cluster.public-address");
+        + "If this persists, set kv-store.listeners.resp.cluster.public-address");
 
     public static RespReply Execute(SlotDirectory directory, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {

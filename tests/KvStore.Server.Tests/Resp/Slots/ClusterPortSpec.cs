@@ -122,7 +122,8 @@ public sealed class ClusterPortSpec
     public async Task A_node_without_an_address_says_what_to_set()
     {
         _there[A] = "";
-        Assert.EndsWith("set kv-store.doors.resp.cluster.public-address", await Ask("CLUSTER SLOTS"), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "set kv-store.listeners.resp.cluster.public-address", await Ask("CLUSTER SLOTS"), StringComparison.Ordinal);
     }
 
     private static Ring Placed(KeyPlacement placement) => RingPlanner.Create(
