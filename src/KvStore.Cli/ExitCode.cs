@@ -1,7 +1,7 @@
 namespace KvStore.Cli;
 
 /// <summary>The exit codes of kv. docs/reference/commands.md has the same table.</summary>
-public static class ExitCode
+internal static class ExitCode
 {
     /// <summary>The command succeeded.</summary>
     public const int Done = 0;

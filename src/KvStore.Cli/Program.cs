@@ -7,7 +7,7 @@ using KvStore.Cli.ShellCompletion;
 namespace KvStore.Cli;
 
 /// <summary>The entry point of kv. See <see cref="ExitCode"/> for its exit codes.</summary>
-public static class Program
+internal static class Program
 {
     public static async Task<int> Main(string[] args)
     {

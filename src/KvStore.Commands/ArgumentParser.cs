@@ -4,7 +4,7 @@ using System.Text;
 namespace KvStore.Commands;
 
 /// <summary>Parses arguments as redis-server does.</summary>
-public static class ArgumentParser
+internal static class ArgumentParser
 {
     /// <summary>Parses a 64-bit decimal integer without a plus sign, whitespace or leading zeros.</summary>
     public static bool TryInteger(ReadOnlyMemory<byte> argument, out long value)

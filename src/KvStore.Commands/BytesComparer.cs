@@ -1,7 +1,7 @@
 namespace KvStore.Commands;
 
 /// <summary>Compares byte strings by content.</summary>
-public sealed class BytesComparer : IEqualityComparer<ReadOnlyMemory<byte>>
+internal sealed class BytesComparer : IEqualityComparer<ReadOnlyMemory<byte>>
 {
     public static readonly BytesComparer Instance = new();
 

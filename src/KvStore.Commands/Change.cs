@@ -4,7 +4,7 @@ using KvStore.Core.Objects;
 namespace KvStore.Commands;
 
 /// <summary>A command's change to a key. A closed set, so that the code that stores changes handles every case.</summary>
-public abstract record Change
+internal abstract record Change
 {
     private Change()
     {

@@ -4,7 +4,7 @@ namespace KvStore.Commands;
 /// A parsed command with syntactically valid arguments. It operates on one key (<see cref="KeyCommand"/>), on several keys
 /// independently (<see cref="ScatterCommand"/>), or on several keys atomically (<see cref="MultiKeyCommand"/>). Immutable.
 /// </summary>
-public abstract record Command
+internal abstract record Command
 {
     private protected Command()
     {

@@ -9,7 +9,7 @@ namespace KvStore.Commands;
 /// <param name="Random">A random seed, new for each command.</param>
 /// <param name="MaxValueBytes">The maximum size of a value, in bytes.</param>
 /// <param name="Clock">A monotonic clock, used only to abort a script, which then changes nothing.</param>
-public readonly record struct CommandContext(long Now, ulong Random, int MaxValueBytes, Func<TimeSpan>? Clock = null)
+internal readonly record struct CommandContext(long Now, ulong Random, int MaxValueBytes, Func<TimeSpan>? Clock = null)
 {
     /// <summary>The cluster version. Commands produce nothing that a node of this version cannot read.</summary>
     public int Level { get; init; } = ClusterVersion.Highest;

@@ -1,7 +1,7 @@
 namespace KvStore.Commands;
 
 /// <summary>An entry in <see cref="CommandTable"/>: a command's metadata and its parser.</summary>
-public sealed record CommandDefinition : CommandMetadata
+internal sealed record CommandDefinition : CommandMetadata
 {
     internal CommandDefinition(CommandMetadata metadata, Func<Arguments, Command> parse)
         : base(metadata) => Parse = parse;

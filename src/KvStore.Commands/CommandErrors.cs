@@ -5,7 +5,7 @@ namespace KvStore.Commands;
 /// <summary>
 /// Command errors, worded as in redis-server where it has an equivalent. A command that returns one has changed nothing.
 /// </summary>
-public static class CommandErrors
+internal static class CommandErrors
 {
     public static readonly Reply.Error Syntax = Wrong("syntax error");
 

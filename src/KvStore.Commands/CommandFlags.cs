@@ -2,7 +2,7 @@ namespace KvStore.Commands;
 
 /// <summary>The properties of a command that do not depend on its arguments.</summary>
 [Flags]
-public enum CommandFlags
+internal enum CommandFlags
 {
     None = 0,
 

@@ -9,7 +9,7 @@ namespace KvStore.Commands;
 /// <param name="Flags">The command's properties.</param>
 /// <param name="Group">The group in COMMAND DOCS.</param>
 /// <param name="Summary">A one-line description.</param>
-public record CommandMetadata(string Name, int Arity, KeyRange Keys, CommandFlags Flags, string Group, string Summary)
+internal record CommandMetadata(string Name, int Arity, KeyRange Keys, CommandFlags Flags, string Group, string Summary)
 {
     /// <summary>Finds the keys if their positions depend on other arguments; otherwise null.</summary>
     public FindKeys? MovableKeys { get; init; }
@@ -53,4 +53,4 @@ public record CommandMetadata(string Name, int Arity, KeyRange Keys, CommandFlag
 }
 
 /// <summary>Returns the keys among arguments of a valid count, or none if the arguments do not determine them.</summary>
-public delegate IReadOnlyList<ReadOnlyMemory<byte>> FindKeys(IReadOnlyList<ReadOnlyMemory<byte>> arguments);
+internal delegate IReadOnlyList<ReadOnlyMemory<byte>> FindKeys(IReadOnlyList<ReadOnlyMemory<byte>> arguments);

@@ -14,7 +14,7 @@ namespace KvStore.Commands;
 /// never changes, because commands are sent between nodes and stored by name.
 /// <para>Immutable and thread-safe.</para>
 /// </summary>
-public static class CommandTable
+internal static class CommandTable
 {
     private static readonly FrozenDictionary<string, CommandDefinition> ByName =
         new[]

@@ -1,7 +1,7 @@
 namespace KvStore.Commands;
 
 /// <summary>The tips of COMMAND INFO, by which cluster clients route a command and combine its replies.</summary>
-public static class CommandTips
+internal static class CommandTips
 {
     public const string Varies = "nondeterministic_output", OrderVaries = "nondeterministic_output_order";
 

@@ -6,7 +6,7 @@ namespace KvStore.Commands;
 /// <para>Invariant: the number of steps is at most the product of the two lengths, because only the last star is
 /// backtracked.</para>
 /// </summary>
-public static class GlobPattern
+internal static class GlobPattern
 {
     /// <summary>The longest pattern that a command takes: four times the longest key.</summary>
     public const int MaxBytes = 8192;

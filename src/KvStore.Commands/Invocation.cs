@@ -3,4 +3,4 @@ namespace KvStore.Commands;
 /// <summary>An unparsed command, in the form in which it is sent between nodes. The node that runs it parses it.</summary>
 /// <param name="Name">The name, in upper case.</param>
 /// <param name="Arguments">The arguments after the name, unchanged.</param>
-public readonly record struct Invocation(string Name, IReadOnlyList<ReadOnlyMemory<byte>> Arguments);
+internal readonly record struct Invocation(string Name, IReadOnlyList<ReadOnlyMemory<byte>> Arguments);

@@ -8,7 +8,7 @@ namespace KvStore.Commands;
 /// <para>Invariants: (1) equal inputs give equal decisions on every node; (2) an expired value is treated as absent; (3) no value
 /// above the size limit is written; (4) a decision that replies with an error changes nothing.</para>
 /// </summary>
-public abstract record KeyCommand : Command
+internal abstract record KeyCommand : Command
 {
     private protected KeyCommand()
     {
@@ -42,7 +42,7 @@ public abstract record KeyCommand : Command
 }
 
 /// <summary>The access that a command needs to a key's value.</summary>
-public enum AccessMode
+internal enum AccessMode
 {
     /// <summary>Reads the value and changes nothing.</summary>
     Reads = 0,

@@ -4,7 +4,7 @@ namespace KvStore.Commands;
 /// The positions of a command's keys, as in Redis: from <paramref name="First"/> to <paramref name="Last"/> (negative counts from
 /// the end), in steps of <paramref name="Step"/>. The name is position 0, and a first position of 0 means no keys.
 /// </summary>
-public readonly record struct KeyRange(int First, int Last, int Step)
+internal readonly record struct KeyRange(int First, int Last, int Step)
 {
     public static readonly KeyRange None = new(0, 0, 0);
     public static readonly KeyRange One = new(1, 1, 1);

@@ -9,7 +9,7 @@ namespace KvStore.Commands;
 /// <param name="Bytes">The value of a string.</param>
 /// <param name="ExpiresAt">The expiry in Unix milliseconds, or 0 for none.</param>
 /// <param name="Version">Increases with each change of a strong key, including deletes. It is 0 for other keys.</param>
-public readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes, long ExpiresAt, ulong Version = 0)
+internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes, long ExpiresAt, ulong Version = 0)
 {
     public static readonly KeyValue Nothing;
 

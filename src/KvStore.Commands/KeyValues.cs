@@ -7,7 +7,7 @@ namespace KvStore.Commands;
 /// The working set of a <see cref="MultiKeyCommand"/>: each key's value, and whether it was changed. The caller fills it, runs
 /// the command, and then stores the changes. One owner; not thread-safe.
 /// </summary>
-public sealed class KeyValues
+internal sealed class KeyValues
 {
     private readonly Dictionary<ReadOnlyMemory<byte>, (KeyValue Held, bool IsChanged)> _keys = new(BytesComparer.Instance);
 

@@ -5,7 +5,7 @@ namespace KvStore.Commands;
 /// <para>Invariants: (1) equal inputs give equal changes and replies on every node; (2) it accesses only the keys that it
 /// declares.</para>
 /// </summary>
-public abstract record MultiKeyCommand : Command
+internal abstract record MultiKeyCommand : Command
 {
     private protected MultiKeyCommand()
     {

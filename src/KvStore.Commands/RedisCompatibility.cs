@@ -1,7 +1,7 @@
 namespace KvStore.Commands;
 
 /// <summary>The extent to which a command keeps Redis's guarantees in one kind of bucket.</summary>
-public enum RedisCompatibility
+internal enum RedisCompatibility
 {
     /// <summary>
     /// Behaves as in Redis, in a single step: one quorum read or write, or one atomic operation in a strong bucket.

@@ -4,7 +4,7 @@ namespace KvStore.Commands;
 /// A command's reply, independent of the protocol. A closed set: the listeners and <see cref="Codecs.ReplyCodec"/> handle every
 /// case.
 /// </summary>
-public abstract record Reply
+internal abstract record Reply
 {
     private Reply()
     {

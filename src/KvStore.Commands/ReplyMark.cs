@@ -1,7 +1,7 @@
 namespace KvStore.Commands;
 
 /// <summary>The type of a <see cref="Reply.Marked"/>. The numbers are part of the wire format.</summary>
-public enum ReplyMark
+internal enum ReplyMark
 {
     /// <summary>1 for true, 0 for false.</summary>
     Truth = 0,

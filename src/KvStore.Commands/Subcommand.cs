@@ -4,4 +4,4 @@ namespace KvStore.Commands;
 /// <param name="Name">The name in upper case, without that of the command.</param>
 /// <param name="Arity">The number of arguments including both names; -n means at least n.</param>
 /// <param name="Tips">The <see cref="CommandTips"/>, separated by spaces.</param>
-public sealed record Subcommand(string Name, int Arity, string Tips = "");
+internal sealed record Subcommand(string Name, int Arity, string Tips = "");

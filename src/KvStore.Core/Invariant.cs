@@ -8,7 +8,7 @@ namespace KvStore.Core;
 /// <see cref="InvariantViolationException"/>, which is never retried, and the node stops before it can act on an impossible
 /// state.
 /// </summary>
-public static class Invariant
+internal static class Invariant
 {
     /// <summary>Throws when <paramref name="holds"/> is false; the message defaults to the expression itself.</summary>
     public static void Check(

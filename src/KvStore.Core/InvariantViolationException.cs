@@ -1,7 +1,7 @@
 namespace KvStore.Core;
 
 /// <summary>Reports a state that correct code never reaches. It stops the node and is never retried.</summary>
-public sealed class InvariantViolationException : Exception
+internal sealed class InvariantViolationException : Exception
 {
     public InvariantViolationException()
     {

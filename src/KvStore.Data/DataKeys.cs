@@ -14,7 +14,7 @@ namespace KvStore.Data;
 /// <para>Invariants: (1) within a partition, states are ordered by <see cref="BucketKey"/>; (2) no two records share a key; (3)
 /// an area's number is never reused.</para>
 /// </summary>
-public static class DataKeys
+internal static class DataKeys
 {
     /// <summary>The longest key, in bytes.</summary>
     public const int MaxLength = HintHeader + BucketName.MaxLength + 1 + Core.Identity.Key.MaxLength;

@@ -12,7 +12,7 @@ namespace KvStore.Data;
 /// Prints the keys of a stopped node, one per line, sorted by partition and name. Two nodes with the same data print the same
 /// lines.
 /// </summary>
-public static class DataSetDump
+internal static class DataSetDump
 {
     /// <summary>The columns of a line, separated by tabs.</summary>
     public const string Header = "partition\tbucket\tkey\tclock\tversions\tvalues";

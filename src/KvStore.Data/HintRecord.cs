@@ -6,7 +6,7 @@ namespace KvStore.Data;
 /// <param name="Since">The time at which the hint was stored, in milliseconds since 1970 (UTC).</param>
 /// <param name="Bytes">The size of the state.</param>
 /// <param name="Counts">Whether the copy counted toward a write quorum.</param>
-public readonly record struct HintRecord(long Since, int Bytes, bool Counts)
+internal readonly record struct HintRecord(long Since, int Bytes, bool Counts)
 {
     private const byte Format = 1;
 

@@ -10,7 +10,7 @@ namespace KvStore.Data;
 /// node (16), incarnation number, lease end] | fence generation | fence number | watermarks | origins</c>. Numbers are varints,
 /// and clocks use <see cref="ClockCodec"/>.
 /// </summary>
-public static class ReplicaMetaCodec
+internal static class ReplicaMetaCodec
 {
     private const byte Format = 1;
     private const byte FallbackFlag = 1;

@@ -8,7 +8,7 @@ namespace KvStore.Data;
 /// Finds the pages that interrupted fetches left behind. A fetch marks the object whose pages it stages, and removes the mark in
 /// its final batch. After a crash, the marks therefore locate the pages that no record refers to.
 /// </summary>
-public static class StagedPages
+internal static class StagedPages
 {
     /// <summary>Returns the key ranges to delete, with exclusive ends. The partition must have no fetch in flight.</summary>
     public static List<(byte[] Begin, byte[] End)> LeftIn(LsmStore store, PartitionId partition)

@@ -7,7 +7,7 @@ namespace KvStore.Node;
 /// A node's metrics for hinted handoff, anti-entropy and tombstone reaping, in the meter "KvStore.Healing". The meter sums the
 /// counters. Each gauge is written by one actor and read from any thread.
 /// </summary>
-public sealed class HealingCounters
+internal sealed class HealingCounters
 {
     private static readonly Meter Meter = new("KvStore.Healing");
     private static readonly Counter<long> Delivered = Meter.CreateCounter<long>(

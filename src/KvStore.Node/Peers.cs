@@ -10,7 +10,7 @@ namespace KvStore.Node;
 /// The addresses of the other ring members and the link to each. Only the node supervisor writes it, when the ring changes; any
 /// thread may read it.
 /// </summary>
-public sealed class Peers(string systemName, NodeId self)
+internal sealed class Peers(string systemName, NodeId self)
 {
     private readonly ConcurrentDictionary<Address, NodeId> _ids = new();
     private readonly ConcurrentDictionary<NodeId, PeerAddress> _open = new();

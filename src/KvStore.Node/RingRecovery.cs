@@ -15,7 +15,7 @@ namespace KvStore.Node;
 /// of one stopped survivor. The other survivors learn the new generation from it like any newer ring; nodes that are not in it
 /// are excluded. Holds the data directory's lock, so it cannot be used on a running node.
 /// </summary>
-public sealed class RingRecovery : IAsyncDisposable
+internal sealed class RingRecovery : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 

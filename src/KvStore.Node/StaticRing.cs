@@ -10,7 +10,7 @@ namespace KvStore.Node;
 /// <summary>
 /// The ring of a fixed member list: its first and only epoch. Every node with the same settings computes the same one.
 /// </summary>
-public static class StaticRing
+internal static class StaticRing
 {
     /// <param name="settings">The node's settings.</param>
     /// <param name="buckets">The cluster's initial buckets, or null for the default bucket with the configured quorum and

@@ -15,7 +15,7 @@ namespace KvStore.Server;
 /// The listeners' access to the store. Sends each request to this node's coordinator with a request ID and a time budget, and
 /// bounds the wait for the reply. Thread-safe.
 /// </summary>
-public sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings)
+internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings)
 {
     /// <summary>The extra wait beyond a request's budget, so that the coordinator's own timeout reply arrives first.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);

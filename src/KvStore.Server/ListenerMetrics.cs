@@ -4,7 +4,7 @@ using System.Diagnostics.Metrics;
 namespace KvStore.Server;
 
 /// <summary>The listeners' metrics, published on the meter <c>KvStore.Doors</c>. Thread-safe.</summary>
-public sealed class ListenerMetrics : IDisposable
+internal sealed class ListenerMetrics : IDisposable
 {
     private readonly Meter _meter = new("KvStore.Doors");
 

@@ -11,7 +11,7 @@ using KvStore.Server.WebUi.Playing;
 namespace KvStore.Server;
 
 /// <summary>The entry point of a node's process. Exit codes: <see cref="ExitCode"/>.</summary>
-public static class Program
+internal static class Program
 {
     public static async Task<int> Main(string[] args)
     {

@@ -4,7 +4,7 @@ namespace KvStore.Server;
 /// <param name="ConfigFile">The HOCON file; null if all settings come from other sources.</param>
 /// <param name="Init">Whether the cluster is new, so that an empty data directory is expected.</param>
 /// <param name="Given">PATH=VALUE settings, which override the file and the environment.</param>
-public sealed record ServerArguments(string? ConfigFile, bool Init, IReadOnlyList<string> Given)
+internal sealed record ServerArguments(string? ConfigFile, bool Init, IReadOnlyList<string> Given)
 {
     /// <summary>Whether to show the stopped node's ring, and the effect of removing lost nodes, instead of starting.</summary>
     public bool Recover { get; init; }

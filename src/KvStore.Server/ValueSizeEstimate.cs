@@ -6,7 +6,7 @@ namespace KvStore.Server;
 /// quarter of the limit, at least 1 MiB, and rises to the largest value seen. It never falls or exceeds the limit. Thread-safe.
 /// </summary>
 /// <param name="limit">The node's <c>kv-store.limits.value-bytes</c>.</param>
-public sealed class ValueSizeEstimate(int limit)
+internal sealed class ValueSizeEstimate(int limit)
 {
     private const int SmallestStart = 1024 * 1024;
 

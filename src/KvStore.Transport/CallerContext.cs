@@ -5,7 +5,7 @@ namespace KvStore.Transport;
 /// UI thread, a classic ASP.NET request, or the thread of some test runners. A caller that blocks that thread on the result would
 /// deadlock.
 /// </summary>
-public static class CallerContext
+internal static class CallerContext
 {
     /// <summary>Starts work on this thread and lets its continuations run on any thread.</summary>
     /// <param name="work">Starts the work.</param>

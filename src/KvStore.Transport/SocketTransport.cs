@@ -25,7 +25,7 @@ namespace KvStore.Transport;
 /// 3. After <see cref="Shutdown"/>, no connection is open and no port is bound.</para>
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Its owner calls Shutdown, which releases the resources.")]
-public sealed class SocketTransport : Akka.Remote.Transport.Transport
+internal sealed class SocketTransport : Akka.Remote.Transport.Transport
 {
     private static readonly ConditionalWeakTable<ActorSystem, SocketTransport> All = new();
 

@@ -6,7 +6,7 @@ namespace KvStore.Transport;
 /// Finds the reason why an actor system failed to start. Akka.NET wraps it in other exceptions, and a user needs only the
 /// original message.
 /// </summary>
-public static class StartFailure
+internal static class StartFailure
 {
     /// <summary>Returns the unwrapped cause.</summary>
     public static Exception Of(Exception problem) => problem switch

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Wire;
 
 /// <summary>The target names that a client requests when it opens a connection to a node.</summary>
-public static class ClientHandshake
+internal static class ClientHandshake
 {
     /// <summary>The name that any node accepts, only to serve the ring. Used while the client knows no cluster.</summary>
     public const string ForRing = "client";

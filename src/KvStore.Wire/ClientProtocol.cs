@@ -13,7 +13,7 @@ namespace KvStore.Wire;
 /// The requests that a coordinator receives from a listener, a client, or another coordinator that is not a replica of the key.
 /// Each request gets exactly one reply, which may be <see cref="Busy"/>.
 /// </summary>
-public static class ClientProtocol
+internal static class ClientProtocol
 {
     /// <summary>A request for one key. It carries the client's remaining time budget.</summary>
     public interface IClientRequest : IWireMessage

@@ -5,7 +5,7 @@ using KvStore.Core.Membership;
 namespace KvStore.Wire;
 
 /// <summary>The messages between gossip actors.</summary>
-public static class GossipProtocol
+internal static class GossipProtocol
 {
     /// <summary>
     /// One message of a push-pull exchange, with its sender. It has no direct reply: the gossip table decides what to send next.

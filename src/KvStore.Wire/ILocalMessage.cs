@@ -8,4 +8,4 @@ namespace KvStore.Wire;
 /// programs enable in their tests.
 /// </summary>
 /// <remarks>A late reply to a finished request is normal, so it is kept out of the embedding program's dead-letter log.</remarks>
-public interface ILocalMessage : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+internal interface ILocalMessage : INoSerializationVerificationNeeded, IDeadLetterSuppression;

@@ -7,7 +7,7 @@ namespace KvStore.Wire;
 /// <summary>
 /// The Akka.NET serializer for <see cref="WireCodec"/>. Uses numbered manifests, without type names or reflection.
 /// </summary>
-public sealed class KvSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class KvSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     /// <summary>The serializer id. It is part of the wire format and must never change.</summary>
     public override int Identifier => 4001;

@@ -9,7 +9,7 @@ namespace KvStore.Wire;
 /// <summary>
 /// The node-level messages: the handshake, ring changes, hints, handoff streams, and the batches that carry them.
 /// </summary>
-public static class NodeProtocol
+internal static class NodeProtocol
 {
     /// <summary>
     /// The runtime name in the handshake. Release 0.1.0 could run on something other than Akka.NET, and rejects a peer that does

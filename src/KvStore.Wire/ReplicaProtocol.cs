@@ -17,7 +17,7 @@ namespace KvStore.Wire;
 /// The messages between a coordinator's request actors and the replicas of a partition. In general, a request carries the ring
 /// epoch that it was planned under and the client's remaining time budget, and a reply names the replying node.
 /// </summary>
-public static class ReplicaProtocol
+internal static class ReplicaProtocol
 {
     /// <summary>A request addressed to a partition on a node, regardless of the route that it took.</summary>
     public interface IReplicaRequest : IWireMessage

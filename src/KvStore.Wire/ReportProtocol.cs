@@ -6,7 +6,7 @@ namespace KvStore.Wire;
 /// <summary>
 /// The status reports that a node collects from the others while its web UI is open. The store does not depend on them.
 /// </summary>
-public static class ReportProtocol
+internal static class ReportProtocol
 {
     /// <summary>Requests a node's report. The reply is <see cref="Reported"/>.</summary>
     public sealed record AskReport(NodeId From) : IWireMessage;

@@ -11,7 +11,7 @@ namespace KvStore.Wire;
 /// Encodes a <see cref="RestoreBatch"/>; docs/concepts/restore.md has the grammar. The bytes are the body of an HTTP request, and
 /// are forwarded to the keys' leader in place of a command.
 /// </summary>
-public static class RestoreCodec
+internal static class RestoreCodec
 {
     /// <summary>No command begins with these bytes.</summary>
     private const byte Format = 0x52, WithObjects = 0x53;

@@ -15,7 +15,7 @@ namespace KvStore.Wire;
 /// absence.</para>
 /// <para>Thread-safe: each thread encodes with its own writer.</para>
 /// </summary>
-public static class WireCodec
+internal static class WireCodec
 {
     private static readonly MessageFormat[] All =
     [

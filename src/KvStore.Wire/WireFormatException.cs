@@ -1,4 +1,4 @@
 namespace KvStore.Wire;
 
 /// <summary>The bytes are not a valid message: they are truncated, too long, over a limit, or have an unknown number.</summary>
-public sealed class WireFormatException(string message) : Exception(message);
+internal sealed class WireFormatException(string message) : Exception(message);

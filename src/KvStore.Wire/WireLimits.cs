@@ -1,7 +1,7 @@
 namespace KvStore.Wire;
 
 /// <summary>The size limits of messages. They are checked before any memory is allocated.</summary>
-public static class WireLimits
+internal static class WireLimits
 {
     /// <summary>
     /// One key's state with all its siblings, in bytes. It fits the merge of the largest states that four mutually isolated

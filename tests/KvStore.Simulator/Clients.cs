@@ -14,7 +14,7 @@ namespace KvStore.Simulator;
 /// Clients that write and read a few keys through any node and record the replies. Each client runs one operation at a time.
 /// Every value is written once, so a value that is read identifies its write.
 /// </summary>
-public sealed class Clients(World world, SimulatedCluster cluster, int clients, int keys, bool hasDeletes = false)
+internal sealed class Clients(World world, SimulatedCluster cluster, int clients, int keys, bool hasDeletes = false)
 {
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);

@@ -10,7 +10,7 @@ namespace KvStore.Simulator;
 /// Runs one scenario from one seed: runs clients and faults concurrently, heals the faults, reads all keys and checks the
 /// history.
 /// </summary>
-public static class ClusterSimulation
+internal static class ClusterSimulation
 {
     private const int Clients = 4;
     private const int Keys = 5;

@@ -9,7 +9,7 @@ namespace KvStore.Simulator;
 /// Clients that increment a few counters through any node and record the replies. Counters come in pairs that share a hash tag,
 /// and some increments are a transaction on both.
 /// </summary>
-public sealed class CommandClients(World world, SimulatedCluster cluster, int clients, int keys)
+internal sealed class CommandClients(World world, SimulatedCluster cluster, int clients, int keys)
 {
     private ulong _lastSession = 1000;
 

@@ -13,7 +13,7 @@ namespace KvStore.Simulator;
 /// <summary>
 /// Sends one client's commands, one at a time. Like the listeners, it retries a command with the same id if the leader was lost.
 /// </summary>
-public sealed class CommandSession(World world, SimulatedCluster cluster, ulong session)
+internal sealed class CommandSession(World world, SimulatedCluster cluster, ulong session)
 {
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(4);

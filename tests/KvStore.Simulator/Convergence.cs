@@ -12,7 +12,7 @@ namespace KvStore.Simulator;
 /// Checks the state after all faults end: every primary is complete, the primaries of each key agree, no hint is pending, and
 /// anti-entropy finds no difference.
 /// </summary>
-public static class Convergence
+internal static class Convergence
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(3);
 

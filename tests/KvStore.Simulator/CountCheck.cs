@@ -11,7 +11,7 @@ using KvStore.Wire;
 namespace KvStore.Simulator;
 
 /// <summary>Checks at the end of a run that each primary's maintained counts match the data on its disk.</summary>
-public static class CountCheck
+internal static class CountCheck
 {
     /// <summary>A repair may not have reached the disk yet, whereas a wrong count stays wrong.</summary>
     private const int Looks = 3;

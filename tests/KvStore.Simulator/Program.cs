@@ -8,7 +8,7 @@ namespace KvStore.Simulator;
 /// <summary>
 /// kv sim: simulates clusters with faults, each from a seed. Exit codes: 0 success, 1 a violation, 2 wrong usage.
 /// </summary>
-public static class Program
+internal static class Program
 {
     private const string Usage = """
         usage: kv sim [--seed S] [--count N] [--scenario NAME] [--trace]

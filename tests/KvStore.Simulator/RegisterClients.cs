@@ -9,7 +9,7 @@ using KvStore.Wire;
 namespace KvStore.Simulator;
 
 /// <summary>Clients that get, set and compare-and-set a few strong keys through any node, and record the replies.</summary>
-public sealed class RegisterClients(World world, SimulatedCluster cluster, int clients, int keys)
+internal sealed class RegisterClients(World world, SimulatedCluster cluster, int clients, int keys)
 {
     /// <summary>The bucket of all strong keys.</summary>
     public static readonly BucketName Bucket = BucketName.Create("strong");

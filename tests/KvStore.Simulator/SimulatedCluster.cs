@@ -23,7 +23,7 @@ namespace KvStore.Simulator;
 /// keeps the synced data and a random part of the rest.
 /// <para>Threading: used by one scenario, on the simulation's thread.</para>
 /// </summary>
-public sealed class SimulatedCluster
+internal sealed class SimulatedCluster
 {
     private const int Port = 4053;
 

@@ -8,7 +8,7 @@ namespace KvStore.Simulator;
 /// the process. When the engine has to wait for a job, the job runs immediately.
 /// <para>Used by one engine.</para>
 /// </summary>
-public sealed class SimulatedEngineScheduler(SimulatedProcess process) : IEngineScheduler
+internal sealed class SimulatedEngineScheduler(SimulatedProcess process) : IEngineScheduler
 {
     private const int ShortestMicroseconds = 20;
     private const int LongestMicroseconds = 4_000;

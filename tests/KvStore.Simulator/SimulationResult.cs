@@ -6,6 +6,6 @@ namespace KvStore.Simulator;
 /// <summary>
 /// The result of a run. Two runs with the same options have the same <paramref name="TraceHash"/>, in any process.
 /// </summary>
-public sealed record SimulationResult(
+internal sealed record SimulationResult(
     SimulationOptions Options, History History, IReadOnlyList<string> Violations, TimeSpan VirtualTime, long Steps,
     ulong TraceHash);

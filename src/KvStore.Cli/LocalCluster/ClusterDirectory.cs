@@ -9,7 +9,7 @@ namespace KvStore.Cli.LocalCluster;
 /// The files of a local cluster: cluster.json (the layout), a directory i/ with node.conf and log for each node i, and tls/ with
 /// the certificates if TLS is enabled.
 /// </summary>
-public sealed class ClusterDirectory
+internal sealed class ClusterDirectory
 {
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
 

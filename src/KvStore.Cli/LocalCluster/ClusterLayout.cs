@@ -8,7 +8,7 @@ namespace KvStore.Cli.LocalCluster;
 /// The layout of a local cluster. Node i uses ports 4052+i (remoting), 6379+i (RESP), 8079+i (HTTP) and 9109+i (console).
 /// </summary>
 /// <param name="IsFounded">Whether all nodes have started once. After that, an empty data directory means data loss.</param>
-public sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFounded = false)
+internal sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFounded = false)
 {
     private const int RemotingBase = 4052, RespBase = 6379, HttpBase = 8079;
 

@@ -4,7 +4,7 @@ namespace KvStore.Cli.LocalCluster;
 
 /// <summary>One node of the local cluster: its identity, its ports and its process id (0 if none).</summary>
 /// <param name="ProcessStarted">The process's start time in ticks, used to detect a reused process id.</param>
-public sealed record LocalNode(int Index, string Id, int RemotingPort, int RespPort, int HttpPort, int Pid, long ProcessStarted)
+internal sealed record LocalNode(int Index, string Id, int RemotingPort, int RespPort, int HttpPort, int Pid, long ProcessStarted)
 {
     /// <summary>The offset of a node's console port from its HTTP port.</summary>
     private const int ConsoleShift = 9109 - 8079;

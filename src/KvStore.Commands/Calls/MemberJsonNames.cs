@@ -3,7 +3,7 @@ using KvStore.Core.Objects;
 namespace KvStore.Commands.Calls;
 
 /// <summary>The JSON field names of a member, shared by the HTTP API and kv.</summary>
-public static class MemberJsonNames
+internal static class MemberJsonNames
 {
     /// <summary>
     /// Returns a member as an object to serialize. An infinite score is a string, because JSON has no number for it.

@@ -10,7 +10,7 @@ namespace KvStore.Commands.Calls;
 /// <param name="ExpiresAt">The expiry in Unix milliseconds, or 0 for none.</param>
 /// <param name="Members">The page. It has fewer members than requested if they are large.</param>
 /// <param name="Next">The name after which the next page begins, which may be empty; null at the end.</param>
-public sealed record MemberPage(
+internal sealed record MemberPage(
     ObjectType Type, long Size, long ExpiresAt, IReadOnlyList<Member> Members, ReadOnlyMemory<byte>? Next)
 {
     /// <summary>The index at which the next page begins, or 0 at the end.</summary>

@@ -6,7 +6,7 @@ using KvStore.Core.Objects;
 namespace KvStore.Commands.Calls;
 
 /// <summary>Builds commands on objects and parses their replies, for the HTTP API and the .NET client.</summary>
-public static class ObjectCalls
+internal static class ObjectCalls
 {
     /// <summary>The error code for a key of another type.</summary>
     public const string WrongType = "WRONGTYPE";

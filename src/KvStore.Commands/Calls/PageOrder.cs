@@ -1,7 +1,7 @@
 namespace KvStore.Commands.Calls;
 
 /// <summary>The order of the members in a <see cref="MemberPage"/>. The names are the keywords of <c>KV.MEMBERS</c>.</summary>
-public enum PageOrder
+internal enum PageOrder
 {
     /// <summary>By name; a list by index.</summary>
     Stored,

@@ -1,7 +1,7 @@
 namespace KvStore.Commands.Codecs;
 
 /// <summary>The limits on encoded commands and replies, checked before decoding allocates anything.</summary>
-public static class CommandLimits
+internal static class CommandLimits
 {
     /// <summary>The maximum length of a command name, in bytes.</summary>
     public const int MaxName = 64;

@@ -7,7 +7,7 @@ namespace KvStore.Commands.Codecs;
 /// Encodes a command for transfer or storage: <c>format (1 byte) | name | arguments (varint) | argument...</c>. The name and each
 /// argument are length-prefixed. Numbers are varints as in <see cref="ClockCodec"/>. The encoding is canonical.
 /// </summary>
-public static class InvocationCodec
+internal static class InvocationCodec
 {
     /// <summary>The format number, which is never reused.</summary>
     public const byte Format = 1;

@@ -12,7 +12,7 @@ namespace KvStore.Commands.Codecs;
 /// their count. Numbers are varints as in <see cref="ClockCodec"/>, zigzag-encoded if signed. The encoding is canonical. A kind
 /// is never reused, and an unknown kind fails to decode.
 /// </summary>
-public static class ReplyCodec
+internal static class ReplyCodec
 {
     private const byte Status = 1, Error = 2, Integer = 3, Bytes = 4, Nothing = 5, List = 6, Map = 7, Marked = 8;
 

@@ -3,7 +3,7 @@ using System.Text;
 namespace KvStore.Commands.Dumps;
 
 /// <summary>Names a Redis key in a message, also one that is binary, empty or too long to be stored.</summary>
-public static class KeyNames
+internal static class KeyNames
 {
     /// <summary>
     /// MIGRATE reads 1,023 bytes of a reply, and would take the rest of a longer error for the reply to the next key.

@@ -6,4 +6,4 @@ namespace KvStore.Commands.Dumps;
 /// <param name="Key">The key, which may be empty or longer than KvStore allows.</param>
 /// <param name="ExpiresAt">The expiry in Unix milliseconds, or 0 for none.</param>
 /// <param name="Value">The value, readable until the next entry is requested.</param>
-public sealed record RdbEntry(long Offset, int Database, ReadOnlyMemory<byte> Key, long ExpiresAt, RdbValue Value);
+internal sealed record RdbEntry(long Offset, int Database, ReadOnlyMemory<byte> Key, long ExpiresAt, RdbValue Value);

@@ -10,7 +10,7 @@ namespace KvStore.Commands.Dumps;
 /// </summary>
 /// <param name="read">Fills a buffer with the next bytes of the file.</param>
 /// <param name="length">The size of the file.</param>
-public sealed class RdbFile(Action<Memory<byte>> read, long length)
+internal sealed class RdbFile(Action<Memory<byte>> read, long length)
 {
     public const int HeaderBytes = 9;
 

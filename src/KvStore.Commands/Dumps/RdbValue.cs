@@ -8,7 +8,7 @@ namespace KvStore.Commands.Dumps;
 /// fit in memory.
 /// <para>One owner; not thread-safe.</para>
 /// </summary>
-public sealed class RdbValue
+internal sealed class RdbValue
 {
     /// <summary>
     /// Valkey numbers its formats from here on. Neither server changes what a type number means, so the version matters

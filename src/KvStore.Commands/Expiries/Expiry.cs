@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace KvStore.Commands.Expiries;
 
 /// <summary>An expiry as a client specifies it.</summary>
-public readonly record struct Expiry(ExpiryUnit Unit, long Number)
+internal readonly record struct Expiry(ExpiryUnit Unit, long Number)
 {
     private const long Second = 1000;
 
@@ -59,7 +59,7 @@ public readonly record struct Expiry(ExpiryUnit Unit, long Number)
 }
 
 /// <summary>The unit of an expiry.</summary>
-public enum ExpiryUnit
+internal enum ExpiryUnit
 {
     Seconds = 0,
     Milliseconds = 1,

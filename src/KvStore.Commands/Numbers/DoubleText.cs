@@ -4,7 +4,7 @@ using System.Text;
 namespace KvStore.Commands.Numbers;
 
 /// <summary>Parses and formats doubles as redis-server 7.0 does. NaN is never accepted.</summary>
-public static class DoubleText
+internal static class DoubleText
 {
     internal const string NotOne = "value is not a valid float";
 

@@ -8,7 +8,7 @@ namespace KvStore.Commands.Objects;
 /// clients parse a cursor as a number, some with only 53 bits. A cursor is therefore the hash of a name. A scan whose cursor was
 /// evicted starts over. Thread-safe.
 /// </summary>
-public sealed class MemberCursors
+internal sealed class MemberCursors
 {
     /// <summary>When the newer generation of names reaches this size, the older one is evicted.</summary>
     private const int MaxBytes = 4 * 1024 * 1024, EntryBytes = 64;

@@ -8,7 +8,7 @@ namespace KvStore.Commands.Scripts;
 /// Immutable.
 /// <para>Invariant: library names are unique, and function names are unique ignoring case.</para>
 /// </summary>
-public sealed class FunctionCatalogue
+internal sealed class FunctionCatalogue
 {
     public static readonly FunctionCatalogue Empty = new();
 

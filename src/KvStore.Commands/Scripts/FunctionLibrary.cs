@@ -4,7 +4,7 @@ using System.Text;
 namespace KvStore.Commands.Scripts;
 
 /// <summary>A library of functions: its source, and what it registered when it was loaded. Immutable.</summary>
-public sealed record FunctionLibrary(string Name, ReadOnlyMemory<byte> Source, IReadOnlyList<FunctionLibrary.Member> Functions)
+internal sealed record FunctionLibrary(string Name, ReadOnlyMemory<byte> Source, IReadOnlyList<FunctionLibrary.Member> Functions)
 {
     /// <summary>A function. Its description is a byte string or nil.</summary>
     public sealed record Member(string Name, Reply Description, IReadOnlyList<string> Flags)

@@ -4,7 +4,7 @@ namespace KvStore.Commands.Scripts;
 /// The self-contained script commands that are sent to the leader: <c>EVAL source numkeys key... argument...</c> and <c>FCALL
 /// function numkeys key... argument... library</c>, to which the listener has appended the library's source.
 /// </summary>
-public static class ScriptCommands
+internal static class ScriptCommands
 {
     public static readonly Reply.Error MayWrite = new("ERR", "Can not execute a script with write flag using *_ro command.");
 

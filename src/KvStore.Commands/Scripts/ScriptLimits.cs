@@ -6,7 +6,7 @@ namespace KvStore.Commands.Scripts;
 /// <summary>
 /// The resource limits of a script. They are not configurable, because a script must have the same outcome on every node.
 /// </summary>
-public static class ScriptLimits
+internal static class ScriptLimits
 {
     /// <summary>
     /// The limit on Lua instructions and equivalent work: about a quarter of a second, during which the keys' partition is

@@ -10,7 +10,7 @@ namespace KvStore.Commands.Scripts;
 /// name=locks</c>.
 /// </summary>
 /// <param name="Text">The full source.</param>
-public sealed record ScriptSource(ReadOnlyMemory<byte> Text)
+internal sealed record ScriptSource(ReadOnlyMemory<byte> Text)
 {
     /// <summary>The library's name; null for a script.</summary>
     internal string? Library { get; private init; }

@@ -10,7 +10,7 @@ namespace KvStore.Commands.Strings;
 /// </summary>
 /// <param name="write">The write, without a stamp.</param>
 /// <param name="expected">The causal context that the key must still have, or null if it must have no value.</param>
-public sealed class ConditionalWrite(WriteIf write, ReadOnlyMemory<byte>? expected)
+internal sealed class ConditionalWrite(WriteIf write, ReadOnlyMemory<byte>? expected)
 {
     private int _rejections;
 

@@ -11,7 +11,7 @@ namespace KvStore.Commands.Strings;
 /// <param name="Value">The new value; null deletes.</param>
 /// <param name="ExpiresAt">The expiry in Unix milliseconds, or 0 for none.</param>
 /// <param name="Stamp">The <see cref="KeyValue.Stamp"/> that the key must have, or null if it must have no value.</param>
-public sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulong? Stamp = null) : KeyCommand
+internal sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulong? Stamp = null) : KeyCommand
 {
     /// <summary>
     /// The maximum number of read-and-write attempts. While the primaries diverge, a stamp can differ without a change, and a

@@ -7,7 +7,7 @@ namespace KvStore.Commands.Transactions;
 /// if a watched key has changed, and otherwise with each command's reply. As in Redis, an error in one command does not stop the
 /// others.
 /// </summary>
-public sealed record Transaction : MultiKeyCommand
+internal sealed record Transaction : MultiKeyCommand
 {
     /// <summary>
     /// The maximum total bytes of intermediate values. Each APPEND copies its whole value while the partition is blocked.

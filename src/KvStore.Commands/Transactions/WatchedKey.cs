@@ -4,7 +4,7 @@ namespace KvStore.Commands.Transactions;
 /// <param name="Key">The key.</param>
 /// <param name="Mark">A number that differs after each write, even one of the same value.</param>
 /// <param name="Exists">Whether the key had a value. Expiry removes a value without changing the mark.</param>
-public readonly record struct WatchedKey(ReadOnlyMemory<byte> Key, ulong Mark, bool Exists)
+internal readonly record struct WatchedKey(ReadOnlyMemory<byte> Key, ulong Mark, bool Exists)
 {
     /// <summary>A key has a version or a stamp, never both.</summary>
     public static WatchedKey Of(ReadOnlyMemory<byte> key, KeyValue current) =>

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.AntiEntropy;
 
 /// <summary>An action that one side of an exchange requests from its driver. A closed set; effects run in order.</summary>
-public abstract record ExchangeEffect
+internal abstract record ExchangeEffect
 {
     private ExchangeEffect()
     {

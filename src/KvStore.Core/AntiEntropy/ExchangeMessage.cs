@@ -4,21 +4,21 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.AntiEntropy;
 
 /// <summary>A key and the hash of its state, as an exchange compares them.</summary>
-public readonly record struct KeyHash(BucketKey Key, ulong Hash);
+internal readonly record struct KeyHash(BucketKey Key, ulong Hash);
 
 /// <summary>A key and its state, as an exchange carries them.</summary>
-public readonly record struct KeyState(BucketKey Key, SiblingSet Set);
+internal readonly record struct KeyState(BucketKey Key, SiblingSet Set);
 
 /// <summary>The events that a replica reports as seen at the start of an exchange.</summary>
 /// <param name="Origins">Incarnations for which it stores everything minted up to these counters (Replica.Origins).</param>
 /// <param name="Watermarks">Incarnations for which its own exchanges have shown it every event up to these counters.</param>
-public sealed record SeenClaim(VersionVector Origins, VersionVector Watermarks);
+internal sealed record SeenClaim(VersionVector Origins, VersionVector Watermarks);
 
 /// <summary>
 /// A message between the two sides of an exchange. The initiator sends one request at a time, and the responder replies. A reply
 /// repeats the step number of its request, so duplicate and late messages can be ignored. A closed set.
 /// </summary>
-public abstract record ExchangeMessage
+internal abstract record ExchangeMessage
 {
     private ExchangeMessage()
     {
@@ -94,7 +94,7 @@ public abstract record ExchangeMessage
 }
 
 /// <summary>The outcome of an exchange.</summary>
-public enum ExchangeEnd : byte
+internal enum ExchangeEnd : byte
 {
     /// <summary>Each side has seen every event in the other's seen claim.</summary>
     Complete = 0,

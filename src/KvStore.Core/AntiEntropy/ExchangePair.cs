@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.AntiEntropy;
 
 /// <summary>A partition that this node stores, and another primary of that partition.</summary>
-public readonly record struct ExchangePair(PartitionId Partition, NodeId Peer) : IComparable<ExchangePair>
+internal readonly record struct ExchangePair(PartitionId Partition, NodeId Peer) : IComparable<ExchangePair>
 {
     public int CompareTo(ExchangePair other)
     {

@@ -7,7 +7,7 @@ namespace KvStore.Core.AntiEntropy;
 /// remembers the initiator's seen claim until the exchange completes.
 /// <para>Not thread-safe. One driver owns it, and discards it when the initiator stops sending.</para>
 /// </summary>
-public sealed class ExchangeResponder
+internal sealed class ExchangeResponder
 {
     private readonly HashTree _tree;
     private readonly Func<SeenClaim> _seenClaim;

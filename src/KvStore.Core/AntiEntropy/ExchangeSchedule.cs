@@ -11,7 +11,7 @@ namespace KvStore.Core.AntiEntropy;
 /// started after it was marked completes; (5) an unreachable peer is skipped, and its overdue pairs start as soon as it is
 /// reachable; (6) an exchange that outlasts the timeout counts as failed, because its driver may have lost it.</para>
 /// </summary>
-public sealed class ExchangeSchedule
+internal sealed class ExchangeSchedule
 {
     private readonly TimeSpan _interval;
     private readonly TimeSpan _retryAfter;

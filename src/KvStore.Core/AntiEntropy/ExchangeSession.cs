@@ -13,7 +13,7 @@ namespace KvStore.Core.AntiEntropy;
 /// events after End are ignored.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), section 4.7, and Riak's tictac trees.</para>
 /// </summary>
-public sealed class ExchangeSession
+internal sealed class ExchangeSession
 {
     private readonly RingEpoch _epoch;
     private readonly HashTree _tree;

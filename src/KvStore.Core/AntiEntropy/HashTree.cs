@@ -18,7 +18,7 @@ namespace KvStore.Core.AntiEntropy;
 /// <para>Based on Merkle trees and Riak's mergeable trees. It uses sums instead of XOR so that duplicate entries do not cancel
 /// out.</para>
 /// </summary>
-public sealed class HashTree
+internal sealed class HashTree
 {
     /// <summary>The base-2 logarithm of <c>Fanout</c>.</summary>
     public const int BitsPerLevel = 4;

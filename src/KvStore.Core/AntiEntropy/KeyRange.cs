@@ -5,7 +5,7 @@ namespace KvStore.Core.AntiEntropy;
 /// <summary>A contiguous range of a partition's keys. An exchange lists keys one range at a time.</summary>
 /// <param name="After">The exclusive lower bound; null for none.</param>
 /// <param name="Through">The inclusive upper bound; null for none.</param>
-public readonly record struct KeyRange(BucketKey? After, BucketKey? Through)
+internal readonly record struct KeyRange(BucketKey? After, BucketKey? Through)
 {
     /// <summary>All keys.</summary>
     public static readonly KeyRange All = new(null, null);

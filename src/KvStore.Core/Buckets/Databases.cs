@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Buckets;
 
 /// <summary>Redis's numbered databases. 1 to 15 are the buckets db1 to db15; 0 is whatever bucket a connection uses.</summary>
-public static class Databases
+internal static class Databases
 {
     public const int Count = 16;
 
@@ -20,7 +20,7 @@ public static class Databases
 
 /// <summary>A subset of the databases 1 to 15.</summary>
 /// <param name="Bits">A bit mask in which bit n represents database n.</param>
-public readonly record struct DatabaseSet(ushort Bits)
+internal readonly record struct DatabaseSet(ushort Bits)
 {
     public static readonly DatabaseSet All = new(0xFFFE);
 

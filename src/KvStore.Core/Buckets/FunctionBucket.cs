@@ -8,7 +8,7 @@ namespace KvStore.Core.Buckets;
 /// dropped. It is not strong, because that would impose the restrictions of strong buckets on moves and recovery in every cluster
 /// that uses functions.
 /// </summary>
-public static class FunctionBucket
+internal static class FunctionBucket
 {
     public static readonly BucketName Name = BucketName.Create("kv.functions");
 

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Buckets;
 
 /// <summary>The names of the <see cref="KeyPlacement"/> values in settings and APIs.</summary>
-public static class PlacementNames
+internal static class PlacementNames
 {
     /// <summary>The list of all names, for error messages.</summary>
     public const string All = "tag, key or together";

@@ -6,7 +6,7 @@ namespace KvStore.Core.Buckets;
 /// The reserved bucket of a cluster that was restored from a backup. Its single key identifies the backup and records the
 /// progress, so any machine can resume the restore without writing to the backup's folder.
 /// </summary>
-public static class RestoreBucket
+internal static class RestoreBucket
 {
     public static readonly BucketName Name = BucketName.Create("kv.restore");
 

@@ -6,7 +6,7 @@ namespace KvStore.Core.Causality;
 /// </summary>
 /// <param name="Seen">The clock of the state that was read. It covers every version, visible or not.</param>
 /// <param name="Latest">The latest timestamp among them, so that an <c>lww</c> write based on them is later.</param>
-public sealed record CausalContext(VersionVector Seen, HybridTimestamp Latest)
+internal sealed record CausalContext(VersionVector Seen, HybridTimestamp Latest)
 {
     /// <summary>The empty context. A write with it becomes a sibling of any existing version.</summary>
     public static readonly CausalContext None = new(VersionVector.Empty, HybridTimestamp.None);

@@ -11,7 +11,7 @@ namespace KvStore.Core.Causality;
 /// <para>Token: <c>version (1 byte) | latest timestamp (varint) | entries (<see cref="ClockCodec"/>) | seal (16 bytes)</c>. The
 /// seal is the first half of an HMAC-SHA-256 over the bucket, the key and the preceding bytes.</para>
 /// </summary>
-public sealed class CausalContextCodec
+internal sealed class CausalContextCodec
 {
     /// <summary>The token's format. Never reused for another.</summary>
     public const byte Version = 1;

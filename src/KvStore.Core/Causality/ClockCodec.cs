@@ -10,7 +10,7 @@ namespace KvStore.Core.Causality;
 /// <para>Varint: seven bits per byte, lowest first, in the shortest form only. Dot: node id (16 bytes, big-endian), incarnation
 /// number (varint), counter (varint). Version vector: count (varint), then its entries in order.</para>
 /// </summary>
-public static class ClockCodec
+internal static class ClockCodec
 {
     /// <summary>The longest varint, in bytes.</summary>
     public const int MaxVarint = 10;

@@ -10,7 +10,7 @@ namespace KvStore.Core.Causality;
 /// copies elsewhere would be dropped as already seen. A new incarnation begins at 1 instead.</para>
 /// <para>The lease is Riak's fix for its issue kv679; the new incarnation extends that fix to data loss.</para>
 /// </summary>
-public sealed class CounterLease
+internal sealed class CounterLease
 {
     private ulong _next;
     private ulong _end;

@@ -7,7 +7,7 @@ namespace KvStore.Core.Causality;
 /// the others into the future.</para>
 /// <para>Based on Kulkarni, Demirbas et al., "Logical Physical Clocks" (2014).</para>
 /// </summary>
-public sealed class HybridClock(HybridTimestamp floor)
+internal sealed class HybridClock(HybridTimestamp floor)
 {
     /// <summary>The maximum amount by which a remote timestamp may be ahead of the local wall clock.</summary>
     public static readonly TimeSpan MaxAhead = TimeSpan.FromMinutes(1);

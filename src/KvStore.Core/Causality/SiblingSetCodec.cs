@@ -11,7 +11,7 @@ namespace KvStore.Core.Causality;
 /// <c>flags (1 byte: 1 tombstone, 2 request id, 4 timestamp, 8 expiry) | dot | [session, sequence] | [timestamp] | [expiry] |
 /// value length | value</c>, numbers as varints, length and value only without flag 1.</para>
 /// </summary>
-public static class SiblingSetCodec
+internal static class SiblingSetCodec
 {
     /// <summary>The format. Never reused for another.</summary>
     public const byte Format = 1;

@@ -20,7 +20,7 @@ public enum ConflictPolicy : byte
 /// Selects the visible versions of a <see cref="SiblingSet"/>: no tombstones, nothing expired, one version per client operation,
 /// and in an <c>lww</c> bucket only the latest. Pure functions of the state and the time.
 /// </summary>
-public static class SiblingView
+internal static class SiblingView
 {
     /// <summary>
     /// Returns the visible versions, sorted by dot; none if the key is absent or deleted. For an object with cells, returns its

@@ -6,7 +6,7 @@ namespace KvStore.Core.Causality;
 /// Exposes a state's cells to KvStore's other assemblies. <see cref="SiblingSet"/> is public API, so types exposed by its own
 /// members could never change.
 /// </summary>
-public static class StateCells
+internal static class StateCells
 {
     extension(SiblingSet state)
     {

@@ -6,7 +6,7 @@ namespace KvStore.Core.Cells;
 /// <summary>
 /// A named entry of an object, with its latest version. Concurrent versions are chained behind it, newest first.
 /// </summary>
-public sealed class Cell(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> value, CellWrite write, Cell? earlier = null)
+internal sealed class Cell(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> value, CellWrite write, Cell? earlier = null)
 {
     /// <summary>The size charged for a version in addition to its name and value, in bytes.</summary>
     public const int Overhead = 16;

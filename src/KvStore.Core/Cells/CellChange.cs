@@ -9,7 +9,7 @@ namespace KvStore.Core.Cells;
 /// <param name="Ground">The base: the clock of the state that the batch changed.</param>
 /// <param name="Written">The cells whose versions were replaced by a new one.</param>
 /// <param name="Removed">The cells that were removed.</param>
-public sealed record CellChange(
+internal sealed record CellChange(
     VersionVector Ground, CellMap Written, IReadOnlyList<(ObjectType Type, ReadOnlyMemory<byte> Name)> Removed)
 {
     public long Bytes => Written.Bytes + Removed.Sum(static cell => (long)cell.Name.Length + Cell.Overhead);

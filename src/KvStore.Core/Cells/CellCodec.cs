@@ -5,7 +5,7 @@ using KvStore.Core.Objects;
 namespace KvStore.Core.Cells;
 
 /// <summary>Encodes cells, sorted by name, for a record, page or message. docs/formats/objects.md has the grammar.</summary>
-public static class CellCodec
+internal static class CellCodec
 {
     private const int MaxVersions = 1024;
     private const int MaxVersion = ClockCodec.MaxDot + 3 * ClockCodec.MaxVarint;

@@ -13,7 +13,7 @@ namespace KvStore.Core.Cells;
 /// references, and take effect only at the end, together with the clock; (3) a step's time and memory do not grow with the
 /// object.</para>
 /// </summary>
-public sealed class CellFetch
+internal sealed class CellFetch
 {
     /// <summary>The fixed cost of merging one range, in bytes, since it changes a page or two.</summary>
     private const int PieceBytes = 512;

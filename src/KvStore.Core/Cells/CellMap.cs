@@ -8,7 +8,7 @@ namespace KvStore.Core.Cells;
 /// <para>A small map is entirely in memory, and is thread-safe. A large map is stored in pages at its <see cref="Holder"/>, and
 /// must be opened there (<see cref="On"/>) to be read. Otherwise it is only a digest: counts and a hash sum.</para>
 /// </summary>
-public sealed class CellMap
+internal sealed class CellMap
 {
     /// <summary>The index of the by-score tree among the roots. Strings have no cells, so their index is free.</summary>
     internal const int Scores = (int)ObjectType.Bytes;

@@ -6,7 +6,7 @@ namespace KvStore.Core.Cells;
 /// <param name="Type">The cells' type.</param>
 /// <param name="From">The inclusive lower bound.</param>
 /// <param name="To">The exclusive upper bound; empty for unbounded.</param>
-public readonly record struct CellRange(ObjectType Type, ReadOnlyMemory<byte> From = default, ReadOnlyMemory<byte> To = default)
+internal readonly record struct CellRange(ObjectType Type, ReadOnlyMemory<byte> From = default, ReadOnlyMemory<byte> To = default)
 {
     public bool Contains(ReadOnlySpan<byte> name) =>
         name.SequenceCompareTo(From.Span) >= 0 && (To.IsEmpty || name.SequenceCompareTo(To.Span) < 0);
@@ -28,10 +28,10 @@ public readonly record struct CellRange(ObjectType Type, ReadOnlyMemory<byte> Fr
 /// <summary>A query for a range that may differ.</summary>
 /// <param name="Range">The range.</param>
 /// <param name="Held">The number of cells that the requester has in it.</param>
-public readonly record struct CellRangeQuery(CellRange Range, long Held);
+internal readonly record struct CellRangeQuery(CellRange Range, long Held);
 
 /// <summary>A holder's content of a range.</summary>
 /// <param name="Range">The range.</param>
 /// <param name="Sum">The sum of its cells' hashes.</param>
 /// <param name="Cells">All its cells; null if only the sum is sent.</param>
-public readonly record struct CellRangeContent(CellRange Range, ulong Sum, Cell[]? Cells);
+internal readonly record struct CellRangeContent(CellRange Range, ulong Sum, Cell[]? Cells);

@@ -6,7 +6,7 @@ namespace KvStore.Core.Cells;
 /// The holder's side of a <see cref="CellFetch"/>. It returns a range's cells if most are needed, and otherwise the sums of its
 /// subranges.
 /// </summary>
-public static class CellSource
+internal static class CellSource
 {
     public const int MaxQuestions = 64;
 

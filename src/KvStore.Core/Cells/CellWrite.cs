@@ -3,7 +3,7 @@ using KvStore.Core.Causality;
 namespace KvStore.Core.Cells;
 
 /// <summary>The write that created a version of a cell. All cells that one batch writes in an object share it.</summary>
-public sealed class CellWrite(Dot dot, HybridTimestamp timestamp)
+internal sealed class CellWrite(Dot dot, HybridTimestamp timestamp)
 {
     /// <summary>The placeholder for cells that are derived, or have no dot yet.</summary>
     public static readonly CellWrite None = new(default, HybridTimestamp.None);

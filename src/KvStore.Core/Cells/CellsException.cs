@@ -6,7 +6,7 @@ namespace KvStore.Core.Cells;
 /// Reports that cells of a large object could not be read. Commands do not catch it: the replica aborts them, and nothing is
 /// changed.
 /// </summary>
-public sealed class CellsException(BucketKey key, CellsProblem problem)
+internal sealed class CellsException(BucketKey key, CellsProblem problem)
     : Exception($"The cells of {key} were not read: {problem}.")
 {
     public BucketKey Key { get; } = key;
@@ -14,7 +14,7 @@ public sealed class CellsException(BucketKey key, CellsProblem problem)
     public CellsProblem Problem { get; } = problem;
 }
 
-public enum CellsProblem
+internal enum CellsProblem
 {
     /// <summary>A page is missing, or does not match its parent's link.</summary>
     Damaged = 0,

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Cells;
 
 /// <summary>The next action that a <see cref="CellFetch"/> requests. A closed set.</summary>
-public abstract record FetchStep
+internal abstract record FetchStep
 {
     private FetchStep()
     {

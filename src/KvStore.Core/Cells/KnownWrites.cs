@@ -5,7 +5,7 @@ namespace KvStore.Core.Cells;
 /// <summary>
 /// The writes that one side of a merge has seen, according to its object's clock and its partition's seen events.
 /// </summary>
-public readonly record struct KnownWrites(VersionVector Clock, SeenEvents Seen)
+internal readonly record struct KnownWrites(VersionVector Clock, SeenEvents Seen)
 {
     public bool Covers(Dot dot) => Clock.Covers(dot) || Seen.Covers(dot);
 

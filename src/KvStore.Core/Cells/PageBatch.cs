@@ -7,7 +7,7 @@ namespace KvStore.Core.Cells;
 /// <para>Invariant: once the batch is committed with the key's record, the stored pages are exactly those that the record
 /// references.</para>
 /// </summary>
-public sealed class PageBatch
+internal sealed class PageBatch
 {
     /// <summary>
     /// The maximum number of pages to delete individually. A range delete slows every later read of the engine.

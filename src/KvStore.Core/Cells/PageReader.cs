@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Cells;
 
 /// <summary>The storage for the pages of a partition's large objects.</summary>
-public interface IPageStore
+internal interface IPageStore
 {
     /// <summary>The node that stores the pages.</summary>
     NodeId Holder { get; }

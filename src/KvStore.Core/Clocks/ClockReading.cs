@@ -7,7 +7,7 @@ namespace KvStore.Core.Clocks;
 /// <param name="Low">The lower bound of the remote wall clock minus the local monotonic clock.</param>
 /// <param name="High">The upper bound.</param>
 /// <param name="At">The local monotonic time at which the bounds held.</param>
-public readonly record struct ClockReading(long Low, long High, long At)
+internal readonly record struct ClockReading(long Low, long High, long At)
 {
     /// <summary>Clocks are read in whole milliseconds on both sides.</summary>
     private const long Rounding = 2;

@@ -7,7 +7,7 @@ namespace KvStore.Core.Clocks;
 /// confirm itself.</param>
 /// <param name="SentAt">The monotonic clock, in milliseconds.</param>
 /// <param name="Echo"><see cref="SentAt"/> of the request if this message is a reply; otherwise null.</param>
-public sealed record ClockStamp(long Wall, long SentAt, long? Echo)
+internal sealed record ClockStamp(long Wall, long SentAt, long? Echo)
 {
     /// <summary>The largest value of any field.</summary>
     public const long Max = (1L << 48) - 1;

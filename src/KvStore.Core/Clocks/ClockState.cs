@@ -1,7 +1,7 @@
 namespace KvStore.Core.Clocks;
 
 /// <summary>The result of comparing a node's wall clock with those of the reachable nodes.</summary>
-public enum ClockState
+internal enum ClockState
 {
     /// <summary>It is close to their median, or there is no other clock.</summary>
     Ok = 0,

@@ -10,7 +10,7 @@ namespace KvStore.Core.Clocks;
 /// clocks are never averaged; (3) with fewer than three clocks, a correction continues on the monotonic clock until the wall
 /// clock agrees with it or with the only other node.</para>
 /// </summary>
-public sealed record ClusterTime
+internal sealed record ClusterTime
 {
     /// <summary>
     /// The allowed offset from the median, in milliseconds. A correction ends at half of this, so that it does not flap.

@@ -5,7 +5,7 @@ namespace KvStore.Core.Clocks;
 /// finds a value expired replaces it permanently, so one node's clock must not decide that. The default value sets no limit,
 /// because no other clock is known.
 /// </summary>
-public readonly record struct MajorityTime
+internal readonly record struct MajorityTime
 {
     /// <summary>
     /// A majority can be reached, but its clocks have not been read yet. This lasts one round trip after a start.

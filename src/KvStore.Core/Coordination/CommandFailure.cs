@@ -1,7 +1,7 @@
 namespace KvStore.Core.Coordination;
 
 /// <summary>The reason that a command was not done, or that its outcome is unknown.</summary>
-public enum CommandFailure : byte
+internal enum CommandFailure : byte
 {
     /// <summary>It was done.</summary>
     None = 0,

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Coordination;
 
 /// <summary>An action that a <see cref="GetOperation"/> requests. A closed set; executed in order.</summary>
-public abstract record GetEffect
+internal abstract record GetEffect
 {
     private GetEffect()
     {

@@ -21,7 +21,7 @@ namespace KvStore.Core.Coordination;
 /// <para>Based on DeCandia et al., "Dynamo" (2007), sections 4.5 and 5. Monotonic reads follow Cassandra's blocking read
 /// repair.</para>
 /// </summary>
-public sealed class GetOperation
+internal sealed class GetOperation
 {
     private enum State : byte
     {

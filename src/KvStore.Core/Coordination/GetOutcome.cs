@@ -3,7 +3,7 @@ using KvStore.Core.Causality;
 namespace KvStore.Core.Coordination;
 
 /// <summary>The result of a read.</summary>
-public enum GetResult : byte
+internal enum GetResult : byte
 {
     /// <summary>Enough replicas answered; the state may be empty or deleted.</summary>
     Done = 0,
@@ -19,4 +19,4 @@ public enum GetResult : byte
 /// <param name="Result">Whether the quorum was met.</param>
 /// <param name="State">The merged replies; <see cref="SiblingSet.Empty"/> if the key is absent or the read failed.</param>
 /// <param name="Tally">The counts of the replies so far.</param>
-public sealed record GetOutcome(GetResult Result, SiblingSet State, OperationTally Tally);
+internal sealed record GetOutcome(GetResult Result, SiblingSet State, OperationTally Tally);

@@ -12,7 +12,7 @@ namespace KvStore.Core.Coordination;
 /// </summary>
 /// <param name="from">The current scan position.</param>
 /// <param name="wanted">The requested number of keys.</param>
-public sealed class KeyPageBuilder(ScanPosition from, int wanted)
+internal sealed class KeyPageBuilder(ScanPosition from, int wanted)
 {
     public const int MaxBytes = 1 << 20;
 

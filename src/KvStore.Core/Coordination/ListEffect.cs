@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Coordination;
 
 /// <summary>An action that a <see cref="ListOperation"/> requests. A closed set.</summary>
-public abstract record ListEffect
+internal abstract record ListEffect
 {
     private ListEffect()
     {

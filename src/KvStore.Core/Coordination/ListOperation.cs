@@ -17,7 +17,7 @@ namespace KvStore.Core.Coordination;
 /// <param name="partitionCount">Q.</param>
 /// <param name="quorum">The quorum; R primaries must reply.</param>
 /// <param name="isReachable">This node's current view of reachability.</param>
-public sealed class ListOperation(
+internal sealed class ListOperation(
     PreferenceList plan, BucketDefinition bucket, int partitionCount, Quorum quorum, Func<NodeId, bool> isReachable)
 {
     private readonly HashSet<NodeId> _asked = [];

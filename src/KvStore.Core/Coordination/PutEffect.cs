@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Coordination;
 
 /// <summary>An action that a <see cref="PutOperation"/> requests. A closed set; executed in order.</summary>
-public abstract record PutEffect
+internal abstract record PutEffect
 {
     private PutEffect()
     {

@@ -15,7 +15,7 @@ namespace KvStore.Core.Coordination;
 /// (5) events after Finish, such as late replies, are ignored.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), sections 4.5 and 4.6.</para>
 /// </summary>
-public sealed class PutOperation
+internal sealed class PutOperation
 {
     private readonly NodeId _self;
     private readonly Quorum _quorum;

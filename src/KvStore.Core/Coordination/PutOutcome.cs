@@ -3,7 +3,7 @@ using KvStore.Core.Causality;
 namespace KvStore.Core.Coordination;
 
 /// <summary>The reason that a write was not done, or that its outcome is unknown.</summary>
-public enum PutReason : byte
+internal enum PutReason : byte
 {
     /// <summary>It was done.</summary>
     None = 0,
@@ -25,5 +25,5 @@ public enum PutReason : byte
 /// <param name="Tally">The counts of the acknowledgments so far.</param>
 /// <param name="Dot">The write's dot; null if none was minted.</param>
 /// <param name="State">The coordinating replica's new state, for the context and sibling count; null if not done.</param>
-public sealed record PutOutcome(
+internal sealed record PutOutcome(
     RequestResult Result, PutReason Reason, Refusal Refusal, OperationTally Tally, Dot? Dot, SiblingSet? State);

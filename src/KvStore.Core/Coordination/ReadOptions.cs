@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Coordination;
 
 /// <summary>The options of one read.</summary>
-public sealed record ReadOptions
+internal sealed record ReadOptions
 {
     /// <summary>The remainder of the client's timeout.</summary>
     public required TimeSpan Deadline { get; init; }

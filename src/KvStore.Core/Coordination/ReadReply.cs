@@ -3,7 +3,7 @@ using KvStore.Core.Causality;
 namespace KvStore.Core.Coordination;
 
 /// <summary>The kind of a replica's reply to a read.</summary>
-public enum ReadReplyKind : byte
+internal enum ReadReplyKind : byte
 {
     /// <summary>The replica holds a state, possibly a tombstone.</summary>
     Found = 0,
@@ -22,7 +22,7 @@ public enum ReadReplyKind : byte
 /// <param name="Kind">The kind of reply.</param>
 /// <param name="Set">The stored state; <see cref="SiblingSet.Empty"/> unless found.</param>
 /// <param name="Provisional">Whether the replica is a fallback or incomplete, so that its state is not authoritative.</param>
-public sealed record ReadReply(ReadReplyKind Kind, SiblingSet Set, bool Provisional)
+internal sealed record ReadReply(ReadReplyKind Kind, SiblingSet Set, bool Provisional)
 {
     /// <summary>A complete primary's reply for an absent key.</summary>
     public static readonly ReadReply NotFound = new(ReadReplyKind.NotFound, SiblingSet.Empty, Provisional: false);

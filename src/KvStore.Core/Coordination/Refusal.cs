@@ -1,7 +1,7 @@
 namespace KvStore.Core.Coordination;
 
 /// <summary>The reason that a replica refused a request. The refused message changed nothing.</summary>
-public enum Refusal : byte
+internal enum Refusal : byte
 {
     /// <summary>It was not refused.</summary>
     None = 0,

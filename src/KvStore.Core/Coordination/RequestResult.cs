@@ -1,7 +1,7 @@
 namespace KvStore.Core.Coordination;
 
 /// <summary>Whether a write or a command took effect. The values are part of the wire format.</summary>
-public enum RequestResult : byte
+internal enum RequestResult : byte
 {
     /// <summary>It was applied once, and the required number of replicas acknowledged it.</summary>
     Done = 0,

@@ -7,7 +7,7 @@ namespace KvStore.Core.Coordination;
 /// <param name="MaxAttempts">The maximum number of attempts, including the first.</param>
 /// <param name="ImmediateRetries">The number of retries that are sent without a pause.</param>
 /// <param name="MaxDoublings">The number of times that the pause doubles.</param>
-public readonly record struct RetrySchedule(int MaxAttempts, int ImmediateRetries, int MaxDoublings)
+internal readonly record struct RetrySchedule(int MaxAttempts, int ImmediateRetries, int MaxDoublings)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
 

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Counting;
 
 /// <summary>An action that a <see cref="CountOperation"/> requests from its driver. A closed set.</summary>
-public abstract record CountEffect
+internal abstract record CountEffect
 {
     private CountEffect()
     {

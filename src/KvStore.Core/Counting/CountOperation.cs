@@ -14,7 +14,7 @@ namespace KvStore.Core.Counting;
 /// <param name="isEstimate">Whether one primary's count suffices when no better result is available.</param>
 /// <param name="isReachable">Whether this node currently considers a node reachable.</param>
 /// <param name="among">The partitions to count; null for all.</param>
-public sealed class CountOperation(
+internal sealed class CountOperation(
     Func<Ring> ring, Quorum quorum, bool isEstimate, Func<NodeId, bool> isReachable, IReadOnlySet<PartitionId>? among = null)
 {
     public const int SideBySide = 64;

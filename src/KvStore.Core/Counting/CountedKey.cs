@@ -13,7 +13,7 @@ namespace KvStore.Core.Counting;
 /// <param name="Bytes">The size of the key and its values.</param>
 /// <param name="ExpiresAt">The time from which readers no longer see the key, in milliseconds since 1970 (UTC); 0 for
 /// never.</param>
-public readonly record struct CountedKey(long Bytes, long ExpiresAt)
+internal readonly record struct CountedKey(long Bytes, long ExpiresAt)
 {
     /// <summary>
     /// Returns the contribution of a state. A key counts while <see cref="SiblingView.Shown"/> returns one of its versions.

@@ -11,7 +11,7 @@ namespace KvStore.Core.Counting;
 /// before the horizon is in the totals of its moment; (3) <see cref="AsOf"/> is before the horizon; (4) there are at most
 /// <c>maxMoments</c> moments.</para>
 /// </summary>
-public sealed class KeyCount(long asOf, int maxMoments = KeyCount.MaxMoments)
+internal sealed class KeyCount(long asOf, int maxMoments = KeyCount.MaxMoments)
 {
     public const int MaxMoments = 512;
 

@@ -6,7 +6,7 @@ namespace KvStore.Core.Counting;
 /// <param name="Expiring">The number of keys that have an expiry.</param>
 /// <param name="Names">The sum of the keys' hashes. It distinguishes replicas that have the same number of different
 /// keys.</param>
-public readonly record struct KeyTotals(long Keys, long Bytes, long Expiring, ulong Names)
+internal readonly record struct KeyTotals(long Keys, long Bytes, long Expiring, ulong Names)
 {
     public KeyTotals Plus(KeyTotals other) =>
         new(Keys + other.Keys, Bytes + other.Bytes, Expiring + other.Expiring, unchecked(Names + other.Names));

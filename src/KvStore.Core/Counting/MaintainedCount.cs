@@ -10,7 +10,7 @@ namespace KvStore.Core.Counting;
 /// <param name="bucket">The bucket. Once emptied, it counts as a different bucket.</param>
 /// <param name="count">The complete count, or an empty one if a recount starts now.</param>
 /// <param name="isComplete">Whether the count is complete.</param>
-public sealed class MaintainedCount(BucketDefinition bucket, KeyCount count, bool isComplete)
+internal sealed class MaintainedCount(BucketDefinition bucket, KeyCount count, bool isComplete)
 {
     /// <summary>
     /// The time for which an estimate may include an expired key, in milliseconds. It limits how often monitoring causes a

@@ -7,7 +7,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Counting;
 
 /// <summary>Encodes a partition's counts for a clean stop. See <c>counts</c> in docs/formats/node-data.md.</summary>
-public static class MaintainedCountsCodec
+internal static class MaintainedCountsCodec
 {
     private const byte Format = 1;
     private const int HeadSize = 9 * sizeof(long), MomentSize = 5 * sizeof(long);

@@ -11,7 +11,7 @@ namespace KvStore.Core.Deletes;
 /// <param name="Key">The key.</param>
 /// <param name="Second">Seconds since 1970 (UTC), rounded up so that frequent rewrites share an entry; 0 for a deleted
 /// key.</param>
-public readonly record struct DueKey(BucketKey Key, long Second)
+internal readonly record struct DueKey(BucketKey Key, long Second)
 {
     /// <summary>Returns the entry of a state; null if it is empty or never expires.</summary>
     public static DueKey? Of(BucketKey key, SiblingSet state)

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Deletes;
 
 /// <summary>An action that a <see cref="ReapRound"/> requests from its driver. A closed set.</summary>
-public abstract record ReapEffect
+internal abstract record ReapEffect
 {
     private ReapEffect()
     {

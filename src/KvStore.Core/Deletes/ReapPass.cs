@@ -11,7 +11,7 @@ namespace KvStore.Core.Deletes;
 /// <param name="dueBy">
 /// The time at which it began. Keys that expire later wait for the next pass, so it ends at any write rate.
 /// </param>
-public sealed class ReapPass(long dueBy)
+internal sealed class ReapPass(long dueBy)
 {
     /// <summary>Every primary keeps the values of a batch in memory until their removal is on disk.</summary>
     public const int MaxBatchBytes = 16 << 20;

@@ -13,7 +13,7 @@ namespace KvStore.Core.Deletes;
 /// <para>No grace period is needed: a replica that removed the key still rejects late copies of it, because its watermarks cover
 /// them. Based on Riak's reaper and ScyllaDB's repair-based tombstone collection, with watermarks instead of clocks.</para>
 /// </summary>
-public sealed class ReapRound
+internal sealed class ReapRound
 {
     private readonly RingEpoch _epoch;
     private readonly IReadOnlyList<NodeId> _others;

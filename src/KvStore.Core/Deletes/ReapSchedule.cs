@@ -7,7 +7,7 @@ namespace KvStore.Core.Deletes;
 /// <para>Invariants: (1) the number of rounds in flight never exceeds the limit; (2) a partition has at most one round in flight;
 /// (3) a round that outlasts the timeout no longer counts as in flight, because its driver may have lost it.</para>
 /// </summary>
-public sealed class ReapSchedule
+internal sealed class ReapSchedule
 {
     private readonly TimeSpan _interval;
     private readonly TimeSpan _timeout;

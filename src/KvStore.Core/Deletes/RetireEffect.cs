@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Deletes;
 
 /// <summary>An action that a <see cref="RetireRound"/> requests from its driver. A closed set.</summary>
-public abstract record RetireEffect
+internal abstract record RetireEffect
 {
     private RetireEffect()
     {

@@ -17,7 +17,7 @@ namespace KvStore.Core.Deletes;
 /// <param name="epoch">The epoch of the ring in which the target is a primary.</param>
 /// <param name="primary">A reachable primary, preferably the one with the most hints.</param>
 /// <param name="origins">Replica.ToRetire.</param>
-public sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector origins)
+internal sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector origins)
 {
     private readonly HashSet<BucketKey> _waiting = [];
     private VersionVector _seen = VersionVector.Empty;

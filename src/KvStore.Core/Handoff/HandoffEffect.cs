@@ -7,7 +7,7 @@ namespace KvStore.Core.Handoff;
 /// <summary>
 /// An action that a <see cref="HandoffSender"/> or <see cref="HandoffReceiver"/> requests. Effects run in order.
 /// </summary>
-public abstract record HandoffEffect
+internal abstract record HandoffEffect
 {
     private HandoffEffect()
     {
@@ -59,4 +59,4 @@ public abstract record HandoffEffect
 /// <param name="After">The last key stored; null before the first.</param>
 /// <param name="IsComplete">Whether the last batch is stored.</param>
 /// <param name="Seen">The events that the source had seen at the first snapshot; null before the first key.</param>
-public readonly record struct HandoffProgress(BucketKey? After, bool IsComplete, VersionVector? Seen);
+internal readonly record struct HandoffProgress(BucketKey? After, bool IsComplete, VersionVector? Seen);

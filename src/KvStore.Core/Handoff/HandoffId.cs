@@ -3,4 +3,4 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Handoff;
 
 /// <summary>Identifies one stream by its partition, source, receiver and the epoch of its move.</summary>
-public readonly record struct HandoffId(PartitionId Partition, NodeId Source, NodeId Receiver, RingEpoch Epoch);
+internal readonly record struct HandoffId(PartitionId Partition, NodeId Source, NodeId Receiver, RingEpoch Epoch);

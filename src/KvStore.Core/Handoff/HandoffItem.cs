@@ -5,7 +5,7 @@ using KvStore.Core.Registers;
 namespace KvStore.Core.Handoff;
 
 /// <summary>One streamed key with its siblings or, for a strong key, its acceptor state.</summary>
-public sealed record HandoffItem(BucketKey Key, SiblingSet? Siblings, AcceptorState<RegisterValue>? Register)
+internal sealed record HandoffItem(BucketKey Key, SiblingSet? Siblings, AcceptorState<RegisterValue>? Register)
 {
     /// <summary>A key of an ordinary bucket.</summary>
     public static HandoffItem Of(BucketKey key, SiblingSet siblings) => new(key, siblings, null);

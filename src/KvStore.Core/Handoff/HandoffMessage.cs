@@ -8,7 +8,7 @@ namespace KvStore.Core.Handoff;
 /// A message between the two sides of a handoff. The receiver chooses a random session number for each request. Messages with
 /// another session number are stale and are ignored.
 /// </summary>
-public abstract record HandoffMessage(HandoffId Handoff, ulong Session)
+internal abstract record HandoffMessage(HandoffId Handoff, ulong Session)
 {
     /// <summary>Receiver: send everything after this key (null: from the start).</summary>
     public sealed record Request(HandoffId Handoff, ulong Session, BucketKey? After) : HandoffMessage(Handoff, Session);

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Handoff;
 
 /// <summary>Settings for streaming a partition.</summary>
-public sealed record HandoffOptions
+internal sealed record HandoffOptions
 {
     /// <summary>The approximate size of a batch, in bytes.</summary>
     public int BatchBytes { get; init; } = 256 << 10;

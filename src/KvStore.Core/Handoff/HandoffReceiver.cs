@@ -12,7 +12,7 @@ namespace KvStore.Core.Handoff;
 /// after the last batch is durable; (4) the seen events are those of the first snapshot from which anything was stored, because
 /// its keys are not sent again.</para>
 /// </summary>
-public sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progress, HandoffOptions options)
+internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progress, HandoffOptions options)
 {
     private readonly Queue<HandoffEffect.Store> _waiting = [];
     private HandoffProgress _stored = progress;

@@ -12,7 +12,7 @@ namespace KvStore.Core.Handoff;
 /// order without gaps; (3) at most one window of batches is unacknowledged; (4) snapshots and reads for an earlier request never
 /// enter a batch.</para>
 /// </summary>
-public sealed class HandoffSender(HandoffId handoff, HandoffOptions options)
+internal sealed class HandoffSender(HandoffId handoff, HandoffOptions options)
 {
     private VersionVector _seen = VersionVector.Empty;
     private ulong _session;

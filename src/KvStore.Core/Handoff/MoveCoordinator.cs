@@ -14,7 +14,7 @@ namespace KvStore.Core.Handoff;
 /// of the old ones has reaffirmed the strong keys; (4) replies from before an epoch that this coordinator missed are discarded,
 /// because they may belong to another change.</para>
 /// </summary>
-public sealed class MoveCoordinator(MoveOptions options)
+internal sealed class MoveCoordinator(MoveOptions options)
 {
     private readonly SortedDictionary<PartitionId, PartitionProgress> _moving = [];
     private Ring? _ring;

@@ -6,7 +6,7 @@ namespace KvStore.Core.Handoff;
 /// <summary>
 /// An action that a <see cref="MoveCoordinator"/> requests. Effects may be lost or duplicated, because each tick repeats them.
 /// </summary>
-public abstract record MoveEffect
+internal abstract record MoveEffect
 {
     private MoveEffect()
     {

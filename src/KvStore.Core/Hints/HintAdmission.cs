@@ -11,7 +11,7 @@ namespace KvStore.Core.Hints;
 /// and accumulates its shares, and the head of the queue may use the whole bucket; (3) accumulated shares are part of the
 /// bucket.</para>
 /// </summary>
-public sealed class HintAdmission(HintAdmissionOptions options)
+internal sealed class HintAdmission(HintAdmissionOptions options)
 {
     /// <summary>The minimum bucket capacity at any rate: the largest object that a client can create, plus a margin.</summary>
     private const long LargestObject = 8L << 20;

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Hints;
 
 /// <summary>An action that a <see cref="HintTable"/> requests from its driver.</summary>
-public abstract record HintEffect
+internal abstract record HintEffect
 {
     private HintEffect()
     {

@@ -6,4 +6,4 @@ namespace KvStore.Core.Hints;
 /// Identifies a hint: a record that this node keeps a key's state for an unreachable primary. There is one hint per primary and
 /// key, however many writes it covers, because a delivery sends the current state.
 /// </summary>
-public readonly record struct HintId(NodeId Primary, PartitionId Partition, BucketKey Key);
+internal readonly record struct HintId(NodeId Primary, PartitionId Partition, BucketKey Key);

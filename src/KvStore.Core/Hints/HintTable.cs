@@ -17,7 +17,7 @@ namespace KvStore.Core.Hints;
 /// <param name="options">The limits.</param>
 /// <param name="firstGeneration">Must exceed every generation of an earlier table in this process whose replies may still
 /// arrive.</param>
-public sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
+internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
 {
     private readonly SortedDictionary<NodeId, LinkedList<HintEntry>> _byPrimary = [];
     private readonly Dictionary<HintId, LinkedListNode<HintEntry>> _entries = [];

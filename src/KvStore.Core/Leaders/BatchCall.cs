@@ -10,7 +10,7 @@ namespace KvStore.Core.Leaders;
 /// <param name="request">The request id, which is the same for every attempt.</param>
 /// <param name="function">The command.</param>
 /// <param name="deadline">The time at which the sender stops waiting, on the leader's monotonic clock.</param>
-public class BatchCall(RequestId request, IKeyFunction function, TimeSpan deadline)
+internal class BatchCall(RequestId request, IKeyFunction function, TimeSpan deadline)
 {
     public RequestId Request { get; } = request;
 
@@ -40,4 +40,4 @@ public class BatchCall(RequestId request, IKeyFunction function, TimeSpan deadli
 /// <summary>A command's reply, which is replicated with its change and cached by each replica that stores it.</summary>
 /// <param name="Request">The command's request id.</param>
 /// <param name="Answer">The encoded reply; empty if only the fact that the command ran is kept.</param>
-public readonly record struct CachedReply(RequestId Request, ReadOnlyMemory<byte> Answer);
+internal readonly record struct CachedReply(RequestId Request, ReadOnlyMemory<byte> Answer);

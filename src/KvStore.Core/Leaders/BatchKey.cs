@@ -7,7 +7,7 @@ using KvStore.Core.Replication;
 namespace KvStore.Core.Leaders;
 
 /// <summary>One key of a <see cref="CommandBatch"/>, with the states read from other replicas and the commands' result.</summary>
-public sealed class BatchKey(BucketKey name)
+internal sealed class BatchKey(BucketKey name)
 {
     public BucketKey Name { get; } = name;
 

@@ -16,7 +16,7 @@ namespace KvStore.Core.Leaders;
 /// <para>Invariants: (1) a command runs at most once, and a retried write does not run; (2) each command sees the result of the
 /// previous one; (3) no reply is sent before its change is acknowledged; (4) a command's changes apply atomically.</para>
 /// </summary>
-public sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition bucket, IReadOnlyList<BatchCall> calls)
+internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition bucket, IReadOnlyList<BatchCall> calls)
 {
     /// <summary>The maximum number of keys in one command.</summary>
     public const int MaxKeys = 4096;

@@ -8,7 +8,7 @@ namespace KvStore.Core.Leaders;
 /// Derives the random number of a command. It becomes part of the names of new list elements, so different requests must get
 /// different numbers even from different leaders. Otherwise one element hides the other when the two lists are merged.
 /// </summary>
-public static class CommandSeed
+internal static class CommandSeed
 {
     /// <param name="request">The command's request.</param>
     /// <param name="draw">The number of commands that this leader has received.</param>

@@ -12,7 +12,7 @@ namespace KvStore.Core.Leaders;
 /// <param name="Exists">Whether there is a value.</param>
 /// <param name="Bytes">The value.</param>
 /// <param name="ExpiresAt">The expiry, in milliseconds since 1970 (UTC); 0 for never.</param>
-public readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes, long ExpiresAt)
+internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes, long ExpiresAt)
 {
     /// <summary>
     /// A number that differs after each change. It is the stored state's stamp until a command changes the key.
@@ -55,7 +55,7 @@ public readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes
 }
 
 /// <summary>A command, as a function of its keys' content. It runs once, on the batch's content only.</summary>
-public interface IKeyFunction
+internal interface IKeyFunction
 {
     /// <summary>Whether it may store a value.</summary>
     bool MayStoreValue => true;

@@ -20,7 +20,7 @@ namespace KvStore.Core.Leaders;
 /// one; (3) a batch skips the quorum read only if R primaries answered for its keys more recently than the time it takes to
 /// declare a node unreachable; (4) each call is either in exactly one batch or refused.</para>
 /// </summary>
-public sealed class Leader(NodeId self)
+internal sealed class Leader(NodeId self)
 {
     /// <summary>Half the minimum time after which a silent node is considered unreachable.</summary>
     public static readonly TimeSpan Freshness = TimeSpan.FromSeconds(1);

@@ -5,7 +5,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Leaders;
 
 /// <summary>An action that a <see cref="Leader"/> requests. A closed set; executed in order.</summary>
-public abstract record LeaderEffect
+internal abstract record LeaderEffect
 {
     private LeaderEffect()
     {

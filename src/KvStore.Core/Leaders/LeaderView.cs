@@ -8,4 +8,4 @@ namespace KvStore.Core.Leaders;
 /// <param name="Opinion">A number that changes whenever a node becomes reachable or unreachable.</param>
 /// <param name="IsReachable">Tests whether a node is reachable now.</param>
 /// <param name="Now">The node's monotonic clock.</param>
-public readonly record struct LeaderView(PreferenceList Plan, ulong Opinion, Func<NodeId, bool> IsReachable, TimeSpan Now);
+internal readonly record struct LeaderView(PreferenceList Plan, ulong Opinion, Func<NodeId, bool> IsReachable, TimeSpan Now);

@@ -12,7 +12,7 @@ namespace KvStore.Core.Leaders;
 /// <see cref="MaxBytes"/> and evicts the oldest; (2) for a reply over <see cref="MaxOfOne"/> bytes, only the fact that the
 /// command ran is kept.</para>
 /// </summary>
-public sealed class ReplyCache
+internal sealed class ReplyCache
 {
     /// <summary>Longer than a request may take, with all its attempts.</summary>
     public static readonly TimeSpan KeepFor = TimeSpan.FromMinutes(2);

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Links;
 
 /// <summary>Whether a link accepted a message.</summary>
-public enum LinkAdmission : byte
+internal enum LinkAdmission : byte
 {
     /// <summary>The message was sent or queued.</summary>
     Taken = 0,

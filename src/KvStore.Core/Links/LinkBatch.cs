@@ -11,5 +11,5 @@ namespace KvStore.Core.Links;
 /// <param name="WantsAck">Whether the sender buffers further messages until this batch is acknowledged.</param>
 /// <param name="SentAt">The sender's monotonic clock at the time of sending.</param>
 /// <param name="Items">The messages.</param>
-public sealed record LinkBatch(
+internal sealed record LinkBatch(
     ulong Process, ulong To, ulong Number, ulong Acknowledged, bool WantsAck, TimeSpan SentAt, ImmutableArray<LinkItem> Items);

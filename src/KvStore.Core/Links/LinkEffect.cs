@@ -4,7 +4,7 @@ namespace KvStore.Core.Links;
 /// An action that a <see cref="PeerLink{TAsk}"/> requests from its driver. A closed set; effects run in order.
 /// </summary>
 /// <typeparam name="TAsk">The driver's state for a request that awaits its reply.</typeparam>
-public abstract record LinkEffect<TAsk>
+internal abstract record LinkEffect<TAsk>
 {
     private LinkEffect()
     {

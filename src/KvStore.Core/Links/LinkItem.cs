@@ -1,7 +1,7 @@
 namespace KvStore.Core.Links;
 
 /// <summary>The role of a <see cref="LinkItem"/>.</summary>
-public enum LinkItemKind : byte
+internal enum LinkItemKind : byte
 {
     /// <summary>A one-way message.</summary>
     Tell = 0,
@@ -24,7 +24,7 @@ public enum LinkItemKind : byte
 /// <param name="PartsOf">For the last part of a split message, the number that its other parts carried; otherwise 0.</param>
 /// <param name="Offset">For a part, its byte offset in the message.</param>
 /// <param name="Body">The message.</param>
-public readonly record struct LinkItem(
+internal readonly record struct LinkItem(
     LinkItemKind Kind, ulong Correlation, TimeSpan Due, ulong PartsOf, int Offset, ReadOnlyMemory<byte> Body)
 {
     /// <summary>The approximate size of an item without its body, in bytes.</summary>

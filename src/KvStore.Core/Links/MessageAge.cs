@@ -8,7 +8,7 @@ namespace KvStore.Core.Links;
 /// possible drift since then.</para>
 /// </summary>
 /// <param name="maxDrift">The maximum drift between the two clocks, as a fraction of elapsed time.</param>
-public sealed class MessageAge(double maxDrift)
+internal sealed class MessageAge(double maxDrift)
 {
     private TimeSpan _least;
     private TimeSpan _at;

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Links;
 
 /// <summary>Whether a process may represent a node.</summary>
-public enum PeerAdmission : byte
+internal enum PeerAdmission : byte
 {
     Admitted = 0,
 

@@ -11,5 +11,5 @@ namespace KvStore.Core.Links;
 /// <param name="Process">A random number generated at that start.</param>
 /// <param name="Level">The highest cluster version that it supports.</param>
 /// <param name="Features">A bit mask of the features that it supports beyond that version.</param>
-public sealed record PeerIdentity(
+internal sealed record PeerIdentity(
     ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int Level, ulong Features);

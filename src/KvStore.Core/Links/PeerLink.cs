@@ -22,7 +22,7 @@ namespace KvStore.Core.Links;
 /// <param name="restarts">The number of times that this process has lost the link's state.</param>
 /// <param name="starts">The known starts of the peer. It outlives the link.</param>
 /// <typeparam name="TAsk">The driver's state for a request that awaits its reply.</typeparam>
-public sealed class PeerLink<TAsk>(
+internal sealed class PeerLink<TAsk>(
     PeerIdentity self, NodeId peer, LinkOptions options, uint restarts = 0, PeerStarts? starts = null)
 {
     private readonly PeerStarts _starts = starts ?? new PeerStarts();

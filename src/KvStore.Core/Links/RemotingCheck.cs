@@ -8,7 +8,7 @@ namespace KvStore.Core.Links;
 /// <para>Invariant: a responsive association is never closed, and an unresponsive one is closed within three periods.</para>
 /// </summary>
 /// <param name="period">The number of ticks between two probes.</param>
-public sealed class RemotingCheck(int period)
+internal sealed class RemotingCheck(int period)
 {
     private const int MaxUnanswered = 2;
 

@@ -13,7 +13,7 @@ namespace KvStore.Core.Links;
 /// </summary>
 /// <param name="remoting">The remoting route, which always exists.</param>
 /// <typeparam name="TRoute">The handle through which messages are sent.</typeparam>
-public sealed class RouteSelector<TRoute>(TRoute remoting)
+internal sealed class RouteSelector<TRoute>(TRoute remoting)
     where TRoute : class
 {
     /// <summary>One connection opened by each side, and as many again that have died unnoticed.</summary>

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Membership;
 
 /// <summary>An action that a <see cref="BootstrapVote"/> requests from its driver. A closed set.</summary>
-public abstract record BootstrapEffect
+internal abstract record BootstrapEffect
 {
     private BootstrapEffect()
     {

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Membership;
 
 /// <summary>A node's reply to a candidate that wants to form the Akka.NET cluster.</summary>
-public enum BootstrapReply
+internal enum BootstrapReply
 {
     /// <summary>The node has promised its vote to another candidate, or may have done so before a restart.</summary>
     Refused = 1,

@@ -16,7 +16,7 @@ namespace KvStore.Core.Membership;
 /// <param name="self">The node that votes.</param>
 /// <param name="started">The monotonic time at which it started.</param>
 /// <param name="isFirstStart">Whether this is its first start, so that no earlier promise can exist.</param>
-public sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstStart)
+internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstStart)
 {
     /// <summary>The time for which a promise binds the voter. It is longer than the candidate may use the promise.</summary>
     public static readonly TimeSpan Promise = TimeSpan.FromSeconds(6);

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Membership;
 
 /// <summary>The thresholds at which failed requests open a peer's circuit breaker.</summary>
-public sealed record BreakerOptions
+internal sealed record BreakerOptions
 {
     /// <summary>The number of consecutive failures that opens the breaker.</summary>
     public int ConsecutiveFailures { get; init; } = 5;

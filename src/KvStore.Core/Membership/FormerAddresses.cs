@@ -11,7 +11,7 @@ namespace KvStore.Core.Membership;
 /// that used it; (2) a member's current address is never former, because a joining node may reuse the address of a lost
 /// one.</para>
 /// </summary>
-public sealed class FormerAddresses
+internal sealed class FormerAddresses
 {
     /// <summary>Equal to the number of removed nodes that a ring records.</summary>
     private const int MaxFormer = RingShape.MaxRemoved;

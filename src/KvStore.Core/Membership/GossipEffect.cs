@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Membership;
 
 /// <summary>An action that a <see cref="GossipTable"/> requests from its driver.</summary>
-public abstract record GossipEffect
+internal abstract record GossipEffect
 {
     private GossipEffect()
     {

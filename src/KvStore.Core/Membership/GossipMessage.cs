@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Membership;
 
 /// <summary>The three messages of one push-pull exchange. They never change partition ownership.</summary>
-public abstract record GossipMessage(ClusterId Cluster)
+internal abstract record GossipMessage(ClusterId Cluster)
 {
     /// <summary>The versions of all heartbeats that the sender knows.</summary>
     public sealed record Offer(ClusterId Cluster, ImmutableArray<HeartbeatDigest> Digests) : GossipMessage(Cluster);

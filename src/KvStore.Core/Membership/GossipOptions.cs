@@ -1,7 +1,7 @@
 namespace KvStore.Core.Membership;
 
 /// <summary>Timing of gossip and of failure detection.</summary>
-public sealed record GossipOptions
+internal sealed record GossipOptions
 {
     /// <summary>The interval between heartbeats and gossip rounds.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(1);

@@ -12,7 +12,7 @@ namespace KvStore.Core.Membership;
 /// <para>Invariants: (1) a stored heartbeat is replaced only by a newer one; (2) gossip never overwrites this node's own
 /// heartbeat; (3) a suspicion is local to this node and never changes ownership.</para>
 /// </summary>
-public sealed class GossipTable
+internal sealed class GossipTable
 {
     private readonly SortedDictionary<NodeId, Peer> _peers = [];
     private readonly GossipOptions _options;

@@ -14,7 +14,7 @@ namespace KvStore.Core.Membership;
 /// <param name="Epoch">The epoch of its ring.</param>
 /// <param name="Load">Always 0. It remains because it is part of the wire format.</param>
 /// <param name="Suspects">The nodes that it considers unreachable; at most <see cref="MaxSuspects"/>.</param>
-public sealed record Heartbeat(
+internal sealed record Heartbeat(
     NodeId Node, uint Start, ulong Count, string Address, RingEpoch Epoch, byte Load, ImmutableArray<NodeId> Suspects)
 {
     /// <summary>The maximum number of published suspects. Further nodes are still suspected locally.</summary>
@@ -28,7 +28,7 @@ public sealed record Heartbeat(
 }
 
 /// <summary>The version of a heartbeat, without its content.</summary>
-public readonly record struct HeartbeatDigest(NodeId Node, uint Start, ulong Count)
+internal readonly record struct HeartbeatDigest(NodeId Node, uint Start, ulong Count)
 {
     /// <summary>Whether this version is newer than another one of the same node.</summary>
     public bool IsNewerThan(HeartbeatDigest other) =>

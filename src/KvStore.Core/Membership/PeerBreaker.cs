@@ -5,7 +5,7 @@ namespace KvStore.Core.Membership;
 /// elapsed. Requests after the pause are trials: a success closes the breaker, and a failure reopens it for twice as long. Not
 /// thread-safe.
 /// </summary>
-public sealed class PeerBreaker(BreakerOptions options)
+internal sealed class PeerBreaker(BreakerOptions options)
 {
     private int _inARow;
     private int _failures;

@@ -9,7 +9,7 @@ namespace KvStore.Core.Membership;
 /// <para>Invariant: a node's record changes only to a later start of the same data set. Start numbers are stored in the data, so
 /// those of different data sets are not comparable.</para>
 /// </summary>
-public sealed class PeerStarts
+internal sealed class PeerStarts
 {
     private readonly Dictionary<NodeId, (ulong DataSet, uint Start, ulong Process)> _last = [];
 

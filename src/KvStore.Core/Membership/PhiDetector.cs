@@ -6,7 +6,7 @@ namespace KvStore.Core.Membership;
 /// intervals are normally distributed. Each recorded interval is capped near the point where suspicion begins, so an outage does
 /// not distort the distribution and a lasting slowdown is learned gradually. Not thread-safe.
 /// </summary>
-public sealed class PhiDetector(GossipOptions options)
+internal sealed class PhiDetector(GossipOptions options)
 {
     /// <summary>The number of intervals in the sample window.</summary>
     public const int WindowSize = 64;

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Membership;
 
 /// <summary>The outcome of a ring proposal, as far as the proposer knows.</summary>
-public enum ProposalOutcome
+internal enum ProposalOutcome
 {
     /// <summary>The proposed ring was decided for its epoch.</summary>
     Decided = 1,

@@ -14,7 +14,7 @@ namespace KvStore.Core.Membership;
 /// with an unsupported cluster version is never accepted, even as a vote, so a node never passes on a ring that it decoded only
 /// in part.</para>
 /// </summary>
-public sealed class RingLog
+internal sealed class RingLog
 {
     private readonly NodeId _self;
     private readonly BallotSource _ballots;

@@ -8,7 +8,7 @@ namespace KvStore.Core.Membership;
 /// An action that a <see cref="RingLog"/> requests. Effects run strictly in order: those after a Persist effect must wait until
 /// its data is durable.
 /// </summary>
-public abstract record RingLogEffect
+internal abstract record RingLogEffect
 {
     private RingLogEffect()
     {

@@ -7,7 +7,7 @@ namespace KvStore.Core.Membership;
 /// <summary>
 /// A message between two nodes' ring logs. Each carries its cluster id, and a message from another cluster is refused.
 /// </summary>
-public abstract record RingLogMessage(ClusterId Cluster)
+internal abstract record RingLogMessage(ClusterId Cluster)
 {
     /// <summary>Phase 1 for the epoch <paramref name="Slot"/>; answered with <see cref="Answer"/>, Learned or Behind.</summary>
     public sealed record Prepare(ClusterId Cluster, RingEpoch Slot, Ballot Ballot) : RingLogMessage(Cluster);

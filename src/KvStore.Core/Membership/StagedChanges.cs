@@ -9,7 +9,7 @@ namespace KvStore.Core.Membership;
 /// not survive a restart. Not thread-safe.
 /// <para>Invariant: a commit results in exactly the members and owners of the plan that was shown.</para>
 /// </summary>
-public sealed class StagedChanges
+internal sealed class StagedChanges
 {
     private readonly List<RingChange> _changes = [];
     private RingPlan? _plan;

@@ -4,7 +4,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Membership;
 
 /// <summary>Tells an operator why a ring change may not end by itself, and which commands end it.</summary>
-public static class StalledChange
+internal static class StalledChange
 {
     /// <summary>Returns null if the ring is not changing, or if nothing blocks the change.</summary>
     public static string? Advice(Ring ring, Func<NodeId, bool> isReachable)

@@ -7,7 +7,7 @@ namespace KvStore.Core.Objects;
 /// it unique across a network partition. No name ends in zero, so there is always room between two, and no element is ever
 /// renamed.
 /// </summary>
-public static class ListPosition
+internal static class ListPosition
 {
     private const int Whole = sizeof(ulong);
     private const ulong Middle = 1UL << 63;

@@ -3,7 +3,7 @@ namespace KvStore.Core.Objects;
 /// <summary>A cell as commands see it.</summary>
 /// <param name="Name">A hash's field, a set's or sorted set's member, or the <see cref="ListPosition"/> of an element.</param>
 /// <param name="Value">The field's value, nothing, the member's <see cref="Objects.Score"/>, or the element.</param>
-public readonly record struct Member(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte> Value)
+internal readonly record struct Member(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte> Value)
 {
     /// <summary>The score of a sorted set's member.</summary>
     public double Score => Objects.Score.Read(Value.Span);

@@ -9,7 +9,7 @@ namespace KvStore.Core.Objects;
 /// <para>The members of a large object are read from disk, and only during their batch. Any operation may then throw a
 /// <see cref="CellsException"/>.</para>
 /// </summary>
-public sealed class Members
+internal sealed class Members
 {
     private Members(ObjectType type, CellMap cells, CellMap? origin) => (Type, Cells, Origin) = (type, cells, origin);
 

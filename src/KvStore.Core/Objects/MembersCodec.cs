@@ -7,7 +7,7 @@ namespace KvStore.Core.Objects;
 /// Encodes all members of an object without versions: the count, then each length-prefixed name and value, in name order. The
 /// type is kept separately. The format is persisted, so it must never change.
 /// </summary>
-public static class MembersCodec
+internal static class MembersCodec
 {
     /// <summary>Encodes the members. The result for a non-empty object is at most <see cref="Members.Bytes"/> long.</summary>
     public static byte[] Encode(Members members)

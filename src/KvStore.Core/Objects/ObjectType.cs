@@ -11,7 +11,7 @@ public enum ObjectType : byte
     SortedSet = 4,
 }
 
-public static class ObjectTypes
+internal static class ObjectTypes
 {
     /// <summary>The types that are made of cells.</summary>
     public static IReadOnlyList<ObjectType> WithCells { get; } =

@@ -6,7 +6,7 @@ namespace KvStore.Core.Objects;
 /// Presents a state with cells or totals to readers. The result does not depend on the time: an expired head still hides the
 /// versions that it hid before.
 /// </summary>
-public static class ObjectView
+internal static class ObjectView
 {
     /// <summary>
     /// Returns the visible content under the same clock: the head of an object with cells, a counter as one string, or the

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace KvStore.Core.Objects;
 
 /// <summary>The value of a sorted set's member: a floating-point number that is not NaN.</summary>
-public static class Score
+internal static class Score
 {
     public const int Size = sizeof(double);
 

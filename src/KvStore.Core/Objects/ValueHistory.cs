@@ -6,7 +6,7 @@ namespace KvStore.Core.Objects;
 /// </summary>
 /// <param name="IsReplaced">Whether the value was set or deleted.</param>
 /// <param name="Added">The sum of the increments after that; null if there were none.</param>
-public readonly record struct ValueHistory(bool IsReplaced, Int128? Added)
+internal readonly record struct ValueHistory(bool IsReplaced, Int128? Added)
 {
     public static readonly ValueHistory Replaced = new(IsReplaced: true, Added: null);
 

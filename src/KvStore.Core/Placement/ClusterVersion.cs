@@ -6,7 +6,7 @@ namespace KvStore.Core.Placement;
 /// one. A version's features are not stored, sent or offered before then, and a node that does not support the ring's version is
 /// refused.
 /// </summary>
-public static class ClusterVersion
+internal static class ClusterVersion
 {
     /// <summary>The version of the first release. It is also assumed for a ring, node or client that reports none.</summary>
     public const int First = 1;

@@ -8,7 +8,7 @@ namespace KvStore.Core.Placement;
 /// <param name="Missing">The partitions that have no complete primary among the copies.</param>
 /// <param name="Unsure">The partitions that have one, but for which the remaining nodes alone could have acknowledged a
 /// write.</param>
-public sealed record CopyCoverage(BucketName Bucket, IReadOnlyList<PartitionId> Missing, IReadOnlyList<PartitionId> Unsure)
+internal sealed record CopyCoverage(BucketName Bucket, IReadOnlyList<PartitionId> Missing, IReadOnlyList<PartitionId> Unsure)
 {
     /// <summary>
     /// Returns the coverage of each bucket. The default bucket's result also applies to the implicit buckets, unless each of them

@@ -10,7 +10,7 @@ namespace KvStore.Core.Placement;
 /// on a node that deletes it as a leftover.
 /// </para>
 /// </summary>
-public static class DisasterRecovery
+internal static class DisasterRecovery
 {
     /// <summary>Adds the members that are being removed, which must not count as survivors, to those an operator named.</summary>
     public static HashSet<NodeId> AllLost(Ring ring, IEnumerable<NodeId> named, NodeId self) =>

@@ -7,7 +7,7 @@ namespace KvStore.Core.Placement;
 /// The hash slots of the Redis Cluster specification: the low 14 bits of the CRC-16 (XMODEM) of a key's tag. Cluster clients
 /// compute the same value.
 /// </summary>
-public static class HashSlot
+internal static class HashSlot
 {
     public const int Bits = 14;
 

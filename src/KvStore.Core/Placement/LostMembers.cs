@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Placement;
 
 /// <summary>The consequences of members that an operator has declared lost (<see cref="RingMemberStatus.Removing"/>).</summary>
-public static class LostMembers
+internal static class LostMembers
 {
     public static bool IsLost(this Ring ring, NodeId node) => ring.Member(node) is { Status: RingMemberStatus.Removing };
 

@@ -9,7 +9,7 @@ namespace KvStore.Core.Placement;
 /// <param name="New">Its primaries after the move.</param>
 /// <param name="Fills">One fill for each added primary. If the number of primaries shrinks, also one for each that stays.</param>
 /// <param name="Bytes">The estimated number of bytes to stream; 0 if the planner had no estimate.</param>
-public sealed record PartitionMove(
+internal sealed record PartitionMove(
     PartitionId Partition,
     ImmutableArray<NodeId> Old,
     ImmutableArray<NodeId> New,

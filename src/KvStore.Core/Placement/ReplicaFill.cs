@@ -11,4 +11,4 @@ namespace KvStore.Core.Placement;
 /// each acknowledged write is on at least one.</param>
 /// <param name="IsComplete">Whether the sources certainly have every acknowledged write. If not, too many old primaries are lost,
 /// and an operator must accept the risk.</param>
-public sealed record ReplicaFill(NodeId Receiver, NodeId Predecessor, ImmutableArray<NodeId> Sources, bool IsComplete);
+internal sealed record ReplicaFill(NodeId Receiver, NodeId Predecessor, ImmutableArray<NodeId> Sources, bool IsComplete);

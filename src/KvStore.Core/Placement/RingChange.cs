@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Placement;
 
 /// <summary>One change that an operator stages; several may be planned and committed together.</summary>
-public abstract record RingChange
+internal abstract record RingChange
 {
     private RingChange()
     {

@@ -12,7 +12,7 @@ namespace KvStore.Core.Placement;
 /// <param name="Next">The ring to propose: the members as they will be, the next owners, every move waiting.</param>
 /// <param name="Moves">The moves, interleaved by receiver.</param>
 /// <param name="Warnings">Warnings for the operator to read before committing.</param>
-public sealed record RingPlan(
+internal sealed record RingPlan(
     Ring Base,
     ImmutableArray<RingChange> Changes,
     Ring Next,

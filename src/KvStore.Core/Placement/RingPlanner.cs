@@ -11,7 +11,7 @@ namespace KvStore.Core.Placement;
 /// <para>Invariants: (1) each member owns its share by weight, rounded down or up; (2) a plan moves no more partitions than that
 /// requires; (3) each partition has min(N, nodes) distinct replicas in every epoch of the change.</para>
 /// </summary>
-public static class RingPlanner
+internal static class RingPlanner
 {
     /// <summary>
     /// Returns the first ring of a cluster: balanced, with no moves, at the lowest cluster version that its buckets allow.

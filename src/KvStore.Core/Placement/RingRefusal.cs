@@ -1,7 +1,7 @@
 namespace KvStore.Core.Placement;
 
 /// <summary>The reason why a ring change is refused. Nothing was changed.</summary>
-public enum RingRefusal
+internal enum RingRefusal
 {
     /// <summary>Another change is in progress. Wait until it is done, or cancel it.</summary>
     ChangeInProgress = 1,

@@ -6,7 +6,7 @@ namespace KvStore.Core.Placement;
 /// <summary>
 /// Computes the successors of a ring, each at the next epoch. Pure: a result takes effect only when the ring log decides it.
 /// </summary>
-public static class RingSteps
+internal static class RingSteps
 {
     /// <summary>Advances some partitions to their next phase.</summary>
     /// <exception cref="InvariantViolationException">A partition is not in the phase just before the one given.</exception>

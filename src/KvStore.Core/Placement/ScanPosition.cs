@@ -8,7 +8,7 @@ namespace KvStore.Core.Placement;
 /// The position of a scan over all keys. Keys are scanned in token order, and the position is the first 52 bits of the next
 /// token. It has 52 bits so that clients that store numbers as floating point keep it exactly. Zero is the start.
 /// </summary>
-public readonly record struct ScanPosition : IComparable<ScanPosition>
+internal readonly record struct ScanPosition : IComparable<ScanPosition>
 {
     private const int Bits = 52;
     private const int Dropped = 64 - Bits;

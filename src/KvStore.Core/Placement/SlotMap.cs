@@ -11,7 +11,7 @@ namespace KvStore.Core.Placement;
 /// <para>Invariants: (1) every slot has a node; (2) nodes that agree on the ring and on the serving nodes have the same
 /// map.</para>
 /// </summary>
-public sealed class SlotMap
+internal sealed class SlotMap
 {
     private readonly ImmutableArray<NodeId> _leaders;
 

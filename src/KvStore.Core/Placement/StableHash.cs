@@ -8,7 +8,7 @@ namespace KvStore.Core.Placement;
 /// clients of a cluster must always agree on it, so it is implemented here, tested against the published vectors, and never
 /// changes. It does not resist chosen keys: as in any unkeyed ring, a client can pick keys that all fall into one partition.
 /// </summary>
-public static class StableHash
+internal static class StableHash
 {
     private const ulong Prime1 = 0x9E3779B185EBCA87;
     private const ulong Prime2 = 0xC2B2AE3D27D4EB4F;

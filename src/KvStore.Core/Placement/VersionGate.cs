@@ -6,7 +6,7 @@ namespace KvStore.Core.Placement;
 /// A node serves requests only if its ring is at <see cref="ClusterVersion.Lowest"/> or higher. Below that it still acts as a
 /// replica, votes on rings and moves partitions, so that the version can be raised. Pure.
 /// </summary>
-public static class VersionGate
+internal static class VersionGate
 {
     public static bool IsOpen(Ring ring) => ring.Level >= ClusterVersion.Lowest;
 

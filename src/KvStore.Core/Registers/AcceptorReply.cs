@@ -1,7 +1,7 @@
 namespace KvStore.Core.Registers;
 
 /// <summary>An acceptor's answer to one message of one ballot.</summary>
-public abstract record AcceptorReply<TValue>(Ballot Ballot)
+internal abstract record AcceptorReply<TValue>(Ballot Ballot)
     where TValue : class
 {
     /// <summary>

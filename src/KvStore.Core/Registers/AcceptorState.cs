@@ -11,7 +11,7 @@ namespace KvStore.Core.Registers;
 /// <param name="Promised">The ballot below which messages are rejected.</param>
 /// <param name="Accepted">The ballot at which the value was accepted, or none.</param>
 /// <param name="Value">The last accepted value, or null.</param>
-public sealed record AcceptorState<TValue>(Ballot Promised, Ballot Accepted, TValue? Value)
+internal sealed record AcceptorState<TValue>(Ballot Promised, Ballot Accepted, TValue? Value)
     where TValue : class
 {
     /// <summary>A register never touched.</summary>

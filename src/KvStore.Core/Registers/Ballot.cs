@@ -11,7 +11,7 @@ namespace KvStore.Core.Registers;
 /// <param name="Round">A counter, one above the highest that the proposer has seen.</param>
 /// <param name="Node">The proposer.</param>
 /// <param name="Start">The proposer's start number, because a restart may reset its round counter.</param>
-public readonly record struct Ballot(RingEpoch Epoch, ulong Round, NodeId Node, uint Start) : IComparable<Ballot>
+internal readonly record struct Ballot(RingEpoch Epoch, ulong Round, NodeId Node, uint Start) : IComparable<Ballot>
 {
     /// <summary>Below every ballot: nothing promised, nothing accepted.</summary>
     public static readonly Ballot None;

@@ -6,7 +6,7 @@ namespace KvStore.Core.Registers;
 /// Allocates the ballots of all proposals on a node, so that no two share one. Thread-safe, because each request has its own
 /// actor.
 /// </summary>
-public sealed class BallotSource(NodeId node, uint start)
+internal sealed class BallotSource(NodeId node, uint start)
 {
     private ulong _round;
 

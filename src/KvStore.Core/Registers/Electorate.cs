@@ -7,7 +7,7 @@ namespace KvStore.Core.Registers;
 /// <summary>
 /// The voters of a round. A decision needs a majority of the acceptors; while a partition moves, of both the old and the new set.
 /// </summary>
-public sealed class Electorate
+internal sealed class Electorate
 {
     private readonly ImmutableArray<NodeId> _old;
     private readonly ImmutableArray<NodeId> _new;

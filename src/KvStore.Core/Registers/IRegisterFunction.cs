@@ -7,7 +7,7 @@ namespace KvStore.Core.Registers;
 /// A request's operation on a register. It is a pure function, because it may run again on a different value after a lost round.
 /// Immutable and thread-safe.
 /// </summary>
-public interface IRegisterFunction
+internal interface IRegisterFunction
 {
     /// <summary>Whether it is read-only.</summary>
     bool IsRead { get; }
@@ -27,7 +27,7 @@ public interface IRegisterFunction
 /// <param name="ExpiresAt">The expiry, in milliseconds since 1970 (UTC); 0 for never.</param>
 /// <param name="Version">Increases with each change.</param>
 /// <param name="Floor">See <see cref="RegisterValue.Floor"/>.</param>
-public readonly record struct RegisterContent(ReadOnlyMemory<byte>? Data, long ExpiresAt, ulong Version, ulong Floor = 0)
+internal readonly record struct RegisterContent(ReadOnlyMemory<byte>? Data, long ExpiresAt, ulong Version, ulong Floor = 0)
 {
     private readonly ReadOnlyMemory<byte>? _data = Data;
 
@@ -47,7 +47,7 @@ public readonly record struct RegisterContent(ReadOnlyMemory<byte>? Data, long E
 /// <param name="Wall">The time, in milliseconds since 1970 (UTC); the same for the whole batch.</param>
 /// <param name="Random">A random number, different for each request of a batch.</param>
 /// <param name="Majority">The time that the other primaries' clocks have reached.</param>
-public readonly record struct RegisterContext(long Wall, ulong Random, MajorityTime Majority = default);
+internal readonly record struct RegisterContext(long Wall, ulong Random, MajorityTime Majority = default);
 
 /// <summary>The result of a register function.</summary>
 /// <param name="Changes">Whether the register changes; if not, the new data and expiry are ignored.</param>
@@ -55,7 +55,7 @@ public readonly record struct RegisterContext(long Wall, ulong Random, MajorityT
 /// <param name="ExpiresAt">The new expiry; 0 for never.</param>
 /// <param name="Answer">The reply to the requester.</param>
 /// <param name="Kept">The encoded reply, kept for retries.</param>
-public readonly record struct RegisterDecision(
+internal readonly record struct RegisterDecision(
     bool Changes, ReadOnlyMemory<byte>? Data, long ExpiresAt, object Answer, ReadOnlyMemory<byte> Kept = default)
 {
     /// <summary>The version that the change gets if it is higher than the next one.</summary>

@@ -6,7 +6,7 @@ namespace KvStore.Core.Registers;
 /// A register's object, as bytes and as members. Each form is derived lazily from the other, so that a batch decodes and encodes
 /// it once, however many commands it has. Owned by one batch; not thread-safe.
 /// </summary>
-public sealed class PackedMembers
+internal sealed class PackedMembers
 {
     private ReadOnlyMemory<byte>? _bytes;
     private Members? _members;

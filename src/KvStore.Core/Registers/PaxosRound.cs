@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Registers;
 
 /// <summary>The stage of a Paxos round.</summary>
-public enum RoundStage
+internal enum RoundStage
 {
     /// <summary>Collecting promises.</summary>
     Preparing,
@@ -29,7 +29,7 @@ public enum RoundStage
 /// the value of the highest ballot that any of the promising majority has accepted; (4) time alone never ends a round, so a vote
 /// counts however late it arrives.</para>
 /// </summary>
-public sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
+internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
     where TValue : class
 {
     private readonly HashSet<NodeId> _votes = [];

@@ -5,7 +5,7 @@ namespace KvStore.Core.Registers;
 /// <summary>
 /// A client's operation on a strong key that holds a string or is absent. Any other type yields a <see cref="TypeMismatch"/>.
 /// </summary>
-public abstract record RegisterCommand : IRegisterFunction
+internal abstract record RegisterCommand : IRegisterFunction
 {
     private RegisterCommand()
     {

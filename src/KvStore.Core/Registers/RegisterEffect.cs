@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Registers;
 
 /// <summary>An action that a <see cref="RegisterOperation"/> requests. Executed in order.</summary>
-public abstract record RegisterEffect
+internal abstract record RegisterEffect
 {
     private RegisterEffect()
     {

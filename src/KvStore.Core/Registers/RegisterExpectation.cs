@@ -1,7 +1,7 @@
 namespace KvStore.Core.Registers;
 
 /// <summary>The condition of a compare-and-set.</summary>
-public abstract record RegisterExpectation
+internal abstract record RegisterExpectation
 {
     private RegisterExpectation()
     {

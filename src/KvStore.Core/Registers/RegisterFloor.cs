@@ -5,7 +5,7 @@ namespace KvStore.Core.Registers;
 /// </summary>
 /// <param name="Ballot">Their highest promised ballot, so that a late message cannot recreate one.</param>
 /// <param name="Version">Their highest version, so that a key's versions never repeat.</param>
-public readonly record struct RegisterFloor(Ballot Ballot, ulong Version)
+internal readonly record struct RegisterFloor(Ballot Ballot, ulong Version)
 {
     /// <summary>The floor before any register was purged.</summary>
     public static readonly RegisterFloor None;

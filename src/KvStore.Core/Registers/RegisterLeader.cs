@@ -16,7 +16,7 @@ namespace KvStore.Core.Registers;
 /// proposed, success is reported only after a majority has accepted a round, because an acceptor may still hold the change; (5) a
 /// read answers only requests that arrived before it was sent.</para>
 /// </summary>
-public sealed class RegisterLeader(BallotSource ballots, RegisterOptions options)
+internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions options)
 {
     /// <summary>The maximum number of requests in one round.</summary>
     public const int MaxBatchCommands = 128;
@@ -516,4 +516,4 @@ public sealed class RegisterLeader(BallotSource ballots, RegisterOptions options
 /// <param name="Wall">The time, in milliseconds since 1970 (UTC).</param>
 /// <param name="Random">A new random number for each event.</param>
 /// <param name="Majority">The time that the other primaries' clocks have reached, which also limits expiry.</param>
-public readonly record struct LeaderTime(TimeSpan Now, long Wall, ulong Random, MajorityTime Majority = default);
+internal readonly record struct LeaderTime(TimeSpan Now, long Wall, ulong Random, MajorityTime Majority = default);

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Registers;
 
 /// <summary>An action that a <see cref="RegisterLeader"/> requests. Executed in order.</summary>
-public abstract record RegisterLeaderEffect
+internal abstract record RegisterLeaderEffect
 {
     private RegisterLeaderEffect()
     {

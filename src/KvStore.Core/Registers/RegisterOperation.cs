@@ -13,7 +13,7 @@ namespace KvStore.Core.Registers;
 /// "no change" only after a later ballot was chosen without it, because an acceptor may still hold the change and another round
 /// could choose it.</para>
 /// </summary>
-public sealed class RegisterOperation(
+internal sealed class RegisterOperation(
     PreferenceList list,
     RegisterCommand command,
     RequestId request,

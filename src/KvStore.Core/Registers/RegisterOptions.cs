@@ -1,7 +1,7 @@
 namespace KvStore.Core.Registers;
 
 /// <summary>Timing of rounds on strong keys and on the ring log.</summary>
-public sealed record RegisterOptions
+internal sealed record RegisterOptions
 {
     /// <summary>The time after which a round resends its message to the acceptors that have not voted.</summary>
     public TimeSpan RoundTimeout { get; init; } = TimeSpan.FromMilliseconds(500);

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Registers;
 
 /// <summary>The outcome of an operation on a strong key. Each operation has exactly one.</summary>
-public abstract record RegisterOutcome
+internal abstract record RegisterOutcome
 {
     private RegisterOutcome()
     {
@@ -21,7 +21,7 @@ public abstract record RegisterOutcome
 }
 
 /// <summary>Why an operation on a strong key has no result.</summary>
-public enum RegisterFailure
+internal enum RegisterFailure
 {
     /// <summary>No majority answered before the deadline.</summary>
     NoMajority = 1,

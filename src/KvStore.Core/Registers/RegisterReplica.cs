@@ -10,7 +10,7 @@ namespace KvStore.Core.Registers;
 /// <para>Invariants: (1) after <see cref="OnFence"/>, no message of an earlier epoch is admitted, or changes or reports anything;
 /// (2) admitted messages of the fence's epoch or a later one do not delay the fence; (3) the floor never decreases.</para>
 /// </summary>
-public sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = default)
+internal sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = default)
 {
     private readonly InFlightCalls _inside = new();
 

@@ -7,7 +7,7 @@ namespace KvStore.Core.Registers;
 /// <param name="id">The request id, which is the same for every attempt.</param>
 /// <param name="function">The operation.</param>
 /// <param name="deadline">The time at which it is answered regardless of progress, on the leader's clock.</param>
-public sealed class RegisterRequest(RequestId id, IRegisterFunction function, TimeSpan deadline)
+internal sealed class RegisterRequest(RequestId id, IRegisterFunction function, TimeSpan deadline)
 {
     public RequestId Id => id;
 
@@ -46,7 +46,7 @@ public sealed class RegisterRequest(RequestId id, IRegisterFunction function, Ti
 /// <param name="Status">Done, not done or unknown.</param>
 /// <param name="Failure">The reason that it was not done or is unknown; null if it was done.</param>
 /// <param name="Answer">The reply of its function, if it was done.</param>
-public sealed record RegisterResult(RequestResult Status, RegisterFailure? Failure, object? Answer)
+internal sealed record RegisterResult(RequestResult Status, RegisterFailure? Failure, object? Answer)
 {
     public static RegisterResult Done(object reply) => new(RequestResult.Done, Failure: null, reply);
 

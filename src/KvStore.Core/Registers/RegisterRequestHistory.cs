@@ -12,7 +12,7 @@ namespace KvStore.Core.Registers;
 /// <param name="Forgotten">The latest version by a non-counting sender that was dropped from the history.</param>
 /// <param name="Lost">The latest version by a counting sender that was dropped although it may still be retried.</param>
 /// <param name="Settled">The settled sequence number of each counting sender, most recent writer last.</param>
-public sealed record RegisterRequestHistory(long ChangedAt, ulong Forgotten, ulong Lost, ImmutableArray<RequestId> Settled)
+internal sealed record RegisterRequestHistory(long ChangedAt, ulong Forgotten, ulong Lost, ImmutableArray<RequestId> Settled)
 {
     /// <summary>The maximum number of tracked senders. The least recently active one is evicted.</summary>
     public const int MaxSenders = 64;

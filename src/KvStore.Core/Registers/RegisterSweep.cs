@@ -12,7 +12,7 @@ namespace KvStore.Core.Registers;
 /// <para>Invariants: (1) the value that clients see changes only by a chosen value, never by a purge; (2) nothing is purged while
 /// an acceptor may hold an older value; (3) nothing is purged while the partition moves.</para>
 /// </summary>
-public sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
+internal sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
 {
     /// <summary>The due time of a record that never needs a sweep.</summary>
     public const long Never = long.MaxValue;

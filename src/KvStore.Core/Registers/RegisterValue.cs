@@ -12,7 +12,7 @@ namespace KvStore.Core.Registers;
 /// <param name="Version">Increases with each change; 0 before the first, and after a purge.</param>
 /// <param name="Recent">The requests that made the latest changes, oldest first. Without a <see cref="Memory"/>, they are the
 /// latest <see cref="MaxRecent"/>.</param>
-public sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, ImmutableArray<RecentRequest> Recent)
+internal sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, ImmutableArray<RecentRequest> Recent)
 {
     /// <summary>The number of latest changes within which a retry from any sender is recognized.</summary>
     public const int MaxRecent = 64;

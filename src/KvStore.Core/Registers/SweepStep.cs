@@ -1,7 +1,7 @@
 namespace KvStore.Core.Registers;
 
 /// <summary>A message that a <see cref="RegisterSweep"/> sends to every acceptor of its key.</summary>
-public abstract record SweepStep
+internal abstract record SweepStep
 {
     private SweepStep()
     {

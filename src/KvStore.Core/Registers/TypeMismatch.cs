@@ -6,4 +6,4 @@ namespace KvStore.Core.Registers;
 /// <param name="Type">The key's type, which is never a string.</param>
 /// <param name="Version">The version of a strong key; 0 for any other key.</param>
 /// <param name="ExpiresAt">The expiry, in milliseconds since 1970 (UTC); 0 for never.</param>
-public sealed record TypeMismatch(ObjectType Type, ulong Version, long ExpiresAt);
+internal sealed record TypeMismatch(ObjectType Type, ulong Version, long ExpiresAt);

@@ -3,7 +3,7 @@ namespace KvStore.Core.Replication;
 /// <summary>
 /// Identifies a request to a replica until it is answered. The replica's driver assigns it and maps it to the requester.
 /// </summary>
-public readonly record struct CallId(long Value)
+internal readonly record struct CallId(long Value)
 {
     /// <summary>The id of a call that needs no reply.</summary>
     public static readonly CallId None;

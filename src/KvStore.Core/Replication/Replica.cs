@@ -24,7 +24,7 @@ namespace KvStore.Core.Replication;
 /// are stored or being stored.</para>
 /// <para>Based on Riak KV's vnode; its issues kv679 and #1643 motivate the rules for incarnations.</para>
 /// </summary>
-public sealed class Replica
+internal sealed class Replica
 {
     private readonly bool _unbroken;
     private readonly ReplicaState _state;

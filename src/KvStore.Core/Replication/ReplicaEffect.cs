@@ -7,7 +7,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Replication;
 
 /// <summary>An action that a <see cref="Replica"/> requests. A closed set; the driver executes them in order.</summary>
-public abstract record ReplicaEffect
+internal abstract record ReplicaEffect
 {
     private ReplicaEffect()
     {

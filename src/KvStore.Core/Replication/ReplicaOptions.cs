@@ -1,7 +1,7 @@
 namespace KvStore.Core.Replication;
 
 /// <summary>The limits of one replica. Object limits apply only to client writes: a repair must never be refused.</summary>
-public sealed record ReplicaOptions
+internal sealed record ReplicaOptions
 {
     /// <summary>The maximum number of siblings after a client write.</summary>
     public int MaxSiblings { get; init; } = 100;

@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication;
 /// <summary>The time of an event, as the driver read it.</summary>
 /// <param name="Now">The node's monotonic clock.</param>
 /// <param name="WallMilliseconds">Milliseconds since 1970 (UTC), for expiry and timestamps only.</param>
-public readonly record struct ReplicaTime(TimeSpan Now, long WallMilliseconds)
+internal readonly record struct ReplicaTime(TimeSpan Now, long WallMilliseconds)
 {
     /// <summary>The time that the clocks of the partition's other primaries have reached.</summary>
     public MajorityTime Majority { get; init; }

@@ -1,4 +1,4 @@
 namespace KvStore.Core.Replication;
 
 /// <summary>The sequence number of a storage write within one replica object. Storage logs writes in this order.</summary>
-public readonly record struct StoreTicket(long Value);
+internal readonly record struct StoreTicket(long Value);

@@ -6,7 +6,7 @@ using KvStore.Core.Restoring;
 namespace KvStore.Core.Replication;
 
 /// <summary>Selects the versions that a write supersedes.</summary>
-public enum WriteMode : byte
+internal enum WriteMode : byte
 {
     /// <summary>The versions that its context covers. Without a context, the write becomes a sibling.</summary>
     WithContext = 0,
@@ -16,7 +16,7 @@ public enum WriteMode : byte
 }
 
 /// <summary>A client's write to one key: a value, or a delete.</summary>
-public sealed record WriteRequest
+internal sealed record WriteRequest
 {
     /// <summary>The client operation; a repeated one is applied once.</summary>
     public RequestId Request { get; init; }

@@ -9,7 +9,7 @@ namespace KvStore.Core.Restoring;
 /// <param name="Changes">The changes, in order.</param>
 /// <param name="Warning">A description of the settings that will differ from the backup, if any.</param>
 /// <param name="Refusal">The reason why the cluster cannot accept the keys, if any.</param>
-public sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? Warning = null, string? Refusal = null)
+internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? Warning = null, string? Refusal = null)
 {
     /// <param name="saved">The bucket in the backup.</param>
     /// <param name="ring">The cluster's ring.</param>

@@ -14,7 +14,7 @@ namespace KvStore.Core.Restoring;
 /// copies were taken at different times, and some may be missing. Fallbacks and former primaries contribute their data, but only
 /// a complete primary's copy can prove that a value was deleted without a tombstone.
 /// </summary>
-public sealed class CopyMerge(
+internal sealed class CopyMerge(
     BucketDefinition bucket, PreferenceList plan, IReadOnlyList<PartitionCopy> copies, long wallMilliseconds)
 {
     /// <summary>The number of copies from complete primaries. If it is zero, the set of keys is unknown.</summary>

@@ -12,7 +12,7 @@ namespace KvStore.Core.Restoring;
 /// <param name="Floor">The acceptor's floor.</param>
 /// <param name="LastMinted">The highest counter of the replica's own incarnation in its states. A log stores dots in order, so
 /// the copy has seen all dots up to it. It is lazy because it is rarely needed.</param>
-public sealed record PartitionCopy(NodeId Node, ReplicaMeta Meta, RegisterFloor Floor, Lazy<ulong> LastMinted)
+internal sealed record PartitionCopy(NodeId Node, ReplicaMeta Meta, RegisterFloor Floor, Lazy<ulong> LastMinted)
 {
     /// <summary>Enumerates the cells of an object in this copy, which may be stored in pages.</summary>
     public Func<BucketKey, CellMap, ObjectType, IEnumerable<Cell>> ReadCells

@@ -14,7 +14,7 @@ namespace KvStore.Core.Restoring;
 /// </summary>
 /// <param name="Keys">The keys, without duplicates.</param>
 /// <param name="Replaces">Whether the backup's value replaces an existing value.</param>
-public sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replaces) : IKeyFunction, IRegisterFunction
+internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replaces) : IKeyFunction, IRegisterFunction
 {
     /// <summary>
     /// The maximum number of values in a batch. The reply for this many keys still fits into the leader's reply cache.

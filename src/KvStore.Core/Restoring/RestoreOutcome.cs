@@ -3,7 +3,7 @@ namespace KvStore.Core.Restoring;
 /// <summary>
 /// The outcome for one key of a <see cref="RestoreBatch"/>. The batch's reply contains one such byte per key.
 /// </summary>
-public enum RestoreOutcome : byte
+internal enum RestoreOutcome : byte
 {
     /// <summary>The backup has no visible value: it has expired, or the key is a deleted strong key.</summary>
     Gone = 0,

@@ -11,7 +11,7 @@ namespace KvStore.Core.Restoring;
 /// <param name="Key">The key.</param>
 /// <param name="Values">Its siblings, the latest last. None for a strong key that was deleted.</param>
 /// <param name="Version">The version of a strong key; 0 for any other key.</param>
-public sealed record RestoredKey(Key Key, ImmutableArray<RestoredValue> Values, ulong Version = 0)
+internal sealed record RestoredKey(Key Key, ImmutableArray<RestoredValue> Values, ulong Version = 0)
 {
     /// <summary>The members of an object; null for strings. An object has one empty value, which carries its expiry.</summary>
     public RestoredPart? Part { get; init; }
@@ -53,7 +53,7 @@ public sealed record RestoredKey(Key Key, ImmutableArray<RestoredValue> Values, 
 
 /// <param name="Bytes">The value.</param>
 /// <param name="ExpiresAt">The expiry, in milliseconds since 1970 (UTC); 0 for never.</param>
-public readonly record struct RestoredValue(ReadOnlyMemory<byte> Bytes, long ExpiresAt = 0)
+internal readonly record struct RestoredValue(ReadOnlyMemory<byte> Bytes, long ExpiresAt = 0)
 {
     public bool IsPast(long wallMilliseconds) => ExpiresAt != 0 && ExpiresAt <= wallMilliseconds;
 }

@@ -13,7 +13,7 @@ namespace KvStore.Core.Restoring;
 /// <param name="IsFirst">Whether this is the first part, which decides whether the object is restored. Only then are the other
 /// parts sent, one at a time.</param>
 /// <param name="IsLast">Whether this part completes the object.</param>
-public sealed record RestoredPart(Members Members, ulong Source, bool IsFirst = true, bool IsLast = true)
+internal sealed record RestoredPart(Members Members, ulong Source, bool IsFirst = true, bool IsLast = true)
 {
     /// <summary>
     /// The approximate <see cref="Members.Bytes"/> of a part. It is small because the partition is blocked while a part is

@@ -6,7 +6,7 @@ namespace KvStore.Data.Backups;
 /// <summary>A <see cref="CopyCoverage"/> as messages for the user.</summary>
 /// <param name="Gaps">Describes the missing data. If there is any, the copies do not form a backup.</param>
 /// <param name="Doubts">Describes where an acknowledged write may be missing.</param>
-public sealed record BackupCoverage(IReadOnlyList<string> Gaps, IReadOnlyList<string> Doubts)
+internal sealed record BackupCoverage(IReadOnlyList<string> Gaps, IReadOnlyList<string> Doubts)
 {
     public static BackupCoverage Of(Ring ring, IEnumerable<(NodeId Node, IReadOnlyList<int> WholePartitions)> copies)
     {

@@ -8,7 +8,7 @@ namespace KvStore.Data.Backups;
 /// <summary>
 /// Reads a folder of backups (docs/formats/backup.md). It changes nothing, so the folder may be read-only. Thread-safe.
 /// </summary>
-public sealed class BackupFolder
+internal sealed class BackupFolder
 {
     internal const string Marker = "KV-BACKUPS";
     private const string ManifestEnding = ".json";

@@ -9,7 +9,7 @@ namespace KvStore.Data.Backups;
 /// <summary>
 /// The JSON encoding of manifests and checkpoint descriptions. Invalid input causes a <see cref="JsonException"/>.
 /// </summary>
-public static class BackupJson
+internal static class BackupJson
 {
     public static JsonSerializerOptions Options { get; } = new()
     {

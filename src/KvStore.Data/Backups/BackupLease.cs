@@ -7,7 +7,7 @@ namespace KvStore.Data.Backups;
 /// Keeps a backup from being pruned while it is read. It is a shared lock on the backup's manifest, so it needs no write access
 /// to the folder, and the operating system releases it when the process dies.
 /// </summary>
-public sealed class BackupLease : IDisposable
+internal sealed class BackupLease : IDisposable
 {
     private readonly IDisposable? _lock;
 

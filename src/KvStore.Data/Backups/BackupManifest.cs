@@ -14,7 +14,7 @@ namespace KvStore.Data.Backups;
 /// two.</param>
 /// <param name="Counts">The key counts of the buckets that the cluster could count.</param>
 /// <param name="Doubts">Messages that describe where too few replicas were copied to guarantee every acknowledged write.</param>
-public sealed record BackupManifest(
+internal sealed record BackupManifest(
     string Name, DateTimeOffset BegunAt, Ring Ring, IReadOnlyList<NodeCopy> Copies, IReadOnlyList<BucketCount> Counts,
     IReadOnlyList<string> Doubts)
 {
@@ -42,14 +42,14 @@ public sealed record BackupManifest(
 /// </param>
 /// <param name="WholePartitions">The partitions of which the node is a complete primary; empty in a copy for hints.</param>
 /// <param name="Files">The engine's files.</param>
-public sealed record NodeCopy(NodeId Node, bool IsForHints, IReadOnlyList<int> WholePartitions, IReadOnlyList<BackupFile> Files);
+internal sealed record NodeCopy(NodeId Node, bool IsForHints, IReadOnlyList<int> WholePartitions, IReadOnlyList<BackupFile> Files);
 
 /// <param name="Name">The engine's name for the file.</param>
 /// <param name="Bytes">Its length.</param>
 /// <param name="WrittenAt">Its modification time on the node. Tables are immutable, so name, length and this time identify one on
 /// its node.</param>
 /// <param name="Sha256">Its checksum, in lower-case hexadecimal digits.</param>
-public sealed record BackupFile(string Name, long Bytes, DateTimeOffset WrittenAt, string Sha256)
+internal sealed record BackupFile(string Name, long Bytes, DateTimeOffset WrittenAt, string Sha256)
 {
     /// <summary>The node that the file came from.</summary>
     [JsonRequired]
@@ -67,4 +67,4 @@ public sealed record BackupFile(string Name, long Bytes, DateTimeOffset WrittenA
 }
 
 /// <summary>The size of a bucket, as the cluster counted it right after the checkpoints.</summary>
-public sealed record BucketCount(BucketName Bucket, long Keys, long Bytes);
+internal sealed record BucketCount(BucketName Bucket, long Keys, long Bytes);

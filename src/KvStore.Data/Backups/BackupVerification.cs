@@ -11,7 +11,7 @@ namespace KvStore.Data.Backups;
 /// <param name="Bytes">Their total length.</param>
 /// <param name="Damaged">The damaged files; empty if all are intact.</param>
 /// <param name="Backups">The result for each backup, oldest first.</param>
-public sealed record BackupVerification(
+internal sealed record BackupVerification(
     int Files, long Bytes, IReadOnlyList<DamagedFile> Damaged, IReadOnlyList<VerifiedBackup> Backups)
 {
     /// <param name="folder">The folder, which is not changed.</param>
@@ -92,12 +92,12 @@ public sealed record BackupVerification(
 /// <param name="Problem">A phrase without a final period.</param>
 /// <param name="Node">The node whose copy needs the file; null for a manifest.</param>
 /// <param name="Backups">The backups that need the file.</param>
-public sealed record DamagedFile(string Path, string Problem, NodeId? Node, IReadOnlyList<string> Backups);
+internal sealed record DamagedFile(string Path, string Problem, NodeId? Node, IReadOnlyList<string> Backups);
 
 /// <param name="Name">The backup's name.</param>
 /// <param name="IsSound">Whether all its files are intact.</param>
 /// <param name="Coverage">The coverage of the nodes that have no damaged file.</param>
-public sealed record VerifiedBackup(string Name, bool IsSound, BackupCoverage Coverage)
+internal sealed record VerifiedBackup(string Name, bool IsSound, BackupCoverage Coverage)
 {
     public bool IsRestorable => Coverage.Gaps.Count == 0;
 }

@@ -11,7 +11,7 @@ namespace KvStore.Data.Backups;
 /// only when all its files do; (3) a file is deleted only when no manifest refers to it, and no unreadable manifest might; (4) a
 /// leased backup is not removed.</para>
 /// </summary>
-public sealed class BackupWriter : IDisposable
+internal sealed class BackupWriter : IDisposable
 {
     private readonly IDisposable _lock;
     private readonly IFileSystem _files;

@@ -10,7 +10,7 @@ namespace KvStore.Data.Backups;
 /// <param name="Ring">The node's ring when the checkpoint finished.</param>
 /// <param name="WholePartitions">The partitions of which the node is a complete primary.</param>
 /// <param name="Files">The engine's files.</param>
-public sealed record Checkpoint(
+internal sealed record Checkpoint(
     string Id, NodeId Node, RingEpoch EpochBefore, Ring Ring, IReadOnlyList<int> WholePartitions,
     IReadOnlyList<CheckpointFile> Files)
 {
@@ -18,7 +18,7 @@ public sealed record Checkpoint(
 }
 
 /// <summary>A <see cref="BackupFile"/> whose checksum is not yet known.</summary>
-public sealed record CheckpointFile(string Name, long Bytes, DateTimeOffset WrittenAt)
+internal sealed record CheckpointFile(string Name, long Bytes, DateTimeOffset WrittenAt)
 {
     public BackupFile With(NodeId node, string sha256) => new(Name, Bytes, WrittenAt, sha256) { Node = node };
 }

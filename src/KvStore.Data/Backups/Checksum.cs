@@ -5,7 +5,7 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Data.Backups;
 
 /// <summary>SHA-256 as <c>sha256sum</c> prints it.</summary>
-public static class Checksum
+internal static class Checksum
 {
     public static bool IsValid(string text) => text.Length == 2 * SHA256.HashSizeInBytes && text.All(char.IsAsciiHexDigitLower);
 

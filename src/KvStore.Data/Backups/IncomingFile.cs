@@ -5,7 +5,7 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Data.Backups;
 
 /// <summary>The outcome of a file that was fully received.</summary>
-public enum Arrival
+internal enum Arrival
 {
     Kept,
 
@@ -19,7 +19,7 @@ public enum Arrival
 /// <summary>
 /// A file that is being received into a folder of backups. Disposing it keeps the partial file for the next run. Not thread-safe.
 /// </summary>
-public sealed class IncomingFile : IDisposable
+internal sealed class IncomingFile : IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly BackupFolder _folder;

@@ -12,7 +12,7 @@ namespace KvStore.Data.Backups;
 /// <para>Invariants: (1) each holder has at most one checkpoint, and there are at most <see cref="Most"/> in total; (2) a
 /// checkpoint that is not accessed for a <see cref="Lease"/> is deleted; (3) no checkpoint survives a restart of the node.</para>
 /// </summary>
-public sealed class NodeCheckpoints : IDisposable
+internal sealed class NodeCheckpoints : IDisposable
 {
     public const int Most = 8;
 

@@ -4,4 +4,4 @@ namespace KvStore.Data.Backups;
 /// <param name="Removed">The backups that were deleted, oldest first.</param>
 /// <param name="InUse">The backups that were due for removal but stay, because a <see cref="BackupLease"/> holds them.</param>
 /// <param name="Unreadable">The backups whose manifest cannot be read. They stay, and no data file is deleted.</param>
-public sealed record PruneResult(IReadOnlyList<string> Removed, IReadOnlyList<string> InUse, IReadOnlyList<string> Unreadable);
+internal sealed record PruneResult(IReadOnlyList<string> Removed, IReadOnlyList<string> InUse, IReadOnlyList<string> Unreadable);

@@ -16,7 +16,7 @@ namespace KvStore.Node.AntiEntropy;
 /// run in the replicas, which own the hash trees. A child of the node supervisor. It keeps no state across restarts, which only
 /// costs redundant exchanges.
 /// </summary>
-public sealed class AntiEntropyActor : ReceiveActor, IWithTimers
+internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 {
     /// <summary>
     /// The number of step timeouts after which an exchange or pass is considered lost. Each step ends or fails within one.

@@ -11,6 +11,6 @@ namespace KvStore.Node.AntiEntropy;
 /// <param name="KeysReceived">Keys that this node lacked.</param>
 /// <param name="Tombstones">Deleted keys that the last passes found and could not reap yet.</param>
 /// <param name="Reaped">Deleted keys reaped since the start, in rounds that this node started.</param>
-public sealed record AntiEntropyStatus(
+internal sealed record AntiEntropyStatus(
     int Pairs, int Equal, int Differing, int Failing, long Done, long Failed, long KeysSent, long KeysReceived, long Tombstones,
     long Reaped);

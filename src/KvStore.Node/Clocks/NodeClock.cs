@@ -7,7 +7,7 @@ namespace KvStore.Node.Clocks;
 /// The time that a node uses for expiry and timestamps: its wall clock, or the cluster's median while that is far off. One for
 /// each actor system, like the scheduler that it reads. Updated by the gossip actor alone; read from any thread.
 /// </summary>
-public sealed class NodeClock : IExtension
+internal sealed class NodeClock : IExtension
 {
     private readonly ITimeProvider _machine;
     private volatile ClusterTime _cluster = ClusterTime.Alone;
@@ -37,7 +37,7 @@ public sealed class NodeClock : IExtension
 }
 
 /// <summary>The extension id of <see cref="NodeClock"/>.</summary>
-public sealed class NodeClockProvider : ExtensionIdProvider<NodeClock>
+internal sealed class NodeClockProvider : ExtensionIdProvider<NodeClock>
 {
     public override NodeClock CreateExtension(ExtendedActorSystem system) => new(system.Scheduler);
 }

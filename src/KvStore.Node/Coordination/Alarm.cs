@@ -7,7 +7,7 @@ namespace KvStore.Node.Coordination;
 /// A timeout that is sent to its actor when it is due. The actor compares references to distinguish it from an earlier alarm.
 /// Owned by <see cref="Alarms"/>.
 /// </summary>
-public sealed class Alarm : ILocalMessage
+internal sealed class Alarm : ILocalMessage
 {
     internal Alarm(IActorRef sleeper, TimeSpan due) => (Sleeper, Due) = (sleeper, due);
 

@@ -11,7 +11,7 @@ namespace KvStore.Node.Coordination;
 /// Invariants: (1) no alarm is due before the next wake-up, or before the last scan of the wheel; (2) an alarm fires at most
 /// once, and never early.
 /// </summary>
-public sealed class Alarms(IScheduler scheduler)
+internal sealed class Alarms(IScheduler scheduler)
 {
     private const int Slots = 1024;
 

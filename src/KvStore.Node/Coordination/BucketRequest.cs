@@ -8,7 +8,7 @@ namespace KvStore.Node.Coordination;
 /// Handles a client's request to change a bucket: has this node's ring owner propose the change, and sends the outcome to the
 /// client. A child of the coordinator that lives for one request.
 /// </summary>
-public sealed class BucketRequest : ReceiveActor
+internal sealed class BucketRequest : ReceiveActor
 {
     /// <summary>Longer than the ring owner waits for a majority, and then for the other nodes to apply the change.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);

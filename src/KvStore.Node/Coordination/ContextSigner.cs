@@ -9,7 +9,7 @@ namespace KvStore.Node.Coordination;
 /// Creates the codec that signs and verifies causal contexts. Its key is the cluster's secret, or the cluster id if no secret is
 /// set.
 /// </summary>
-public static class ContextSigner
+internal static class ContextSigner
 {
     public static CausalContextCodec Of(ClusterSettings settings, Ring ring) =>
         new(Encoding.UTF8.GetBytes(settings.Secret.Length > 0 ? settings.Secret : ring.Cluster.ToString()));

@@ -21,7 +21,7 @@ namespace KvStore.Node.Coordination;
 /// BUSY; (2) no request is forwarded in a cycle, even if the nodes have different rings; (3) no request runs while the
 /// <see cref="VersionGate"/> is closed.
 /// </summary>
-public sealed class CoordinatorActor : ReceiveActor
+internal sealed class CoordinatorActor : ReceiveActor
 {
     private readonly RequestContext _context;
     private readonly RequestCapacity _requestSlots;

@@ -6,4 +6,4 @@ namespace KvStore.Node.Coordination;
 /// A command that the store itself sends to its node's coordinator, and that may write to an internal bucket. It has no wire
 /// format, so no remote client can send it. The reply is that of the wrapped command.
 /// </summary>
-public sealed record InternalCommand(ClientProtocol.RunCommand Command) : ILocalMessage;
+internal sealed record InternalCommand(ClientProtocol.RunCommand Command) : ILocalMessage;

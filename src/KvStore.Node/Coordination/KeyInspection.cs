@@ -10,7 +10,7 @@ namespace KvStore.Node.Coordination;
 /// Reads each replica of a key separately, without a quorum and without read repair, so that an operator can see why a read
 /// returns what it does. Thread-safe.
 /// </summary>
-public static class KeyInspection
+internal static class KeyInspection
 {
     /// <summary>Reads from the primaries (old and new ones while the partition moves) and from up to N fallbacks.</summary>
     /// <param name="plan">The key's preference list.</param>

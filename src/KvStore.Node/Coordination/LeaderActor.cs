@@ -15,7 +15,7 @@ namespace KvStore.Node.Coordination;
 /// <para>A child of the coordinator. If it fails, its commands time out at their senders, and the next command starts a new
 /// actor.</para>
 /// </summary>
-public sealed class LeaderActor : UntypedActor
+internal sealed class LeaderActor : UntypedActor
 {
     /// <summary>The interval at which the leader checks again while it waits for a leadership handover.</summary>
     private static readonly TimeSpan HandoverPollInterval = TimeSpan.FromMilliseconds(200);

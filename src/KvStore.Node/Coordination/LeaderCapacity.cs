@@ -1,7 +1,7 @@
 namespace KvStore.Node.Coordination;
 
 /// <summary>Counts and limits the commands that wait at the leaders of a node. Thread-safe.</summary>
-public sealed class LeaderCapacity(int count)
+internal sealed class LeaderCapacity(int count)
 {
     private int _taken;
 

@@ -12,7 +12,7 @@ namespace KvStore.Node.Coordination;
 /// Lists one page of a bucket's keys by performing the effects of its <see cref="ListOperation"/>. A child of the coordinator
 /// that lives for one request. An exception stops it, and the client's request then times out.
 /// </summary>
-public sealed class QuorumList : ReceiveActor, IWithTimers
+internal sealed class QuorumList : ReceiveActor, IWithTimers
 {
     private readonly RequestContext _context;
     private readonly PreferenceList _plan;

@@ -14,7 +14,7 @@ namespace KvStore.Node.Coordination;
 /// Reaffirms one strong key while its partition moves, by performing the effects of a <see cref="RegisterOperation"/>. It lives
 /// for one operation. Client requests do not use it: they run on the key's leader.
 /// </summary>
-public sealed class QuorumRegister : ReceiveActor, IWithTimers
+internal sealed class QuorumRegister : ReceiveActor, IWithTimers
 {
     private readonly RequestContext _context;
     private PreferenceList _plan;

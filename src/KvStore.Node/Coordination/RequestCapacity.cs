@@ -6,7 +6,7 @@ namespace KvStore.Node.Coordination;
 /// Counts and limits the requests that a coordinator has in flight. Owned by the coordinator actor. It survives a restart of that
 /// actor, because the new instance receives the final messages of the old instance's children.
 /// </summary>
-public sealed class RequestCapacity(int count)
+internal sealed class RequestCapacity(int count)
 {
     private int _taken;
 

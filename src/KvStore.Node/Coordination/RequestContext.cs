@@ -19,7 +19,7 @@ namespace KvStore.Node.Coordination;
 /// <param name="Timeouts">The timeouts of requests and replicas.</param>
 /// <param name="Contexts">Signs and verifies the causal contexts that clients pass from a read to a write.</param>
 /// <param name="Ballots">The source of this node's ballots for strong keys.</param>
-public sealed record RequestContext(
+internal sealed record RequestContext(
     CurrentRing Current, IActorRef RingOwner, Peers Peers, IActorRef Replicas, CurrentReachability Reachability,
     TimeoutSettings Timeouts, CausalContextCodec Contexts, BallotSource Ballots)
 {

@@ -19,7 +19,7 @@ namespace KvStore.Node.Coordination;
 /// <para>Invariants: (1) a key has one leader on this node; (2) a reply reaches the leader that sent the request, and only if
 /// that leader has not started another request since.</para>
 /// </summary>
-public sealed class StrongLeadersActor : UntypedActor, IWithTimers
+internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(20);
 

@@ -13,7 +13,7 @@ namespace KvStore.Node.Counting;
 /// Counts the keys of a bucket by performing the effects of its <see cref="CountOperation"/>. A child of the coordinator that
 /// lives for one request. It replies when it stops, whatever the reason.
 /// </summary>
-public sealed class QuorumCount : ReceiveActor, IWithTimers
+internal sealed class QuorumCount : ReceiveActor, IWithTimers
 {
     private readonly RequestContext _context;
     private readonly CountKeys _request;

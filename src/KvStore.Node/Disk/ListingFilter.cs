@@ -7,7 +7,7 @@ namespace KvStore.Node.Disk;
 /// <param name="Level">The tree level of the leaves.</param>
 /// <param name="Leaves">The leaves; null for all keys.</param>
 /// <param name="Max">The maximum number of keys.</param>
-public sealed record ListingFilter(int Level, IReadOnlySet<int>? Leaves, int Max)
+internal sealed record ListingFilter(int Level, IReadOnlySet<int>? Leaves, int Max)
 {
     /// <summary>A predicate on the state; null matches all. It runs on the reader's thread.</summary>
     public Func<SiblingSet, bool>? If { get; init; }

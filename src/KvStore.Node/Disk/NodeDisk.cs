@@ -198,7 +198,7 @@ public sealed class NodeDisk : IExtension
 }
 
 /// <summary>The extension id of <see cref="NodeDisk"/>.</summary>
-public sealed class NodeDiskProvider : ExtensionIdProvider<NodeDisk>
+internal sealed class NodeDiskProvider : ExtensionIdProvider<NodeDisk>
 {
     public override NodeDisk CreateExtension(ExtendedActorSystem system) => new(system);
 }

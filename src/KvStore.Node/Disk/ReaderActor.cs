@@ -11,7 +11,7 @@ namespace KvStore.Node.Disk;
 /// reader. Scans run one at a time and in parts, so that point reads can run in between. A child of the storage actor, on the
 /// readers' dispatcher.
 /// </summary>
-public sealed class ReaderActor : ReceiveActor
+internal sealed class ReaderActor : ReceiveActor
 {
     private readonly NodeDisk _disk;
     private readonly Queue<ScanSnapshot> _scans = new();

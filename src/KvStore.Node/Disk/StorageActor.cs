@@ -18,7 +18,7 @@ namespace KvStore.Node.Disk;
 /// changes nothing; (3) an action that waits for a writer to settle runs when all of that writer's earlier writes are durable and
 /// visible, and none of its later ones are.</para>
 /// </summary>
-public sealed class StorageActor : ReceiveActor, IWithTimers
+internal sealed class StorageActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan DiskFullPause = TimeSpan.FromMilliseconds(250);

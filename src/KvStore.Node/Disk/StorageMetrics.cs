@@ -7,7 +7,7 @@ namespace KvStore.Node.Disk;
 /// The metrics of storage and replicas, in the meter <c>KvStore.Storage</c>. Thread-safe. Without a listener, each costs a
 /// comparison.
 /// </summary>
-public static class StorageMetrics
+internal static class StorageMetrics
 {
     public const string MeterName = "KvStore.Storage";
 

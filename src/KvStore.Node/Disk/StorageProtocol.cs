@@ -15,7 +15,7 @@ namespace KvStore.Node.Disk;
 /// <see cref="Settled"/>, <see cref="ReplicaOpened"/> or <see cref="StorageRestarted"/>. Messages of an earlier life or
 /// generation are dropped.</para>
 /// </summary>
-public static class StorageProtocol
+internal static class StorageProtocol
 {
     /// <summary>
     /// A put, or a delete if the value is null. With an end, it deletes the range from the key to the end (exclusive).

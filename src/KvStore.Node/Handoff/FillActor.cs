@@ -19,7 +19,7 @@ namespace KvStore.Node.Handoff;
 /// <para>Invariants: (1) a stream's progress is written, with a sync, only after the replica has stored the data that it covers;
 /// (2) the partition is announced as filled only after the replica's record of that is as durable as the replica's writes.</para>
 /// </summary>
-public sealed class FillActor : ReceiveActor, IWithTimers
+internal sealed class FillActor : ReceiveActor, IWithTimers
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HandoffContext _context;

@@ -16,7 +16,7 @@ namespace KvStore.Node.Handoff;
 /// that is not on disk, and requesters retry.
 /// <para>Invariant: there is at most one stream for each partition, epoch, direction and peer.</para>
 /// </summary>
-public sealed class HandoffActor : ReceiveActor
+internal sealed class HandoffActor : ReceiveActor
 {
     /// <summary>More streams than any move needs at once. Further requests are dropped, and their senders retry.</summary>
     private const int MaxStreams = 1024;

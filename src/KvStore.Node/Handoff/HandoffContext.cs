@@ -16,7 +16,7 @@ namespace KvStore.Node.Handoff;
 /// <param name="Ring">The current ring.</param>
 /// <param name="NodeOf">Returns the actor that accepts any message for another node.</param>
 /// <param name="RingOwner">This node's ring owner actor.</param>
-public sealed record HandoffContext(
+internal sealed record HandoffContext(
     NodeId Self, NodeDisk Disk, IActorRef Storage, IActorRef Replicas, CurrentRing Ring, Func<NodeId, IActorRef> NodeOf,
     IActorRef RingOwner)
 {

@@ -20,7 +20,7 @@ namespace KvStore.Node.Hints;
 /// <para>A child of the node supervisor. After a restart it reloads the hints from disk, and rejects new copies as "not ready"
 /// until then.</para>
 /// </summary>
-public sealed class HintActor : ReceiveActor, IWithTimers
+internal sealed class HintActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan TickEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);

@@ -16,7 +16,7 @@ namespace KvStore.Node.Hints;
 /// <param name="Storage">The storage actor.</param>
 /// <param name="Replicas">The parent of this node's replicas.</param>
 /// <param name="Dirty">Receives the partitions that are left to anti-entropy.</param>
-public sealed record HintContext(
+internal sealed record HintContext(
     HintSettings Settings, CurrentRing Current, Peers Peers, CurrentReachability Reachability, NodeDisk Disk, IActorRef Storage,
     IActorRef Replicas, IActorRef Dirty)
 {

@@ -14,7 +14,7 @@ namespace KvStore.Node.Hints;
 /// <para>A child of the hint actor, which decides what to deliver and how much at a time. If this actor fails, the deliveries in
 /// flight are reported as undelivered.</para>
 /// </summary>
-public sealed class HintDelivery : ReceiveActor, IWithTimers
+internal sealed class HintDelivery : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 

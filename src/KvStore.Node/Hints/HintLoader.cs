@@ -13,7 +13,7 @@ namespace KvStore.Node.Hints;
 /// /user/kv/hints/loader: reads all hints from disk, sends them to its parent, and stops. Runs on a dispatcher that allows
 /// blocking.
 /// </summary>
-public sealed class HintLoader : ReceiveActor
+internal sealed class HintLoader : ReceiveActor
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly NodeDisk _disk;

@@ -10,8 +10,8 @@ namespace KvStore.Node.Hints;
 /// <param name="GivenUp">Partitions left to anti-entropy since the start, because the hint window passed or a limit was
 /// reached.</param>
 /// <param name="TakingRate">The rate at which this node would accept hints from other nodes, in bytes per second.</param>
-public sealed record HintStatus(
+internal sealed record HintStatus(
     long Hints, long Bytes, IReadOnlyList<PendingHints> Owners, long Delivered, long GivenUp, long TakingRate);
 
 /// <summary>The number of pending hints for one primary.</summary>
-public sealed record PendingHints(NodeId Primary, int Hints);
+internal sealed record PendingHints(NodeId Primary, int Hints);

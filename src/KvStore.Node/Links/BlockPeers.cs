@@ -7,4 +7,4 @@ namespace KvStore.Node.Links;
 /// Simulates a network partition: the supervisor's links drop all traffic to and from these nodes. An empty set ends the
 /// partition. Only the web UI's playground sends it. There is no reply.
 /// </summary>
-public sealed record BlockPeers(IReadOnlySet<NodeId> From) : ILocalMessage;
+internal sealed record BlockPeers(IReadOnlySet<NodeId> From) : ILocalMessage;

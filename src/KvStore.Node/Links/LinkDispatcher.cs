@@ -8,7 +8,7 @@ namespace KvStore.Node.Links;
 /// Maps a message from a peer to a local actor by its type. The node supervisor fills it in as it starts its children. There is
 /// no recipient for a message whose actor has not started yet. Thread-safe.
 /// </summary>
-public sealed class LinkDispatcher
+internal sealed class LinkDispatcher
 {
     private volatile IActorRef? _replicas;
     private volatile IActorRef? _coordinator;

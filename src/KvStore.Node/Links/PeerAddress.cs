@@ -6,7 +6,7 @@ using KvStore.Data;
 namespace KvStore.Node.Links;
 
 /// <summary>A peer's address and connection state, which outlive restarts of its link. Readable from any thread.</summary>
-public sealed class PeerAddress(NodeId node, Address address)
+internal sealed class PeerAddress(NodeId node, Address address)
 {
     private int _restarts = -1;
     private int _changes;

@@ -14,7 +14,7 @@ namespace KvStore.Node.Maintenance;
 /// <param name="primariesOf">Returns a partition's primaries in order, or none if it is not in the ring.</param>
 /// <param name="isReachable">Returns whether this node can reach a node.</param>
 /// <param name="nodeOf">Returns the node of a region.</param>
-public sealed class PartitionAllocation(
+internal sealed class PartitionAllocation(
     Func<PartitionId, IReadOnlyList<NodeId>> primariesOf, Func<NodeId, bool> isReachable, Func<IActorRef, NodeId?> nodeOf)
     : IShardAllocationStrategy
 {

@@ -8,7 +8,7 @@ namespace KvStore.Node.Maintenance;
 /// <summary>
 /// Starts this node's shard region "partition" and wakes partition timers. A timer exists only after it has been woken.
 /// </summary>
-public static class PartitionSharding
+internal static class PartitionSharding
 {
     public const string TypeName = "partition";
 

@@ -11,7 +11,7 @@ namespace KvStore.Node.Maintenance;
 /// <para>Invariants: (1) each tick triggers one task, in rotation: handoff, anti-entropy exchange, reaping; (2) timers that start
 /// together do not tick together.</para>
 /// </summary>
-public sealed class PartitionTimer : UntypedActor, IWithTimers
+internal sealed class PartitionTimer : UntypedActor, IWithTimers
 {
     private readonly PartitionId _partition;
     private readonly Action<PartitionId>[] _orders;

@@ -8,7 +8,7 @@ namespace KvStore.Node.Membership;
 /// The node descriptions received since this node started. The gossip actor writes the peers' descriptions, and the host writes
 /// this node's own. Readable from any thread.
 /// </summary>
-public sealed class CurrentDescriptions
+internal sealed class CurrentDescriptions
 {
     private volatile ImmutableDictionary<NodeId, NodeDescription> _heard = ImmutableDictionary<NodeId, NodeDescription>.Empty;
     private volatile NodeDescription _own = NodeDescription.None;

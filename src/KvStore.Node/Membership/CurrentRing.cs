@@ -7,7 +7,7 @@ namespace KvStore.Node.Membership;
 /// The newest ring that this node knows to be decided. Only the ring owner writes it, once the ring is on disk; any thread may
 /// read it. A request reads it once and uses that ring throughout.
 /// </summary>
-public sealed class CurrentRing
+internal sealed class CurrentRing
 {
     private volatile Ring? _ring;
 

@@ -6,7 +6,7 @@ namespace KvStore.Node.Membership;
 /// <summary>
 /// The destinations of the ring owner's messages. Called only by the ring owner, which retries messages that are lost.
 /// </summary>
-public interface IRingRoutes
+internal interface IRingRoutes
 {
     /// <summary>The ring owner of another member.</summary>
     IActorRef RingOf(NodeId node);

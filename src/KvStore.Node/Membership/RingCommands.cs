@@ -10,7 +10,7 @@ namespace KvStore.Node.Membership;
 /// The administrative messages that listeners send to the local ring owner. They never leave the node. A change is staged,
 /// planned, reviewed and committed on one node; the next epoch's ring needs a majority of the members.
 /// </summary>
-public static class RingCommands
+internal static class RingCommands
 {
     /// <summary>Requests a <see cref="RingStatus"/>.</summary>
     public sealed class GetStatus : ILocalMessage

@@ -9,7 +9,7 @@ namespace KvStore.Node.Membership;
 /// at another address. A minority therefore keeps serving, as do all nodes while one is dead. Akka.NET itself replaces a node
 /// that restarts at the same address. Configured by <c>akka.cluster.downing-provider-class</c>.
 /// </summary>
-public sealed class RingDowning : IDowningProvider
+internal sealed class RingDowning : IDowningProvider
 {
     public RingDowning(ActorSystem system, Cluster cluster)
     {

@@ -20,7 +20,7 @@ namespace KvStore.Node.Membership;
 /// <para>Invariants: (1) no effect of a vote or a ring is executed before that vote or ring is on disk; (2) a published ring is
 /// durable; (3) the journal after the last snapshot holds every vote that still counts.</para>
 /// </summary>
-public sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
+internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
 {
     /// <summary>The number of records between two snapshots.</summary>
     private const int RecordsBetweenSnapshots = 32;

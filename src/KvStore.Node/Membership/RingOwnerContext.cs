@@ -12,7 +12,7 @@ namespace KvStore.Node.Membership;
 /// <param name="Routes">The routes to the other nodes.</param>
 /// <param name="Ring">The holder in which the current ring is published.</param>
 /// <param name="Reachability">This node's view of which nodes are reachable.</param>
-public sealed record RingOwnerContext(
+internal sealed record RingOwnerContext(
     RingMember Self, uint Start, IRingRoutes Routes, CurrentRing Ring, CurrentReachability Reachability)
 {
     /// <summary>The cluster that the node's data belongs to; none if it was never admitted to one.</summary>

@@ -12,7 +12,7 @@ namespace KvStore.Node.Membership;
 /// A record in the ring owner's journal. With <c>akka.actor.serialize-messages</c> on, Akka.NET's JSON serializer processes it
 /// inside Akka.Persistence's messages, so it provides its serialized bytes as a surrogate.
 /// </summary>
-public abstract record RingRecord : ISurrogated
+internal abstract record RingRecord : ISurrogated
 {
     /// <summary>The persistence id of the records.</summary>
     public const string Journal = "ring";
@@ -45,7 +45,7 @@ public abstract record RingRecord : ISurrogated
 }
 
 /// <summary>Serializes <see cref="RingRecord"/>. The meaning of a manifest never changes.</summary>
-public sealed class RingRecordSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class RingRecordSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private const string DecidedManifest = "ring";
     private const string VotedManifest = "vote";

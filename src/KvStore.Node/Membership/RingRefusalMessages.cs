@@ -4,7 +4,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Node.Membership;
 
 /// <summary>The messages that explain why a ring change was refused and what to do. A refusal changes nothing.</summary>
-public static class RingRefusalMessages
+internal static class RingRefusalMessages
 {
     public static string Of(RingRefusal refusal) => refusal switch
     {

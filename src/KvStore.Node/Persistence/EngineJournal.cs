@@ -16,7 +16,7 @@ namespace KvStore.Node.Persistence;
 /// with the events, and survives their deletion; (3) a replay returns only events that were written before it was
 /// requested.</para>
 /// </summary>
-public sealed class EngineJournal : AsyncWriteJournal
+internal sealed class EngineJournal : AsyncWriteJournal
 {
     /// <summary>The path of the plugin's configuration.</summary>
     public const string PluginId = "akka.persistence.journal.kv";

@@ -11,7 +11,7 @@ namespace KvStore.Node.Persistence;
 /// An Akka.Persistence snapshot store in the node's engine (<c>akka.persistence.snapshot-store.kv</c>). Like the journal, it is
 /// local to this node.
 /// </summary>
-public sealed class EngineSnapshotStore : SnapshotStore
+internal sealed class EngineSnapshotStore : SnapshotStore
 {
     /// <summary>The path of the plugin's configuration.</summary>
     public const string PluginId = "akka.persistence.snapshot-store.kv";

@@ -11,7 +11,7 @@ namespace KvStore.Node.Replication;
 /// <summary>
 /// The acceptors' part in removing strong keys: raising the floor, and dropping a partition that this node no longer owns.
 /// </summary>
-public sealed partial class AcceptorActor
+internal sealed partial class AcceptorActor
 {
     private Housekeeping? _housekeeping;
     private RingEpoch _droppedAt;

@@ -31,7 +31,7 @@ namespace KvStore.Node.Replication;
 /// and all messages while the disk is behind, are rejected as busy. A vote request that has waited for a round timeout is
 /// rejected if one with a higher ballot is queued behind it.
 /// </summary>
-public sealed partial class AcceptorActor : ReceiveActor
+internal sealed partial class AcceptorActor : ReceiveActor
 {
     /// <summary>
     /// The maximum number of pending requests for one key. At one disk sync each, about this many complete within a round

@@ -27,7 +27,7 @@ namespace KvStore.Node.Replication;
 /// <para>A restart of this actor or of the storage actor ends the calls in flight with an unknown outcome, and reloads the
 /// metadata after all earlier storage requests. Storage replies to requests from before the restart are ignored.</para>
 /// </summary>
-public sealed class ReplicaActor : ReceiveActor, IWithTimers
+internal sealed class ReplicaActor : ReceiveActor, IWithTimers
 {
     /// <summary>The number of pages in which a large partition is listed.</summary>
     private const int PagesOfLarge = 16;

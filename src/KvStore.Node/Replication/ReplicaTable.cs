@@ -9,7 +9,7 @@ namespace KvStore.Node.Replication;
 /// This node's current replicas, so that a read or write can go directly to its replica instead of through their parent. Only
 /// <see cref="ReplicasActor"/> writes the table; any thread may read it.
 /// </summary>
-public sealed class ReplicaTable(CurrentRing ring)
+internal sealed class ReplicaTable(CurrentRing ring)
 {
     private volatile IActorRef?[] _replicas = [];
 

@@ -16,7 +16,7 @@ namespace KvStore.Node.Replication;
 /// is created when the first copy arrives. A failed replica restarts from its state on disk. An invariant violation is escalated,
 /// and stops the node.
 /// </summary>
-public sealed class ReplicasActor : ReceiveActor, IWithTimers
+internal sealed class ReplicasActor : ReceiveActor, IWithTimers
 {
     /// <summary>The maximum number of requests that wait for a newer ring. Further requests are rejected.</summary>
     private const int MaxHeld = 10_000;

@@ -10,7 +10,7 @@ namespace KvStore.Node.Settings;
 /// Loads a node's configuration: its own file, which overrides the embedded hocon/reference.conf, which overrides Akka.NET's
 /// defaults. A file may <c>include</c> others by a relative path.
 /// </summary>
-public static class ConfigurationFiles
+internal static class ConfigurationFiles
 {
     /// <summary>Marks the configuration of a standalone node. It is not a setting for users.</summary>
     private const string Standalone = "kv-standalone";

@@ -7,7 +7,7 @@ namespace KvStore.Node.Settings;
 /// <c>CLUSTER_SEEDS</c>, and any setting as <c>AKKA__...</c> or <c>KV_STORE__...</c>. Two underscores stand for a dot, one for a
 /// dash, and a trailing number is a list index. Empty variables are ignored. Pure.
 /// </summary>
-public static class EnvironmentSettings
+internal static class EnvironmentSettings
 {
     private const string Remoting = "akka.remote.dot-netty.tcp";
 

@@ -7,7 +7,7 @@ namespace KvStore.Node.Settings;
 /// The valid settings, which are those in hocon/reference.conf. Any other key under <c>kv-store</c> is probably a typo, so it is
 /// an error.
 /// </summary>
-public static class KnownSettings
+internal static class KnownSettings
 {
     /// <summary>The name of KvStore's section.</summary>
     public const string Section = "kv-store";

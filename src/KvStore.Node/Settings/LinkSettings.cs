@@ -3,7 +3,7 @@ using KvStore.Core.Links;
 namespace KvStore.Node.Settings;
 
 /// <summary>Section <c>kv-store.links</c>.</summary>
-public static class LinkSettings
+internal static class LinkSettings
 {
     private const long LargestBatch = 256 * 1024;
     private const long LargestRoom = 1L << 40;

@@ -7,7 +7,7 @@ namespace KvStore.Node.Settings;
 /// environment variables (<see cref="EnvironmentSettings"/>), the node's file with its includes, hocon/reference.conf, and
 /// Akka.NET's defaults.
 /// </summary>
-public sealed class NodeConfiguration
+internal sealed class NodeConfiguration
 {
     private readonly List<Layer> _layers;
 

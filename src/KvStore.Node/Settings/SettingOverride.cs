@@ -4,4 +4,4 @@ namespace KvStore.Node.Settings;
 /// <param name="Path">The setting's path.</param>
 /// <param name="Hocon">Its value, as HOCON.</param>
 /// <param name="Origin">Its source, for error messages.</param>
-public sealed record SettingOverride(string Path, string Hocon, string Origin);
+internal sealed record SettingOverride(string Path, string Hocon, string Origin);

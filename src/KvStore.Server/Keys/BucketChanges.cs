@@ -5,7 +5,7 @@ using KvStore.Node.Membership;
 namespace KvStore.Server.Keys;
 
 /// <summary>Sends the listeners' bucket changes to this node's ring owner. Thread-safe.</summary>
-public sealed class BucketChanges(IActorRef ringOwner)
+internal sealed class BucketChanges(IActorRef ringOwner)
 {
     /// <summary>Longer than the ring owner waits for a majority and then for the other nodes.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);

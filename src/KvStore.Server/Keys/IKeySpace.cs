@@ -7,7 +7,7 @@ namespace KvStore.Server.Keys;
 /// The keys of one kind of bucket, for listeners without causal contexts: one value per key. A command's semantics are defined
 /// once (<see cref="KeyCommand"/>); its consistency depends on the bucket. Thread-safe.
 /// </summary>
-public interface IKeySpace
+internal interface IKeySpace
 {
     Task<Outcome<KeyValue>> Read(BucketKey key, CancellationToken cancelled);
 

@@ -10,7 +10,7 @@ namespace KvStore.Server.Keys;
 /// Lists a bucket's keys page by page, across all partitions. A key on which the replicas disagree is read, so each key is listed
 /// or omitted as a read at that time would decide. The listing is not a snapshot. Thread-safe.
 /// </summary>
-public sealed class KeyListing(KeySpaces spaces)
+internal sealed class KeyListing(KeySpaces spaces)
 {
     private const int MaxTries = 3;
 

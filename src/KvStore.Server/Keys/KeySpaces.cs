@@ -6,7 +6,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Server.Keys;
 
 /// <summary>Selects the key space for a bucket's policy, according to the current ring. Thread-safe.</summary>
-public sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, Func<Ring> ring, ListenerMetrics metrics)
+internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, Func<Ring> ring, ListenerMetrics metrics)
 {
     private readonly EventualKeys _siblings = new(gateway, ConflictPolicy.Siblings, metrics);
     private readonly EventualKeys _lastWriter = new(gateway, ConflictPolicy.LastWriterWins, metrics);

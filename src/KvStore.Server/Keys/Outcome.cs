@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace KvStore.Server.Keys;
 
 /// <summary>Either a result or a problem.</summary>
-public readonly struct Outcome<T>
+internal readonly struct Outcome<T>
 {
     private readonly T _value;
 

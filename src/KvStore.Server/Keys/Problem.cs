@@ -7,7 +7,7 @@ namespace KvStore.Server.Keys;
 /// An error for a client: what happened, whether anything changed, and what to do. Codes: <c>BUSY</c> and <c>TRYAGAIN</c> mean
 /// certainly not applied, <c>UNKNOWN</c> possibly applied, and <c>ERR</c> an invalid request.
 /// </summary>
-public sealed record Problem(string Code, string Text)
+internal sealed record Problem(string Code, string Text)
 {
     /// <summary>The key's actual type, if the problem is a type mismatch and the type is known.</summary>
     public ObjectType? Type { get; init; }

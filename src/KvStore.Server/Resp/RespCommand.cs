@@ -1,7 +1,7 @@
 namespace KvStore.Server.Resp;
 
 /// <summary>One parsed command: its name in upper case, and copies of its arguments.</summary>
-public sealed record RespCommand(string Name, IReadOnlyList<ReadOnlyMemory<byte>> Arguments)
+internal sealed record RespCommand(string Name, IReadOnlyList<ReadOnlyMemory<byte>> Arguments)
 {
     /// <summary>The name as the client wrote it, for errors that mention it.</summary>
     public string NameAsSent { get; init; } = Name;

@@ -4,7 +4,7 @@ using KvStore.Server.Keys;
 namespace KvStore.Server.Resp;
 
 /// <summary>An entry in <see cref="RespCommandTable"/>: a command's metadata and its handler.</summary>
-public sealed record RespCommandInfo : CommandMetadata
+internal sealed record RespCommandInfo : CommandMetadata
 {
     public RespCommandInfo(CommandMetadata metadata, Func<RespRequest, ValueTask<RespResult>> execute)
         : base(metadata) => Execute = execute;

@@ -18,7 +18,7 @@ namespace KvStore.Server.Resp;
 /// </list>
 /// Format: the Redis serialization protocol, versions 2 and 3 (requests are the same in both).
 /// </summary>
-public sealed class RespCommandReader(RespLimits limits)
+internal sealed class RespCommandReader(RespLimits limits)
 {
     /// <summary>Redis's limit on an argument's size. Above it, the error does not explain this store's lower limit.</summary>
     private const int MaxInRedis = 512 * 1024 * 1024;

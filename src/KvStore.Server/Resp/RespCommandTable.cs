@@ -10,7 +10,7 @@ namespace KvStore.Server.Resp;
 /// error as in Redis, and changes nothing.
 /// <para>Immutable and thread-safe.</para>
 /// </summary>
-public sealed class RespCommandTable(IEnumerable<RespCommandInfo> commands)
+internal sealed class RespCommandTable(IEnumerable<RespCommandInfo> commands)
 {
     private readonly Dictionary<string, RespCommandInfo> _commands = commands.ToDictionary(
         command => command.Name, StringComparer.Ordinal);

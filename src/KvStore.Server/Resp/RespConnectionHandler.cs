@@ -20,7 +20,7 @@ namespace KvStore.Server.Resp;
 /// closed.</item>
 /// </list>
 /// </summary>
-public sealed class RespConnectionHandler(RespListener listener, RespLimits limits, ListenerMetrics metrics) : ConnectionHandler
+internal sealed class RespConnectionHandler(RespListener listener, RespLimits limits, ListenerMetrics metrics) : ConnectionHandler
 {
     private static readonly TimeSpan RepliesArriveWithin = TimeSpan.FromMilliseconds(250);
 

@@ -6,7 +6,7 @@ using KvStore.Server.Resp.Statistics;
 namespace KvStore.Server.Resp;
 
 /// <summary>The Redis listener's open connections, limited to <paramref name="max"/>. Thread-safe.</summary>
-public sealed class RespConnections(int max, bool needsPassword)
+internal sealed class RespConnections(int max, bool needsPassword)
 {
     private readonly ConcurrentDictionary<long, RespSession> _open = new();
     private long _lastId;

@@ -6,7 +6,7 @@ namespace KvStore.Server.Resp;
 /// The parser and memory limits of a connection. Exceeding a parser limit is a protocol error, which closes the connection after
 /// the reply. A command that would exceed a memory limit waits.
 /// </summary>
-public sealed record RespLimits
+internal sealed record RespLimits
 {
     /// <summary>The maximum total size of the values in one reply. A larger MGET is refused.</summary>
     public const int MaxReplyBytes = CommandLimits.MaxGathered;

@@ -10,7 +10,7 @@ namespace KvStore.Server.Resp;
 /// The state that all Redis connections share: the command table, the open connections, the password and the node's INFO fields.
 /// Thread-safe.
 /// </summary>
-public sealed class RespListener
+internal sealed class RespListener
 {
     /// <summary>The only user.</summary>
     public const string User = ListenerPassword.User;

@@ -5,7 +5,7 @@ namespace KvStore.Server.Resp;
 /// <summary>
 /// A command's reply in RESP types. The set of cases is closed: the writer handles each one in both protocol versions.
 /// </summary>
-public abstract record RespReply
+internal abstract record RespReply
 {
     /// <summary>The memory overhead of an item.</summary>
     private const int ItemSize = 32;

@@ -8,7 +8,7 @@ namespace KvStore.Server.Resp;
 /// <param name="Name">The command, in upper case.</param>
 /// <param name="Arguments">The arguments after the name.</param>
 /// <param name="Cancelled">Signals that the client has disconnected.</param>
-public sealed record RespRequest(
+internal sealed record RespRequest(
     RespSession Session, BucketName Bucket, string Name, IReadOnlyList<ReadOnlyMemory<byte>> Arguments,
     CancellationToken Cancelled)
 {

@@ -1,7 +1,7 @@
 namespace KvStore.Server.Resp;
 
 /// <summary>A reply, and whether the connection ends after it.</summary>
-public readonly record struct RespResult(RespReply Reply, bool CloseAfter = false)
+internal readonly record struct RespResult(RespReply Reply, bool CloseAfter = false)
 {
     public static implicit operator RespResult(RespReply reply) => new(reply);
 }

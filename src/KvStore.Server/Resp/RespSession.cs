@@ -11,7 +11,7 @@ namespace KvStore.Server.Resp;
 /// The state of one connection. Owner: that connection. All its commands may read the state; only those that run alone
 /// (<see cref="CommandFlags.ChangesSession"/>) change it.
 /// </summary>
-public sealed class RespSession(
+internal sealed class RespSession(
     long id, string peer, bool needsPassword, BucketName? firstBucket = null, RespStatistics? statistics = null)
 {
     /// <summary>The connection's sequence number on this node, starting at 1.</summary>

@@ -1,7 +1,7 @@
 namespace KvStore.Server.Resp;
 
 /// <summary>The protocol version that a connection has negotiated with HELLO. The default is RESP2.</summary>
-public enum RespVersion
+internal enum RespVersion
 {
     Resp2 = 2,
     Resp3 = 3,

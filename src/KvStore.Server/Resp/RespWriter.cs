@@ -7,7 +7,7 @@ using KvStore.Commands;
 namespace KvStore.Server.Resp;
 
 /// <summary>Writes replies in the version of RESP that the connection speaks.</summary>
-public static class RespWriter
+internal static class RespWriter
 {
     /// <summary>The maximum length of a status or error line, in characters.</summary>
     private const int MaxLine = 2048;

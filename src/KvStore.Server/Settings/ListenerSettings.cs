@@ -13,7 +13,7 @@ namespace KvStore.Server.Settings;
 /// <param name="Resp">The Redis listener.</param>
 /// <param name="Http">The HTTP listener.</param>
 /// <param name="Console">The console's endpoint; null if the console is disabled.</param>
-public sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerSettings Http, IPEndPoint? Console)
+internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerSettings Http, IPEndPoint? Console)
 {
     private const string Section = "kv-store.listeners", ConsoleHost = "petabridge.cmd", Escape = $"{Section}.insecure";
 
@@ -158,7 +158,7 @@ public sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerSet
 }
 
 /// <summary>Section <c>kv-store.listeners.resp</c>.</summary>
-public sealed record RespListenerSettings(IPEndPoint Endpoint, int MaxConnections, string Password)
+internal sealed record RespListenerSettings(IPEndPoint Endpoint, int MaxConnections, string Password)
 {
     /// <summary>The endpoint for Redis Cluster clients; null if the cluster port is disabled.</summary>
     public IPEndPoint? Cluster { get; init; }
@@ -174,7 +174,7 @@ public sealed record RespListenerSettings(IPEndPoint Endpoint, int MaxConnection
 }
 
 /// <summary>Section <c>kv-store.listeners.http</c>.</summary>
-public sealed record HttpListenerSettings(IPEndPoint Endpoint, string Password)
+internal sealed record HttpListenerSettings(IPEndPoint Endpoint, string Password)
 {
     /// <summary>The HTTP port's external address.</summary>
     public PublicAddress Public { get; init; } = PublicAddress.None;

@@ -5,7 +5,7 @@ namespace KvStore.Server.Settings;
 
 /// <summary>Section <c>kv-store.process</c>: operating system settings for this process.</summary>
 /// <param name="RunsAsBatch">Whether waking threads do not preempt running ones (<see cref="BatchScheduling"/>).</param>
-public sealed partial record ProcessSettings(bool RunsAsBatch)
+internal sealed partial record ProcessSettings(bool RunsAsBatch)
 {
     /// <summary>Reads the settings and records errors in the reader. The result is valid only if there are none.</summary>
     public static ProcessSettings Read(SettingsReader reader)

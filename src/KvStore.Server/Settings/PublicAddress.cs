@@ -12,7 +12,7 @@ namespace KvStore.Server.Settings;
 /// </summary>
 /// <param name="Host">Null if not set.</param>
 /// <param name="Port">Null for the bound port.</param>
-public sealed partial record PublicAddress(string? Host, int? Port)
+internal sealed partial record PublicAddress(string? Host, int? Port)
 {
     /// <summary>No public address is set.</summary>
     public static readonly PublicAddress None = new(null, null);

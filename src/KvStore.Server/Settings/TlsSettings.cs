@@ -13,7 +13,7 @@ namespace KvStore.Server.Settings;
 /// <param name="Chain">The intermediate authorities that follow it in its file.</param>
 /// <param name="Authorities">The cluster's authorities. The machine's trust store is not used.</param>
 /// <param name="AsksClients">Whether clients need a certificate issued by <see cref="ClientAuthorities"/>.</param>
-public sealed record TlsSettings(
+internal sealed record TlsSettings(
     X509Certificate2 Certificate, X509Certificate2Collection Chain, X509Certificate2Collection Authorities, bool AsksClients)
 {
     private const string Section = "kv-store.tls";

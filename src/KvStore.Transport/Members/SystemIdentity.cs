@@ -3,4 +3,4 @@ namespace KvStore.Transport.Members;
 /// <summary>The cluster and node to which an actor system belongs.</summary>
 /// <param name="Cluster">The id of the store's cluster.</param>
 /// <param name="Node">The node within that cluster.</param>
-public sealed record SystemIdentity(string Cluster, string Node);
+internal sealed record SystemIdentity(string Cluster, string Node);

@@ -5,7 +5,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Tests.Membership;
 
 /// <summary>Simulates the gossip tables of n nodes over a lossy network. Each ticks once a second, at its own offset.</summary>
-public sealed class GossipWorld
+internal sealed class GossipWorld
 {
     private readonly Random _random;
     private readonly double _loss;

@@ -3,7 +3,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Tests.Placement;
 
 /// <summary>A generated ring and generated changes to it, all from one seed.</summary>
-public sealed record PlannerCase(int Nodes, int Partitions, int Racks, bool Weighted, int Seed)
+internal sealed record PlannerCase(int Nodes, int Partitions, int Racks, bool Weighted, int Seed)
 {
     public Ring FirstRing() =>
         RingPlanner.Create(Rings.Cluster, Enumerable.Range(1, Nodes).Select(NewMember), Partitions);

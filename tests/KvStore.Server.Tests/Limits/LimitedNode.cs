@@ -32,7 +32,7 @@ public sealed class LimitedNode : IAsyncLifetime
 
     public HttpClient Http { get; } = new();
 
-    public KeyValueGateway Gateway { get; private set; } = null!;
+    internal KeyValueGateway Gateway { get; private set; } = null!;
 
     public async Task InitializeAsync()
     {

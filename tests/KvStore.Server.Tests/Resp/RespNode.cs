@@ -25,7 +25,7 @@ public sealed class RespNode : IAsyncLifetime
 
     public IPEndPoint Port { get; private set; } = new(IPAddress.Loopback, 0);
 
-    public KeySpaces Spaces => _app!.Services.GetRequiredService<KeySpaces>();
+    internal KeySpaces Spaces => _app!.Services.GetRequiredService<KeySpaces>();
 
     public async Task InitializeAsync()
     {

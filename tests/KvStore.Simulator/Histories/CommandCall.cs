@@ -9,4 +9,4 @@ namespace KvStore.Simulator.Histories;
 /// <param name="Heard">The time at which the reply arrived or the client gave up.</param>
 /// <param name="Result">The outcome.</param>
 /// <param name="Answer">The value after the increment; null unless it succeeded and its reply is known.</param>
-public sealed record CommandCall(BucketKey Key, TimeSpan Sent, TimeSpan Heard, RequestResult Result, long? Answer);
+internal sealed record CommandCall(BucketKey Key, TimeSpan Sent, TimeSpan Heard, RequestResult Result, long? Answer);

@@ -7,7 +7,7 @@ namespace KvStore.Simulator.Histories;
 /// Checks that no acknowledged increment is lost or applied twice. Two increments with the same reply would have started from the
 /// same value. The final value is at least the number of acknowledged increments, and at most the number that may have run.
 /// </summary>
-public static class CommandChecker
+internal static class CommandChecker
 {
     /// <param name="calls">Every call.</param>
     /// <param name="ends">The value of each counter after all faults are healed; null if it cannot be read.</param>

@@ -1,7 +1,7 @@
 namespace KvStore.Simulator.Histories;
 
 /// <summary>All client operations of one run, in order of completion.</summary>
-public sealed class History
+internal sealed class History
 {
     private readonly List<Operation> _operations = [];
 

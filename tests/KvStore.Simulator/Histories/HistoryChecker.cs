@@ -17,7 +17,7 @@ namespace KvStore.Simulator.Histories;
 /// <item>Definite errors: a rejected write is never read.</item>
 /// </list>
 /// </summary>
-public static class HistoryChecker
+internal static class HistoryChecker
 {
     /// <summary>Returns one sentence per violation; none if the history is valid.</summary>
     /// <param name="history">The operations and their replies.</param>

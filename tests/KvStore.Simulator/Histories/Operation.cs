@@ -5,12 +5,12 @@ using KvStore.Core.Identity;
 namespace KvStore.Simulator.Histories;
 
 /// <summary>One client operation, from request to reply. Times are virtual.</summary>
-public abstract record Operation(int Client, int Node, BucketKey Key, TimeSpan Sent, TimeSpan Answered);
+internal abstract record Operation(int Client, int Node, BucketKey Key, TimeSpan Sent, TimeSpan Answered);
 
 /// <summary>A write of a unique value.</summary>
 /// <param name="Result">The result that the client received; unknown if there was no reply.</param>
 /// <param name="Dot">The write's dot; null if the client received none.</param>
-public sealed record Write(
+internal sealed record Write(
     int Client, int Node, BucketKey Key, TimeSpan Sent, TimeSpan Answered, string Value, RequestResult Result, Dot? Dot)
     : Operation(Client, Node, Key, Sent, Answered)
 {
@@ -19,5 +19,5 @@ public sealed record Write(
 }
 
 /// <summary>A read. <paramref name="State"/> is null if the client received no reply or too few replicas responded.</summary>
-public sealed record Read(int Client, int Node, BucketKey Key, TimeSpan Sent, TimeSpan Answered, SiblingSet? State)
+internal sealed record Read(int Client, int Node, BucketKey Key, TimeSpan Sent, TimeSpan Answered, SiblingSet? State)
     : Operation(Client, Node, Key, Sent, Answered);

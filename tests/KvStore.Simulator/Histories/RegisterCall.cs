@@ -10,7 +10,7 @@ namespace KvStore.Simulator.Histories;
 /// <param name="Done">The time at which the reply arrived or the client gave up.</param>
 /// <param name="Command">The request.</param>
 /// <param name="Outcome">The reply; null if there was none or the outcome is unknown.</param>
-public sealed record RegisterCall(
+internal sealed record RegisterCall(
     int Client, BucketKey Key, TimeSpan Sent, TimeSpan Done, RegisterCommand Command, RegisterOutcome? Outcome)
 {
     /// <summary>The value in the reply; null if it has none.</summary>

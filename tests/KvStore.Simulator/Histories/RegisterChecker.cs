@@ -7,7 +7,7 @@ namespace KvStore.Simulator.Histories;
 /// Checks that the history of strong keys is linearizable. Versions make this simple: they count the changes, and every reply
 /// contains one.
 /// </summary>
-public static class RegisterChecker
+internal static class RegisterChecker
 {
     public static IReadOnlyList<string> Check(IEnumerable<RegisterCall> history) =>
         [.. history.GroupBy(call => call.Key).SelectMany(calls => CheckKey(calls.Key, [.. calls]))];

@@ -1,7 +1,7 @@
 namespace KvStore.Simulator.Machines;
 
 /// <summary>The way a crash appears to the other machines.</summary>
-public enum CrashKind
+internal enum CrashKind
 {
     /// <summary>The process dies but the kernel runs: connections are reset, and new ones are refused.</summary>
     Reset,

@@ -3,7 +3,7 @@ using KvStore.Simulator.Worlds;
 namespace KvStore.Simulator.Machines;
 
 /// <summary>A simulated machine. It has an address, its own clocks, and one process while it is up.</summary>
-public sealed class SimulatedMachine
+internal sealed class SimulatedMachine
 {
     private readonly World _world;
     private readonly double _clockRate;

@@ -10,7 +10,7 @@ namespace KvStore.Simulator.Machines;
 /// A process on a simulated machine, from start to crash. It hosts one actor system.
 /// Invariants: (1) no step runs after it dies; (2) while it is paused, its steps are queued in order.
 /// </summary>
-public sealed class SimulatedProcess
+internal sealed class SimulatedProcess
 {
     /// <summary>
     /// Akka.NET creates a scheduler from settings alone, so the scheduler looks up its process here by a number in the settings.

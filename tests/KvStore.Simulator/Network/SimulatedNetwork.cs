@@ -6,7 +6,7 @@ using KvStore.Simulator.Worlds;
 namespace KvStore.Simulator.Network;
 
 /// <summary>The network between all machines, and the faults that can be injected into it.</summary>
-public sealed class SimulatedNetwork
+internal sealed class SimulatedNetwork
 {
     private readonly World _world;
     private readonly SimulationRandom _random;

@@ -7,13 +7,13 @@ namespace KvStore.Simulator.Objects;
 /// <summary>
 /// A member with its value or score, a list element, or one bit of a counter. Each is written once, so it identifies its write.
 /// </summary>
-public readonly record struct Item(string Name, string Value = "")
+internal readonly record struct Item(string Name, string Value = "")
 {
     public override string ToString() => $"{Name.TrimEnd('.')} {Value}".TrimEnd();
 }
 
 /// <summary>A command on an object, and its effect. A change without words is a read.</summary>
-public sealed record ObjectChange(params string[] Words)
+internal sealed record ObjectChange(params string[] Words)
 {
     public Item[] Adds { get; init; } = [];
 
@@ -41,7 +41,7 @@ public sealed record ObjectChange(params string[] Words)
 /// One command as its client saw it. <paramref name="Found"/> is the key's content just before the command, if the client
 /// received it.
 /// </summary>
-public sealed record ObjectCall(
+internal sealed record ObjectCall(
     BucketKey Key, ObjectType Type, ObjectChange Change, TimeSpan Sent, TimeSpan Heard, RequestResult Result, Item[]? Found)
 {
     /// <summary>The items that the call is known to have written.</summary>

@@ -8,7 +8,7 @@ namespace KvStore.Simulator.Objects;
 /// or concurrent write to the same name hides it. No removed item reappears, no item appears twice, and no two elements change
 /// order.
 /// </summary>
-public sealed class ObjectChecker
+internal sealed class ObjectChecker
 {
     private readonly ObjectCall[] _calls;
     private readonly IReadOnlyList<(TimeSpan Began, TimeSpan Ended)> _flushes;

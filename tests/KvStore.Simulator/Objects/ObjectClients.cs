@@ -11,7 +11,7 @@ namespace KvStore.Simulator.Objects;
 /// Clients that use hashes, lists, sets, sorted sets and counters, in a merging bucket and in a strong bucket. Most commands run
 /// in a transaction with a read of their key, which shows exactly what they removed.
 /// </summary>
-public sealed class ObjectClients(World world, SimulatedCluster cluster, Scenario scenario)
+internal sealed class ObjectClients(World world, SimulatedCluster cluster, Scenario scenario)
 {
     /// <summary>The bucket of the mergeable objects.</summary>
     public static readonly BucketName Bucket = BucketName.Create("objects");

@@ -13,7 +13,7 @@ using KvStore.Storage;
 namespace KvStore.Simulator.Objects;
 
 /// <summary>Reads the objects on one node's disk, cell by cell.</summary>
-public sealed class StoredObjects : IPageStore
+internal sealed class StoredObjects : IPageStore
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(3), LookEvery = TimeSpan.FromSeconds(15);
 

@@ -5,7 +5,7 @@ using KvStore.Core.Objects;
 namespace KvStore.Simulator.Objects;
 
 /// <summary>Checks that the commands on a strong object are linearizable, by the search of Wing and Gong (1993).</summary>
-public static class StrongObjectChecker
+internal static class StrongObjectChecker
 {
     public static IEnumerable<string> Check(IEnumerable<ObjectCall> calls) =>
         from call in calls

@@ -5,7 +5,7 @@ using KvStore.Simulator.Machines;
 namespace KvStore.Simulator.Runtime;
 
 /// <summary>The executor of every dispatcher: each run of a mailbox is a step of the process.</summary>
-public sealed class SimulatedExecutors(Config config, IDispatcherPrerequisites prerequisites)
+internal sealed class SimulatedExecutors(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
     public override ExecutorService Produce(string id) => new Executor(id, ((SimulatedScheduler)Prerequisites.Scheduler).Process);

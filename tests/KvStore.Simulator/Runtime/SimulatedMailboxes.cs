@@ -6,7 +6,7 @@ using Akka.Dispatch.MessageQueues;
 namespace KvStore.Simulator.Runtime;
 
 /// <summary>The type of every mailbox.</summary>
-public sealed class SimulatedMailboxes(Settings settings, Config config)
+internal sealed class SimulatedMailboxes(Settings settings, Config config)
     : MailboxType(settings, config), IProducesMessageQueue<SimulatedQueue>
 {
     /// <summary>Akka.NET numbers these actors across all actor systems of an OS process.</summary>

@@ -10,7 +10,7 @@ namespace KvStore.Simulator.Runtime;
 /// An actor's message queue, which traces each dequeued message. It is unbounded, and supports enqueueing at the front for actors
 /// that stash.
 /// </summary>
-public sealed class SimulatedQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics, IMultipleConsumerSemantics
+internal sealed class SimulatedQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics, IMultipleConsumerSemantics
 {
     private readonly LinkedList<Envelope> _messages = [];
     private readonly SimulatedProcess _process;

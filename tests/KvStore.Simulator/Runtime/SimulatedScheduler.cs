@@ -9,7 +9,7 @@ namespace KvStore.Simulator.Runtime;
 /// <summary>
 /// akka.scheduler.implementation: the virtual time of one process, by its machine's clock. Every timer that fires is a step.
 /// </summary>
-public sealed class SimulatedScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log)
+internal sealed class SimulatedScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log)
 {
     public override TimeSpan MonotonicClock => Process.Monotonic;
 

@@ -8,7 +8,7 @@ namespace KvStore.Simulator.Scenarios;
 /// <summary>
 /// Scenarios in which clients use objects of every type, under the faults of the other scenarios and some additional ones.
 /// </summary>
-public static class ObjectScenarios
+internal static class ObjectScenarios
 {
     /// <summary>The name that selects all object scenarios, and the prefix of their names.</summary>
     public const string Name = "objects";

@@ -15,7 +15,7 @@ namespace KvStore.Simulator.Scenarios;
 /// <param name="Name">The name that <c>--scenario</c> accepts.</param>
 /// <param name="Nodes">The number of nodes.</param>
 /// <param name="Faults">Injects faults while the clients run, and then heals them.</param>
-public sealed record Scenario(string Name, string Description, int Nodes, Func<World, SimulatedCluster, Task> Faults)
+internal sealed record Scenario(string Name, string Description, int Nodes, Func<World, SimulatedCluster, Task> Faults)
 {
     /// <summary>
     /// Whether fallbacks count towards quorums. If so, only reads after all faults are healed are checked, because earlier ones

@@ -3,4 +3,4 @@ namespace KvStore.Simulator.Worlds;
 /// <summary>
 /// The failure of a simulated run. The message contains the cause, the time, the options and the command that replays the run.
 /// </summary>
-public sealed class SimulationException(string message, Exception? cause = null) : Exception(message, cause);
+internal sealed class SimulationException(string message, Exception? cause = null) : Exception(message, cause);

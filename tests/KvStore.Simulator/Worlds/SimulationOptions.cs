@@ -6,7 +6,7 @@ namespace KvStore.Simulator.Worlds;
 /// The parameters of a simulated run. Together with the program they determine every step. They are printed in full on each
 /// failure.
 /// </summary>
-public sealed record SimulationOptions
+internal sealed record SimulationOptions
 {
     public ulong Seed { get; init; } = 1;
 

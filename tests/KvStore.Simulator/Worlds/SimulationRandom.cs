@@ -5,7 +5,7 @@ namespace KvStore.Simulator.Worlds;
 /// same numbers on every machine and in every version of this project.
 /// <para>Threading: the simulation's thread only.</para>
 /// </summary>
-public sealed class SimulationRandom
+internal sealed class SimulationRandom
 {
     private ulong _s0, _s1, _s2, _s3;
 

@@ -12,7 +12,7 @@ namespace KvStore.Simulator.Worlds;
 /// thread pool, completes before the next step begins; (3) any access from another thread, and any exception that escapes a step,
 /// fails the run; (4) all randomness comes from the seed.
 /// </summary>
-public sealed class World : IDisposable
+internal sealed class World : IDisposable
 {
     /// <summary>The wall-clock time at virtual time zero, on a machine without clock offset.</summary>
     public static readonly DateTimeOffset Epoch = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);

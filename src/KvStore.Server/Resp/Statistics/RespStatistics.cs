@@ -8,7 +8,7 @@ namespace KvStore.Server.Resp.Statistics;
 /// The counters behind INFO, for all Redis connections of a node. Thread-safe.
 /// <para>Invariant: its size is bounded, regardless of the command names and error codes that clients produce.</para>
 /// </summary>
-public sealed class RespStatistics
+internal sealed class RespStatistics
 {
     /// <summary>A script can return any error code. Codes beyond these limits count only in the total.</summary>
     internal const int MaxErrorCodes = 128, MaxErrorCodeLength = 64;
