@@ -7,7 +7,8 @@ namespace KvStore.Data;
 /// <summary>
 /// Reads the pages of one partition's large objects from a node's engine, at the latest state or at a snapshot.
 /// </summary>
-internal sealed class StoredPages(LsmStore store, NodeId holder, PartitionId partition, StoreSnapshot? snapshot = null) : IPageStore
+internal sealed class StoredPages(LsmStore store, NodeId holder, PartitionId partition, StoreSnapshot? snapshot = null)
+    : IPageStore
 {
     public NodeId Holder => holder;
 

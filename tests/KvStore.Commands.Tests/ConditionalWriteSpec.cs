@@ -13,7 +13,7 @@ public sealed class ConditionalWriteSpec
     [Theory]
     [InlineData(1, ConditionalWrite.Result.Written)]
     [InlineData(0, ConditionalWrite.Result.Present)]
-    public void A_write_to_an_absent_key_needs_no_read(long reply, ConditionalWrite.Result outcome)
+    internal void A_write_to_an_absent_key_needs_no_read(long reply, ConditionalWrite.Result outcome)
     {
         var write = new ConditionalWrite(Write, expected: null);
         Assert.False(write.NeedsRead);

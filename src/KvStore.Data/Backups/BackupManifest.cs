@@ -42,7 +42,8 @@ internal sealed record BackupManifest(
 /// </param>
 /// <param name="WholePartitions">The partitions of which the node is a complete primary; empty in a copy for hints.</param>
 /// <param name="Files">The engine's files.</param>
-internal sealed record NodeCopy(NodeId Node, bool IsForHints, IReadOnlyList<int> WholePartitions, IReadOnlyList<BackupFile> Files);
+internal sealed record NodeCopy(
+    NodeId Node, bool IsForHints, IReadOnlyList<int> WholePartitions, IReadOnlyList<BackupFile> Files);
 
 /// <param name="Name">The engine's name for the file.</param>
 /// <param name="Bytes">Its length.</param>

@@ -26,7 +26,7 @@ internal sealed class CurrentRing
     public sealed record Outgrown(Ring Ring, int Highest) : ILocalMessage
     {
         /// <summary>The message for the operator.</summary>
-        public string Words =>
+        public string Message =>
             $"The cluster version is {Ring.Level}, and this release of KvStore supports version {Highest} at most. "
             + "This node stops with its data intact. Start it with the release that the other nodes run.";
 

@@ -15,7 +15,8 @@ namespace KvStore.Node.Replication;
 /// <param name="Start">Identifies this start of the node; it is part of every dot.</param>
 /// <param name="Disk">Serves the reads that need no disk access.</param>
 /// <param name="Storage">The storage actor, which serves writes and all other reads.</param>
-internal sealed record ReplicaContext(NodeSettings Settings, CurrentRing Current, NodeStart Start, NodeDisk Disk, IActorRef Storage)
+internal sealed record ReplicaContext(
+    NodeSettings Settings, CurrentRing Current, NodeStart Start, NodeDisk Disk, IActorRef Storage)
 {
     public NodeId Self => Settings.Id;
 

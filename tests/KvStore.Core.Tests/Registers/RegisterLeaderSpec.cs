@@ -100,7 +100,7 @@ public sealed class RegisterLeaderSpec
     [Theory]
     [InlineData(false, RegisterFailure.NoMajority)]
     [InlineData(true, RegisterFailure.Contention)]
-    public void Only_a_higher_ballot_is_called_contention(bool isRejected, RegisterFailure expected)
+    internal void Only_a_higher_ballot_is_called_contention(bool isRejected, RegisterFailure expected)
     {
         var ballot = Assert.IsType<RegisterLeaderEffect.Prepare>(Assert.Single(Begin(Add()))).Ballot;
         var rejected = new AcceptorReply<RegisterValue>.Rejected(ballot, ballot with { Node = B });

@@ -276,7 +276,7 @@ public sealed class ReplicaSpec
     [InlineData(ReplicaRole.Primary, true, ReadReplyKind.NotFound)]
     [InlineData(ReplicaRole.Primary, false, ReadReplyKind.NoInformation)]
     [InlineData(ReplicaRole.Fallback, true, ReadReplyKind.NoInformation)]
-    public void Only_a_complete_primary_says_not_found(ReplicaRole role, bool isWhole, ReadReplyKind expected)
+    internal void Only_a_complete_primary_says_not_found(ReplicaRole role, bool isWhole, ReadReplyKind expected)
     {
         var replica = Ready(role, isWhole);
         replica.OnRead(NextCall(), Epoch, SomeKey, Now, _effects);

@@ -16,7 +16,7 @@ public sealed class KeyValueGatewaySpec : TestKit
     [Theory]
     [InlineData(Refusal.Unreachable)]
     [InlineData(Refusal.StaleEpoch)]
-    public async Task A_write_that_was_lost_in_flight_is_retried_with_the_same_id(Refusal refusal)
+    internal async Task A_write_that_was_lost_in_flight_is_retried_with_the_same_id(Refusal refusal)
     {
         var gateway = Gateway();
         var put = gateway.Put(Fruit, new byte[] { 1 });

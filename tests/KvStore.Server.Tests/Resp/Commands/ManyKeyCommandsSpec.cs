@@ -113,7 +113,8 @@ public sealed class ManyKeyCommandsSpec : TestKit
                     ClientProtocol.Get => new ClientProtocol.GetDone(request.Request, GetResult.Done, state, default),
                     ClientProtocol.RunCommand =>
                         new ClientProtocol.CommandDone(request.Request, RequestResult.Done, default, one.WrittenMemory),
-                    _ => new ClientProtocol.PutDone(request.Request, RequestResult.Done, PutReason.None, Refusal.None, default, dot),
+                    _ => new ClientProtocol.PutDone(
+                        request.Request, RequestResult.Done, PutReason.None, Refusal.None, default, dot),
                 });
             });
         }
