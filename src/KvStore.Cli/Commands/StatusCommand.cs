@@ -70,7 +70,7 @@ internal static class StatusCommand
         var next = inForce.GetInt32() + 1;
         if (members.TrueForAll(member => member.Highest < next)) return;
         var behind = members.Where(member => member.Highest < next).Select(member => member.Highest == 0
-            ? $"{member.Id} (not heard)" : $"{member.Id} (version {member.Highest})").ToList();
+            ? $"{member.Id} (version unknown)" : $"{member.Id} (version {member.Highest})").ToList();
         HttpVerb.Remark(
             $"the cluster version is {next - 1}; it is raised automatically "
             + (behind.Count == 0

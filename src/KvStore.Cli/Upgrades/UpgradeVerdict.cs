@@ -55,11 +55,11 @@ internal sealed class UpgradeVerdict
                 var isLast = _newest.Level > Cluster.Level
                     && Cluster.Members.All(other => other == next || other.HighestClusterVersion > Cluster.Level);
                 return $"stop node {next.Name}, update it, start it, and check again."
-                    + (isLast ? $" This closes the way back, unless you start it with {Hold} = {Cluster.Level}." : "");
+                    + (isLast ? $" This ends rollback, unless you start it with {Hold} = {Cluster.Level}." : "");
             }
             return Cluster.Members.FirstOrDefault(member => member.IsHeld) is { } held
                 ? $"to finish, restart node {held.Name} without {Hold}, and check again. "
-                    + "The way back closes when no node is held."
+                    + "Rollback ends when no node is held."
                 : $"nothing. All nodes run release {_newest.Release}. To go to a later one, begin with any node.";
         }
     }
