@@ -14,11 +14,11 @@ internal readonly record struct CommandContext(long Now, ulong Random, int MaxVa
     /// <summary>The cluster version. Commands produce nothing that a node of this version cannot read.</summary>
     public int Level { get; init; } = ClusterVersion.Highest;
 
-    /// <summary>The time that the keys' other primaries have reached.</summary>
+    /// <summary>The time that the clocks of a majority of the keys' primaries have reached.</summary>
     public MajorityTime Majority { get; init; }
 
     /// <summary>
-    /// Values count as expired by this time. New expiries are counted from <see cref="Now"/>, which is never earlier.
+    /// The cutoff for treating a value as expired. New TTLs start at <see cref="Now"/>, which is never earlier.
     /// </summary>
     public long ExpiryTime => Majority.ExpiryTime(Now);
 

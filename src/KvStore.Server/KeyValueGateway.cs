@@ -35,7 +35,7 @@ internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settin
     /// <summary>The default and maximum time budget of a request.</summary>
     public TimeSpan Longest => settings.Timeouts.Request;
 
-    /// <summary>The node's time, which is corrected while its clock is far off. Null for the machine's clock.</summary>
+    /// <summary>The node's clock, which corrects a system clock that is far off. If null, the system clock is used.</summary>
     public NodeClock? Clock { get; init; }
 
     /// <summary>The time for expiry, in milliseconds since 1970 (UTC).</summary>

@@ -9,7 +9,7 @@ namespace KvStore.Server;
 
 /// <summary>
 /// The listeners' retry loop. It sends a request to this node's coordinator and waits for the reply. If a write or a command was
-/// forwarded to a node that has just failed or lost the key, it is sent again and goes to another node. Thread-safe.
+/// forwarded to a node that has just failed or no longer replicates the key, it is retried on another node. Thread-safe.
 /// <para>Invariants: (1) all attempts have the same request ID; (2) once an attempt may have been applied, a later failure is
 /// not reported as "not done", and a command is marked as a repeat, so that the next leader does not apply it twice.</para>
 /// </summary>
@@ -72,7 +72,7 @@ internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace)
         }
     }
 
-    /// <summary>Returns the message for one attempt. A command reports which earlier commands of its session are over.</summary>
+    /// <summary>Returns one attempt's message. A command carries the number up to which its session will not retry.</summary>
     private object MessageOf(ClientProtocol.IClientRequest request)
     {
         if (request is not ClientProtocol.RunCommand command || command.Request.Session != _session) return request;
@@ -80,7 +80,7 @@ internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace)
         return IsInternal ? new InternalCommand(command) : command;
     }
 
-    /// <summary>Returns the retry schedule for a failure that another node may not have, or null if the reply is final.</summary>
+    /// <summary>Returns the retry schedule if a retry on another node may succeed, or null if the reply is final.</summary>
     private static RetrySchedule? ScheduleOf(IWireMessage reply) => reply switch
     {
         ClientProtocol.PutDone { Result: not RequestResult.Done, Refusal: Refusal.Unreachable or Refusal.StaleEpoch } => Writes,

@@ -10,7 +10,7 @@ internal sealed class ObjectDraft
 {
     /// <summary>
     /// Up to this many members are always removed individually. A larger removal may instead rebuild the collection from the
-    /// remaining members, which can restore members that were removed on the other side of a network partition.
+    /// remaining members, which can resurrect members that were removed on the other side of a network partition.
     /// </summary>
     private const int FewRemoved = 4096;
 

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Clocks;
 
 /// <summary>
-/// The latest time that enough other primaries of a partition have reached to form a majority with this node. A command that
+/// The latest time shown by the clocks of enough other primaries to form a majority with this node. A command that
 /// finds a value expired replaces it permanently, so one node's clock must not decide that. The default value sets no limit,
 /// because no other clock is known.
 /// </summary>

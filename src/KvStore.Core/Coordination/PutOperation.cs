@@ -9,10 +9,10 @@ namespace KvStore.Core.Coordination;
 /// resulting sibling set is sent to the other primaries, or to fallbacks for unreachable ones. The operation replies once, then
 /// continues until every primary has the write or a hint. The coordinator is a primary or fallback of the key. It does no I/O:
 /// the owning actor (the driver) executes the returned effects in order; not thread-safe.
-/// <para>Invariants: (1) there is at most one Reply; (2) Done requires the slots of W distinct primaries to be filled, PW of them
-/// by the primaries themselves and DW durably, in both the old and the new set of primaries while the partition moves
-/// (<see cref="Quorum.Among"/>); (3) NotDone means that no dot was minted; (4) a node is the fallback for at most one primary;
-/// (5) events after Finish, such as late replies, are ignored.</para>
+/// <para>Invariants: (1) there is at most one Reply; (2) Done requires acknowledgments for W distinct primaries, each from the
+/// primary or its fallback; PW must come from primaries and DW must be durable; while the partition moves, this holds for both
+/// the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no dot was minted; (4) a node is the
+/// fallback for at most one primary; (5) events after Finish, such as late replies, are ignored.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), sections 4.5 and 4.6.</para>
 /// </summary>
 internal sealed class PutOperation
@@ -63,7 +63,7 @@ internal sealed class PutOperation
         SmallerOf(static (_, slot) => slot.Durable), Count(static slot => slot.Hinted), _failed.Count);
 
     /// <summary>
-    /// Returns the first reachable node, primaries before fallbacks, or null. A node outside the list forwards its write there,
+    /// Returns the first reachable node, primaries before fallbacks, or null. Every other node forwards its writes there,
     /// so that only replicas mint dots.
     /// </summary>
     public static NodeId? ChooseCoordinator(PreferenceList list, Func<NodeId, bool> isReachable)

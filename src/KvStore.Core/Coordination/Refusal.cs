@@ -10,7 +10,7 @@ internal enum Refusal : byte
     StaleEpoch = 1,
 
     /// <summary>
-    /// The replica has no durable counter lease yet, or has yet to learn of the message's ring epoch; soon it will.
+    /// A temporary condition, such as no durable lease of dot counters, an unknown ring epoch or unread peer clocks; retry.
     /// </summary>
     NotReady = 2,
 
@@ -43,6 +43,6 @@ internal enum Refusal : byte
     /// </summary>
     HandedOn = 11,
 
-    /// <summary>The key holds an object with cells, and the write is one that replaces strings only.</summary>
+    /// <summary>The key holds a hash, list, set or sorted set, and the write may replace only a string.</summary>
     WrongType = 12,
 }

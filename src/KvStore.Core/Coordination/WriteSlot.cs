@@ -38,6 +38,6 @@ internal sealed class WriteSlot(NodeId primary)
     /// <summary>Whether the primary or its fallback has acknowledged.</summary>
     public bool Filled => PrimaryAcked || FallbackAcked;
 
-    /// <summary>Whether an answer that could fill it is still to come.</summary>
+    /// <summary>Whether a reply from the primary or its fallback is pending.</summary>
     public bool Pending => PrimaryPending || FallbackPending;
 }

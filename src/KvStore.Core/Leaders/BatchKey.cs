@@ -15,8 +15,8 @@ internal sealed class BatchKey(BucketKey name)
     public bool NeedsReading { get; init; }
 
     /// <summary>
-    /// The states of other primaries, which the replica merges before the commands run. Small states are merged in advance. Large
-    /// collections arrive as digests, without their members, and stay separate.
+    /// The states of other primaries, which the replica merges before the commands run. Small states are already merged into
+    /// one. Large collections arrive as digests, without their members, so each primary has its own entry.
     /// </summary>
     public ImmutableArray<SiblingSet> Readings { get; set; } = [];
 

@@ -13,8 +13,9 @@ namespace KvStore.Core.Leaders;
 /// <summary>
 /// The commands that were waiting for a set of keys. They run sequentially on the replica's current state, and produce one
 /// replicated change and one reply each. The leader creates the batch; the replica runs it and owns it until it replies.
-/// <para>Invariants: (1) a command runs at most once, and a retried write does not run; (2) each command sees the result of the
-/// previous one; (3) no reply is sent before its change is acknowledged; (4) a command's changes apply atomically.</para>
+/// <para>Invariants: (1) a command runs at most once, and a write that an earlier attempt may have applied does not run;
+/// (2) each command sees the result of the previous one; (3) no reply is sent before its change is acknowledged; (4) a
+/// command's changes apply atomically.</para>
 /// </summary>
 internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition bucket, IReadOnlyList<BatchCall> calls)
 {
@@ -148,7 +149,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         }
     }
 
-    /// <summary>Reserves write capacity. A command that would fit in an otherwise empty batch is retried.</summary>
+    /// <summary>Reserves write capacity. If there is too little, a command that would fit on its own is retried.</summary>
     private bool TryTakeRoom(BatchCall call)
     {
         long own = 0, replaced = 0;

@@ -15,10 +15,10 @@ namespace KvStore.Core.Leaders;
 /// that the leader cannot reach; a recipient that can reach them asks them first, so that one broken connection does not produce
 /// two leaders. If two nodes ask each other, the one earlier in the preference list wins.</para>
 /// <para>A yield stays valid while the ring and this node's view of reachability are unchanged, and only if some primary has
-/// replied recently: the others may consider a paused node unreachable.</para>
+/// replied recently: if this node was paused, the others may have declared it unreachable and chosen another leader.</para>
 /// <para>Invariants: (1) a key is in at most one batch at a time; (2) no batch begins while a reachable primary may be running
-/// one; (3) a batch skips the quorum read only if R primaries answered for its keys more recently than the time it takes to
-/// declare a node unreachable; (4) each call is either in exactly one batch or refused.</para>
+/// one; (3) a batch skips the quorum read only if R primaries answered for its keys within <see cref="Freshness"/>;
+/// (4) each call is either in exactly one batch or refused.</para>
 /// </summary>
 internal sealed class Leader(NodeId self)
 {
@@ -174,7 +174,7 @@ internal sealed class Leader(NodeId self)
         // because the requests did not list that primary as one to ask on this node's behalf.
         var away = AwayFrom(view);
         var isChanged = view.Plan.Epoch != _epoch || view.Opinion != _opinion || !away.SequenceEqual(_unreachable);
-        // A reply may have been delayed by a broken connection, and its sender may have resumed since.
+        // Ignore pending yields too: one may have been delayed by a broken connection, and its sender may be leading again.
         if (isChanged)
         {
             _asked.Clear();
@@ -228,7 +228,7 @@ internal sealed class Leader(NodeId self)
             _relayedYields.Clear();
             _yielded.Remove(by);
             _yielded.Remove(@for);
-            // Replies that they sent before receiving this yield no longer count.
+            // Yields that the requester or the prospective leader sent before receiving this one no longer count.
             foreach (var asked in _asked.Keys)
             {
                 if (asked.Node == by || asked.Node == @for) _asked.Remove(asked);

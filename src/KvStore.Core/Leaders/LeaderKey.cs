@@ -25,10 +25,10 @@ internal sealed class LeaderKey(BucketKey key)
     /// <summary>The key's index in the batch being gathered; null if it is not in that batch.</summary>
     public int? Place { get; set; }
 
-    /// <summary>The leader's term in which the last batch began.</summary>
+    /// <summary>The leader's term when the last batch began. The term increases if another node may have led.</summary>
     public long Term { get; set; }
 
-    /// <summary>The time until which the state that R primaries acknowledged replaces a read.</summary>
+    /// <summary>The time until which a batch may skip the quorum read, because R primaries answered recently.</summary>
     public TimeSpan FreshUntil { get; set; }
 }
 

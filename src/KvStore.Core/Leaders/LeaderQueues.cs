@@ -12,7 +12,7 @@ namespace KvStore.Core.Leaders;
 /// </summary>
 internal sealed class LeaderQueues
 {
-    /// <summary>The number of keys up to which a batch admits calls that add new keys.</summary>
+    /// <summary>A further call may add keys to a batch only up to this total.</summary>
     private const int GrowsTo = 16;
 
     private readonly Dictionary<BucketKey, LeaderKey> _keys = [];
@@ -117,7 +117,7 @@ internal sealed class LeaderQueues
         return null;
     }
 
-    /// <summary>Collects a call and the calls that wait only for it or for each other.</summary>
+    /// <summary>Forms a batch from a call and the calls that become first in their queues as it is filled.</summary>
     private List<BatchCall> Gather(WaitingCall first, TimeSpan now, List<LeaderEffect> effects)
     {
         List<BatchCall> calls = [Take(first)];

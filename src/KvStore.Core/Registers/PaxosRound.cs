@@ -98,7 +98,7 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
                 if (electorate.IsMajority(_votes))
                     Stage = RoundStage.Chosen;
                 break;
-            // The reply to a repeated prepare. An accept is rejected only for a higher ballot.
+            // This rejects a duplicate prepare, so ignore it: an accept is rejected only for a higher ballot.
             case AcceptorReply<TValue>.Rejected repeated when Stage == RoundStage.Accepting && repeated.Highest == Ballot:
                 break;
             // A node that voted has also promised the next ballot, so it rejects a duplicate of the same message.

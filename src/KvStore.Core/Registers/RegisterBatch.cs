@@ -168,8 +168,8 @@ internal sealed class RegisterBatch
     }
 
     /// <summary>
-    /// Trims the history to the unsettled requests of senders that report progress, and the latest requests of all others. For a
-    /// dropped entry that may still be retried, only the highest version is kept.
+    /// Trims the history. For senders that confirm replies it keeps the unconfirmed requests; for all others, the latest ones.
+    /// Lost and Forgotten are, for these two groups, the highest version of a dropped request that may still be retried.
     /// </summary>
     private (ImmutableArray<RecentRequest> Recent, ulong Forgotten, ulong Lost) Remembered()
     {

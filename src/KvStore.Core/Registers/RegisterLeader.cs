@@ -11,10 +11,10 @@ namespace KvStore.Core.Registers;
 /// round skips phase 1. A read-only batch is answered from the value that a majority has accepted.
 /// <para>Safety does not depend on a unique leader: any node may lead any key at any time, and two leaders only delay each other.
 /// Owned by an actor; not thread-safe.</para>
-/// <para>Invariants: (1) each request has exactly one reply; (2) a ballot carries one value; (3) phase 1 is skipped only once
-/// after each chosen round, with the ballot that a majority promised in it, and in the same epoch; (4) once a change was
-/// proposed, success is reported only after a majority has accepted a round, because an acceptor may still hold the change; (5) a
-/// read answers only requests that arrived before it was sent.</para>
+/// <para>Invariants: (1) each request has exactly one reply; (2) a ballot carries one value; (3) a round skips phase 1 only if
+/// a majority promised its ballot in the previous chosen round of the same epoch; (4) once a change was proposed, success is
+/// reported only after a majority has accepted a round, because an acceptor may still hold the change; (5) a read
+/// answers only requests that arrived before it was sent.</para>
 /// </summary>
 internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions options)
 {
@@ -48,7 +48,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// <summary>The driver's current view of reachability. No new round begins while a majority is unreachable.</summary>
     public Func<NodeId, bool> IsReachable { get; init; } = static _ => true;
 
-    /// <summary>The voters in the ring that the leader uses. Set by the first request.</summary>
+    /// <summary>The key's preference list, which names the acceptors. Set by the first request.</summary>
     public PreferenceList List => _list;
 
     /// <summary>Whether no request is pending.</summary>
@@ -144,7 +144,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
 
     /// <summary>Switches to the voters of a newer ring, and restarts the pending batch in its epoch.</summary>
     /// <param name="newer">The voters in that ring.</param>
-    /// <param name="isEmptied">Whether the bucket was created or flushed since, which makes the outcome of earlier proposals
+    /// <param name="isEmptied">Whether the bucket was recreated or emptied since, which makes the outcome of earlier proposals
     /// unknown.</param>
     /// <param name="at">The current time.</param>
     /// <param name="effects">Receives the effects.</param>
@@ -512,7 +512,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
 }
 
 /// <summary>The time and randomness of an event at a <see cref="RegisterLeader"/>.</summary>
-/// <param name="Now">The time on the clock of the deadlines.</param>
+/// <param name="Now">The monotonic time, on which deadlines are measured.</param>
 /// <param name="Wall">The time, in milliseconds since 1970 (UTC).</param>
 /// <param name="Random">A new random number for each event.</param>
 /// <param name="Majority">The time that the other primaries' clocks have reached, which also limits expiry.</param>

@@ -20,7 +20,7 @@ internal sealed class RegisterRequest(RequestId id, IRegisterFunction function, 
     /// </summary>
     public ulong? Settled { get; init; }
 
-    /// <summary>Whether an earlier attempt may have made the change, or may yet.</summary>
+    /// <summary>Whether an earlier attempt may have been applied, or may still be applied.</summary>
     public bool IsRepeat { get; init; }
 
     /// <summary>The driver's handle for the requester.</summary>

@@ -17,7 +17,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     /// <summary>A fallback drops keys that it has seen, so only a primary can recognize a late copy of a reaped key.</summary>
     private SeenEvents SeenAsPrimary => state.Role == ReplicaRole.Primary ? state.Seen : SeenEvents.None;
 
-    /// <summary>Returns the merge that needs a fetch before the call can be applied to one of its keys, or null.</summary>
+    /// <summary>Returns a merge for this key that must first fetch a large object's members from a peer, or null.</summary>
     public LargeMerge? Lacks(PendingCall call, int place, SiblingSet held)
     {
         for (var i = 0; call.StateAt(place, i) is { } arriving; i++)
@@ -150,7 +150,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         return true;
     }
 
-    /// <summary>Replaces a dead object with a tombstone. If no dot is available, the next round retries.</summary>
+    /// <summary>Replaces a dead object with a tombstone. If no dot is available, the next reap round retries.</summary>
     private SiblingSet EndObject(SiblingSet dead, List<ReplicaEffect> effects)
     {
         if (state.Incarnation.Current is null)

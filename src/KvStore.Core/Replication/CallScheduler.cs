@@ -9,7 +9,7 @@ namespace KvStore.Core.Replication;
 /// Decides when the queued calls of a replica run: once their key is loaded, and is neither being stored nor fetched. Owned by
 /// one <see cref="Replica"/>; not thread-safe.
 /// <para>Invariants: (1) a key has at most one store in flight, and the single-key calls that waited for it share the next one;
-/// (2) the calls of a key run in order, except that other calls pass a single-key write that waits for an incarnation; (3) a
+/// (2) the calls of a key run in order, except that other calls overtake a single-key write that waits for an incarnation; (3) a
 /// multi-key call enters the queues of all its keys atomically, runs when it is first in each, and is stored in one batch, so
 /// calls cannot deadlock.</para>
 /// </summary>

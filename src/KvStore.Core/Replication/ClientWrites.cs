@@ -129,8 +129,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
     }
 
     /// <summary>
-    /// Whether a context covers dots that this incarnation has not minted yet, which means that it comes from a rolled-back
-    /// history.
+    /// Whether a context covers dots that this node has not minted yet, which means that it comes from a rolled-back history.
     /// </summary>
     private static bool ClaimsOwnFuture(VersionVector context, Dot dot)
     {

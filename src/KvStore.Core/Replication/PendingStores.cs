@@ -28,7 +28,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         List<ReplicaEffect> effects) =>
         effects.Add(StoreOf(Issue(pending, mintedBefore, effects), pending, next, fallbackFor));
 
-    /// <summary>Stores the changed keys in one batch. The last key holds the call, and its store completes the batch.</summary>
+    /// <summary>Stores the changed keys atomically. The call is tracked at the last key, whose store sends the batch.</summary>
     public void StoreTogether(
         PendingCall call, SiblingSet[] next, ulong mintedBefore, ReplicaTime time, List<ReplicaEffect> effects)
     {

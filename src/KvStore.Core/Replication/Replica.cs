@@ -9,10 +9,10 @@ using KvStore.Core.Leaders;
 namespace KvStore.Core.Replication;
 
 /// <summary>
-/// One node's copy of a partition. It mints dots, merges states, serves reads, refuses stale epochs and late copies of purged
-/// (reaped) keys, and maintains the hash tree. It does no I/O: its driver executes the load and store effects and reports their
-/// completion, one event at a time. Not thread-safe.
-/// <para>This class routes each event to a part. A call on a key waits in <see cref="KeyQueues"/> until
+/// One node's copy of a partition. It assigns write IDs (mints dots: an incarnation and a counter), merges states, serves reads,
+/// refuses stale epochs and late copies of purged (reaped) keys, and maintains the hash tree. It does no I/O: its driver executes
+/// the load and store effects and reports their completion, one event at a time. Not thread-safe.
+/// <para>This class only delegates. A call (a request on a key) waits in <see cref="KeyQueues"/> until
 /// <see cref="CallScheduler"/> starts it; <see cref="CallEvaluator"/> computes the key's next state, and
 /// <see cref="PendingStores"/> stores it and acknowledges the call. <see cref="ReplicaState"/> holds what concerns the whole
 /// partition.</para>
@@ -36,7 +36,7 @@ internal sealed class Replica
 
     /// <param name="partition">The partition.</param>
     /// <param name="meta">The metadata stored with the data.</param>
-    /// <param name="unbroken">Whether the node stopped cleanly and lost nothing since; only then the incarnation resumes.</param>
+    /// <param name="unbroken">Whether the node stopped cleanly and lost nothing since; if so, the incarnation resumes.</param>
     /// <param name="tree">The hash tree of the stored data; after an unclean stop, an incomplete one to fill.</param>
     /// <param name="options">The limits.</param>
     public Replica(PartitionId partition, ReplicaMeta meta, bool unbroken, HashTree tree, ReplicaOptions options)
@@ -82,7 +82,7 @@ internal sealed class Replica
     /// <summary>The number of calls in flight.</summary>
     public int PendingCalls => _queues.Calls;
 
-    /// <summary>The events that this replica is known to have seen, for every key.</summary>
+    /// <summary>The writes (dots) that this replica is known to have seen, across all keys.</summary>
     public SeenEvents Seen => _state.Seen;
 
     /// <summary>For the current and earlier incarnations, the counter up to which all writes are stored here.</summary>

@@ -53,7 +53,7 @@ internal sealed record WriteRequest
     internal RestoredKey? Restored { get; init; }
 
     /// <summary>
-    /// Whether the write is refused if the key holds an object with cells. This always applies unless the mode is
+    /// Whether the write is refused if the key holds a hash, list, set or sorted set. This always applies unless the mode is
     /// <see cref="WriteMode.Overwrite"/>.
     /// </summary>
     public bool SparesObjects { get; init; }

@@ -12,9 +12,10 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// /user/kv/coordinator: routes client requests. A request gets a short-lived child that contacts the replicas, replies once and
-/// stops. A write is forwarded to the first reachable primary of its key, so that only replicas assign write IDs (dots), a hot
-/// key does not accumulate siblings, and proposers of a strong key do not compete.
+/// /user/kv/coordinator: routes client requests. A plain read or write gets a short-lived child that contacts the replicas,
+/// replies once and stops. A command goes to a <see cref="LeaderActor"/>, and a request on a strong key to the
+/// <see cref="StrongLeadersActor"/>. Writes and commands are forwarded to the first reachable primary of their key, so that only
+/// replicas assign write IDs (dots), a hot key does not accumulate siblings, and proposers of a strong key do not compete.
 /// <para>A failed child is not restarted, and its client times out with an unknown outcome. An invariant violation is
 /// escalated.</para>
 /// Invariants: (1) there are at most <c>requests-in-flight</c> request actors, and further requests are rejected at once with
@@ -241,8 +242,8 @@ internal sealed class CoordinatorActor : ReceiveActor
     /// <summary>
     /// Returns the node that coordinates a write of the key, or null if none is reachable. A request that was forwarded under a
     /// newer ring than this node's stays here: its sender is better informed, and the replicas will report the newer epoch. Any
-    /// other request may be forwarded again, but never in a cycle: under the same ring it moves only to an earlier node of the
-    /// list, which considers itself reachable, and otherwise it moves under a newer ring.
+    /// other request may be forwarded again, but never in a cycle: each hop uses a newer ring or goes to an earlier node of the
+    /// preference list, because a node always considers itself reachable.
     /// </summary>
     private NodeId? CoordinatorOf(PreferenceList plan, RingEpoch forwardedAtEpoch) =>
         forwardedAtEpoch > plan.Epoch ? _context.Self : PutOperation.ChooseCoordinator(plan, _context.IsReachable);

@@ -144,7 +144,7 @@ internal sealed class LeaderActor : UntypedActor
     }
 
     /// <summary>
-    /// Starts a batch, unless its bucket was dropped or emptied meanwhile: old commands must not reach the current bucket.
+    /// Starts a batch, unless its bucket was dropped or emptied meanwhile: its commands must not change the new contents.
     /// </summary>
     private void Begin(CommandBatch commandBatch, bool reads)
     {

@@ -11,8 +11,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// Reaffirms one strong key while its partition moves, by performing the effects of a <see cref="RegisterOperation"/>. It lives
-/// for one operation. Client requests do not use it: they run on the key's leader.
+/// Rewrites one strong key unchanged while its partition moves, so that the new primaries have it. It performs the effects of one
+/// <see cref="RegisterOperation"/> and stops. Client requests do not use it: they run on the key's leader.
 /// </summary>
 internal sealed class QuorumRegister : ReceiveActor, IWithTimers
 {

@@ -273,7 +273,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         _ => throw new UnreachableException(),
     };
 
-    /// <summary>Returns the time for a leader, with a random number that differs for each call and is deterministic.</summary>
+    /// <summary>Returns the current time of the key's partition, and the next number of a seeded random sequence.</summary>
     private LeaderTime At(StrongLeader leader)
     {
         var partition = _context.Ring.PartitionOf(leader.Key);

@@ -79,7 +79,7 @@ internal abstract class WriteDriver(RequestContext context, PreferenceList plan,
                 _operation.OnPlan(m.Ring.PreferenceList(Plan.Partition, quorum.N), _effects);
                 break;
             case CurrentRing.RingChanged:
-                // The bucket was dropped or emptied meanwhile, and its old data must not reach the current bucket.
+                // The bucket was dropped or emptied meanwhile, and this write must not appear in its new contents.
                 _operation.OnTimeout(_effects);
                 break;
             case Alarm alarm:

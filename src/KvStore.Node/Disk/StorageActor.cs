@@ -14,9 +14,9 @@ namespace KvStore.Node.Disk;
 /// their own dispatcher.
 /// <para>A child of the node supervisor. A failed sync stops the node. After any other failure the actor restarts, and the
 /// outcome of the writes in flight is unknown: see <see cref="StorageProtocol.StorageRestarted"/>.</para>
-/// <para>Invariants: (1) a writer's records reach the log in the order of its messages; (2) a message of an earlier generation
-/// changes nothing; (3) an action that waits for a writer to settle runs when all of that writer's earlier writes are durable and
-/// visible, and none of its later ones are.</para>
+/// <para>Invariants: (1) a writer's records reach the log in the order of its messages; (2) a commit addressed to an earlier
+/// instance (generation) of this actor is ignored; (3) an action passed to <see cref="WhenSettled"/> runs when all of its
+/// writer's earlier writes are durable and visible, and none of its later ones are.</para>
 /// </summary>
 internal sealed class StorageActor : ReceiveActor, IWithTimers
 {
@@ -71,7 +71,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     protected override SupervisorStrategy SupervisorStrategy() => KvSupervision.OfParts;
 
     /// <summary>
-    /// Submits a synced write as a barrier. Once it completes, all writes submitted before the failure are settled.
+    /// Submits a synced write as a barrier. Once it completes, so have all writes submitted before the failure.
     /// </summary>
     protected override void PostRestart(Exception reason)
     {
@@ -160,7 +160,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Rejects new writes until the engine, which is behind or out of disk space, accepts the pending ones. On a full disk, the
+    /// Rejects new writes until the engine, which is stalled or out of disk space, accepts the pending ones. On a full disk, the
     /// writes that were already admitted and any further deletes use the reserved space.
     /// </summary>
     private void Pause(WriteResult result)

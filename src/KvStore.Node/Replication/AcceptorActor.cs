@@ -22,13 +22,13 @@ namespace KvStore.Node.Replication;
 /// Invariants:
 /// (1) Each key handles one message at a time.
 /// (2) No reply is sent before the state that it reports is on disk.
-/// (3) A fence is forwarded to the replica only when no request of an older epoch is in flight here. An acceptor that starts
-/// later rejects every epoch that the current ring rejects.
+/// (3) A fence (a request to reject older ring epochs) is forwarded to the replica only when no request of an older epoch is in
+/// flight here. After a restart, the acceptor rejects every epoch before that of the current ring.
 /// (4) The acceptor does not vote on a key that it cannot read.
 /// (5) Votes from before the key's bucket was created or emptied are ignored. No vote is cast for an epoch before that, or for
-/// one after this node's ring.
+/// one newer than this node's ring.
 /// (6) At most <see cref="MaxQuestions"/> messages are held, and at most <see cref="MaxOfKey"/> for one key. Further messages,
-/// and all messages while the disk is behind, are rejected as busy. A vote request that has waited for a round timeout is
+/// and all messages while storage is stalled, are rejected as busy. A vote request that has waited for a round timeout is
 /// rejected if one with a higher ballot is queued behind it.
 /// </summary>
 internal sealed partial class AcceptorActor : ReceiveActor
@@ -113,7 +113,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         var (stored, inForce) = (opened.Meta?.Fence ?? RingEpoch.None, _context.Ring.Epoch);
         _registers = new RegisterReplica(stored > inForce ? stored : inForce, opened.Floor ?? RegisterFloor.None);
         _isFloorLost = opened.Floor is null;
-        // Writes that were in flight in the previous life were not reported to the sweeper.
+        // Writes that were in flight before the reset were not reported to the sweeper, so have it check the partition.
         _context.Sweeps.Note(_partition, 0);
         PassFencesOn();
     }
@@ -247,8 +247,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
     }
 
     /// <summary>
-    /// Queues a fence, which is a request to reject all older ring epochs. A request that is repeated while it is pending gets
-    /// only one reply.
+    /// Queues a fence. One that is repeated while it is pending gets only one reply.
     /// </summary>
     private void OnFence(ReplicaProtocol.FenceReplica fence)
     {

@@ -32,7 +32,7 @@ internal sealed class ReplicaCalls
         return call;
     }
 
-    /// <summary>Records the repeated commands whose cached replies a read must return.</summary>
+    /// <summary>Records the retried commands whose cached replies a read must return.</summary>
     public void AddRepeats(CallId read, ImmutableArray<RequestId> repeats) => _repeats.Add(read, repeats);
 
     /// <summary>Sends an intermediate reply. The call remains in flight.</summary>
@@ -54,7 +54,7 @@ internal sealed class ReplicaCalls
     }
 
     /// <summary>
-    /// Returns the cached replies to the repeated commands that a read names, as of the state that the read returns.
+    /// Returns the cached replies to the retried commands that a read lists. They match the state that the read returns.
     /// </summary>
     public ImmutableArray<CachedReply> CachedReplies(CallId read, ReplyCache cache)
     {

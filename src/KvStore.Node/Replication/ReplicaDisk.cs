@@ -17,8 +17,8 @@ namespace KvStore.Node.Replication;
 /// Translates a replica's disk effects into messages to the storage actor: it builds the records, and matches replies to
 /// requests. Owned by one <see cref="ReplicaActor"/>. A life is the period from one <c>Open</c> to the next.
 /// <para>Invariants: (1) within a life, messages are sent in the order of the effects; (2) a restart of either actor starts a new
-/// life, which ignores replies to the previous one; (3) a promise (incarnation, lease or fence) either becomes durable or is
-/// written again in the next life.</para>
+/// life, which ignores replies to the previous one; (3) a promise (a synced metadata write of an incarnation, a lease of dot
+/// counters or a fence; not a Paxos promise) either becomes durable or is written again in the next life.</para>
 /// </summary>
 internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition, IActorRef self)
 {
@@ -37,7 +37,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <summary>The number of the current life. Every request carries it, and every reply returns it.</summary>
     public long Life { get; private set; }
 
-    /// <summary>The storage actor's generation when the replica was last opened.</summary>
+    /// <summary>Identifies the storage actor's instance that last opened the replica; changes when it restarts.</summary>
     public long Generation { get; set; }
 
     /// <summary>The incarnation that the last BeginIncarnation made durable.</summary>

@@ -19,8 +19,8 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
 
     /// <summary>
     /// Runs a command. Read-modify-write commands and commands on collections run on the key's leader, its first reachable
-    /// primary. The others are evaluated here: a read after a quorum read, and an unconditional write, such as a plain SET,
-    /// before a quorum write.
+    /// primary. The others are evaluated on this node: a read uses the result of a quorum read, and an unconditional write,
+    /// such as a plain SET, becomes a quorum write.
     /// </summary>
     public async Task<Outcome<Reply>> Run(BucketKey key, KeyCommand command, Invocation invocation, CancellationToken cancelled)
     {

@@ -69,7 +69,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
         RespReply.Error? unreadable = null;
         try
         {
-            // Wait until the client stops sending, the node stops accepting commands, or the client stops reading.
+            // Wait until the client stops sending, the node stops accepting commands, or the client closes the connection.
             await await Task.WhenAny(ReadCommands(session, input, pipeline, stopping, gone), replies);
         }
         catch (RespProtocolException problem)

@@ -102,8 +102,8 @@ internal sealed class RespPipeline(
     public void Complete() => _inFlight.Writer.TryComplete();
 
     /// <summary>
-    /// Writes replies in order, and flushes when the next is not ready. Ends after the last one, or when the client stops
-    /// reading.
+    /// Writes replies in order, and flushes when the next is not ready. Ends after the last one, or when the client closes
+    /// the connection.
     /// </summary>
     public async Task WriteReplies(CancellationToken closed)
     {
@@ -302,7 +302,7 @@ internal sealed class RespPipeline(
             transaction.Commands.Sum(step => CommandSize + ReplyReservation(step.Info, step.Command.Arguments)),
             RespLimits.MaxReplyBytes);
 
-    /// <summary>Flushes the output. Returns false if the client has stopped reading.</summary>
+    /// <summary>Flushes the output. Returns false if the connection is closed.</summary>
     private async ValueTask<bool> Flush(CancellationToken closed)
     {
         if (output.UnflushedBytes == 0) return true;
@@ -340,7 +340,8 @@ internal sealed class RespPipeline(
         public RespVersion Version => version;
 
         /// <summary>
-        /// Completes when the command has finished and is accounted for. It has no result, because lanes must not keep the reply.
+        /// Completes when the command has finished and its reply is charged to the byte budget. It has no result, because lanes
+        /// must not keep the reply.
         /// </summary>
         public Task End { get; set; } = Task.CompletedTask;
 

@@ -10,8 +10,8 @@ namespace KvStore.Storage.CommitLog;
 /// <see cref="Sync"/>, which one thread at a time may run concurrently with appends.
 /// <para>Invariants:
 /// 1. When an append returns, the complete record is in the file and survives a process crash.
-/// 2. An append that fails for lack of space leaves no trace, because the file is truncated. If that fails too, the exception is
-///    not <see cref="DiskFullException"/>, and the store must stop.
+/// 2. An append that fails for lack of space leaves no trace, because the file is truncated. If that fails too, its exception
+///    (operation "ftruncate") is thrown instead, and the store must stop.
 /// 3. A record's "durable" field never claims more than was durable when the record was written.</para>
 /// </summary>
 internal sealed class SegmentWriter : IDisposable
@@ -48,7 +48,7 @@ internal sealed class SegmentWriter : IDisposable
     /// <summary>Whether a sync has covered all records. Once true for a full segment, it stays true.</summary>
     internal bool IsDurable => Volatile.Read(ref _durable) == End;
 
-    /// <summary>Notes that all earlier segments are durable, which later records then state.</summary>
+    /// <summary>Notes that all earlier segments are durable. Later records show it by a nonzero "durable" field.</summary>
     internal void EarlierAreDurable() => Volatile.Write(ref _durable, Math.Max(1, Volatile.Read(ref _durable)));
 
     /// <summary>Appends a batch of one operation, encoded in place.</summary>

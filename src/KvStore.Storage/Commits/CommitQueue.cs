@@ -8,7 +8,7 @@ namespace KvStore.Storage.Commits;
 /// The write path. Orders writes, logs them, adds them to the memtable, and acknowledges each once it is as durable as requested.
 /// It uses group commit: while one writer syncs, the others append, and a writer that finds no sync in progress runs the next one
 /// for all of them.
-/// <para>Thread-safe; its state is guarded by the store's gate.</para>
+/// <para>Thread-safe; its state is guarded by the store's main lock (the gate).</para>
 /// <para>Invariants:
 /// 1. Sequence numbers, log records and memtable entries are produced in the same order, under the store's gate.
 /// 2. A write is visible to reads (<see cref="Visible"/>) only when it and all earlier writes are as durable as their writers
@@ -99,7 +99,7 @@ internal sealed class CommitQueue(
         }
     }
 
-    /// <summary>Syncs the log if any of it is not durable yet. The caller holds the gate at most once.</summary>
+    /// <summary>Syncs the log if any of it is not durable yet. The caller must not hold the gate recursively.</summary>
     internal void Sync(bool olderOnly = false)
     {
         lock (context.Gate)

@@ -5,7 +5,7 @@ using KvStore.Server.Keys;
 namespace KvStore.Server.Resp.Commands;
 
 /// <summary>
-/// The commands' access to their keys: finds the bucket, validates keys and sizes, and converts problems to RESP errors.
+/// Runs Redis commands on their keys: finds the bucket, validates keys and sizes, and converts problems to RESP errors.
 /// </summary>
 internal sealed class KeyAccess(KeySpaces spaces)
 {
