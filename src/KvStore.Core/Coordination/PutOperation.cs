@@ -160,7 +160,7 @@ internal sealed class PutOperation
         _failed.Add(from);
         _lastRefusal = refusal;
         if (refusal != Refusal.Unreachable && _slots.Find(slot => slot.Primary == from) is { } primary)
-            primary.IsThere = true;
+            primary.PrimaryRefused = true;
         foreach (var slot in _slots)
             Fail(slot, from, effects);
         Decide(effects);
@@ -389,7 +389,8 @@ internal sealed class PutOperation
     private bool CountsFallbacks =>
         _quorum.Sloppy
         && (!PrimariesFirst
-            || !Meets(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending || slot.IsThere, static quorum => quorum.W));
+            || !Meets(
+                static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending || slot.PrimaryRefused, static quorum => quorum.W));
 
     /// <summary>Whether enough slots count in both the old and the new set of primaries, whose quorums may differ.</summary>
     private bool Meets(Func<PutOperation, WriteSlot, bool> counts, Func<Quorum, int> needed, int more = 0)

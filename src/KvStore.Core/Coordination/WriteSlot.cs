@@ -27,7 +27,7 @@ internal sealed class WriteSlot(NodeId primary)
     public bool PrimaryPending { get; set; }
 
     /// <summary>Whether the primary is reachable but has refused.</summary>
-    public bool IsThere { get; set; }
+    public bool PrimaryRefused { get; set; }
 
     /// <summary>Whether a reply from the fallback is pending.</summary>
     public bool FallbackPending { get; set; }

@@ -219,7 +219,7 @@ internal sealed class Leader(NodeId self)
                 effects.Add(LeaderEffect.StartTimer.Instance);
                 continue;
             }
-            if ((_isAsking && IsBefore(@for, view.Plan)) || !IsHandoverConfirmed(away, @for, view, effects))
+            if ((_isAsking && Precedes(@for, view.Plan)) || !IsHandoverConfirmed(away, @for, view, effects))
             {
                 i++;
                 continue;
@@ -254,7 +254,7 @@ internal sealed class Leader(NodeId self)
         return are;
     }
 
-    private bool IsBefore(NodeId other, PreferenceList plan)
+    private bool Precedes(NodeId other, PreferenceList plan)
     {
         foreach (var node in plan.WriteTargets)
         {

@@ -18,7 +18,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     private SeenEvents SeenAsPrimary => state.Role == ReplicaRole.Primary ? state.Seen : SeenEvents.None;
 
     /// <summary>Returns a merge for this key that must first fetch a large object's members from a peer, or null.</summary>
-    public LargeMerge? Lacks(PendingCall call, int place, SiblingSet held)
+    public LargeMerge? MergeNeedingFetch(PendingCall call, int place, SiblingSet held)
     {
         for (var i = 0; call.StateAt(place, i) is { } arriving; i++)
         {

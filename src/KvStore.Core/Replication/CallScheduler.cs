@@ -117,7 +117,7 @@ internal sealed class CallScheduler
             var call = pending.Waiting[taken];
             if (call.Kind == CallKind.Coordinate && incarnation.Current is null)
                 pending.Waiting[parked++] = call;
-            else if ((lacking = _evaluator.Lacks(call, 0, next)) is not null)
+            else if ((lacking = _evaluator.MergeNeedingFetch(call, 0, next)) is not null)
                 break;
             else if (_evaluator.TryApply(pending, call, ref next, time, effects))
                 pending.InFlight.Add(call);
@@ -150,7 +150,7 @@ internal sealed class CallScheduler
         var keys = call.Keys!;
         for (var i = 0; i < keys.Length; i++)
         {
-            if (_evaluator.Lacks(call, i, keys[i].Held!) is not { } lacking)
+            if (_evaluator.MergeNeedingFetch(call, i, keys[i].Held!) is not { } lacking)
                 continue;
             call.WaitAgain();
             Fetches.Begin(keys[i], lacking, time, effects);

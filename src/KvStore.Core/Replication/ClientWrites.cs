@@ -44,7 +44,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
             return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOn;
         if (time.Now > write.Until)
             return Refusal.Expired;
-        if ((write.SparesObjects || write.Mode != WriteMode.Overwrite)
+        if ((write.RefusesObjects || write.Mode != WriteMode.Overwrite)
             && ObjectView.HeadOf(held)?.IsDeadAt(time.ExpiryTime) == false)
             return time.CannotJudge(held) ? Refusal.NotReady : Refusal.WrongType;
         Dot second = default;

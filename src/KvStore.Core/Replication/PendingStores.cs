@@ -127,14 +127,14 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         StoreTicket ticket, PendingKey pending, SiblingSet next, IReadOnlyList<NodeId> fallbackFor)
     {
         var before = state.ClearDamage(pending.Key) ? null : pending.Held;
-        var pages = Settle(pending, ref next, wasDamaged: before is null);
+        var pages = ToStoredForm(pending, ref next, wasDamaged: before is null);
         pending.Storing = next;
         state.Tree.Update(pending.Key, pending.Held!.Hash, next.Hash);
         return new ReplicaEffect.Store(ticket, pending.Key, next, fallbackFor) { Before = before, Pages = pages };
     }
 
     /// <summary>Converts a state to the form stored in its record, and returns the resulting page changes, or null.</summary>
-    private PageBatch? Settle(PendingKey pending, ref SiblingSet next, bool wasDamaged)
+    private PageBatch? ToStoredForm(PendingKey pending, ref SiblingSet next, bool wasDamaged)
     {
         var (stored, cells) = (pending.Held!.Cells, next.Cells);
         if (Pages is null || !(wasDamaged || stored.IsLarge || cells.IsLarge || cells.Bytes > smallObjectBytes))

@@ -26,7 +26,7 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal sealed class Replica
 {
-    private readonly bool _unbroken;
+    private readonly bool _stoppedCleanly;
     private readonly ReplicaState _state;
     private readonly RetiredEvents _retired;
     private readonly ClientWrites _writes;
@@ -36,12 +36,14 @@ internal sealed class Replica
 
     /// <param name="partition">The partition.</param>
     /// <param name="meta">The metadata stored with the data.</param>
-    /// <param name="unbroken">Whether the node stopped cleanly and lost nothing since; if so, the incarnation resumes.</param>
+    /// <param name="stoppedCleanly">
+    /// Whether the node stopped cleanly and lost nothing since; if so, the incarnation resumes.
+    /// </param>
     /// <param name="tree">The hash tree of the stored data; after an unclean stop, an incomplete one to fill.</param>
     /// <param name="options">The limits.</param>
-    public Replica(PartitionId partition, ReplicaMeta meta, bool unbroken, HashTree tree, ReplicaOptions options)
+    public Replica(PartitionId partition, ReplicaMeta meta, bool stoppedCleanly, HashTree tree, ReplicaOptions options)
     {
-        (Partition, _unbroken) = (partition, unbroken);
+        (Partition, _stoppedCleanly) = (partition, stoppedCleanly);
         _state = new ReplicaState(meta, tree, options.LeaseBlock);
         _retired = new RetiredEvents(_state);
         _writes = new ClientWrites(options);
@@ -102,7 +104,7 @@ internal sealed class Replica
     public bool IsRetired => _retired.CoversAll;
 
     /// <summary>Starts the replica, and requests an incarnation or more counters if needed.</summary>
-    public void Start(List<ReplicaEffect> effects) => _state.Start(_unbroken, effects);
+    public void Start(List<ReplicaEffect> effects) => _state.Start(_stoppedCleanly, effects);
 
     // Calls on keys.
 

@@ -56,7 +56,7 @@ internal sealed record WriteRequest
     /// Whether the write is refused if the key holds a hash, list, set or sorted set. This always applies unless the mode is
     /// <see cref="WriteMode.Overwrite"/>.
     /// </summary>
-    public bool SparesObjects { get; init; }
+    public bool RefusesObjects { get; init; }
 
     /// <summary>For a batch: the object that is written instead of <see cref="Value"/>.</summary>
     internal Members? Members { get; init; }

@@ -41,7 +41,7 @@ internal sealed class CommandFunction(
         History = found.History,
     };
 
-    private KeyContent ContentOf(in KeyValue after) => new(after.Exists, after.Bytes, after.ExpiresAt)
+    private static KeyContent ContentOf(in KeyValue after) => new(after.Exists, after.Bytes, after.ExpiresAt)
     {
         Members = after.Members,
         History = after.History,

@@ -178,7 +178,7 @@ internal sealed class CoordinatorActor : ReceiveActor
         _leaders.Find(partition)
         ?? _leaders.Add(
             partition,
-            Context.Watch(Context.ActorOf(LeaderActor.Props(_context, partition), $"home-{partition.Value}-{++_started}")));
+            Context.Watch(Context.ActorOf(LeaderActor.Props(_context, partition), $"leader-{partition.Value}-{++_started}")));
 
     private static ClientProtocol.CommandDone NotRun(ClientProtocol.RunCommand request, CommandFailure why) =>
         new(request.Request, RequestResult.NotDone, why, default);

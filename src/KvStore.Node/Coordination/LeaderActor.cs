@@ -10,7 +10,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// /user/kv/coordinator/home-N: runs the commands of one partition for which this node is the first reachable primary. It
+/// /user/kv/coordinator/leader-N: runs the commands of one partition for which this node is the first reachable primary. It
 /// performs the effects of its <see cref="Leader"/> and starts a child for each batch.
 /// <para>A child of the coordinator. If it fails, its commands time out at their senders, and the next command starts a new
 /// actor.</para>

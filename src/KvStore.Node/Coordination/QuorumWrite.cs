@@ -57,7 +57,7 @@ internal sealed class QuorumWrite(
         Value = _put.Value ?? default,
         IsDelete = _put.Value is null,
         Mode = _put.Mode,
-        SparesObjects = !_put.ReplacesObjects,
+        RefusesObjects = !_put.ReplacesObjects,
         Context = write.Context,
         Policy = write.Bucket.Conflicts,
         Until = _put.Until ?? _began + _put.Budget,

@@ -150,11 +150,11 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
 
     private void Begin(ReplicaMeta meta, StorageProtocol.ReplicaOpened opened)
     {
-        var unbroken = opened.Meta is not null && _context.Disk.TakesOver(_partition);
-        var tree = ReplicaDisk.TreeOf(opened.Tree, unbroken);
+        var stoppedCleanly = opened.Meta is not null && _context.Disk.TakesOver(_partition);
+        var tree = ReplicaDisk.TreeOf(opened.Tree, stoppedCleanly);
         var pages = new StoredPages(_context.Disk.Store, _context.Self, _partition);
-        var replica = new Replica(_partition, meta, unbroken, tree, _context.Options) { Pages = pages };
-        _driver.Start(replica, unbroken ? null : meta.Tenure);
+        var replica = new Replica(_partition, meta, stoppedCleanly, tree, _context.Options) { Pages = pages };
+        _driver.Start(replica, stoppedCleanly ? null : meta.Tenure);
     }
 
     private void OnMint(MintReplica m)

@@ -56,11 +56,11 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// Returns the initial hash tree: the one saved by the last clean shutdown, or an empty one of about the right size for a
     /// scan to fill.
     /// </summary>
-    public static HashTree TreeOf(byte[]? stored, bool unbroken)
+    public static HashTree TreeOf(byte[]? stored, bool stoppedCleanly)
     {
         if (stored is null || !HashTree.TryRead(stored, out var tree))
             return new HashTree(HashTree.DepthFor(0), isComplete: false);
-        return unbroken ? tree : new HashTree(HashTree.DepthFor(tree.Keys), isComplete: false);
+        return stoppedCleanly ? tree : new HashTree(HashTree.DepthFor(tree.Keys), isComplete: false);
     }
 
     /// <summary>Starts a new life. The storage actor first completes all earlier requests.</summary>

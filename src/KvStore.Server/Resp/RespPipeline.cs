@@ -69,7 +69,7 @@ internal sealed class RespPipeline(
             (info ?? commands.Find(command.Name)) is { } known ? session.Statistics.Of(known, command.Arguments) : null;
         session.Activity.LastCommand = statistics?.Name;
         // Refuse an oversized value first, so that it is not held while waiting for capacity.
-        refused ??= RestoreCommands.TooLarge(command, limits) ?? TooLarge(info!, command.Arguments);
+        refused ??= RestoreCommands.TooLarge(command, limits) ?? CheckSizes(info!, command.Arguments);
         var open = session.Transaction is { IsOpen: true } ? session.Transaction : null;
         if ((open?.Take(command, info, refused, session.Database) ?? refused) is { } reply)
         {
@@ -273,7 +273,7 @@ internal sealed class RespPipeline(
         return _inFlight.Writer.TryWrite(command);
     }
 
-    private RespReply.Error? TooLarge(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+    private RespReply.Error? CheckSizes(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {
         // The payload of RESTORE holds many values.
         if (!info.IsWrite || RestoreCommands.Includes(info.Name)) return null;

@@ -146,7 +146,7 @@ public sealed class CommandBatchSpec
     private Replica Ready(NodeId node)
     {
         var replica = new Replica(
-            Partition, ReplicaMeta.New with { Fence = Epoch }, unbroken: false, new HashTree(1), new ReplicaOptions());
+            Partition, ReplicaMeta.New with { Fence = Epoch }, stoppedCleanly: false, new HashTree(1), new ReplicaOptions());
         replica.Start(_effects);
         replica.OnIncarnationBegun(FirstOf(node), 1000, Now, _effects);
         _effects.Clear();

@@ -30,7 +30,10 @@ internal sealed class TestReplica : IPageStore
     public TestReplica(TestReplicaSet all, NodeId node, ReplicaMeta meta, ReplicaOptions options)
     {
         (_all, Holder) = (all, node);
-        Replica = new Replica(Partition, meta with { Fence = Epoch }, unbroken: false, new HashTree(1), options) { Pages = this };
+        Replica = new Replica(Partition, meta with { Fence = Epoch }, stoppedCleanly: false, new HashTree(1), options)
+        {
+            Pages = this,
+        };
         Replica.Start(Effects);
         Replica.OnIncarnationBegun(FirstOf(node), options.LeaseBlock, Now, Effects);
     }

@@ -19,7 +19,7 @@ public sealed class MultiKeyBatchSpec
     private static readonly ReplicaTime Now = new(TimeSpan.FromSeconds(1), 1_000_000);
 
     private readonly Replica _replica = new(
-        Partition, ReplicaMeta.New with { Fence = Epoch }, unbroken: false, new HashTree(1), new ReplicaOptions());
+        Partition, ReplicaMeta.New with { Fence = Epoch }, stoppedCleanly: false, new HashTree(1), new ReplicaOptions());
     private readonly List<ReplicaEffect> _effects = [];
     private readonly Dictionary<BucketKey, SiblingSet> _disk = [];
     private long _calls;

@@ -406,7 +406,7 @@ public sealed class ReplicaSpec
     private Replica Ready(ReplicaRole role = ReplicaRole.Primary, bool isWhole = true, ReplicaOptions? options = null)
     {
         var meta = ReplicaMeta.New with { Role = role, IsWhole = isWhole, Fence = Epoch };
-        var replica = new Replica(Partition, meta, unbroken: false, new HashTree(1), options ?? new ReplicaOptions());
+        var replica = new Replica(Partition, meta, stoppedCleanly: false, new HashTree(1), options ?? new ReplicaOptions());
         replica.Start(_effects);
         Assert.IsType<ReplicaEffect.BeginIncarnation>(Assert.Single(_effects));
         replica.OnIncarnationBegun(FirstOf(A), 1000, Now, _effects);

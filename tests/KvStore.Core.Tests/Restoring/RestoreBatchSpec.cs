@@ -87,7 +87,8 @@ public sealed class RestoreBatchSpec
     {
         var (effects, time) = (new List<ReplicaEffect>(), new ReplicaTime(TimeSpan.Zero, Now));
         var replica = new Replica(
-            Partition, ReplicaMeta.New with { Fence = RingEpoch.First }, unbroken: false, new HashTree(1), new ReplicaOptions());
+            Partition, ReplicaMeta.New with { Fence = RingEpoch.First }, stoppedCleanly: false, new HashTree(1),
+            new ReplicaOptions());
         var call = new BatchCall(new RequestId(1, 1), new RestoreBatch([Cart], replaces), TimeSpan.MaxValue);
         var bucket = BucketDefinition.Default(3) with { DefaultTtl = TimeSpan.FromHours(1) };
         replica.OnIncarnationBegun(FirstOf(leader), 1000, time, effects);
