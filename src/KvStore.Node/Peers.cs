@@ -37,7 +37,7 @@ internal sealed class Peers(string systemName, NodeId self)
 
     /// <summary>
     /// Returns whether a message sent now may reach a node: its connection is open, or the first one is still being established.
-    /// A new member counts from the epoch that adds it, which may be just before every node has connected to it.
+    /// The latter is needed because requests go to a new member as soon as it is in the ring, possibly before it is connected.
     /// </summary>
     public bool MayHear(NodeId node) => _open.TryGetValue(node, out var address) && (address.IsOpen || address.IsAwaited);
 

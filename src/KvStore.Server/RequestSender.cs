@@ -72,7 +72,10 @@ internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace)
         }
     }
 
-    /// <summary>Returns one attempt's message. A command carries the number up to which its session will not retry.</summary>
+    /// <summary>
+    /// Returns the message for one attempt. A command also carries the sequence number up to which all commands of this sender
+    /// have finished, so that their cached replies can be dropped.
+    /// </summary>
     private object MessageOf(ClientProtocol.IClientRequest request)
     {
         if (request is not ClientProtocol.RunCommand command || command.Request.Session != _session) return request;

@@ -31,7 +31,7 @@ internal abstract record PutEffect
     /// <summary>Keep a hint on this node, because no fallback can. It does not count toward the quorum.</summary>
     public sealed record LeaveHint(NodeId Primary, SiblingSet Set) : PutEffect;
 
-    /// <summary>Mark the range of a live but unresponsive primary dirty, so that anti-entropy checks it soon.</summary>
+    /// <summary>Have anti-entropy compare the partition soon with a primary that did not acknowledge and has no hint.</summary>
     public sealed record MarkDirty(NodeId Primary) : PutEffect;
 
     /// <summary>Get a ring of at least this epoch and call OnPlan with the plan made from it.</summary>

@@ -10,8 +10,8 @@ namespace KvStore.Core.Coordination;
 /// continues until every primary has the write or a hint. The coordinator is a primary or fallback of the key. It does no I/O:
 /// the owning actor (the driver) executes the returned effects in order; not thread-safe.
 /// <para>Invariants: (1) there is at most one Reply; (2) Done requires acknowledgments for W distinct primaries, each from the
-/// primary or its fallback; PW must come from primaries and DW must be durable; while the partition moves, this holds for both
-/// the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no dot was minted; (4) a node is the
+/// primary or its fallback; PW of them must come from primaries and DW must be durable; while the partition moves, this holds for
+/// both the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no dot was minted; (4) a node is the
 /// fallback for at most one primary; (5) events after Finish, such as late replies, are ignored.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), sections 4.5 and 4.6.</para>
 /// </summary>
@@ -166,7 +166,7 @@ internal sealed class PutOperation
         Decide(effects);
     }
 
-    /// <summary>Continues with the plan of a newer ring. Earlier acknowledgments still count.</summary>
+    /// <summary>Continues with the preference list of a newer ring. Earlier acknowledgments still count.</summary>
     public void OnPlan(PreferenceList plan, List<PutEffect> effects)
     {
         if (_finished || plan.Epoch <= _plan.Epoch)

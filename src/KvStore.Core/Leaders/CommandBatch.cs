@@ -132,8 +132,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     }
 
     /// <summary>
-    /// Runs a command; returns null if it exceeds the batch's page budget. The sender then retries it, unless the command
-    /// exceeded the whole budget on its own.
+    /// Runs a command; returns null if the batch would read more than <see cref="MaxRead"/> bytes of collection pages. The sender
+    /// then retries the command, unless it exceeded the limit on its own.
     /// </summary>
     private ReadOnlyMemory<byte>? Decide(BatchCall call, ReplicaTime time)
     {
@@ -149,7 +149,10 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         }
     }
 
-    /// <summary>Reserves write capacity. If there is too little, a command that would fit on its own is retried.</summary>
+    /// <summary>
+    /// Counts a command's changes toward <see cref="MaxWritten"/>. If they do not fit, fails the command and returns false. The
+    /// sender then retries it, unless the command exceeds the limit on its own.
+    /// </summary>
     private bool TryTakeRoom(BatchCall call)
     {
         long own = 0, replaced = 0;

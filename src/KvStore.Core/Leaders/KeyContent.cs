@@ -22,7 +22,7 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     /// <summary>The members of a hash, list, set or sorted set (at least one); null for a string.</summary>
     public Members? Members { get; init; }
 
-    /// <summary>The way in which the batch derived the string.</summary>
+    /// <summary>Whether the batch replaced the string, and by how much it incremented it.</summary>
     public ValueHistory History { get; init; } = ValueHistory.Replaced;
 
     /// <summary>The state that the value was read from; null once a command has changed the key.</summary>

@@ -22,7 +22,10 @@ namespace KvStore.Core.Leaders;
 /// </summary>
 internal sealed class Leader(NodeId self)
 {
-    /// <summary>Half the minimum time after which a silent node is considered unreachable.</summary>
+    /// <summary>
+    /// How long a quorum read or a yield stays valid, and the interval at which a request to yield is repeated. It is half the
+    /// minimum time after which a silent node is considered unreachable.
+    /// </summary>
     public static readonly TimeSpan Freshness = TimeSpan.FromSeconds(1);
 
     /// <summary>The maximum number of commands in a batch.</summary>
@@ -53,8 +56,8 @@ internal sealed class Leader(NodeId self)
     public int Keys => _queues.Count;
 
     /// <summary>
-    /// Returns the quorum of a batch. A node that has just started uses no fallbacks: the primaries that it has not reached yet
-    /// are probably up, and one of them is the leader.
+    /// Returns the quorum of a batch. A node that has just started uses no fallbacks: the primaries that it has not connected to
+    /// yet are probably up, and one of them may be running batches as the leader.
     /// </summary>
     public static Quorum QuorumOf(BucketDefinition bucket, TimeSpan sinceStart) =>
         sinceStart < Connecting ? bucket.Quorum.Strict : bucket.Quorum;
@@ -126,7 +129,7 @@ internal sealed class Leader(NodeId self)
     /// <summary>Ends a batch whose calls have been answered.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="isDone">Whether its change, if any, is acknowledged.</param>
-    /// <param name="readAt">The send time of the request that R primaries have now answered; null if there is none.</param>
+    /// <param name="readAt">The send time of the batch's read or write, if R primaries answered it; otherwise null.</param>
     /// <param name="view">The current view of the cluster.</param>
     /// <param name="effects">Receives the effects.</param>
     public void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? readAt, in LeaderView view, List<LeaderEffect> effects)

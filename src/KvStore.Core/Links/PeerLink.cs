@@ -20,7 +20,7 @@ namespace KvStore.Core.Links;
 /// <param name="peer">The peer's node id.</param>
 /// <param name="options">The limits and timing.</param>
 /// <param name="restarts">The number of times that this process has lost the link's state.</param>
-/// <param name="starts">The known starts of the peer. It outlives the link.</param>
+/// <param name="starts">The peer's last known data set ID and start number. The record outlives the link.</param>
 /// <typeparam name="TAsk">The driver's state for a request that awaits its reply.</typeparam>
 internal sealed class PeerLink<TAsk>(
     PeerIdentity self, NodeId peer, LinkOptions options, uint restarts = 0, PeerStarts? starts = null)
@@ -198,8 +198,8 @@ internal sealed class PeerLink<TAsk>(
     }
 
     /// <summary>
-    /// Sends the queued messages after the driver has processed its pending input. An acknowledgment that is still due is sent
-    /// alone.
+    /// Sends the queued messages once the link's actor has processed its pending input. If the peer awaits an acknowledgment and
+    /// no batch carried it, sends it in an empty batch.
     /// </summary>
     public void OnSoon(TimeSpan now, List<LinkEffect<TAsk>> effects)
     {

@@ -8,15 +8,15 @@ namespace KvStore.Core.Links;
 /// in both directions and the parts of a message stay in order; (2) a hello is sent on every route that is up, so either of two
 /// simultaneous connections can be used and a silently dead one causes no delay; (3) if no route is up, a hello triggers one
 /// connection attempt at a time, and remoting is up only after an attempt has shown that the peer accepts no direct connections;
-/// (4) an inbound connection gets no hello until the link has accepted its own hello, and only a few such connections are
-/// kept.</para>
+/// (4) no hello is sent on an inbound connection until the peer's hello on it has been accepted, and only a few such connections
+/// are kept.</para>
 /// </summary>
 /// <param name="remoting">The remoting route, which always exists.</param>
 /// <typeparam name="TRoute">The handle through which messages are sent.</typeparam>
 internal sealed class RouteSelector<TRoute>(TRoute remoting)
     where TRoute : class
 {
-    /// <summary>One connection opened by each side, and as many again that have died unnoticed.</summary>
+    /// <summary>The maximum number of connections: one opened by each side, plus two that may have failed undetected.</summary>
     private const int MaxLines = 4;
 
     private readonly List<TRoute> _up = [];

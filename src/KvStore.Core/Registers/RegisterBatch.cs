@@ -168,8 +168,9 @@ internal sealed class RegisterBatch
     }
 
     /// <summary>
-    /// Trims the history. For senders that confirm replies it keeps the unconfirmed requests; for all others, the latest ones.
-    /// Lost and Forgotten are, for these two groups, the highest version of a dropped request that may still be retried.
+    /// Trims the request history. For senders that report which replies they have received, it keeps the other requests, up to a
+    /// limit; Lost is the highest version of one that was dropped anyway. For all other senders it keeps the latest requests;
+    /// Forgotten is the highest version of one that was dropped.
     /// </summary>
     private (ImmutableArray<RecentRequest> Recent, ulong Forgotten, ulong Lost) Remembered()
     {

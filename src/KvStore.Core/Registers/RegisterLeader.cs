@@ -59,7 +59,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
 
     private bool IsInFlight => _round is not null || _reading is not null || _isPausing;
 
-    /// <summary>Queues a request. The list is from the current ring.</summary>
+    /// <summary>Queues a request. <paramref name="list"/> is the key's preference list in the current ring.</summary>
     public void Add(RegisterRequest request, PreferenceList list, in LeaderTime at, List<RegisterLeaderEffect> effects)
     {
         if (_list is null || list.Epoch > _list.Epoch && !IsInFlight)
@@ -97,7 +97,8 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
             _floor = Math.Max(_floor, promised.Floor);
         var before = round.Stage;
         round.OnReply(from, reply);
-        // An acceptor that promised a ballot of a newer ring rejects all ballots of this one, without reporting them as stale.
+        // A ballot from a newer ring outranks all ballots of this ring. An acceptor that promised one sends an ordinary
+        // rejection, not StaleEpoch, so check the ballot's epoch here.
         OnStaleRing(from, round.Highest.Epoch, effects);
         if (round.Stage == before)
             return;
@@ -411,7 +412,10 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
         Propose(round, batch, effects);
     }
 
-    /// <summary>Pauses if it is not known yet whether the value has expired. The round then begins again.</summary>
+    /// <summary>
+    /// Pauses and returns true if the value has expired by this node's clock, but the other primaries' clocks have not been read
+    /// yet. The batch restarts after the pause.
+    /// </summary>
     private bool WaitsForClocks(RegisterValue found, in LeaderTime at)
     {
         if (!at.Majority.CannotJudge(found.ExpiresAt, at.Wall))

@@ -4,11 +4,12 @@ using KvStore.Core.Replication;
 namespace KvStore.Core.Registers;
 
 /// <summary>
-/// The acceptors of one partition's strong keys on one node. Messages from epochs below the fence are refused. The caller loads a
-/// key's state, handles one message per key at a time, and makes the resulting state durable before it sends the reply. Not
-/// thread-safe.
+/// The Paxos acceptors of one partition's strong keys (registers) on one node. Messages from ring epochs below the fence are
+/// refused. The caller loads a key's state, handles one message per key at a time, and makes the resulting state durable before
+/// it sends the reply. Not thread-safe.
 /// <para>Invariants: (1) after <see cref="OnFence"/>, no message of an earlier epoch is admitted, or changes or reports anything;
-/// (2) admitted messages of the fence's epoch or a later one do not delay the fence; (3) the floor never decreases.</para>
+/// (2) the acknowledgment of a fence waits only for admitted messages of earlier epochs; (3) <see cref="Floor"/> never
+/// decreases.</para>
 /// </summary>
 internal sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = default)
 {
@@ -79,9 +80,9 @@ internal sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = def
     }
 
     /// <summary>
-    /// Purges a register after every acceptor has accepted a blank at this ballot. If the blank is still stored,
-    /// <paramref name="next"/> is the empty state, and the caller must atomically delete the record and store
-    /// <see cref="Floor"/>.
+    /// Purges a register after every acceptor has accepted a blank (a value with no data, version or history) at this ballot. If
+    /// the blank is still stored, <paramref name="next"/> is the empty state, and the caller must atomically delete the record
+    /// and store <see cref="Floor"/>.
     /// </summary>
     /// <returns>The accepted ballot afterwards, or null if the epoch is stale.</returns>
     public AcceptorReply<RegisterValue>? OnForget(

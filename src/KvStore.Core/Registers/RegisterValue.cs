@@ -29,7 +29,8 @@ internal sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, 
     public ObjectType Type { get; init; }
 
     /// <summary>
-    /// The summary of earlier requests; null if a single operation wrote the value, as in the first cluster version.
+    /// The summary of earlier requests; null unless a <see cref="RegisterBatch"/> wrote the value. The first cluster version has
+    /// no such summary.
     /// </summary>
     public RegisterRequestHistory? Memory { get; init; }
 

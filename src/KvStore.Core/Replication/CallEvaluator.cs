@@ -14,7 +14,10 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, ClientWrites writes, RetiredEvents retired)
 {
-    /// <summary>A fallback drops keys that it has seen, so only a primary can recognize a late copy of a reaped key.</summary>
+    /// <summary>
+    /// The writes seen here, used to recognize late copies of purged keys. Empty on a fallback, which also deletes live keys
+    /// after it has handed them off.
+    /// </summary>
     private SeenEvents SeenAsPrimary => state.Role == ReplicaRole.Primary ? state.Seen : SeenEvents.None;
 
     /// <summary>Returns a merge for this key that must first fetch a large object's members from a peer, or null.</summary>
@@ -150,7 +153,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         return true;
     }
 
-    /// <summary>Replaces a dead object with a tombstone. If no dot is available, the next reap round retries.</summary>
+    /// <summary>
+    /// Replaces a deleted or expired object with a tombstone. If no dot is available, the next purge (reap round) retries.
+    /// </summary>
     private SiblingSet EndObject(SiblingSet dead, List<ReplicaEffect> effects)
     {
         if (state.Incarnation.Current is null)

@@ -28,7 +28,10 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         List<ReplicaEffect> effects) =>
         effects.Add(StoreOf(Issue(pending, mintedBefore, effects), pending, next, fallbackFor));
 
-    /// <summary>Stores the changed keys atomically. The call is tracked at the last key, whose store sends the batch.</summary>
+    /// <summary>
+    /// Stores the changed keys atomically. The call is attached to the last key, whose store effect submits the writes of all
+    /// keys as one storage batch.
+    /// </summary>
     public void StoreTogether(
         PendingCall call, SiblingSet[] next, ulong mintedBefore, ReplicaTime time, List<ReplicaEffect> effects)
     {

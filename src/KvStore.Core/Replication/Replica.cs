@@ -78,17 +78,20 @@ internal sealed class Replica
     /// </summary>
     public RingEpoch ConfirmedFence => _state.Fence.Confirmed;
 
-    /// <summary>The current incarnation; null between two.</summary>
+    /// <summary>The current incarnation; null after one has ended, until the next is durable.</summary>
     public Incarnation? Tenure => _state.Incarnation.Current;
 
     /// <summary>The number of calls in flight.</summary>
     public int PendingCalls => _queues.Calls;
 
-    /// <summary>The writes (dots) that this replica is known to have seen, across all keys.</summary>
+    /// <summary>The writes (dots, also called events) that this replica is known to have seen, across all keys.</summary>
     public SeenEvents Seen => _state.Seen;
 
     /// <summary>For the current and earlier incarnations, the counter up to which all writes are stored here.</summary>
-    /// <remarks>A peer may raise its watermarks to it after completing an exchange that began later.</remarks>
+    /// <remarks>
+    /// A peer that completes an anti-entropy exchange begun after this was read has received all these writes, and may raise its
+    /// watermarks (<see cref="ReplicaMeta.Watermarks"/>) to these counters.
+    /// </remarks>
     public VersionVector Origins => _state.Origins;
 
     /// <summary>The origins and watermarks to send to the peer at the start of an anti-entropy exchange.</summary>

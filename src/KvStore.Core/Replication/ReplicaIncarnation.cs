@@ -4,8 +4,8 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Replication;
 
 /// <summary>
-/// Mints a replica's dots. Tracks its incarnation, its counter lease, and which minted dots are stored. Owned by one
-/// <see cref="Replica"/>; not thread-safe.
+/// Assigns a replica's write IDs (dots). Tracks its incarnation, its lease (the range of counters that is reserved on disk), and
+/// which assigned dots are stored. Owned by one <see cref="Replica"/>; not thread-safe.
 /// <para>Invariant: after an incarnation ends, no dot is minted until the next one is durable.</para>
 /// </summary>
 internal sealed class ReplicaIncarnation(ulong leaseBlock)
@@ -14,7 +14,7 @@ internal sealed class ReplicaIncarnation(ulong leaseBlock)
     private CounterLease? _lease;
     private bool _asked;
 
-    /// <summary>The incarnation; null between two.</summary>
+    /// <summary>The current incarnation; null after one has ended, until the next is durable.</summary>
     public Incarnation? Current => _lease?.Incarnation;
 
     /// <summary>The last counter minted; 0 if none.</summary>
@@ -56,7 +56,7 @@ internal sealed class ReplicaIncarnation(ulong leaseBlock)
     /// <summary>A store is done.</summary>
     public void OnStored(StoreTicket ticket) => _mintedBefore.Remove(ticket.Value);
 
-    /// <summary>Returns the earlier origins plus the current incarnation's longest stored prefix.</summary>
+    /// <summary>Adds to <paramref name="earlier"/> the counter up to which all writes of this incarnation are stored.</summary>
     public VersionVector Origins(VersionVector earlier)
     {
         if (_lease is null)

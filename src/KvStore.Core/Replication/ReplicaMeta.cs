@@ -8,11 +8,11 @@ namespace KvStore.Core.Replication;
 /// <param name="Role">Primary or fallback, at the fence's epoch.</param>
 /// <param name="Tenure">The incarnation that the lease belongs to; null before the first.</param>
 /// <param name="LeaseEnd">The last counter that the incarnation may mint.</param>
-/// <param name="Watermarks">For each other incarnation, the counter up to which a completed exchange delivered every
-/// event.</param>
-/// <param name="Origins">Earlier incarnations whose every event up to the counter is, or was, held here.</param>
+/// <param name="Watermarks">For each other incarnation, the counter up to which a completed anti-entropy exchange delivered every
+/// write.</param>
+/// <param name="Origins">For earlier incarnations, the counter up to which every write is, or was, stored here.</param>
 /// <param name="Fence">Messages of older epochs are refused.</param>
-/// <param name="IsWhole">Whether the replica is complete: it was filled and has lost nothing since.</param>
+/// <param name="IsWhole">Whether the replica is complete: it has received all of the partition's data and lost none.</param>
 public sealed record ReplicaMeta(
     ReplicaRole Role, Incarnation? Tenure, ulong LeaseEnd, VersionVector Watermarks, VersionVector Origins, RingEpoch Fence,
     bool IsWhole)

@@ -34,7 +34,7 @@ internal sealed record WriteRequest
     public CausalContext Context { get; init; } = CausalContext.None;
 
     /// <summary>
-    /// The bucket's rule; under <see cref="ConflictPolicy.LastWriterWins"/> every write is stamped and overwrites.
+    /// The bucket's conflict policy. Under <see cref="ConflictPolicy.LastWriterWins"/>, a write supersedes all stored versions.
     /// </summary>
     public ConflictPolicy Policy { get; init; }
 
@@ -61,9 +61,9 @@ internal sealed record WriteRequest
     /// <summary>For a batch: the object that is written instead of <see cref="Value"/>.</summary>
     internal Members? Members { get; init; }
 
-    /// <summary>The marker in that object's head for the <see cref="RestoredPart"/>s that it was built from.</summary>
+    /// <summary>For a collection that is restored in parts: its source and progress. See <see cref="RestoredPart"/>.</summary>
     internal RequestId Mark { get; init; }
 
-    /// <summary>For a batch: how the commands derived the value.</summary>
+    /// <summary>For a batch: whether the commands replaced the value, and by how much they incremented it.</summary>
     internal ValueHistory History { get; init; } = ValueHistory.Replaced;
 }

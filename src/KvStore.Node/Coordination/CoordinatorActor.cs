@@ -196,7 +196,9 @@ internal sealed class CoordinatorActor : ReceiveActor
         if (--_open == 0) _closer.Tell(new LeadersClosed());
     }
 
-    /// <summary>Returns true if the request may run now. Otherwise rejects it, or holds it.</summary>
+    /// <summary>
+    /// Returns true if the request may run now. Otherwise rejects it, or delays it while the cluster version is too low.
+    /// </summary>
     private bool Admit(
         ClientProtocol.IClientRequest request, bool asRegister, Quorum? asked, out BucketDefinition bucket, out Quorum quorum)
     {

@@ -36,7 +36,7 @@ internal sealed class RegisterFunction(
         if (key[0] is not { } after) return RegisterDecision.Only(answer, answer);
         if (after.Members is not { } members)
             return new RegisterDecision(Changes: true, after.BytesOrNull, after.ExpiresAt, answer, answer);
-        // An object that was written under a higher limit may still shrink.
+        // A collection that already exceeds the size limit, because the limit was lowered, may change but not grow.
         if (members.Bytes > Math.Max(maxValueBytes, before.Members?.Bytes ?? 0))
         {
             return Refuse(

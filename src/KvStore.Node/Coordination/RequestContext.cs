@@ -46,7 +46,7 @@ internal sealed record RequestContext(
     /// <summary>Returns what the node is waiting for while it serves no requests (<see cref="VersionGate"/>).</summary>
     internal Func<string?> WhyNotServing { get; init; } = static () => null;
 
-    /// <summary>The cursors of scans over the objects that this node leads.</summary>
+    /// <summary>The cursors of scans, such as HSCAN, over the collections whose leader is this node.</summary>
     internal MemberCursors Cursors { get; } = new();
 
     /// <summary>The hint actor, which records what this node stores for unreachable primaries.</summary>

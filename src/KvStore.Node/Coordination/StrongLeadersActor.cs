@@ -16,8 +16,8 @@ namespace KvStore.Node.Coordination;
 /// /user/kv/coordinator/strong-N: runs all requests on the strong keys for which this node is the first reachable primary. It
 /// performs the effects of each key's <see cref="RegisterLeader"/>. A child of the coordinator. If it fails, its requests time
 /// out at their senders, and the next request starts a new actor.
-/// <para>Invariants: (1) a key has one leader on this node; (2) a reply reaches the leader that sent the request, and only if
-/// that leader has not started another request since.</para>
+/// <para>Invariants: (1) a key has one leader on this node; (2) an acceptor's reply is passed to that leader only if it answers
+/// the leader's latest prepare, accept or read.</para>
 /// </summary>
 internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
 {
@@ -273,7 +273,9 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         _ => throw new UnreachableException(),
     };
 
-    /// <summary>Returns the current time of the key's partition, and the next number of a seeded random sequence.</summary>
+    /// <summary>
+    /// Returns this node's time, the time that a majority of the key's primaries have reached, and a new pseudorandom number.
+    /// </summary>
     private LeaderTime At(StrongLeader leader)
     {
         var partition = _context.Ring.PartitionOf(leader.Key);

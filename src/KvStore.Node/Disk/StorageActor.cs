@@ -212,7 +212,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
         Volatile.Write(ref _progress.IsAwaited, _settling.Count > 0);
     }
 
-    /// <summary>Releases a writer's held writes, up to its next request to settle.</summary>
+    /// <summary>Adds a writer's held writes to the batch, up to its next <see cref="WhenSettled"/> action.</summary>
     private void Release(IActorRef writer)
     {
         var held = _held[writer];

@@ -8,8 +8,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Links;
 
 /// <summary>
-/// Manages the routes from a link to its peer: connects, sends handshakes and disconnects as <see cref="RouteSelector{TRoute}"/>
-/// decides. Used only by the link's actor.
+/// Manages the routes (direct connections and Akka.Remote) from a link to its peer: connects, sends handshakes and disconnects as
+/// <see cref="RouteSelector{TRoute}"/> decides. Used only by the link's actor.
 /// </summary>
 internal sealed class LinkRouter
 {
@@ -67,8 +67,8 @@ internal sealed class LinkRouter
     public void Reply(IActorRef sender, IWireMessage message) => RouteOf(sender).Tell(message, _link);
 
     /// <summary>
-    /// Records an accepted handshake. One over Akka.Remote also admits the sending system, whose transport may be unable to
-    /// identify it.
+    /// Records an accepted handshake. If it came over Akka.Remote, also tells the transport to admit the sender's actor system,
+    /// which the transport may be unable to identify by itself.
     /// </summary>
     public void OnHandshake(IActorRef sender)
     {
@@ -82,7 +82,7 @@ internal sealed class LinkRouter
 
     public void OnClosed() => _routes.OnClosed();
 
-    /// <summary>Records a reply to a handshake, and returns whether it counts for the link.</summary>
+    /// <summary>Records a reply to a handshake, and returns whether it came on a route that the link may send on.</summary>
     public bool OnAnswered(IActorRef sender)
     {
         if (RouteOf(sender) == _remote) _check.OnAnswer();

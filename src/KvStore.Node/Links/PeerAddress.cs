@@ -63,12 +63,12 @@ internal sealed class PeerAddress(NodeId node, Address address)
     }
 
     /// <summary>
-    /// The starts of the peer that this node has seen, in this process and before. Only the peer's link uses it.
+    /// The peer's data set ID and latest start number, which are kept across restarts of this node. Only the peer's link uses it.
     /// </summary>
     internal PeerStarts Starts { get; } = new();
 
     /// <summary>
-    /// Restores a start that an earlier process saw, so that older starts and other data sets of the peer are rejected.
+    /// Restores <see cref="Starts"/> from disk, so that an older process of the peer, or one with different data, is rejected.
     /// </summary>
     internal void Remember(PeerStartRecord last) => Starts.Admit(node, last.DataSet, last.Start, last.Process);
 

@@ -264,7 +264,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         _fences.RemoveAll(waiting => _registers.IsDrainedBelow(waiting.Fence.Epoch));
     }
 
-    /// <summary>Saves the counts, which are the only state that is not already on disk.</summary>
+    /// <summary>Saves the key counts, which are the only state that is not already on disk.</summary>
     private void OnClose()
     {
         _counts.Save();

@@ -429,7 +429,9 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         Context.Stop(Self);
     }
 
-    /// <summary>Performs the pending effects. Once no call is in flight, starts the pending deletion or the close.</summary>
+    /// <summary>
+    /// Performs the pending effects. Once no call is in flight, starts a pending deletion of buckets or a pending shutdown.
+    /// </summary>
     private void Perform()
     {
         _driver.Perform();
@@ -448,7 +450,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Mints the dot of a write that this node coordinates, and stores the write. The replies are <see cref="ReplicaMinted"/> and
+    /// Assigns an ID (dot) to a write that this node coordinates, and stores it. The replies are <see cref="ReplicaMinted"/> and
     /// then <see cref="ReplicaProtocol.ReplicaStored"/>, or <see cref="ReplicaProtocol.ReplicaRefused"/>. Local only.
     /// </summary>
     public sealed record MintReplica(

@@ -49,7 +49,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <summary>The tag of the last <see cref="DeleteBuckets"/>, or 0 if there was none.</summary>
     public long DeletingTag { get; private set; }
 
-    /// <summary>Returns true if a reply belongs to a <see cref="Store"/>. The tag is then the store's ticket.</summary>
+    /// <summary>
+    /// Returns true if a reply's tag (correlation ID) belongs to a <see cref="Store"/>. All other requests have negative tags.
+    /// </summary>
     public static bool IsStore(long tag) => tag > 0;
 
     /// <summary>
@@ -132,7 +134,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         return _lastTag;
     }
 
-    /// <summary>Changes the due index in order with the stores; returns the tag of the Committed that follows.</summary>
+    /// <summary>
+    /// Changes the index of deleted and expiring keys in order with the stores; returns the tag of the Committed that follows.
+    /// </summary>
     public long WriteDue(IEnumerable<DueKey> entries, bool arePresent)
     {
         Send(--_lastTag, [.. entries.Select(entry => DueRecord(entry, arePresent))], synced: false);

@@ -14,14 +14,14 @@ namespace KvStore.Node.Replication;
 /// <summary>
 /// Holds a partition's <see cref="Core.Replication.Replica"/>, performs its effects, and passes the replies of storage back to
 /// it. Owned by the replica actor, and used only on its thread.
-/// <para>Invariants: (1) effects are performed in the order in which they were produced; (2) a change is counted before it is
-/// sent to storage; (3) the previous incarnation's counter is recovered only from the first scan, and only if everything was
-/// readable.</para>
+/// <para>Invariants: (1) effects are performed in the order in which they were produced; (2) key counts change before a write is
+/// sent to storage; (3) after a crash, the previous incarnation's last dot counter is recovered only from the first scan of the
+/// partition, and only if everything was readable.</para>
 /// </summary>
 /// <param name="context">The node's replica context.</param>
 /// <param name="partition">The replica's partition.</param>
 /// <param name="disk">Receives the loads and writes.</param>
-/// <param name="counts">Counts the changes.</param>
+/// <param name="counts">The partition's key counts, which each change updates.</param>
 /// <param name="calls">Receives the results of calls.</param>
 /// <param name="clock">The partition's clock.</param>
 /// <param name="beginFetch">Starts the fetch of a large object.</param>
@@ -52,7 +52,7 @@ internal sealed class ReplicaDriver(
         replica.Start(Effects);
     }
 
-    /// <summary>Resumes after a restart of storage, and repeats the promises that were not confirmed as durable.</summary>
+    /// <summary>Resumes after a restart of storage, and repeats the synced metadata writes that were not confirmed.</summary>
     public void Reopen(ReplicaMeta meta)
     {
         _lastIncarnation = null;
@@ -67,7 +67,7 @@ internal sealed class ReplicaDriver(
         Effects.Clear();
     }
 
-    /// <summary>Notifies the replica of the promise that a commit has made durable, if there is one.</summary>
+    /// <summary>Notifies the replica if the commit made an incarnation, a lease of dot counters or a fence durable.</summary>
     public void OnPromiseCommitted(long tag)
     {
         switch (disk.Kept(tag))

@@ -8,7 +8,8 @@ using KvStore.Wire;
 namespace KvStore.Server.Keys;
 
 /// <summary>
-/// Keys in sibling and last-writer-wins buckets. If a key has siblings, a read returns the latest and counts a conflict.
+/// Keys in buckets that are not strong. If a key has siblings (concurrent versions), a read returns the latest one and increments
+/// a conflict metric.
 /// </summary>
 internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy policy, ListenerMetrics metrics) : IKeySpace
 {

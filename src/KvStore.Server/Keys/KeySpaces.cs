@@ -29,7 +29,8 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     public Ring Ring => ring();
 
     /// <summary>
-    /// The refusal while the node serves no requests, otherwise null. It is for requests that do not reach the coordinator.
+    /// The error to return while the cluster version is too low to serve requests, otherwise null. It is for requests that bypass
+    /// the coordinator, which makes the same check.
     /// </summary>
     internal Problem? NotServing => VersionGate.IsOpen(ring()) ? null : new Problem(
         "TRYAGAIN", $"The node is not ready; nothing was done. {VersionGate.Requirement(ring().Level)} See kv status.");

@@ -122,7 +122,7 @@ internal sealed class RespPipeline(
         }
     }
 
-    /// <summary>Releases and counts a command whose reply has been written.</summary>
+    /// <summary>Releases the budget of a command whose reply has been written, and records its statistics.</summary>
     private void Finish(InFlight command)
     {
         session.Activity.ChangeUnsent(-1, -command.Held);
