@@ -26,7 +26,7 @@ internal sealed class InboundHandshake(TransportSettings settings, TlsHandshake?
     private readonly PendingHandshakes _pendingHandshakes = new(settings.MaxPendingHandshakes);
 
     /// <summary>Returns the identified peer, or null if it was refused or has disconnected.</summary>
-    public async Task<InboundPeer?> SendHello(Socket socket, CancellationToken stopping)
+    public async Task<InboundPeer?> Accept(Socket socket, CancellationToken stopping)
     {
         var place = _pendingHandshakes.Add(socket);
         var from = (IPEndPoint?)null;

@@ -188,7 +188,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
                         $"there are {_settings.MaxCallers} connections already (max-callers)");
                 return;
             }
-            if (await _reception.SendHello(socket, _stopping.Token).ConfigureAwait(false) is not { } caller) return;
+            if (await _reception.Accept(socket, _stopping.Token).ConfigureAwait(false) is not { } caller) return;
             if (caller.Origin is not { } origin)
             {
                 await Connections.Connect(caller.Channel, caller.First.ToStringUtf8()).ConfigureAwait(false);

@@ -53,7 +53,7 @@ internal sealed class HintAdmission(HintAdmissionOptions options)
         return _room >= need && IsFirstInLine(requester) ? Grant(requester, hints, Math.Max(first, need)) : (0, 0);
     }
 
-    /// <summary>Adjusts the rate according to whether client requests are being served normally. Call once per second.</summary>
+    /// <summary>Adjusts the rate according to whether the storage engine keeps up with writes. Call once per second.</summary>
     public void OnHealth(bool isWell) =>
         _rate = isWell ? Math.Min(options.MaxRate, _rate + _rate / 2) : Math.Max(options.MinRate, _rate / 2);
 

@@ -42,7 +42,7 @@ internal sealed class Leader(NodeId self)
     private NodeId? _holder;
     private bool _isHolderAway;
     private RingEpoch _epoch;
-    private ulong _opinion;
+    private ulong _reachabilityVersion;
     private ImmutableArray<NodeId> _unreachable = [];
     private TimeSpan _heardAt;
     private long _term;
@@ -173,10 +173,11 @@ internal sealed class Leader(NodeId self)
     /// <summary>Discards the received yields, and requires new quorum reads, if another leader may have acted since.</summary>
     private void Forget(in LeaderView view)
     {
-        // A primary can become unreachable before the reachability version (Opinion) changes. Earlier yields are then invalid,
+        // A primary can become unreachable before the reachability version changes. Earlier yields are then invalid,
         // because the requests did not list that primary as one to ask on this node's behalf.
         var away = AwayFrom(view);
-        var isChanged = view.Plan.Epoch != _epoch || view.Opinion != _opinion || !away.SequenceEqual(_unreachable);
+        var isChanged = view.Plan.Epoch != _epoch || view.ReachabilityVersion != _reachabilityVersion
+            || !away.SequenceEqual(_unreachable);
         // Ignore pending yields too: one may have been delayed by a broken connection, and its sender may be leading again.
         if (isChanged)
         {
@@ -185,7 +186,7 @@ internal sealed class Leader(NodeId self)
             _isHolderAway = false;
         }
         if (isChanged || view.Now - _heardAt >= Freshness) NewTerm();
-        (_epoch, _opinion, _unreachable) = (view.Plan.Epoch, view.Opinion, away);
+        (_epoch, _reachabilityVersion, _unreachable) = (view.Plan.Epoch, view.ReachabilityVersion, away);
         _queues.Forget(_term, view.Now);
     }
 

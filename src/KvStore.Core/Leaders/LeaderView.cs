@@ -5,7 +5,8 @@ namespace KvStore.Core.Leaders;
 
 /// <summary>A leader's view of the cluster at the time of an event.</summary>
 /// <param name="Plan">The partition's preference list in the current ring.</param>
-/// <param name="Opinion">A number that changes whenever a node becomes reachable or unreachable.</param>
+/// <param name="ReachabilityVersion">A number that changes whenever a node becomes reachable or unreachable.</param>
 /// <param name="IsReachable">Tests whether a node is reachable now.</param>
 /// <param name="Now">The node's monotonic clock.</param>
-internal readonly record struct LeaderView(PreferenceList Plan, ulong Opinion, Func<NodeId, bool> IsReachable, TimeSpan Now);
+internal readonly record struct LeaderView(
+    PreferenceList Plan, ulong ReachabilityVersion, Func<NodeId, bool> IsReachable, TimeSpan Now);

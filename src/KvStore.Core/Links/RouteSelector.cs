@@ -25,7 +25,7 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     private bool _isConnecting;
 
     /// <summary>The route that the open link sends on; null while the link is not open.</summary>
-    public TRoute? Spoken { get; private set; }
+    public TRoute? Active { get; private set; }
 
     /// <summary>The routes on which a hello is sent.</summary>
     public IReadOnlyList<TRoute> Up => _up;
@@ -75,7 +75,7 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
         _callers.Add(connection);
         if (_callers.Count + _up.Count <= MaxLines)
             return null;
-        var oldest = _callers.Count > 1 ? _callers[0] : _up.Find(route => route != Spoken && route != _heard);
+        var oldest = _callers.Count > 1 ? _callers[0] : _up.Find(route => route != Active && route != _heard);
         if (oldest is not null)
             Drop(oldest);
         return oldest;
@@ -89,13 +89,13 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     }
 
     /// <summary>Whether a reply to a hello on this route counts. While the link is open, only its own route does.</summary>
-    public bool Counts(TRoute route) => _up.Contains(route) && (Spoken ?? route) == route;
+    public bool Counts(TRoute route) => _up.Contains(route) && (Active ?? route) == route;
 
     /// <summary>Records that the link is open because the peer replied on this route.</summary>
-    public void OnOpened(TRoute route) => Spoken = route;
+    public void OnOpened(TRoute route) => Active = route;
 
     /// <summary>Records that the link is no longer open.</summary>
-    public void OnClosed() => (Spoken, _heard) = (null, null);
+    public void OnClosed() => (Active, _heard) = (null, null);
 
     /// <summary>Records that a batch arrived on this route.</summary>
     public void OnHeard(TRoute route) => _heard = route;
@@ -106,7 +106,7 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     /// </summary>
     public bool OnLost(TRoute route)
     {
-        var isLoss = route == Spoken || route == _heard;
+        var isLoss = route == Active || route == _heard;
         return Drop(route) && (isLoss || route == remoting);
     }
 
@@ -123,7 +123,7 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     private void Raise(TRoute connection)
     {
         _up.Add(connection);
-        if (Spoken != remoting)
+        if (Active != remoting)
             _up.Remove(remoting);
     }
 

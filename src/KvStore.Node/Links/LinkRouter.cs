@@ -59,7 +59,7 @@ internal sealed class LinkRouter
     }
 
     /// <summary>Sends a message on the link's active route.</summary>
-    public void Say(IWireMessage message) => (_routes.Spoken ?? _remote).Tell(message, _link);
+    public void Send(IWireMessage message) => (_routes.Active ?? _remote).Tell(message, _link);
 
     /// <summary>Replies on the route that a message arrived on.</summary>
     /// <param name="sender">The direct connection, or an actor of the peer.</param>
@@ -92,7 +92,7 @@ internal sealed class LinkRouter
     /// <summary>Checks the Akka.Remote connection. Called once per handshake interval.</summary>
     public void OnTick()
     {
-        var step = _check.OnTick(_routes.Spoken is PeerConnection && _network.IsConnected(_peer.Address));
+        var step = _check.OnTick(_routes.Active is PeerConnection && _network.IsConnected(_peer.Address));
         if (step == RemotingCheck.Step.SendHello) SendHello(_remote);
         if (step != RemotingCheck.Step.Disconnect) return;
         _log.Warning(

@@ -394,7 +394,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         if (ReplicaDisk.IsStore(tag)) Replica.OnStored(new StoreTicket(tag), Now, Effects);
         else if (tag == _disk.ClosingTag) OnClosed();
         else if (tag == _disk.DeletingTag) OnBucketsDeleted();
-        else if (!_host.OnCommitted(tag)) _driver.OnPromiseCommitted(tag);
+        else if (!_host.OnCommitted(tag)) _driver.OnMetaSynced(tag);
         Perform();
     }
 
@@ -435,7 +435,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     private void Perform()
     {
         _driver.Perform();
-        _reporter.Report(Replica, isReady: !_disk.HasPromises);
+        _reporter.Report(Replica, isReady: !_disk.HasUnsyncedMeta);
         if (_lifecycle.IsOpen || Replica.PendingCalls > 0) return;
         if (_lifecycle.TakeDeletion() is { } gone)
         {

@@ -17,8 +17,8 @@ namespace KvStore.Node.Replication;
 /// Translates a replica's disk effects into messages to the storage actor: it builds the records, and matches replies to
 /// requests. Owned by one <see cref="ReplicaActor"/>. A life is the period from one <c>Open</c> to the next.
 /// <para>Invariants: (1) within a life, messages are sent in the order of the effects; (2) a restart of either actor starts a new
-/// life, which ignores replies to the previous one; (3) a promise (a synced metadata write of an incarnation, a lease of dot
-/// counters or a fence; not a Paxos promise) either becomes durable or is written again in the next life.</para>
+/// life, which ignores replies to the previous one; (3) a synced metadata write (an incarnation, a lease of dot counters or
+/// a fence) either becomes durable or is written again in the next life.</para>
 /// </summary>
 internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition, IActorRef self)
 {
@@ -28,7 +28,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// </summary>
     public static readonly BucketKey Hole = new(BucketName.Create("kv.damaged"), Key.Of("unknown"));
 
-    private readonly SortedDictionary<long, ReplicaEffect> _promised = [];
+    private readonly SortedDictionary<long, ReplicaEffect> _unsynced = [];
     private readonly Dictionary<long, HashTree> _scans = [];
     private readonly List<StorageProtocol.DataWrite> _batch = [];
     private long _lastTag;
@@ -147,7 +147,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     public long LastMeta { get; private set; }
 
     /// <summary>Makes an incarnation, a lease or a fence durable, regardless of the sync setting.</summary>
-    public void Promise(ReplicaEffect effect, ReplicaMeta meta)
+    public void SyncMeta(ReplicaEffect effect, ReplicaMeta meta)
     {
         if (effect is ReplicaEffect.BeginIncarnation begin)
         {
@@ -158,28 +158,28 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         {
             meta = meta with { LeaseEnd = extend.End };
         }
-        _promised.Add(--_lastTag, effect);
+        _unsynced.Add(--_lastTag, effect);
         Send(_lastTag, [MetaRecord(meta)], synced: true);
     }
 
-    /// <summary>Whether any promise is not yet durable.</summary>
-    public bool HasPromises => _promised.Count > 0;
+    /// <summary>Whether any metadata write is not yet durable.</summary>
+    public bool HasUnsyncedMeta => _unsynced.Count > 0;
 
     /// <summary>
-    /// Removes and returns the promise that a commit made durable, or returns null if the tag is not that of a promise.
+    /// Removes and returns the effect whose metadata a commit made durable, or returns null for any other tag.
     /// </summary>
-    public ReplicaEffect? Kept(long tag)
+    public ReplicaEffect? TakeSynced(long tag)
     {
-        _promised.Remove(tag, out var effect);
+        _unsynced.Remove(tag, out var effect);
         return effect;
     }
 
-    /// <summary>Removes and returns the promises that were not confirmed as durable in the previous life.</summary>
-    public IReadOnlyList<ReplicaEffect> TakePromised()
+    /// <summary>Removes and returns the metadata writes that were not confirmed as durable in the previous life.</summary>
+    public IReadOnlyList<ReplicaEffect> TakeUnsynced()
     {
-        var promised = _promised.Values.ToArray();
-        _promised.Clear();
-        return promised;
+        var unsynced = _unsynced.Values.ToArray();
+        _unsynced.Clear();
+        return unsynced;
     }
 
     /// <summary>Starts a scan that fills a tree. The scan sees all writes that were sent before it.</summary>
@@ -223,7 +223,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
             replica.Tree.Write(bytes);
             tree = bytes;
         }
-        _promised.Clear();
+        _unsynced.Clear();
         Send(
             ClosingTag = --_lastTag, [MetaRecord(replica.Meta), new StorageProtocol.DataWrite(DataKeys.Tree(partition), tree)],
             synced: true);

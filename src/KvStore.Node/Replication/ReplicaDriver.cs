@@ -57,7 +57,7 @@ internal sealed class ReplicaDriver(
     {
         _lastIncarnation = null;
         Replica.OnStorageLost(meta, Effects);
-        Effects.AddRange(disk.TakePromised());
+        Effects.AddRange(disk.TakeUnsynced());
     }
 
     /// <summary>Performs the effects, including those that they cause, until none remain.</summary>
@@ -68,9 +68,9 @@ internal sealed class ReplicaDriver(
     }
 
     /// <summary>Notifies the replica if the commit made an incarnation, a lease of dot counters or a fence durable.</summary>
-    public void OnPromiseCommitted(long tag)
+    public void OnMetaSynced(long tag)
     {
-        switch (disk.Kept(tag))
+        switch (disk.TakeSynced(tag))
         {
             case ReplicaEffect.BeginIncarnation begin:
                 Replica.OnIncarnationBegun(disk.BegunIncarnation, begin.LeaseBlock, Now, Effects);
@@ -142,7 +142,7 @@ internal sealed class ReplicaDriver(
                 disk.SaveMeta(save.Meta);
                 break;
             case ReplicaEffect.BeginIncarnation or ReplicaEffect.ExtendLease or ReplicaEffect.SaveFence:
-                disk.Promise(effect, Replica.Meta);
+                disk.SyncMeta(effect, Replica.Meta);
                 break;
             case ReplicaEffect.RebuildTree rebuild:
                 var scan = disk.Scan(rebuild.Tree, _lastIncarnation);

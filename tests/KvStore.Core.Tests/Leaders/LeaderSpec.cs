@@ -90,7 +90,7 @@ public sealed class LeaderSpec
         Assert.IsType<LeaderEffect.Yield>(Assert.Single(effects));
         effects.Clear();
 
-        view = view with { Opinion = 2, IsReachable = Without(A, C) };
+        view = view with { ReachabilityVersion = 2, IsReachable = Without(A, C) };
         leader.OnCall([SomeKey], Bucket, Call(1), view, effects);
         Assert.Equal(A, Assert.Single(effects.OfType<LeaderEffect.Ask>()).Node);
         Assert.Empty(effects.OfType<LeaderEffect.Begin>());
@@ -131,7 +131,7 @@ public sealed class LeaderSpec
         var view = new LeaderView(Settled(), 1, Without(A), TimeSpan.FromSeconds(10));
         leader.OnAsked(A, A, 1, [], view, effects);
         Assert.IsType<LeaderEffect.StartTimer>(Assert.Single(effects));
-        leader.OnTick(view with { Opinion = 2, IsReachable = AllReachable }, effects);
+        leader.OnTick(view with { ReachabilityVersion = 2, IsReachable = AllReachable }, effects);
         Assert.IsType<LeaderEffect.Yield>(effects[^1]);
     }
 

@@ -45,7 +45,7 @@ public sealed class RouteSelectorSpec
         Assert.False(_routes.Counts("theirs"));
         _routes.OnHeard("theirs");
         Assert.True(_routes.OnLost("theirs"));
-        Assert.Equal("ours", _routes.Spoken);
+        Assert.Equal("ours", _routes.Active);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class RouteSelectorSpec
         _routes.OnOpened(Remoting);
         _routes.OnCalled("theirs");
         _routes.OnHandshake("theirs");
-        Assert.Equal(Remoting, _routes.Spoken);
+        Assert.Equal(Remoting, _routes.Active);
         Assert.True(_routes.OnLost(Remoting));
         _routes.OnClosed();
         Assert.Equal(["theirs"], _routes.Up);

@@ -17,7 +17,7 @@ namespace KvStore.Node.Tests.Coordination;
 /// <summary>
 /// Tests one operation on a strong key in isolation. The test plays the acceptor, the ring owner and the requester.
 /// </summary>
-public sealed class QuorumRegisterSpec : TestKit
+public sealed class RegisterRewriteActorSpec : TestKit
 {
     private static readonly BucketKey Origin = new(BucketName.Default, Key.Of("door"));
 
@@ -25,7 +25,7 @@ public sealed class QuorumRegisterSpec : TestKit
     private readonly Ring _ring;
     private readonly RequestContext _context;
 
-    public QuorumRegisterSpec(ITestOutputHelper output)
+    public RegisterRewriteActorSpec(ITestOutputHelper output)
         : base(TestNodes.ConfigOf(TestNodes.Alone).WithFallback(TestClock.Configuration), "kv", output)
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
@@ -92,7 +92,7 @@ public sealed class QuorumRegisterSpec : TestKit
         {
             IsRepeat = isRepeat,
         };
-        return Sys.ActorOf(QuorumRegister.Props(_context, _ring.PreferenceList(Origin, 1), put, TestActor));
+        return Sys.ActorOf(RegisterRewriteActor.Props(_context, _ring.PreferenceList(Origin, 1), put, TestActor));
     }
 
     private void Promise(IActorRef operation, RegisterValue? value)

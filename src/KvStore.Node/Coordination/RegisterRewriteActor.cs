@@ -14,7 +14,7 @@ namespace KvStore.Node.Coordination;
 /// Rewrites one strong key unchanged while its partition moves, so that the new primaries have it. It performs the effects of one
 /// <see cref="RegisterOperation"/> and stops. Client requests do not use it: they run on the key's leader.
 /// </summary>
-internal sealed class QuorumRegister : ReceiveActor, IWithTimers
+internal sealed class RegisterRewriteActor : ReceiveActor, IWithTimers
 {
     private readonly RequestContext _context;
     private PreferenceList _plan;
@@ -25,7 +25,7 @@ internal sealed class QuorumRegister : ReceiveActor, IWithTimers
     private readonly TimeSpan _began = Now;
     private uint _draws;
 
-    public QuorumRegister(RequestContext context, PreferenceList plan, ClientProtocol.DoRegister request, IActorRef client)
+    public RegisterRewriteActor(RequestContext context, PreferenceList plan, ClientProtocol.DoRegister request, IActorRef client)
     {
         (_context, _plan, _request, _client) = (context, plan, request, client);
         _operation = new RegisterOperation(
@@ -50,7 +50,7 @@ internal sealed class QuorumRegister : ReceiveActor, IWithTimers
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
     public static Props Props(RequestContext context, PreferenceList plan, ClientProtocol.DoRegister request, IActorRef client) =>
-        LocalProps.Of(() => new QuorumRegister(context, plan, request, client));
+        LocalProps.Of(() => new RegisterRewriteActor(context, plan, request, client));
 
     protected override void PreStart() => Do(() => _operation.Start(Now, _effects));
 
