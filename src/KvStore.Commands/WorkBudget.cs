@@ -11,7 +11,7 @@ internal sealed class WorkBudget
     /// <summary>The cost of iterating over a member, looking one up, and writing or removing one.</summary>
     public const int Pass = 10, Search = 40, Write = 150;
 
-    public static readonly Reply.Error TooMuch = new(
+    public static readonly Reply.Error OverBudget = new(
         "ERR", "that is too much work for one atomic operation; nothing was changed. Work on fewer members at a time.");
 
     private const int BytesPerStep = 16;
@@ -24,6 +24,6 @@ internal sealed class WorkBudget
     public void Spend(long steps, long bytes = 0)
     {
         Steps += steps + bytes / BytesPerStep;
-        if (IsOver) throw new RefusedException(TooMuch);
+        if (IsOver) throw new RefusedException(OverBudget);
     }
 }

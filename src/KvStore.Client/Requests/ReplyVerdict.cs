@@ -18,7 +18,8 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
         ClientProtocol.RegisterDone register => new ReplyVerdict(
             register, IsFinalChange(register.Outcome), register.Outcome is RegisterOutcome.Unknown),
         ClientProtocol.CommandDone command => new ReplyVerdict(
-            command, command is { Result: RequestResult.Done } or { Failure: CommandFailure.TooLarge or CommandFailure.TooMuch },
+            command,
+            command is { Result: RequestResult.Done } or { Failure: CommandFailure.TooLarge or CommandFailure.OverBudget },
             command.Result == RequestResult.Unknown),
         ClientProtocol.BucketChanged bucket => new ReplyVerdict(
             bucket, IsFinal: true, bucket.Outcome == ClientProtocol.BucketOutcome.Unknown),

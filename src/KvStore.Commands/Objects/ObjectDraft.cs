@@ -84,12 +84,12 @@ internal sealed class ObjectDraft
     private void Divide(RankRange[] gone, RankRange[] kept)
     {
         var count = gone.Sum(ranks => ranks.Count);
-        if (count > FewRemoved && count > Count / 2 && Again(kept) is { } rest) _members = rest;
+        if (count > FewRemoved && count > Count / 2 && TryRebuild(kept) is { } rest) _members = rest;
         else foreach (var member in Array.ConvertAll(gone, ranks => Walk(ranks)).SelectMany(walk => walk)) Remove(member.Name);
     }
 
     /// <summary>Rebuilds the object from the kept ranges. Returns null if they are too large for one atomic write.</summary>
-    private Members? Again(RankRange[] kept)
+    private Members? TryRebuild(RankRange[] kept)
     {
         try
         {

@@ -52,7 +52,7 @@ internal sealed record Transaction : MultiKeyCommand
             at = at with { Random = at.Random + 1 };
             if (!replies.TryAdd(command is null ? wrong! : draft.Run(command, invocation, at))) return ReplyCollector.TooLarge;
             if (draft.BytesPut > MaxPut) return TooMuchWork;
-            if (draft.Work.IsOver) return WorkBudget.TooMuch;
+            if (draft.Work.IsOver) return WorkBudget.OverBudget;
         }
         keys.Keep(draft);
         return new Reply.List(replies.All);

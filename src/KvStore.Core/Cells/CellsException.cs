@@ -23,5 +23,5 @@ internal enum CellsProblem
     Refused = 1,
 
     /// <summary>The batch has used up its read budget.</summary>
-    TooMuch = 2,
+    OverBudget = 2,
 }

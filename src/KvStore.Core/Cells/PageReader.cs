@@ -27,7 +27,7 @@ internal sealed class PageReader(IPageStore store, BucketKey key)
     public CellNode Read(CellNode.Stored stored)
     {
         if (_kept.TryGetValue(stored.Page, out var node)) return node;
-        if (Allowance?.Left <= 0) throw new CellsException(key, CellsProblem.TooMuch);
+        if (Allowance?.Left <= 0) throw new CellsException(key, CellsProblem.OverBudget);
         var bytes = store.Read(key, stored.Page);
         node = bytes is null ? null : PageCodec.Read(bytes);
         if (node is null || (node.Height, node.Count, node.Sum) != (stored.Height, stored.Count, stored.Sum))

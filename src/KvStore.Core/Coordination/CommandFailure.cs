@@ -25,7 +25,7 @@ internal enum CommandFailure : byte
     TooLarge = 6,
 
     /// <summary>The values of its keys exceed the read or write limit of a batch.</summary>
-    TooMuch = 7,
+    OverBudget = 7,
 
     /// <summary>
     /// The node is shutting down; send it no more commands. Sent only to a link, which reports it as <see cref="Unreachable"/>.

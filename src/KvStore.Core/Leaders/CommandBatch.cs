@@ -62,11 +62,11 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public bool MayStoreValue => Calls.Any(static call => call.Function.MayStoreValue);
 
     /// <summary>
-    /// Returns a call's failure when its batch fails. If the batch exceeded a size limit and the call uses only some of its keys,
-    /// the failure is reported as Unreachable, so that the sender retries.
+    /// Returns a call's failure when its batch fails. If the batch exceeded a size limit and includes keys that this call does
+    /// not use, the failure is reported as Unreachable, so that the sender retries.
     /// </summary>
     public CommandFailure FailureOf(BatchCall call, CommandFailure ofBatch) =>
-        ofBatch == CommandFailure.TooMuch && call.Places.Length < Keys.Length ? CommandFailure.Unreachable : ofBatch;
+        ofBatch == CommandFailure.OverBudget && call.Places.Length < Keys.Length ? CommandFailure.Unreachable : ofBatch;
 
     /// <summary>Runs the commands on the replica's stored states, which are given in the order of <see cref="Keys"/>.</summary>
     internal void Run(ReadOnlySpan<SiblingSet> held, ReplyCache memory, ReplicaTime time)
@@ -137,14 +137,15 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     private ReadOnlyMemory<byte>? Decide(BatchCall call, ReplicaTime time)
     {
-        var hasAll = _allowance?.Left == MaxRead;
+        var hasFullReadBudget = _allowance?.Left == MaxRead;
         try
         {
             return call.Function.Run(_found.AsSpan(0, call.Places.Length), _made.AsSpan(0, call.Places.Length), time);
         }
-        catch (CellsException unread) when (unread.Problem == CellsProblem.TooMuch)
+        catch (CellsException unread) when (unread.Problem == CellsProblem.OverBudget)
         {
-            (call.Result, call.Failure) = (RequestResult.NotDone, hasAll ? CommandFailure.TooMuch : CommandFailure.Unreachable);
+            (call.Result, call.Failure) =
+                (RequestResult.NotDone, hasFullReadBudget ? CommandFailure.OverBudget : CommandFailure.Unreachable);
             return default(ReadOnlyMemory<byte>?);
         }
     }
@@ -167,13 +168,13 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         if (fits) _written += own - replaced;
         else
             (call.Result, call.Failure) =
-                (RequestResult.NotDone, own - replaced > MaxWritten ? CommandFailure.TooMuch : CommandFailure.Unreachable);
+                (RequestResult.NotDone, own - replaced > MaxWritten ? CommandFailure.OverBudget : CommandFailure.Unreachable);
         return fits;
     }
 
     private void Recall(BatchCall call, ReplyCache memory, ReadOnlySpan<CachedReply> ofBatch, TimeSpan now)
     {
-        var isSure = !call.Places.Any(place => memory.Doubted.Contains(Keys[place].Name, now));
+        var isSure = !call.Places.Any(place => memory.RecentConflicts.Contains(Keys[place].Name, now));
         if (TryFind(ofBatch, call.Request, out var answer)
             || (isSure && (memory.TryFind(call.Request, out answer) || TryFindPeerReply(call, out answer))))
             (call.Result, call.Answer, HasRecalled) = (RequestResult.Done, answer, true);

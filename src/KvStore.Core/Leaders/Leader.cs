@@ -14,8 +14,8 @@ namespace KvStore.Core.Leaders;
 /// primary yields once its own batches have ended, and must itself ask before it runs another. The request lists the primaries
 /// that the leader cannot reach; a recipient that can reach them asks them first, so that one broken connection does not produce
 /// two leaders. If two nodes ask each other, the one earlier in the preference list wins.</para>
-/// <para>A yield stays valid while the ring and this node's view of reachability are unchanged, and only if some primary has
-/// replied recently: if this node was paused, the others may have declared it unreachable and chosen another leader.</para>
+/// <para>This node must ask the primaries to yield again when the ring or its view of reachability changes, and when no primary
+/// has replied recently: if this node was paused, the others may have declared it unreachable and chosen another leader.</para>
 /// <para>Invariants: (1) a key is in at most one batch at a time; (2) no batch begins while a reachable primary may be running
 /// one; (3) a batch skips the quorum read only if R primaries answered for its keys within <see cref="Freshness"/>;
 /// (4) each call is either in exactly one batch or refused.</para>
@@ -39,7 +39,7 @@ internal sealed class Leader(NodeId self)
     private readonly Dictionary<(NodeId Node, NodeId For), (ulong Number, TimeSpan At)> _asked = [];
     private readonly List<Requester> _requesters = [];
     private readonly HashSet<(NodeId Node, NodeId For)> _relayedYields = [];
-    private NodeId? _holder;
+    private NodeId? _lastKnownLeader;
     private bool _isHolderAway;
     private RingEpoch _epoch;
     private ulong _reachabilityVersion;
@@ -119,7 +119,7 @@ internal sealed class Leader(NodeId self)
             return;
         }
         if (isOwn) _yielded.Add(by);
-        _isHolderAway |= _holder == by;
+        _isHolderAway |= _lastKnownLeader == by;
         Advance(view, effects);
     }
 
@@ -166,7 +166,7 @@ internal sealed class Leader(NodeId self)
             effects.Add(LeaderEffect.StartTimer.Instance);
             return;
         }
-        (_isAsking, _holder, _isHolderAway) = (false, self, false);
+        (_isAsking, _lastKnownLeader, _isHolderAway) = (false, self, false);
         for (; _queues.Next(_term, view.Now, effects) is { } batch; _batches++) effects.Add(new LeaderEffect.Begin(batch));
     }
 
@@ -232,12 +232,12 @@ internal sealed class Leader(NodeId self)
             _relayedYields.Clear();
             _yielded.Remove(by);
             _yielded.Remove(@for);
-            // Yields that the requester or the prospective leader sent before receiving this one no longer count.
+            // Cancel this node's pending requests to those two nodes: their replies would predate this handover.
             foreach (var asked in _asked.Keys)
             {
                 if (asked.Node == by || asked.Node == @for) _asked.Remove(asked);
             }
-            (_holder, _isHolderAway, _term) = (@for, false, _term + 1);
+            (_lastKnownLeader, _isHolderAway, _term) = (@for, false, _term + 1);
             effects.Add(new LeaderEffect.Yield(by, @for, number));
         }
     }
@@ -287,7 +287,7 @@ internal sealed class Leader(NodeId self)
     /// </summary>
     private bool MayAct(NodeId node, in LeaderView view) =>
         view.IsReachable(node)
-        || (node == _holder && !_isHolderAway
+        || (node == _lastKnownLeader && !_isHolderAway
             && !(_asked.TryGetValue((node, self), out var asked) && view.Now - asked.At >= Freshness));
 
     /// <summary>Sends a request to yield, and repeats it after a while: a request or its reply can be lost silently.</summary>

@@ -66,8 +66,8 @@ internal sealed class Counter
     }
 
     /// <summary>
-    /// Returns a head as a plain sibling. A counter's base that lost to a later string includes the increments that no write has
-    /// seen.
+    /// Returns a head as a plain sibling. If a later string won over a counter's base value, the result is that base plus the
+    /// increments that no write has replaced.
     /// </summary>
     public Sibling Shown(Sibling head)
     {

@@ -4,13 +4,13 @@ using KvStore.Core.Causality;
 namespace KvStore.Core.Objects;
 
 /// <summary>
-/// The additional data of a <see cref="Sibling"/> that is the head of an object with cells, a counter's total, or a head written
-/// after totals.
+/// The additional data of a <see cref="Sibling"/> that is a head (a collection's header, or a value that replaced increments) or
+/// a total (the sum of one incarnation's increments).
 /// </summary>
 /// <param name="Type">A head's type.</param>
 /// <param name="DecidedAt">For a head with cells: the time at which its type or expiry was last chosen. Each change writes a new
 /// head, which inherits it.</param>
-/// <param name="Tallies">For a head: the spent part of each total. For a total: its own tally.</param>
+/// <param name="Tallies">For a head: how much of each total it has replaced. For a total: its own sum.</param>
 /// <param name="IsTotal">Whether it is a total.</param>
 internal sealed record ObjectPart(ObjectType Type, HybridTimestamp DecidedAt, ImmutableArray<Tally> Tallies, bool IsTotal)
 {

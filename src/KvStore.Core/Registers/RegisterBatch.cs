@@ -16,11 +16,11 @@ internal sealed class RegisterBatch
     private readonly RegisterValue _before;
     private readonly long _wall;
     private readonly MajorityTime _majority;
-    private readonly bool _keepsMemory;
+    private readonly bool _keepsHistory;
     private readonly List<RecentRequest> _made = [];
     private readonly List<RequestId> _settled;
     private RegisterContent _content;
-    private bool _isNoted;
+    private bool _historyChanged;
 
     public RegisterBatch(RegisterValue before, long wall, MajorityTime majority = default)
     {
@@ -32,13 +32,13 @@ internal sealed class RegisterBatch
         };
         if (before.ExpiresAt != 0 && before.ExpiresAt <= reached)
             _content = new RegisterContent(null, 0, before.Version + 1);
-        _keepsMemory = before.Memory is not { } memory
+        _keepsHistory = before.Memory is not { } memory
             || reached - memory.ChangedAt < RegisterRequestHistory.Window.TotalMilliseconds;
-        _settled = before.Memory is { } known && _keepsMemory ? [.. known.Settled] : [];
+        _settled = before.Memory is { } known && _keepsHistory ? [.. known.Settled] : [];
     }
 
     /// <summary>Whether the register's value or history has changed.</summary>
-    public bool IsChanged => _isNoted || _content.Version != _before.Version;
+    public bool IsChanged => _historyChanged || _content.Version != _before.Version;
 
     /// <summary>
     /// For a value without a request history: the highest version whose request may have been evicted from the list of recent
@@ -86,7 +86,7 @@ internal sealed class RegisterBatch
     }
 
     /// <summary>Records this batch's time in the register, even if nothing else changes.</summary>
-    public void Touch() => _isNoted = true;
+    public void Touch() => _historyChanged = true;
 
     /// <summary>Returns the value to propose; the original instance if nothing has changed.</summary>
     public RegisterValue End()
@@ -105,7 +105,7 @@ internal sealed class RegisterBatch
 
     private void Note(RegisterRequest request, in RegisterDecision decision)
     {
-        _isNoted = true;
+        _historyChanged = true;
         _made.Add(new RecentRequest(request.Id, _content.Version)
         {
             Answer = decision.Kept.Length <= RegisterRequestHistory.MaxAnswer ? decision.Kept : default,
@@ -168,9 +168,9 @@ internal sealed class RegisterBatch
     }
 
     /// <summary>
-    /// Trims the request history. For senders that report which replies they have received, it keeps the other requests, up to a
-    /// limit; Lost is the highest version of one that was dropped anyway. For all other senders it keeps the latest requests;
-    /// Forgotten is the highest version of one that was dropped.
+    /// Trims the request history. For senders that report which replies they have received, it keeps the requests whose replies
+    /// are unconfirmed, up to a limit; Lost is the highest version of one that was dropped anyway. For all other senders it keeps
+    /// the latest requests; Forgotten is the highest version of one that was dropped.
     /// </summary>
     private (ImmutableArray<RecentRequest> Recent, ulong Forgotten, ulong Lost) Remembered()
     {
@@ -193,9 +193,9 @@ internal sealed class RegisterBatch
         {
             var isNew = i >= _before.Recent.Length;
             var entry = isNew ? _made[i - _before.Recent.Length] : _before.Recent[i];
-            if (!_keepsMemory && !isNew)
+            if (!_keepsHistory && !isNew)
             {
-                if (!_before.Memory!.IsCounting(entry.Id.Session))
+                if (!_before.Memory!.ReportsReceivedReplies(entry.Id.Session))
                     forgotten = Math.Max(forgotten, entry.Version);
                 continue;
             }

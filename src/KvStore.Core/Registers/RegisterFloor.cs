@@ -1,7 +1,8 @@
 namespace KvStore.Core.Registers;
 
 /// <summary>
-/// All that an acceptor keeps of the purged registers of a partition. A register without a record starts above it.
+/// All that an acceptor keeps of the purged registers of a partition. A key without a record accepts only higher ballots, and
+/// gets only higher versions.
 /// </summary>
 /// <param name="Ballot">Their highest promised ballot, so that a late message cannot recreate one.</param>
 /// <param name="Version">Their highest version, so that a key's versions never repeat.</param>

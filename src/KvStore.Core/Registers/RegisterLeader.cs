@@ -12,9 +12,9 @@ namespace KvStore.Core.Registers;
 /// <para>Safety does not depend on a unique leader: any node may lead any key at any time, and two leaders only delay each other.
 /// Owned by an actor; not thread-safe.</para>
 /// <para>Invariants: (1) each request has exactly one reply; (2) a ballot carries one value; (3) a round skips phase 1 only if
-/// a majority promised its ballot in the previous chosen round of the same epoch; (4) once a change was proposed, success is
-/// reported only after a majority has accepted a round, because an acceptor may still hold the change; (5) a read
-/// answers only requests that arrived before it was sent.</para>
+/// a majority promised its ballot in the previous chosen round of the same epoch; (4) after an unfinished proposal, even a batch
+/// that changes nothing needs phase 2, or that proposal could be chosen later and contradict the reply; (5) a read answers only
+/// requests that arrived before it was sent.</para>
 /// </summary>
 internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions options)
 {
@@ -519,5 +519,6 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
 /// <param name="Now">The monotonic time, on which deadlines are measured.</param>
 /// <param name="Wall">The time, in milliseconds since 1970 (UTC).</param>
 /// <param name="Random">A new random number for each event.</param>
-/// <param name="Majority">The time that the other primaries' clocks have reached, which also limits expiry.</param>
+/// <param name="Majority">The time that the other primaries' clocks have reached. A value expires only when this time has passed
+/// its expiry too.</param>
 internal readonly record struct LeaderTime(TimeSpan Now, long Wall, ulong Random, MajorityTime Majority = default);

@@ -30,5 +30,5 @@ internal sealed record RegisterRequestHistory(long ChangedAt, ulong Forgotten, u
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(10);
 
     /// <summary>Whether the sender reports its settled sequence numbers.</summary>
-    public bool IsCounting(ulong session) => Settled.Any(sender => sender.Session == session);
+    public bool ReportsReceivedReplies(ulong session) => Settled.Any(sender => sender.Session == session);
 }

@@ -70,7 +70,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     public void ObserveFetched(PendingKey pending, SiblingSet merged, ReplicaTime time)
     {
         if (merged.HeadCount > 1)
-            state.Replies.Doubted.Add(pending.Key, time.Now);
+            state.Replies.RecentConflicts.Add(pending.Key, time.Now);
         writes.Observe(pending.Held!, merged, time);
     }
 
@@ -107,11 +107,11 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     {
         writes.Observe(held, arriving, time);
         var merged = MergeOf(held, arriving, seenBySender).Result();
-        // Distrust cached replies after concurrent writes. Concurrent increments merge into one version, but may have returned
-        // the same number.
+        // Distrust cached replies after concurrent writes. Concurrent increments leave no siblings, but two leaders may have
+        // replied with the same number.
         if (merged.HeadCount > 1
             || (!merged.IsPlain && !held.Context.Covers(arriving.Context) && !arriving.Context.Covers(held.Context)))
-            state.Replies.Doubted.Add(key, time.Now);
+            state.Replies.RecentConflicts.Add(key, time.Now);
         return merged;
     }
 
@@ -132,9 +132,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         var batch = call.Batch!;
         // A batch that skipped the quorum read relies on the local copy. If that was lost, the refusal makes the leader read the
         // key from the other primaries.
-        var isBlind = false;
-        foreach (var key in batch.Keys) isBlind |= state.ClearLossSinceBatch(key.Name) && !key.NeedsReading;
-        if (isBlind) return Refuse(call, Refusal.NotReady, effects);
+        var reliesOnLostCopy = false;
+        foreach (var key in batch.Keys) reliesOnLostCopy |= state.ClearLossSinceBatch(key.Name) && !key.NeedsReading;
+        if (reliesOnLostCopy) return Refuse(call, Refusal.NotReady, effects);
         for (var i = 0; i < next.Length; i++)
         {
             foreach (var reading in batch.Keys[i].Readings)

@@ -49,7 +49,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         last.StoredWith = [.. changed[..^1].Select(i => keys[i])];
         var ticket = Issue(last, mintedBefore, effects);
         foreach (var i in changed)
-            effects.Add(StoreOf(ticket, keys[i], next[i], last.FallbackFor) with { IsFollowed = keys[i] != last });
+            effects.Add(StoreOf(ticket, keys[i], next[i], last.FallbackFor) with { HasMoreInBatch = keys[i] != last });
     }
 
     /// <summary>Completes the calls in flight at a key without a store, because they changed nothing.</summary>

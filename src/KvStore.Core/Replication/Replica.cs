@@ -18,10 +18,10 @@ namespace KvStore.Core.Replication;
 /// partition.</para>
 /// <para>Invariants: (1) at most one read-merge-write per key is in flight, and calls that arrive meanwhile are applied together
 /// after it; (2) dots are minted when their store is issued, so the log holds them in counter order and a crash leaves a gapless
-/// prefix of an incarnation; (3) an incarnation ends when data that others still hold is dropped or a store's outcome is unknown,
-/// and no dot is minted until the next one is durable; (4) a call is acknowledged only after the store that contains it, and
-/// reads do not see that store earlier; (5) only a complete primary replies "not found"; (6) the tree reflects the states that
-/// are stored or being stored.</para>
+/// prefix of an incarnation; (3) the incarnation, under which the replica numbers its writes, is replaced when data that others
+/// still hold is dropped or a store's outcome is unknown, and no dot is minted until the next one is durable; (4) a call is
+/// acknowledged only after the store that contains it, and reads do not see that store earlier; (5) only a complete primary
+/// replies "not found"; (6) the tree reflects the states that are stored or being stored.</para>
 /// <para>Based on Riak KV's vnode; its issues kv679 and #1643 motivate the rules for incarnations.</para>
 /// </summary>
 internal sealed class Replica
@@ -190,8 +190,9 @@ internal sealed class Replica
         : Refusal.None;
 
     /// <summary>
-    /// Drops a fallback's copy if it is still the state that was delivered, and ends the incarnation, whose clock entries would
-    /// otherwise claim writes that are gone. The caller has just checked that no hint for the key is undelivered. With
+    /// Drops a fallback's copy if it is still the state that was delivered, and ends the incarnation, because a later write's
+    /// version vector would otherwise supersede the dropped writes. The caller has just checked that no hint for the key is
+    /// undelivered. With
     /// <paramref name="ifRetired"/>, the copy stays unless <see cref="IsRetired"/> still holds. Replies with Stored or Refused.
     /// </summary>
     public void OnDrop(

@@ -28,7 +28,7 @@ internal abstract record ReplicaEffect
         : ReplicaEffect
     {
         /// <summary>Whether the next effect is a store with the same ticket. They form one batch, with one callback.</summary>
-        public bool IsFollowed { get; init; }
+        public bool HasMoreInBatch { get; init; }
 
         /// <summary>The state that it replaces; null if that was unreadable.</summary>
         public SiblingSet? Before { get; init; }

@@ -18,7 +18,7 @@ internal sealed class CommandFunction(
     public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time)
     {
         var keys = new KeyValue?[found.Length];
-        for (var i = 0; i < keys.Length; i++) keys[i] = HeldOf(found[i]);
+        for (var i = 0; i < keys.Length; i++) keys[i] = ToKeyValue(found[i]);
         var at = new CommandContext(time.WallMilliseconds, random, maxValueBytes, clock)
         {
             Level = clusterVersion,
@@ -33,7 +33,7 @@ internal sealed class CommandFunction(
         return answer;
     }
 
-    private static KeyValue HeldOf(in KeyContent found) => new(found.Exists, found.Bytes, found.ExpiresAt)
+    private static KeyValue ToKeyValue(in KeyContent found) => new(found.Exists, found.Bytes, found.ExpiresAt)
     {
         Stamp = found.Stamp,
         Type = found.Members?.Type ?? ObjectType.Bytes,

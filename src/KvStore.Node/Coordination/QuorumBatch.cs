@@ -172,7 +172,8 @@ internal sealed class QuorumBatch : WriteDriver
     /// <summary>To the parent: the callers have their replies, and the next batch on these keys may start.</summary>
     /// <param name="Batch">The batch.</param>
     /// <param name="IsDone">Whether its change, if any, was acknowledged.</param>
-    /// <param name="ReadAt">The send time of the read or write that R primaries answered, or null if there is none. The leader
-    /// may skip the quorum read of these keys for a short time after it.</param>
+    /// <param name="ReadAt">When the batch sent a quorum read, or a write that at least R primaries acknowledged; null if it sent
+    /// neither. The local replica was current at that time. The leader may skip the quorum read of these keys for a short time
+    /// after it.</param>
     internal sealed record Ended(CommandBatch Batch, bool IsDone, TimeSpan? ReadAt) : ILocalMessage;
 }

@@ -24,7 +24,7 @@ internal sealed class RegisterFunction(
             return Refuse(
                 $"the key's {content.Type.Name()} is damaged; nothing was changed. "
                 + "Restore the key from a backup, or replace it with SET.");
-        var before = HeldOf(content);
+        var before = ToKeyValue(content);
         Span<KeyValue?> key = [before];
         var context = new CommandContext(at.Wall, at.Random, maxValueBytes, clock)
         {
@@ -59,7 +59,7 @@ internal sealed class RegisterFunction(
         return RegisterDecision.Only(bytes.WrittenSpan.ToArray(), bytes.WrittenMemory);
     }
 
-    private KeyValue HeldOf(in RegisterContent content) => content.Packed is { } packed
+    private KeyValue ToKeyValue(in RegisterContent content) => content.Packed is { } packed
         ? new KeyValue(Exists: true, default, content.ExpiresAt, content.Version)
         {
             Type = packed.Type,

@@ -65,7 +65,7 @@ internal sealed class ReaderActor : ReceiveActor
             new StorageProtocol.ReplicaOpened(request.Life, open.Generation, meta, Read(DataKeys.Tree(request.Partition)), counts)
             {
                 Floor = RegisterRecords.FloorOf(_disk, request.Partition),
-                Tidying = [.. StagedPages.LeftIn(_disk.Store, request.Partition)
+                StagedPageDeletes = [.. StagedPages.LeftIn(_disk.Store, request.Partition)
                     .Select(left => new StorageProtocol.DataWrite(left.Begin, Value: null, left.End))],
             });
     }

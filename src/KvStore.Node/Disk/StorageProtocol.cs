@@ -11,9 +11,9 @@ namespace KvStore.Node.Disk;
 
 /// <summary>
 /// The messages between a node's actors and its <see cref="StorageActor"/>. Local only.
-/// <para>A writer passes its own life (<see cref="NodeDisk.NextLife"/>) and the storage actor's generation, which it learns from
-/// <see cref="Settled"/>, <see cref="ReplicaOpened"/> or <see cref="StorageRestarted"/>. Messages of an earlier life or
-/// generation are dropped.</para>
+/// <para>A writer passes its life (<see cref="NodeDisk.NextLife"/>, a number that changes each time it opens or restarts) and the
+/// storage actor's generation, which it learns from <see cref="Settled"/>, <see cref="ReplicaOpened"/> or
+/// <see cref="StorageRestarted"/>. Messages of an earlier life or generation are dropped.</para>
 /// </summary>
 internal static class StorageProtocol
 {
@@ -76,7 +76,7 @@ internal static class StorageProtocol
         public RegisterFloor? Floor { get; init; } = RegisterFloor.None;
 
         /// <summary>The deletes that remove the staged pages left by fetches of an earlier life.</summary>
-        public IReadOnlyList<DataWrite> Tidying { get; init; } = [];
+        public IReadOnlyList<DataWrite> StagedPageDeletes { get; init; } = [];
     }
 
     /// <summary>

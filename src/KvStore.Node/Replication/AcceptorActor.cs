@@ -27,9 +27,9 @@ namespace KvStore.Node.Replication;
 /// (4) The acceptor does not vote on a key that it cannot read.
 /// (5) Votes from before the key's bucket was created or emptied are ignored. No vote is cast for an epoch before that, or for
 /// one newer than this node's ring.
-/// (6) At most <see cref="MaxQuestions"/> messages are held, and at most <see cref="MaxOfKey"/> for one key. Further messages,
-/// and all messages while storage is stalled, are rejected as busy. A vote request that has waited for a round timeout is
-/// rejected if one with a higher ballot is queued behind it.
+/// (6) At most <see cref="MaxQuestions"/> messages are held, and at most <see cref="MaxPendingPerKey"/> for one key. Further
+/// messages, and all messages while storage is stalled, are rejected as busy. A vote request that has waited for a round timeout
+/// is rejected if one with a higher ballot is queued behind it.
 /// </summary>
 internal sealed partial class AcceptorActor : ReceiveActor
 {
@@ -37,7 +37,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
     /// The maximum number of pending requests for one key. At one disk sync each, about this many complete within a round
     /// timeout.
     /// </summary>
-    public const int MaxOfKey = 256;
+    public const int MaxPendingPerKey = 256;
 
     public const int MaxQuestions = 4096;
 
@@ -127,7 +127,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         }
         if (IsOfGoneBucket(key, question, _context.Ring)) return;
         var waiting = _inFlight.GetValueOrDefault(key);
-        if (_context.Disk.IsBehind || IsDropping || _questions >= MaxQuestions || waiting?.Count >= MaxOfKey)
+        if (_context.Disk.IsBehind || IsDropping || _questions >= MaxQuestions || waiting?.Count >= MaxPendingPerKey)
         {
             StorageMetrics.CountBusy();
             Refuse(question, Refusal.Busy);

@@ -137,7 +137,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         _lifecycle.EndOpening();
         var meta = opened.Meta ?? _context.Ring.InitialMeta(_partition, _context.Self);
         _disk.Generation = opened.Generation;
-        foreach (var write in opened.Tidying) _disk.Write(write);
+        foreach (var write in opened.StagedPageDeletes) _disk.Write(write);
         _counts.OnOpened(opened.Counts);
         if (_driver.IsStarted) _driver.Reopen(meta);
         else Begin(meta, opened);
@@ -192,7 +192,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
             return;
         }
         var call = _calls.Add(Sender);
-        if (!m.Repeats.IsEmpty && !Replica.Answers.Doubted.Contains(m.Key, Now.Now)) _calls.AddRepeats(call, m.Repeats);
+        if (!m.Repeats.IsEmpty && !Replica.Answers.RecentConflicts.Contains(m.Key, Now.Now)) _calls.AddRepeats(call, m.Repeats);
         Replica.OnRead(call, m.Epoch, m.Key, Now, Effects);
         Perform();
     }

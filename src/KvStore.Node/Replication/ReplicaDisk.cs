@@ -74,8 +74,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     }
 
     /// <summary>
-    /// Returns the key's state if it is readable without blocking. Otherwise the caller must call <see cref="TryLoad"/> next,
-    /// which does not repeat a missed lookup.
+    /// Returns the key's state if it is readable without blocking. Otherwise returns null, and the caller must call
+    /// <see cref="TryLoad"/> for the same key next, which skips the lookup that has just missed.
     /// </summary>
     public SiblingSet? TryRead(BucketKey name)
     {
@@ -114,7 +114,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
             _batch.Add(
                 new StorageProtocol.DataWrite(DataKeys.Hint(new HintId(store.FallbackFor[i], partition, store.Key)), hint));
         }
-        if (store.IsFollowed) return;
+        if (store.HasMoreInBatch) return;
         Send(store.Ticket.Value, [.. _batch], synced: false, wantsLogged);
         _batch.Clear();
     }

@@ -64,8 +64,8 @@ internal static class Problems
         ClientProtocol.CommandDone { Failure: CommandFailure.TooLarge } => Problem.Wrong(
             "the key with all its siblings would be too large; nothing was changed. "
             + "Read it (KV.GET), merge, and write with that context."),
-        ClientProtocol.CommandDone { Result: RequestResult.NotDone, Failure: CommandFailure.TooMuch } => Problem.Wrong(
-            $"{Why(CommandFailure.TooMuch)}; nothing was changed. Name fewer keys or members at a time. "
+        ClientProtocol.CommandDone { Result: RequestResult.NotDone, Failure: CommandFailure.OverBudget } => Problem.Wrong(
+            $"{Why(CommandFailure.OverBudget)}; nothing was changed. Name fewer keys or members at a time. "
             + "Copy a larger object in parts."),
         ClientProtocol.CommandDone { Result: RequestResult.NotDone } not =>
             new Problem("TRYAGAIN", $"{Why(not.Failure)}; nothing was changed, try again"),
@@ -128,7 +128,7 @@ internal static class Problems
         CommandFailure.Contention => "competing requests for the key interrupted this one until the deadline",
         CommandFailure.StaleRing => "the ring has just changed",
         CommandFailure.Unreachable => "the node that was to run the command can't be reached",
-        CommandFailure.TooMuch =>
+        CommandFailure.OverBudget =>
             $"an atomic operation can read at most {CommandBatch.MaxRead} bytes of values and write {CommandBatch.MaxWritten}",
         CommandFailure.Forgotten => "the connection broke while the command was in flight, and no node has a record of it",
         _ => throw new UnreachableException(),

@@ -85,7 +85,7 @@ internal sealed class RespPipeline(
         // Each command reserves at least an equal share of the budget, which enforces MaxInFlight.
         var bytes = Math.Max(
             limits.MaxBytesInFlight / limits.MaxInFlight,
-            ended is null ? BytesOf(command.Arguments) + ReplyReservation(info!, command.Arguments) : MaxOf(ended));
+            ended is null ? BytesOf(command.Arguments) + ReplyReservation(info!, command.Arguments) : ReservationFor(ended));
         await Take(bytes, closed);
         var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed) { Transaction = ended };
         if (info!.Has(CommandFlags.ChangesSession))
@@ -296,7 +296,7 @@ internal sealed class RespPipeline(
             (long)info.Keys.CountOf(arguments.Count) * (limits.ValueSizes?.Bytes ?? limits.MaxValueBytes),
             RespLimits.MaxReplyBytes);
 
-    private long MaxOf(RespTransaction transaction) =>
+    private long ReservationFor(RespTransaction transaction) =>
         transaction.Bytes
         + Math.Min(
             transaction.Commands.Sum(step => CommandSize + ReplyReservation(step.Info, step.Command.Arguments)),

@@ -110,10 +110,11 @@ public sealed class LargeObjectSpec
         for (var i = 0; i < 7; i++) a.Run(HSet(Fields(10 * i, 10), value));
         Func<KeyContent, KeyContent?> readAll = held => held.Members!.From(0).Count() == 70 ? null : held;
         Assert.Equal(
-            [CommandFailure.TooMuch, CommandFailure.None],
+            [CommandFailure.OverBudget, CommandFailure.None],
             a.Batch(HSet(Fields(0, 17), value), HDel("f1")).Calls.Select(call => call.Failure));
         Assert.Equal(
-            [CommandFailure.TooMuch, CommandFailure.Unreachable], a.Batch(readAll, readAll).Calls.Select(call => call.Failure));
+            [CommandFailure.OverBudget, CommandFailure.Unreachable],
+            a.Batch(readAll, readAll).Calls.Select(call => call.Failure));
         Assert.Equal(69, a.Content.Members!.Count);
     }
 

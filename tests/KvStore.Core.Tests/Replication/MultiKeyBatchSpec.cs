@@ -143,7 +143,7 @@ public sealed class MultiKeyBatchSpec
             _effects.RemoveAt(next);
             _disk[store.Key] = store.Set;
         }
-        while (store.IsFollowed);
+        while (store.HasMoreInBatch);
         _replica.OnStored(store.Ticket, Now, _effects);
         return true;
     }

@@ -55,12 +55,12 @@ public sealed class AcceptorSpec : TestKit
     [Fact]
     public void No_more_than_its_share_of_one_key_is_held_and_of_all_keys_together()
     {
-        for (var i = 0; i < AcceptorActor.MaxOfKey; i++) Prepare("hot");
+        for (var i = 0; i < AcceptorActor.MaxPendingPerKey; i++) Prepare("hot");
         _requester.ExpectNoMsg(TimeSpan.Zero);
         Prepare("hot");
         Assert.Equal(Refusal.Busy, _requester.ExpectMsg<ReplicaProtocol.ReplicaRefused>().Refusal);
 
-        for (var i = AcceptorActor.MaxOfKey; i < AcceptorActor.MaxQuestions; i++) Prepare($"k{i}");
+        for (var i = AcceptorActor.MaxPendingPerKey; i < AcceptorActor.MaxQuestions; i++) Prepare($"k{i}");
         Prepare("one more");
         Assert.Equal(Refusal.Busy, _requester.ExpectMsg<ReplicaProtocol.ReplicaRefused>().Refusal);
     }

@@ -20,7 +20,7 @@ internal static class ScatterGather
     /// </summary>
     private const int WriteWindow = 256;
 
-    private static readonly Problem TooMuch = Problem.Wrong(
+    private static readonly Problem OverBudget = Problem.Wrong(
         $"the values together have more than {RespLimits.MaxReplyBytes} bytes, which is too much for one reply; "
         + "nothing was changed. Ask for fewer keys at a time.");
 
@@ -57,7 +57,7 @@ internal static class ScatterGather
                 replies.Add(reply);
                 bytes += reply is Reply.Bytes value ? value.Value.Length : 0;
             }
-            if (bytes > RespLimits.MaxReplyBytes) return TooMuch;
+            if (bytes > RespLimits.MaxReplyBytes) return OverBudget;
         }
         return command.Gather(replies);
     }
