@@ -14,10 +14,8 @@ public sealed class ClusterSimulationSpec
     [MemberData(nameof(Scenarios))]
     public void Whatever_fails_no_acknowledged_write_is_lost_and_nothing_is_invented(string name)
     {
-        // A move of a whole ring takes ten times the steps of the others.
-        var (seeds, longSeeds) = name.EndsWith("change", StringComparison.Ordinal) ? (2, 50) : (6, 500);
         var traces = new List<string>();
-        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
+        for (ulong seed = 1; seed <= (ulong)SeedsOf(MovesRing(name)); seed++)
         {
             var result = ClusterSimulation.Run(Scenario.Named(name)!, seed);
             Assert.True(
@@ -25,14 +23,20 @@ public sealed class ClusterSimulationSpec
                 $"{string.Join('\n', result.Violations)}\n./kv sim --seed {seed} --scenario {name}");
             Assert.NotEmpty(result.History.Writes);
             Assert.NotEmpty(result.History.Reads);
-            if (name.EndsWith("change", StringComparison.Ordinal)) Assert.NotNull(result.History.Reads.Last().State);
+            if (MovesRing(name)) Assert.NotNull(result.History.Reads.Last().State);
             traces.Add($"{name}: {result.Steps} steps, trace {result.TraceHash:x16}");
         }
         // The other process has not run the earlier tests, so state that outlives a run shows too.
         Assert.Contains(traces[0], TracesOfAnotherProcess.Value);
         Assert.Distinct(traces);
-        SimulatorProcess.CheckInLongRun(name, seeds + 1, longSeeds);
     }
+
+    [Theory]
+    [Trait("Run", "Long")]
+    [InlineData(false, 500)]
+    [InlineData(true, 50)]
+    public void No_further_seed_shows_a_violation(bool movesRing, int lastSeed) => SimulatorProcess.Check(
+        Scenario.All.Where(scenario => MovesRing(scenario.Name) == movesRing), SeedsOf(movesRing) + 1, lastSeed);
 
     [Fact]
     public void A_run_that_does_not_end_fails_and_says_what_it_waits_for()
@@ -79,4 +83,9 @@ public sealed class ClusterSimulationSpec
                 result => result.Violations.Any(violation => violation.Contains("increment", StringComparison.Ordinal)));
         Assert.NotNull(caught);
     }
+
+    private static bool MovesRing(string scenario) => scenario.EndsWith("change", StringComparison.Ordinal);
+
+    /// <summary>A move of a whole ring takes ten times the steps of the other scenarios.</summary>
+    private static int SeedsOf(bool movesRing) => movesRing ? 2 : 6;
 }

@@ -26,8 +26,11 @@ public sealed class ObjectSimulationSpec
         Assert.True(
             result.Violations.Count == 0,
             $"{string.Join('\n', result.Violations)}\n./kv sim --seed {FirstSeed} --scenario {name}");
-        SimulatorProcess.CheckInLongRun(name, FirstSeed + 1, FirstSeed + 24);
     }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void No_further_seed_shows_a_violation() => SimulatorProcess.Check(ObjectScenarios.All, FirstSeed + 1, FirstSeed + 24);
 
     [Fact]
     public void The_same_seed_takes_the_same_steps() =>

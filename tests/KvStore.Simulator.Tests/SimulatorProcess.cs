@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using KvStore.Simulator.Scenarios;
 
 namespace KvStore.Simulator.Tests;
 
@@ -7,15 +8,18 @@ namespace KvStore.Simulator.Tests;
 /// </summary>
 internal static class SimulatorProcess
 {
-    /// <summary>In the long run only: checks a range of seeds of a scenario, with one process for each core.</summary>
-    public static void CheckInLongRun(string scenario, int firstSeed, int lastSeed)
+    /// <summary>
+    /// Checks a range of seeds, with one process for each core. Each process runs all the scenarios, because a new process spends
+    /// as long in the JIT compiler as in forty runs.
+    /// </summary>
+    public static void Check(IEnumerable<Scenario> scenarios, int firstSeed, int lastSeed)
     {
-        if (Environment.GetEnvironmentVariable("KV_TEST_LONG") is null) return;
+        var names = scenarios.Select(scenario => scenario.Name).ToList();
         var seeds = Enumerable.Range(firstSeed, lastSeed - firstSeed + 1).ToList();
         Parallel.ForEach(seeds.Chunk((int)Math.Ceiling((double)seeds.Count / Environment.ProcessorCount)), share =>
             Assert.Contains(
-                $"{share.Length} runs, 0 failed",
-                Run("--scenario", scenario, "--seed", $"{share[0]}", "--count", $"{share.Length}"),
+                $"{share.Length * names.Count} runs, 0 failed",
+                Run("--scenario", string.Join(',', names), "--seed", $"{share[0]}", "--count", $"{share.Length}"),
                 StringComparison.Ordinal));
     }
 

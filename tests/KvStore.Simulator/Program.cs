@@ -14,7 +14,7 @@ internal static class Program
         usage: kv sim [--seed S] [--count N] [--scenario NAME] [--trace]
           --seed S         the first seed (default 1; 0x... for hexadecimal)
           --count N        how many seeds (default 1)
-          --scenario NAME  one scenario, or objects for all that begin so (default: each of the others in turn)
+          --scenario NAME  scenarios, separated by commas, or objects for all that begin so (default: all the others)
           --trace          print every step
         """;
 
@@ -29,7 +29,7 @@ internal static class Program
             {
                 case "--seed" when TrySeed(value, out seed): i++; break;
                 case "--count" when int.TryParse(value, out count) && count > 0: i++; break;
-                case "--scenario" when Scenario.Named(value) is { } named: scenarios = [named]; i++; break;
+                case "--scenario" when ScenariosIn(value) is { } named: scenarios = named; i++; break;
                 case "--scenario" when value == ObjectScenarios.Name: scenarios = ObjectScenarios.All; i++; break;
                 case "--trace": trace = true; break;
                 case "--help" or "-h": return Help();
@@ -68,6 +68,13 @@ internal static class Program
             $"{count * scenarios.Count} runs, {failures} failed, {operations} operations, "
             + $"{virtualTime.TotalHours:0.00} h of virtual time in {real.Elapsed.TotalSeconds:0.0} s"));
         return failures == 0 ? 0 : 1;
+    }
+
+    private static Scenario[]? ScenariosIn(string list)
+    {
+        var names = list.Split(',');
+        Scenario[] named = [.. names.Select(Scenario.Named).OfType<Scenario>()];
+        return named.Length == names.Length ? named : null;
     }
 
     private static bool TrySeed(string text, out ulong seed) =>
