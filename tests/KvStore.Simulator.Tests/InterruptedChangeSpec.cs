@@ -40,7 +40,7 @@ public sealed class InterruptedChangeSpec
                 {
                     { "join", MovePhase.Done, 3 }, { "join", MovePhase.WriteBothReadOld, 0 },
                     { "leave", MovePhase.WriteBothReadNew, 1 }, { "replace", MovePhase.Done, 3 },
-                    { "remove", MovePhase.WriteBothReadOld, 3 },
+                    { "remove", MovePhase.WriteBothReadOld, 3 }, { "join", MovePhase.Waiting, 0 },
                 };
             }
             var cases = new TheoryData<string, MovePhase, int>();

@@ -109,7 +109,11 @@ internal sealed class RingLog
             case RingLogMessage.Learned learned:
                 Learn(learned.Ring, effects);
                 break;
-            case RingLogMessage.Behind behind when Current is not null && behind.Current < Epoch:
+            case RingLogMessage.Behind behind when Current is null:
+                // A joining node whose seeds have died hears of its admission only from the members that look for it.
+                OnEpochSeen(from, behind.Current, effects);
+                break;
+            case RingLogMessage.Behind behind when behind.Current < Epoch:
                 effects.Add(new RingLogEffect.Send(from, new RingLogMessage.Learned(Current)));
                 break;
         }

@@ -12,6 +12,20 @@ public sealed class RingLogSpec
     private readonly List<RingLogEffect> _effects = [];
 
     [Fact]
+    public void A_node_without_a_ring_requests_it_from_a_member_that_looks_for_it()
+    {
+        var (joining, member) = (Rings.Node(4), Rings.Node(2));
+        var log = new RingLog(joining, ClusterId.None, new BallotSource(joining, 1), new RegisterOptions());
+        var request = new RingLogMessage.Behind(ClusterId.None, RingEpoch.None);
+
+        log.OnMessage(member, request with { Current = RingEpoch.First }, random: 0, _effects);
+        // Two joining nodes must not ask each other forever.
+        log.OnMessage(Rings.Node(5), request, random: 0, _effects);
+
+        Assert.Equal(new RingLogEffect.Send(member, request), Assert.Single(_effects));
+    }
+
+    [Fact]
     public void Never_are_two_rings_decided_for_one_epoch_and_the_history_of_proposals_is_linearizable()
     {
         var (epochs, proposals) = (0, 0);
@@ -29,7 +43,7 @@ public sealed class RingLogSpec
         Assert.True(proposals > 1_000, $"only {proposals} proposers learnt that they had won");
     }
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("PromiseForgotten")]
     [InlineData("AcceptedValueIgnored")]
