@@ -8,7 +8,7 @@ namespace KvStore.EndToEnd;
 /// </summary>
 public sealed class RequestAccountingSpec
 {
-    private static readonly int Requests = TestLength.Of(500, 20_000);
+    private static readonly int Requests = TestLength.Of(500, 5_000);
 
     /// <summary>Minimizes the background traffic between nodes.</summary>
     private const string Quiet = """

@@ -51,7 +51,7 @@ public sealed class ClusterSimulationSpec
     }
 
     /// <summary>The general checker must find bugs that lose data, without dedicated tests.</summary>
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("AckCountedTwice", "partition")]
     [InlineData("AckBeforeDurable", "outage")]
@@ -68,7 +68,7 @@ public sealed class ClusterSimulationSpec
     }
 
     /// <summary>As above, for increments.</summary>
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("RepeatRuns", "commands")]
     [InlineData("NoReading", "commands")]

@@ -37,7 +37,7 @@ public sealed class ObjectSimulationSpec
         Assert.Single(
             Enumerable.Range(0, 2).DistinctBy(_ => ClusterSimulation.Run(Scenario.Named("objects-restart")!, 7).TraceHash));
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("NoReading", "objects-restart", "lost member")]
     [InlineData("RepeatRuns", "objects-lines", "doubled member")]

@@ -16,13 +16,11 @@ internal sealed class PlantedBug : IDisposable
     {
     }
 
-    /// <summary>Whether the tests run against the patched copy.</summary>
-    public static bool IsAvailable => Switch is not null;
-
     public static PlantedBug Enable(string name)
     {
+        Assert.True(Switch is not null, "This test needs the patched source. Run it with eng/plant-bugs.");
         Gate.Enter();
-        Switch!.SetValue(null, _enabled = name);
+        Switch.SetValue(null, _enabled = name);
         return new PlantedBug();
     }
 

@@ -54,7 +54,7 @@ public sealed class HandoffSpec
         Assert.IsType<HandoffEffect.Filled>(_stream[^1]);
     }
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("HandedOverBeforeDurable")]
     public void Handing_over_before_the_disk_has_it_is_caught(string bug)

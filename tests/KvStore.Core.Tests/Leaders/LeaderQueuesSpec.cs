@@ -16,7 +16,7 @@ public sealed class LeaderQueuesSpec
             Assert.True(Run(seed) == 0, $"seed {seed}: calls wait for ever");
     }
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("HoldsItsFirstKey")]
     public void Calls_that_each_hold_one_key_and_wait_for_another_are_found(string bug)

@@ -43,7 +43,7 @@ public sealed class LeaderSpec
         }
     }
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("NoHandover")]
     public void A_leader_that_does_not_wait_for_the_one_before_it_is_found(string bug)
@@ -115,7 +115,7 @@ public sealed class LeaderSpec
         Assert.Equal(new LeaderEffect.Yield(B, B, 1), effects[^1]);
     }
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("HandoverUnconfirmed")]
     public void A_leader_that_begins_though_the_one_before_it_was_not_asked_is_found(string bug)

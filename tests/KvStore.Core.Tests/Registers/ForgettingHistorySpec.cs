@@ -26,7 +26,7 @@ public sealed class ForgettingHistorySpec
         Assert.True(begunAgain > Seeds / 5, $"only {begunAgain} puts on version 0 met a key that was forgotten");
     }
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("ForgottenAtMajority")]
     [InlineData("NoBallotFloor")]
@@ -36,7 +36,7 @@ public sealed class ForgettingHistorySpec
         Assert.Contains(Enumerable.Range(0, 20 * Seeds), seed => Run(seed).Verdict == LinearizabilityVerdict.Violation);
     }
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("NoVersionFloor")]
     public void Without_a_floor_of_versions_one_comes_twice(string bug)

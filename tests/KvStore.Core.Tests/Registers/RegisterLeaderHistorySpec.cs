@@ -25,7 +25,7 @@ public sealed class RegisterLeaderHistorySpec
         Assert.True(calls > Seeds * 15, $"only {calls} operations came to an end");
     }
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("BallotUsedTwice")]
     [InlineData("NextBallotNotPromised")]

@@ -24,7 +24,7 @@ public sealed class RegisterLinearizabilitySpec
         Assert.True(calls > Seeds * 15, $"only {calls} operations came to an end");
     }
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("PromiseForgotten")]
     [InlineData("AcceptedValueIgnored")]

@@ -41,13 +41,13 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     [Fact]
     public void A_strong_key_stays_linearizable_while_one_primary_becomes_two_and_three() => FindNothing(GrowingStrong);
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("OnlyOldPrimariesCounted")]
     [InlineData("FilledTooEarly")]
     public void A_defect_of_growing_is_caught(string bug) => PlantedBugSpec.Catch(bug, Growing, output);
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("OneElectorateWhileMoving")]
     [InlineData("ReadNewBeforeReaffirmed")]

@@ -10,7 +10,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
 {
     private const int MaxRuns = 20_000;
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("AckCountedTwice")]
     [InlineData("OnlyOldPrimariesCounted")]
@@ -34,7 +34,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     /// <summary>
     /// Delays rings and increases the load. Otherwise a stale epoch occurs only once in tens of thousands of runs.
     /// </summary>
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("StaleEpochAccepted")]
     public void That_a_replica_takes_an_old_epoch_is_caught(string bug) => CatchWith(bug, options => options with
@@ -46,7 +46,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     /// <summary>
     /// Delays rings on one side of a network partition. Otherwise a stale epoch occurs only once in tens of thousands of runs.
     /// </summary>
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("StaleEpochAcceptedByAcceptor")]
     public void That_a_strong_key_takes_an_old_epoch_is_caught(string bug) => CatchWith(bug, options => options with
@@ -56,7 +56,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     });
 
     /// <summary>The next phase and the stream's snapshot must wait for calls that were admitted before the fence.</summary>
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("FenceNotDrained")]
     public void A_fence_that_does_not_wait_for_what_is_in_flight_is_caught(string bug) => CatchWith(bug, options => options with
@@ -68,25 +68,25 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     /// <summary>
     /// An isolated primary stays in an older phase for at most two seconds, so many reads and writes must happen in that time.
     /// </summary>
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("PhaseBeforeFence")]
     public void A_phase_that_begins_before_all_have_fenced_the_one_before_is_caught(string bug) =>
         Catch(bug, seed => Busy(SimOptions.Draw(seed)), output, firstSeed: 3_124);
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("SnapshotBeforeFence")]
     [InlineData("HandedOverBeforeDurable")]
     public void A_defect_of_moves_is_caught(string bug) =>
         CatchWith(bug, options => options with { Moves = true, Strict = true, OperationsPerClient = 40 });
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("HintDroppedWhenSent")]
     public void A_lost_hint_is_caught(string bug) => CatchWith(bug, Lossy);
 
-    [PlantedBugTheory]
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("OneElectorateWhileMoving")]
     [InlineData("ReadNewBeforeReaffirmed")]
