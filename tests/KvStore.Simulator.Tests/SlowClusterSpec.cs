@@ -5,7 +5,6 @@ using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Hints;
@@ -120,7 +119,8 @@ public sealed class SlowClusterSpec : IDisposable
         world.Run(async () =>
         {
             await _cluster.StartAll();
-            while (Enumerable.Range(0, 3).Any(node => _cluster.Ring(node)?.Level != ClusterVersion.Highest)) await Wait(1);
+            // The delay does not apply to syncs that the start has already scheduled.
+            await Wait(1);
             for (var node = 0; node < 3; node++) _cluster.Machine(node).SyncDelay = _syncDelay;
             world.Network.ExtraDelay = TimeSpan.FromMilliseconds(roundTripMs / 2);
             var run = test();
