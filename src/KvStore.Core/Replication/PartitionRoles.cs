@@ -19,6 +19,15 @@ internal static class PartitionRoles
         !ring.OtherPrimaries(partition, node).Any();
 
     /// <summary>
+    /// Whether the streams of a move can make this node's replica complete. A new primary is sent everything that it needs. A
+    /// primary that stays is sent only the departing copies, so if it is incomplete, it may still lack writes that it once
+    /// acknowledged. It must compare with the other primaries, unless none survives.
+    /// </summary>
+    public static bool StreamsSuffice(this Ring ring, PartitionId partition, NodeId node) =>
+        !ring.PreferenceList(partition, ring.Replicas).OldPrimaries.Contains(node)
+        || ring.SurvivingPrimaries(partition).All(primary => primary == node);
+
+    /// <summary>
     /// Returns the metadata of a replica that has no record. Any data that the node has of the partition predates its assignment
     /// to the node. The only survivor of a disaster recovery has no peer to fill it, so its replica starts empty and complete.
     /// </summary>

@@ -339,5 +339,6 @@ internal sealed class Replica
     }
 
     /// <inheritdoc cref="ReplicaState.OnFilled"/>
-    public bool OnFilled(VersionVector seenBySources, List<ReplicaEffect> effects) => _state.OnFilled(seenBySources, effects);
+    public bool OnFilled(VersionVector seenBySources, bool streamsSuffice, List<ReplicaEffect> effects) =>
+        _state.OnFilled(seenBySources, streamsSuffice, effects);
 }

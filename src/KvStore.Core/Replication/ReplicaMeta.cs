@@ -34,10 +34,6 @@ public sealed record ReplicaMeta(
 
     internal bool IsCompletePrimary => Role == ReplicaRole.Primary && IsWhole;
 
-    /// <summary>Returns the metadata after all streams arrived: complete, unless data was lost meanwhile.</summary>
-    internal ReplicaMeta Filled(VersionVector seenBySources) =>
-        MustCompare ? this : this with { IsWhole = true, Watermarks = Watermarks.Join(seenBySources) };
-
     /// <summary>Returns the read reply for a stored state. Only a complete primary may reply "not found".</summary>
     internal ReadReply ReplyTo(SiblingSet held) => !held.IsEmpty ? ReadReply.Found(held, provisional: !IsCompletePrimary)
         : IsCompletePrimary ? ReadReply.NotFound

@@ -123,18 +123,21 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
     }
 
     /// <summary>
-    /// Called when all streams are stored. Unless data was lost meanwhile, the replica is now complete and has seen everything
-    /// that the sources had seen at their snapshots.
+    /// Called when all streams are stored. Unless it has lost data, the replica is now complete and has seen everything that the
+    /// sources had seen at their snapshots.
     /// </summary>
+    /// <param name="seenBySources">The events that the sources had seen.</param>
+    /// <param name="streamsSuffice">See <see cref="PartitionRoles.StreamsSuffice"/>.</param>
+    /// <param name="effects">Receives the effects.</param>
     /// <returns>Whether the ring may advance. If not, the caller retries: only an exchange restores lost data, and the departing
     /// node may be the last one that has it.</returns>
-    public bool OnFilled(VersionVector seenBySources, List<ReplicaEffect> effects)
+    public bool OnFilled(VersionVector seenBySources, bool streamsSuffice, List<ReplicaEffect> effects)
     {
-        if (Meta.IsWhole)
-            return true;
-        Meta = Meta.Filled(seenBySources);
+        if (Meta.IsWhole || Meta.MustCompare || !streamsSuffice)
+            return Meta.IsWhole;
+        Meta = Meta with { IsWhole = true, Watermarks = Meta.Watermarks.Join(seenBySources) };
         Save(effects);
-        return Meta.IsWhole;
+        return true;
     }
 
     /// <summary>A fallback has dropped a delivered copy.</summary>

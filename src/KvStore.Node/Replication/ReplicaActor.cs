@@ -264,7 +264,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     private void OnNoteFilled(HandoffMessages.NoteFilled m)
     {
         if (!_lifecycle.IsOpen || Replica.Fence < m.Epoch || Replica.Role != ReplicaRole.Primary) return;
-        var isFilled = Replica.OnFilled(m.Seen, Effects);
+        var isFilled = Replica.OnFilled(m.Seen, _context.Ring.StreamsSuffice(_partition, _context.Self), Effects);
         Perform();
         if (isFilled) Sender.Tell(new HandoffMessages.FilledNoted(m.Epoch));
     }

@@ -39,6 +39,10 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
         Assert.Empty(SimulationSpec.Run(WithNumbers(seed, r: 3, w: 1)));
 
     [Fact]
+    public void A_wiped_primary_does_not_become_complete_from_the_stream_of_a_departing_primary() =>
+        Assert.Empty(SimulationSpec.Run(Growing(seed: 1248)));
+
+    [Fact]
     public void A_strong_key_stays_linearizable_while_one_primary_becomes_two_and_three() => FindNothing(GrowingStrong);
 
     [Theory]
