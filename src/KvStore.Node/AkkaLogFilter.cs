@@ -14,39 +14,39 @@ internal sealed class AkkaLogFilter : LogFilterBase
     private const string TimerShards = $"/system/sharding/{PartitionSharding.TypeName}";
     private const string EndOfConnection = "Akka.Remote.EndpointDisassociatedException"; // internal there
     private const int MaxRemembered = 1000;
-    private static readonly TimeSpan Silence = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(10);
 
-    private readonly ConcurrentDictionary<string, LogEvent> _said = new();
+    private readonly ConcurrentDictionary<string, LogEvent> _logged = new();
 
     public override LogFilterType FilterType => LogFilterType.Content;
 
     public override LogFilterDecision ShouldKeepMessage(LogEvent content, string? expandedMessage = null)
     {
         ArgumentNullException.ThrowIfNull(content);
-        return IsWorthIt(content) ? LogFilterDecision.Keep : LogFilterDecision.Drop;
+        return ShouldLog(content) ? LogFilterDecision.Keep : LogFilterDecision.Drop;
     }
 
-    private bool IsWorthIt(LogEvent content)
+    private bool ShouldLog(LogEvent content)
     {
         var (source, level) = (content.LogSource, content.LogLevel());
         if (source.Contains(TimerShards, StringComparison.Ordinal))
-            return level == LogLevel.ErrorLevel && IsNews(content, TextOf(content));
-        var isLine = source.Contains("/system/endpointManager", StringComparison.Ordinal);
-        if (!isLine && !source.StartsWith("remoting", StringComparison.Ordinal)) return true;
+            return level == LogLevel.ErrorLevel && IsFirstInInterval(content, TextOf(content));
+        var isEndpoint = source.Contains("/system/endpointManager", StringComparison.Ordinal);
+        if (!isEndpoint && !source.StartsWith("remoting", StringComparison.Ordinal)) return true;
         var text = TextOf(content);
         if (content.Cause?.GetType().FullName == EndOfConnection || text.Contains(EndOfConnection, StringComparison.Ordinal))
             return false;
-        return level < LogLevel.WarningLevel ? !isLine : IsNews(content, text);
+        return level < LogLevel.WarningLevel ? !isEndpoint : IsFirstInInterval(content, text);
     }
 
     private static string TextOf(LogEvent content) => content.Message?.ToString() ?? "";
 
     /// <summary>Returns whether the text was not logged recently. Every logger gets the same result for the same event.</summary>
-    private bool IsNews(LogEvent content, string text)
+    private bool IsFirstInInterval(LogEvent content, string text)
     {
-        if (_said.Count >= MaxRemembered) _said.Clear();
-        var last = _said.AddOrUpdate(
-            text, content, (_, before) => content.Timestamp - before.Timestamp < Silence ? before : content);
+        if (_logged.Count >= MaxRemembered) _logged.Clear();
+        var last = _logged.AddOrUpdate(
+            text, content, (_, before) => content.Timestamp - before.Timestamp < RepeatInterval ? before : content);
         return ReferenceEquals(last, content);
     }
 }

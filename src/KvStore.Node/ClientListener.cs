@@ -18,7 +18,7 @@ namespace KvStore.Node;
 internal static class ClientListener
 {
     /// <summary>The send buffer limit for a slow client, in bytes: two replies of the maximum size.</summary>
-    private const int Room = 64 << 20;
+    private const int BufferBytes = 64 << 20;
 
     public static void Open(ActorSystem system, IActorRef coordinator, ClusterId cluster, NodeId node)
     {
@@ -32,14 +32,14 @@ internal static class ClientListener
         Answer(ClientHandshake.For(cluster, node),
             message => message is ClientProtocol.GetRing or ClientProtocol.IClientRequest or ClientProtocol.ChangeBucket);
 
-        void Answer(string name, Func<IWireMessage, bool> takes) =>
-            transport.Connections.Answer(name, Room, connection => _ = Serve(connection, takes));
+        void Answer(string name, Func<IWireMessage, bool> accepts) =>
+            transport.Connections.Answer(name, BufferBytes, connection => _ = Serve(connection, accepts));
 
         // The transport outlives an embedded node. Closing the connection makes the client turn to another node without waiting
         // for a timeout.
-        async Task Serve(DirectConnection connection, Func<IWireMessage, bool> takes)
+        async Task Serve(DirectConnection connection, Func<IWireMessage, bool> accepts)
         {
-            if (await Task.WhenAny(new ClientConnection(connection, coordinator, takes, log).Read(), stopped) == stopped)
+            if (await Task.WhenAny(new ClientConnection(connection, coordinator, accepts, log).Read(), stopped) == stopped)
                 connection.End();
         }
     }
@@ -56,8 +56,8 @@ internal static class ClientListener
 
         protected override void TellInternal(object message, IActorRef sender)
         {
-            if (message is not IWireMessage asked) return;
-            var request = ClientFilter.Open(asked, cluster, out var answer);
+            if (message is not IWireMessage received) return;
+            var request = ClientFilter.Open(received, cluster, out var answer);
             if (answer is not null) sender.Tell(answer, coordinator);
             else if (request is not null) coordinator.Tell(request, sender);
         }

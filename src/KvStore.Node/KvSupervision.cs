@@ -12,7 +12,7 @@ internal static class KvSupervision
 {
     /// <summary>The strategy for long-lived components: a failed child restarts from the state on disk.</summary>
     public static OneForOneStrategy OfParts { get; } = new(failure =>
-        IsOurBug(failure) || IsLostDisk(failure) ? Directive.Escalate : Directive.Restart);
+        IsInvariantFailure(failure) || IsLostDisk(failure) ? Directive.Escalate : Directive.Restart);
 
     /// <summary>
     /// The strategy for per-request actors. A failed child is stopped, because a restart would repeat the request; its client
@@ -22,7 +22,7 @@ internal static class KvSupervision
         IsBrokenInvariant(failure) || IsLostDisk(failure) ? Directive.Escalate : Directive.Stop);
 
     /// <summary>Returns whether a failure is a bug: a violated invariant, or an actor that cannot be created.</summary>
-    public static bool IsOurBug(Exception failure) => failure is InvariantViolationException or ActorInitializationException;
+    public static bool IsInvariantFailure(Exception failure) => failure is InvariantViolationException or ActorInitializationException;
 
     /// <summary>
     /// Returns whether the store has failed. After a failed sync, only a restart can determine what is on disk.

@@ -19,7 +19,7 @@ internal static class NodeGauges
     {
         var meter = new Meter("KvStore.Node");
         var tag = new KeyValuePair<string, object?>("node", node.Self.Id.ToString());
-        var shown = new WeakReference<NodeContext>(node);
+        var observed = new WeakReference<NodeContext>(node);
         Gauge("kv.ring.epoch", "{epoch}", "The ring's epoch on this node. A lasting difference means that nodes are disconnected",
             n => (long)(n.Ring.Value?.Epoch.Number ?? 0));
         Gauge("kv.ring.members", "{node}", "Members of the ring", n => n.Ring.Value?.Members.Length ?? 0);
@@ -32,14 +32,14 @@ internal static class NodeGauges
             n => n.Clock.Cluster.State == ClockState.Corrected ? 1 : 0);
         meter.CreateObservableGauge<double>(
             "kv.clock.offset",
-            () => shown.TryGetTarget(out var target)
+            () => observed.TryGetTarget(out var target)
                 ? [new Measurement<double>(target.Clock.Cluster.Offset / 1000.0, tag)]
                 : NoSeconds,
             "s", "How far this node's clock is ahead of the cluster's median; negative if behind");
         return meter;
 
         void Gauge(string name, string unit, string description, Func<NodeContext, long> value) => meter.CreateObservableGauge(
-            name, () => shown.TryGetTarget(out var target) ? [new Measurement<long>(value(target), tag)] : Nothing, unit,
+            name, () => observed.TryGetTarget(out var target) ? [new Measurement<long>(value(target), tag)] : Nothing, unit,
             description);
     }
 

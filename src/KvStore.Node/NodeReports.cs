@@ -21,7 +21,7 @@ internal static class NodeReports
         var compared = await parts.AntiEntropy.Ask<AntiEntropyStatus>(AntiEntropyActor.GetStatus.Instance, timeout);
         var ring = node.Ring.Value!;
         var healing = new HealingFigures(
-            [.. hints.Owners.Select(primary => new HintsFor(primary.Primary, primary.Hints))], hints.Delivered, compared.Done,
+            [.. hints.ByPrimary.Select(primary => new HintsFor(primary.Primary, primary.Hints))], hints.Delivered, compared.Done,
             compared.KeysReceived);
         return new Reported(new Report(
             node.Start.Number, (long)running.TotalMilliseconds, ring.Epoch, status.Staged.Length, RequestCounters.Times.Read(),

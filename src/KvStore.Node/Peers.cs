@@ -39,7 +39,7 @@ internal sealed class Peers(string systemName, NodeId self)
     /// Returns whether a message sent now may reach a node: its connection is open, or the first one is still being established.
     /// The latter is needed because requests go to a new member as soon as it is in the ring, possibly before it is connected.
     /// </summary>
-    public bool MayHear(NodeId node) => _open.TryGetValue(node, out var address) && (address.IsOpen || address.IsAwaited);
+    public bool IsLinkUsable(NodeId node) => _open.TryGetValue(node, out var address) && (address.IsOpen || address.IsAwaited);
 
     /// <summary>
     /// Returns how often the connection to a node has opened or closed. Information from before the last change may be stale.
@@ -50,19 +50,19 @@ internal sealed class Peers(string systemName, NodeId self)
     /// Whether some peers are running but none of them replies to this node. Stopped peers do not count, because the first node
     /// of a cluster to restart has no running peer.
     /// </summary>
-    public bool IsUnheard => _open.Values.Any(peer => peer.IsMute) && !_open.Values.Any(peer => peer.IsOpen);
+    public bool IsUnheard => _open.Values.Any(peer => peer.IsUnresponsive) && !_open.Values.Any(peer => peer.IsOpen);
 
     /// <summary>The address scheme of this actor system, and so of the whole cluster. It shows whether TLS is used.</summary>
     public string Protocol { get; init; } = "akka.tcp";
 
     /// <summary>Returns the highest cluster version that the connected peer supports, or 0 if it is not connected.</summary>
-    internal int LevelOf(NodeId node) => _open.TryGetValue(node, out var address) && address.IsOpen ? address.Level : 0;
+    internal int ClusterVersionOf(NodeId node) => _open.TryGetValue(node, out var address) && address.IsOpen ? address.MaxClusterVersion : 0;
 
     /// <summary>Returns the address of a ring member.</summary>
     internal PeerAddress AddressOf(RingMember member) => new(member.Id, At(member.Address));
 
     /// <summary>Returns the address of the actor system at HOST:PORT.</summary>
-    internal Address At(string place) => Address.Parse($"{Protocol}://{systemName}@{place}");
+    internal Address At(string hostAndPort) => Address.Parse($"{Protocol}://{systemName}@{hostAndPort}");
 
     internal void OnLinkOpened(PeerAddress peer, IActorRef link)
     {

@@ -91,7 +91,7 @@ internal static class ReplicaProtocol
     /// cluster version <see cref="ClusterVersion.Objects"/>.
     /// </summary>
     /// <param name="Hash">The hash of the state that earlier replies described; 0 in the first request.</param>
-    public sealed record AskCells(PartitionId Partition, BucketKey Key, ulong Hash, ImmutableArray<CellRangeQuery> Questions)
+    public sealed record AskCells(PartitionId Partition, BucketKey Key, ulong Hash, ImmutableArray<CellRangeQuery> Queries)
         : IReplicaRequest;
 
     /// <summary>
@@ -121,10 +121,10 @@ internal static class ReplicaProtocol
     /// <param name="From">The sending node.</param>
     /// <param name="For">The node that wants to lead: the sender, or a node on whose behalf it relays the request.</param>
     /// <param name="Number">The request number. A reply to an earlier request is ignored.</param>
-    /// <param name="Away">The primaries that are unreachable from there. The receiver relays the request to them if it
+    /// <param name="Unreachable">The primaries that are unreachable from there. The receiver relays the request to them if it
     /// can.</param>
     public sealed record LeadershipRequest(
-        RingEpoch Epoch, PartitionId Partition, NodeId From, NodeId For, ulong Number, ImmutableArray<NodeId> Away)
+        RingEpoch Epoch, PartitionId Partition, NodeId From, NodeId For, ulong Number, ImmutableArray<NodeId> Unreachable)
         : IReplicaRequest;
 
     /// <summary>
@@ -169,14 +169,14 @@ internal static class ReplicaProtocol
     /// <summary>
     /// The primary is complete, assigns dots under this incarnation, and is guaranteed to have seen this vector.
     /// </summary>
-    public sealed record SeenReply(NodeId Node, PartitionId Partition, Incarnation Under, VersionVector Seen) : IWireMessage;
+    public sealed record SeenReply(NodeId Node, PartitionId Partition, Incarnation PrimaryIncarnation, VersionVector Seen) : IWireMessage;
 
     /// <summary>
     /// States that the primary holds every write that a fallback originated up to these counters, provided its incarnation is
     /// unchanged. The primary vouches for those writes from then on. The reply is <see cref="OriginsAdopted"/> or
     /// <see cref="ReplicaRefused"/>.
     /// </summary>
-    public sealed record AdoptOrigins(RingEpoch Epoch, PartitionId Partition, Incarnation Under, VersionVector Origins)
+    public sealed record AdoptOrigins(RingEpoch Epoch, PartitionId Partition, Incarnation PrimaryIncarnation, VersionVector Origins)
         : IReplicaRequest;
 
     /// <summary>The primary has adopted the origins and stored that fact.</summary>

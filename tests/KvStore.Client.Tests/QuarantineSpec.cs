@@ -51,7 +51,7 @@ public sealed class QuarantineSpec : IAsyncLifetime
         async Task Done(object command)
         {
             var answer = await owner.Ask<RingCommands.Answered>(command, Timeout);
-            Assert.True(answer.Outcome == RingCommands.Outcome.Done, answer.Words);
+            Assert.True(answer.Outcome == RingCommands.Outcome.Done, answer.Message);
         }
     }
 

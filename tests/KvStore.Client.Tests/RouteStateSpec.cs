@@ -21,7 +21,7 @@ public sealed class RouteStateSpec
     public void A_client_that_takes_no_connections_is_spoken_with_by_remoting_and_asked_again_later()
     {
         Send();
-        _route.OnTakesNone(_now);
+        _route.OnDirectUnsupported(_now);
         Assert.Equal(RouteStep.ByRemoting, Send());
         _now += RouteState.Remembered;
         Assert.Equal(RouteStep.OpenConnection, Send());

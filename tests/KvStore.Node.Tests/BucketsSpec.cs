@@ -123,7 +123,7 @@ public sealed class BucketsSpec(ITestOutputHelper output) : TestKit(TestNodes.Co
     private async Task Change(BucketChange change)
     {
         var answer = await _node.RingOwner.Ask<RingCommands.Answered>(new RingCommands.ChangeBucket(change), Soon);
-        Assert.Equal((RingCommands.Outcome.Done, ""), (answer.Outcome, answer.Words));
+        Assert.Equal((RingCommands.Outcome.Done, ""), (answer.Outcome, answer.Message));
     }
 
     private static BucketChange.Create Create(BucketPolicy policy) =>

@@ -51,7 +51,7 @@ public sealed class NodePartsSpec(ITestOutputHelper output) : TestKit(TestNodes.
             Assert.NotNull(status);
         }, Soon);
         var answer = await node.RingOwner.Ask<RingCommands.Answered>(Create("lent"), Soon);
-        Assert.Equal((RingCommands.Outcome.Done, ""), (answer.Outcome, answer.Words));
+        Assert.Equal((RingCommands.Outcome.Done, ""), (answer.Outcome, answer.Message));
     }
 
     [Theory]

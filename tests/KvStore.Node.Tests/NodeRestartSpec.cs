@@ -133,7 +133,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
             sender => new StorageProtocol.Settle(sender, 0), Timeout, CancellationToken.None);
         var impossible = new StorageProtocol.DataWrite([], null);
         storage.Tell(new StorageProtocol.Commit(
-            new StorageProtocol.Claim(ActorRefs.Nobody, 0, settled.Generation, 0), [impossible], Synced: false));
+            new StorageProtocol.WriteTicket(ActorRefs.Nobody, 0, settled.Generation, 0), [impossible], Synced: false));
 
         Assert.Equal("apple", await Get(node, "fruit"));
         RequestResult result;

@@ -22,19 +22,19 @@ public sealed class PeersSpec
     [Fact]
     public void A_node_may_hear_until_its_first_line_could_not_be_made()
     {
-        Assert.True(_peers.MayHear(_second.Node));
+        Assert.True(_peers.IsLinkUsable(_second.Node));
         Assert.False(_peers.IsLinked(_second.Node));
         _second.IsAwaited = false;
-        Assert.False(_peers.MayHear(_second.Node));
+        Assert.False(_peers.IsLinkUsable(_second.Node));
         _second.IsOpen = true;
-        Assert.True(_peers.MayHear(_second.Node));
-        Assert.False(_peers.MayHear(new NodeId(1, 4)));
+        Assert.True(_peers.IsLinkUsable(_second.Node));
+        Assert.False(_peers.IsLinkUsable(new NodeId(1, 4)));
     }
 
     [Fact]
     public void A_node_is_unheard_when_a_peer_runs_and_none_answers()
     {
-        _third.IsMute = true;
+        _third.IsUnresponsive = true;
         Assert.True(_peers.IsUnheard);
         _second.IsOpen = true;
         Assert.False(_peers.IsUnheard);

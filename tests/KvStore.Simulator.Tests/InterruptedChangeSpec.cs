@@ -112,7 +112,7 @@ public sealed class InterruptedChangeSpec
     private static async Task Do(SimulatedCluster cluster, int via, object command)
     {
         var answer = await Ask<RingCommands.Answered>(cluster, via, command);
-        Assert.True(answer.Outcome == RingCommands.Outcome.Done, $"{command}: {answer.Words}");
+        Assert.True(answer.Outcome == RingCommands.Outcome.Done, $"{command}: {answer.Message}");
     }
 
     private static async Task Stage(World world, SimulatedCluster cluster, string kind)

@@ -99,12 +99,12 @@ public sealed class SlowClusterSpec : IDisposable
     public void Recovery_is_suggested_only_when_no_majority_can_be_reached() => Run(syncMs: 8000, roundTripMs: 0, async () =>
     {
         var slow = await CreateBucket("first");
-        Assert.StartsWith("3 of 3 nodes can be reached", slow.Words, StringComparison.Ordinal);
-        Assert.DoesNotContain("kv recover", slow.Words, StringComparison.Ordinal);
+        Assert.StartsWith("3 of 3 nodes can be reached", slow.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("kv recover", slow.Message, StringComparison.Ordinal);
 
         _cluster.Isolate(0);
         await Wait(30);
-        Assert.Contains("kv recover", (await CreateBucket("second")).Words, StringComparison.Ordinal);
+        Assert.Contains("kv recover", (await CreateBucket("second")).Message, StringComparison.Ordinal);
     });
 
     public void Dispose() => _world.Dispose();

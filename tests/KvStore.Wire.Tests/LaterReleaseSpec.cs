@@ -53,7 +53,7 @@ public sealed class LaterReleaseSpec
         Assert.Equal(
             [(A, 2, "redis:1"), (B, 2, "redis:1")],
             exchange.Newer.Select(beat => (beat.Node, beat.Description.Level, beat.Description.Redis)));
-        Assert.Equal(B, Assert.Single(exchange.Wanted));
+        Assert.Equal(B, Assert.Single(exchange.Requested));
     }
 
     [Fact]

@@ -200,8 +200,8 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         var type = entry.Rows[0].Type.Name();
         if (entry.LargestValue is var longest && longest > target.MaxValueBytes)
             return $"A member has {longest:N0} bytes, and the cluster's limit is {Limit}.";
-        if (entry.Rows.Sum(row => row.Bytes) + entry.Rows[0].Key.Length > CommandBatch.MaxWritten)
-            return $"A field and its value have more than {CommandBatch.MaxWritten:N0} bytes with their key. Shorten them.";
+        if (entry.Rows.Sum(row => row.Bytes) + entry.Rows[0].Key.Length > CommandBatch.MaxWrittenBytes)
+            return $"A field and its value have more than {CommandBatch.MaxWrittenBytes:N0} bytes with their key. Shorten them.";
         return bucket.IsStrong && entry.IsFirst && (!entry.IsLast || entry.ToMembers().Bytes > target.MaxValueBytes)
             ? $"In a strong bucket a {type} has at most {target.MaxValueBytes:N0} bytes. Name another bucket with --into."
             : null;

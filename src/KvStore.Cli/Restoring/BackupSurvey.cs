@@ -44,7 +44,7 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
                 var (merge, keys) = backup.Read(part);
                 Count(part.Bucket.Name, keys, cancelled);
                 if (merge.CompletePrimaries == 0) _lost.Add(part.Partition);
-                else if (isDamaged && !merge.MeetsEveryWrite) _doubtful.Add(part.Partition);
+                else if (isDamaged && !merge.OverlapsEveryWrite) _doubtful.Add(part.Partition);
                 return;
             }
             catch (DamagedCopyException damage)

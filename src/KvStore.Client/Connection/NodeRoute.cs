@@ -61,7 +61,7 @@ internal sealed class NodeRoute(
                 _ = Read(connection);
                 break;
             case Changed.Answered { Answer.Unsupported: true }:
-                state.OnTakesNone(clock());
+                state.OnDirectUnsupported(clock());
                 break;
             case Changed.Answered:
                 state.OnUnreachable(clock());

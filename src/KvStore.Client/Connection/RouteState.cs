@@ -64,7 +64,7 @@ internal sealed class RouteState(TimeSpan silence)
 
     public void OnConnection() => (_route, _waitsSince, _doubtedSince, _wasHeard) = (Route.DirectConnection, null, null, false);
 
-    public void OnTakesNone(TimeSpan now) => (_route, _notBefore) = (Route.Remoting, now + Remembered);
+    public void OnDirectUnsupported(TimeSpan now) => (_route, _notBefore) = (Route.Remoting, now + Remembered);
 
     public void OnUnreachable(TimeSpan now) => (_route, _notBefore) = (Route.None, now + Pause);
 

@@ -12,7 +12,7 @@ internal abstract record ExchangeEffect
     /// <summary>Send to the other side.</summary>
     public sealed record Send(ExchangeMessage Message) : ExchangeEffect;
 
-    /// <summary>Call OnSecondLook after this delay.</summary>
+    /// <summary>Call OnRecheck after this delay.</summary>
     public sealed record StartRecheck(TimeSpan After) : ExchangeEffect;
 
     /// <summary>

@@ -15,10 +15,10 @@ internal sealed class ExchangeResponder
     private readonly ulong _number;
     private readonly ExchangeOptions _options;
     private Dictionary<BucketKey, ulong> _pushed = [];
-    private ExchangeMessage.GetKeys? _asked;
+    private ExchangeMessage.GetKeys? _keysRequest;
     private SeenClaim? _byInitiator;
     private int _step;
-    private bool _answerDue;
+    private bool _isReplyDue;
 
     /// <param name="tree">The local replica's live tree.</param>
     /// <param name="seenClaim">Returns the local replica's current seen claim.</param>
@@ -33,17 +33,17 @@ internal sealed class ExchangeResponder
     {
         if (message.Step <= _step || (message is not ExchangeMessage.Open && message.Responder != _number))
             return;
-        (_step, _answerDue) = (message.Step, true);
+        (_step, _isReplyDue) = (message.Step, true);
         switch (message)
         {
             case ExchangeMessage.Open open:
                 OnOpen(open, effects);
                 break;
             case ExchangeMessage.GetSums get when IsWithinTree(get):
-                Answer(new ExchangeMessage.Sums(get.Level, get.Parents, Children(get)), effects);
+                Reply(new ExchangeMessage.Sums(get.Level, get.Parents, Children(get)), effects);
                 break;
             case ExchangeMessage.GetKeys get when get.Level <= _tree.Depth && get.Most > 0:
-                _asked = get;
+                _keysRequest = get;
                 effects.Add(new ExchangeEffect.ListKeys(get.Level, get.Leaves, get.Range, get.Most));
                 break;
             case ExchangeMessage.Push push:
@@ -58,7 +58,7 @@ internal sealed class ExchangeResponder
                 effects.Add(new ExchangeEffect.End(ExchangeEnd.Complete, 0, 0));
                 break;
             default:
-                Answer(new ExchangeMessage.Failed(), effects);
+                Reply(new ExchangeMessage.Failed(), effects);
                 break;
         }
     }
@@ -66,15 +66,15 @@ internal sealed class ExchangeResponder
     /// <summary>Handles the keys that storage listed. If their number equals the limit, more may follow.</summary>
     public void OnListed(IReadOnlyList<KeyHash> entries, List<ExchangeEffect> effects)
     {
-        if (_asked is not { Marks: var marks } asked)
+        if (_keysRequest is not { Marks: var marks } request)
             return;
-        _asked = null;
+        _keysRequest = null;
         var theirs = marks.ToHashSet();
         var ours = entries.Select(HashTree.MarkOf).ToHashSet();
         KeyHash[] differing = [.. entries.Where(entry => !theirs.Contains(HashTree.MarkOf(entry)))];
-        int[] missing = [.. Enumerable.Range(0, marks.Count).Where(place => !ours.Contains(marks[place]))];
-        BucketKey? through = entries.Count < asked.Most ? null : entries[^1].Key;
-        Answer(new ExchangeMessage.Listed(differing, missing, through), effects);
+        int[] missing = [.. Enumerable.Range(0, marks.Count).Where(index => !ours.Contains(marks[index]))];
+        BucketKey? through = entries.Count < request.Most ? null : entries[^1].Key;
+        Reply(new ExchangeMessage.Listed(differing, missing, through), effects);
     }
 
     /// <summary>Handles the states that storage read; null if one of them was unreadable.</summary>
@@ -82,12 +82,12 @@ internal sealed class ExchangeResponder
     {
         if (states is null)
         {
-            Answer(new ExchangeMessage.Failed(), effects);
+            Reply(new ExchangeMessage.Failed(), effects);
             return;
         }
 
         var (fit, rest) = Fitting(states);
-        Answer(new ExchangeMessage.Pulled(fit, rest), effects);
+        Reply(new ExchangeMessage.Pulled(fit, rest), effects);
     }
 
     /// <summary>Handles the result of merging and storing the pushed states; null if that failed.</summary>
@@ -95,12 +95,12 @@ internal sealed class ExchangeResponder
     {
         if (held is null)
         {
-            Answer(new ExchangeMessage.Failed(), effects);
+            Reply(new ExchangeMessage.Failed(), effects);
             return;
         }
 
         var (fit, rest) = Fitting(held.Where(IsNotAsPushed));
-        Answer(new ExchangeMessage.Pushed(fit, rest), effects);
+        Reply(new ExchangeMessage.Pushed(fit, rest), effects);
     }
 
     /// <summary>
@@ -120,18 +120,18 @@ internal sealed class ExchangeResponder
     {
         if (open.Epoch != _epoch)
         {
-            Answer(new ExchangeMessage.Declined(ExchangeEnd.StaleEpoch, _epoch), effects);
+            Reply(new ExchangeMessage.Declined(ExchangeEnd.StaleEpoch, _epoch), effects);
             return;
         }
 
         _byInitiator = open.SeenClaim;
         var seenClaim = _seenClaim();
-        Answer(new ExchangeMessage.Opened(_tree.Depth, _tree.Root, seenClaim), effects);
+        Reply(new ExchangeMessage.Opened(_tree.Depth, _tree.Root, seenClaim), effects);
     }
 
     private bool IsWithinTree(ExchangeMessage.GetSums get) =>
         get.Level >= 0 && get.Level < _tree.Depth
-        && get.Parents.All(place => place >= 0 && place < 1 << (HashTree.BitsPerLevel * get.Level));
+        && get.Parents.All(index => index >= 0 && index < 1 << (HashTree.BitsPerLevel * get.Level));
 
     private List<ulong> Children(ExchangeMessage.GetSums get)
     {
@@ -145,14 +145,14 @@ internal sealed class ExchangeResponder
     /// Replies to the current request, at most once. Declining ends the exchange. The reply becomes a decline if the tree has
     /// been replaced, because results from the old tree are no longer valid.
     /// </summary>
-    private void Answer(ExchangeMessage message, List<ExchangeEffect> effects)
+    private void Reply(ExchangeMessage message, List<ExchangeEffect> effects)
     {
         if (!_tree.IsComplete && message is not ExchangeMessage.Declined)
             message = new ExchangeMessage.Declined(ExchangeEnd.TreeIncomplete, _epoch);
-        if (!_answerDue)
+        if (!_isReplyDue)
             return;
         effects.Add(new ExchangeEffect.Send(message with { Step = _step, Responder = _number }));
-        _answerDue = false;
+        _isReplyDue = false;
         if (message is ExchangeMessage.Declined declined)
             effects.Add(new ExchangeEffect.End(declined.Reason, 0, 0));
     }

@@ -40,14 +40,14 @@ internal sealed class ExchangeSchedule
     /// </summary>
     public void OnPairs(IEnumerable<ExchangePair> pairs, TimeSpan now, Func<double> random)
     {
-        var wanted = pairs.ToHashSet();
-        foreach (var gone in _entries.Keys.Where(pair => !wanted.Contains(pair)).ToArray())
+        var current = pairs.ToHashSet();
+        foreach (var gone in _entries.Keys.Where(pair => !current.Contains(pair)).ToArray())
         {
             _inFlight -= _entries[gone].IsInFlight ? 1 : 0;
             _entries.Remove(gone);
         }
 
-        foreach (var pair in wanted.Order())
+        foreach (var pair in current.Order())
             _entries.TryAdd(pair, new Entry { Due = now + _interval * random() });
     }
 
@@ -65,7 +65,7 @@ internal sealed class ExchangeSchedule
     public ExchangePair? TakeDue(TimeSpan now, Func<NodeId, bool> isReachable)
     {
         if (_inFlight > 0)
-            GiveUp(now);
+            ExpireInFlight(now);
         if (_inFlight >= _limit)
             return null;
         ExchangePair? best = null;
@@ -80,7 +80,7 @@ internal sealed class ExchangeSchedule
         if (best is not { } taken)
             return null;
         _inFlight++;
-        (_entries[taken].IsInFlight, _entries[taken].IsMarkedAgain, _entries[taken].Began) = (true, false, now);
+        (_entries[taken].IsInFlight, _entries[taken].IsMarkedAgain, _entries[taken].StartedAt) = (true, false, now);
         return taken;
     }
 
@@ -101,10 +101,10 @@ internal sealed class ExchangeSchedule
         entry.Due = entry.IsMarkedAgain ? now : now + wait * (0.75 + random / 2);
     }
 
-    private void GiveUp(TimeSpan now)
+    private void ExpireInFlight(TimeSpan now)
     {
         foreach (var (pair, entry) in _entries)
-            if (entry.IsInFlight && now - entry.Began >= _timeout)
+            if (entry.IsInFlight && now - entry.StartedAt >= _timeout)
                 OnEnded(pair, complete: false, now, random: 0.5);
     }
 
@@ -120,7 +120,7 @@ internal sealed class ExchangeSchedule
         public bool IsInFlight { get; set; }
 
         /// <summary>The start time of the latest exchange; meaningless before the first.</summary>
-        public TimeSpan Began { get; set; }
+        public TimeSpan StartedAt { get; set; }
 
         /// <summary>Whether the pair was marked dirty during an exchange, which may have missed the cause.</summary>
         public bool IsMarkedAgain { get; set; }

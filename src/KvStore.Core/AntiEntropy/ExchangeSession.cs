@@ -19,7 +19,7 @@ internal sealed class ExchangeSession
     private readonly HashTree _tree;
     private readonly SeenClaim _seenClaim;
     private readonly ExchangeOptions _options;
-    private readonly Queue<(int Level, int Place)> _toCompare = new();
+    private readonly Queue<(int Level, int Index)> _toCompare = new();
     private readonly SortedSet<int> _leaves = [];
     private readonly Queue<BucketKey> _toPush = new();
     private readonly Queue<BucketKey> _toPull = new();
@@ -28,16 +28,16 @@ internal sealed class ExchangeSession
     private SeenClaim? _byPeer;
     private IReadOnlyList<KeyHash>? _listed;
     private int[] _page = [];
-    private KeyRange? _rest;
+    private KeyRange? _remainingRange;
     private int _leafLevel;
-    private int _asked;
+    private int _requestedCount;
     private int _step;
     private ulong _responder;
     private int _awaitedStep;
-    private bool _awaitsSecondLook;
-    private bool _secondLook;
+    private bool _awaitsRecheck;
+    private bool _isRecheck;
     private bool _ended;
-    private bool _whole = true;
+    private bool _hasNoFailures = true;
     private long _sent;
     private long _received;
 
@@ -97,11 +97,11 @@ internal sealed class ExchangeSession
     }
 
     /// <summary>Compares the differing leaves again after the recheck delay.</summary>
-    public void OnSecondLook(List<ExchangeEffect> effects)
+    public void OnRecheck(List<ExchangeEffect> effects)
     {
-        if (_ended || !_awaitsSecondLook)
+        if (_ended || !_awaitsRecheck)
             return;
-        (_awaitsSecondLook, _secondLook) = (false, true);
+        (_awaitsRecheck, _isRecheck) = (false, true);
         var parents = _leaves.Select(leaf => leaf / HashTree.Fanout).Distinct();
         foreach (var parent in parents)
             _toCompare.Enqueue((_leafLevel - 1, parent));
@@ -112,11 +112,11 @@ internal sealed class ExchangeSession
     /// <summary>Handles the keys that storage listed. If their number equals the limit, more may follow.</summary>
     public void OnListed(IReadOnlyList<KeyHash> entries, List<ExchangeEffect> effects)
     {
-        if (_ended || _rest is not { } range)
+        if (_ended || _remainingRange is not { } range)
             return;
         _listed = entries;
         if (entries.Count >= _options.KeysPerMessage)
-            _rest = range = range with { Through = entries[^1].Key };
+            _remainingRange = range = range with { Through = entries[^1].Key };
         var marks = entries.Select(HashTree.MarkOf).ToList();
         Send(new ExchangeMessage.GetKeys(_leafLevel, _page, range, _options.KeysPerMessage, marks), effects);
     }
@@ -126,8 +126,8 @@ internal sealed class ExchangeSession
     {
         if (_ended)
             return;
-        if (states is null || states.Count < _asked)
-            _whole = false;
+        if (states is null || states.Count < _requestedCount)
+            _hasNoFailures = false;
         foreach (var state in states ?? [])
             _read.Enqueue(state);
         MoveStates(effects);
@@ -138,7 +138,7 @@ internal sealed class ExchangeSession
     {
         if (_ended)
             return;
-        _whole &= held is not null;
+        _hasNoFailures &= held is not null;
         MoveStates(effects);
     }
 
@@ -165,12 +165,12 @@ internal sealed class ExchangeSession
         {
             var parents = new List<int>();
             while (parents.Count < _options.NodesPerMessage && _toCompare.TryPeek(out var next) && next.Level == first.Level)
-                parents.Add(_toCompare.Dequeue().Place);
+                parents.Add(_toCompare.Dequeue().Index);
             Send(new ExchangeMessage.GetSums(first.Level, parents), effects);
         }
-        else if (_leaves.Count > 0 && !_secondLook)
+        else if (_leaves.Count > 0 && !_isRecheck)
         {
-            _awaitsSecondLook = true;
+            _awaitsRecheck = true;
             effects.Add(new ExchangeEffect.StartRecheck(_options.SecondLookAfter));
         }
         else
@@ -189,13 +189,13 @@ internal sealed class ExchangeSession
 
         for (var i = 0; i < sums.Children.Count; i++)
         {
-            var place = sums.Parents[i / HashTree.Fanout] * HashTree.Fanout + i % HashTree.Fanout;
-            if (_tree.Sum(sums.Level + 1, place) == sums.Children[i])
+            var index = sums.Parents[i / HashTree.Fanout] * HashTree.Fanout + i % HashTree.Fanout;
+            if (_tree.Sum(sums.Level + 1, index) == sums.Children[i])
                 continue;
             if (sums.Level + 1 == _leafLevel)
-                _leaves.Add(place);
+                _leaves.Add(index);
             else
-                _toCompare.Enqueue((sums.Level + 1, place));
+                _toCompare.Enqueue((sums.Level + 1, index));
         }
 
         CompareMore(effects);
@@ -207,20 +207,20 @@ internal sealed class ExchangeSession
     /// </summary>
     private void NextPage(List<ExchangeEffect> effects)
     {
-        if (_rest is null && _leaves.Count == 0)
+        if (_remainingRange is null && _leaves.Count == 0)
         {
             Finish(effects);
             return;
         }
 
-        if (_rest is null)
+        if (_remainingRange is null)
         {
             _page = [.. _leaves.Take(_options.LeavesPerPage)];
             _leaves.ExceptWith(_page);
-            _rest = KeyRange.All;
+            _remainingRange = KeyRange.All;
         }
 
-        effects.Add(new ExchangeEffect.ListKeys(_leafLevel, _page, _rest.Value, _options.KeysPerMessage));
+        effects.Add(new ExchangeEffect.ListKeys(_leafLevel, _page, _remainingRange.Value, _options.KeysPerMessage));
     }
 
     /// <summary>
@@ -229,7 +229,7 @@ internal sealed class ExchangeSession
     /// </summary>
     private void CompareKeys(ExchangeMessage.Listed theirs, List<ExchangeEffect> effects)
     {
-        if (_listed is null || _rest is not { } range || theirs.Missing.Any(place => place < 0 || place >= _listed.Count)
+        if (_listed is null || _remainingRange is not { } range || theirs.Missing.Any(index => index < 0 || index >= _listed.Count)
             || (theirs.Through is { } last && !range.Contains(last)))
         {
             End(ExchangeEnd.Failed, effects);
@@ -237,9 +237,9 @@ internal sealed class ExchangeSession
         }
 
         var compared = new KeyRange(range.After, theirs.Through ?? range.Through);
-        _rest = compared.Through is null ? null : new KeyRange(compared.Through, null);
-        foreach (var place in theirs.Missing.Where(place => compared.Contains(_listed[place].Key)))
-            _toPush.Enqueue(_listed[place].Key);
+        _remainingRange = compared.Through is null ? null : new KeyRange(compared.Through, null);
+        foreach (var index in theirs.Missing.Where(index => compared.Contains(_listed[index].Key)))
+            _toPush.Enqueue(_listed[index].Key);
         var ours = _listed.Select(entry => entry.Key).ToHashSet();
         foreach (var entry in theirs.Entries.Where(entry => !ours.Contains(entry.Key)))
             _toPull.Enqueue(entry.Key);
@@ -256,13 +256,13 @@ internal sealed class ExchangeSession
         else if (_toPush.Count > 0)
         {
             var batch = Take(_toPush);
-            _asked = batch.Count;
+            _requestedCount = batch.Count;
             effects.Add(new ExchangeEffect.ReadStates(batch));
         }
         else if (_toPull.Count > 0)
         {
             var batch = Take(_toPull);
-            _asked = batch.Count;
+            _requestedCount = batch.Count;
             Send(new ExchangeMessage.Pull(batch), effects);
         }
         else
@@ -289,7 +289,7 @@ internal sealed class ExchangeSession
     /// </summary>
     private void OnPulled(ExchangeMessage.Pulled pulled, List<ExchangeEffect> effects)
     {
-        if (pulled.Rest.Count >= _asked)
+        if (pulled.Rest.Count >= _requestedCount)
         {
             End(ExchangeEnd.Failed, effects);
             return;
@@ -331,7 +331,7 @@ internal sealed class ExchangeSession
 
     private void Finish(List<ExchangeEffect> effects)
     {
-        if (!_whole || !_tree.IsComplete)
+        if (!_hasNoFailures || !_tree.IsComplete)
         {
             End(ExchangeEnd.Failed, effects);
             return;

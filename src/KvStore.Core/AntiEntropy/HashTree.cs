@@ -75,7 +75,7 @@ internal sealed class HashTree
     }
 
     /// <summary>Returns the position of a key within a level: 0 to 16^level - 1.</summary>
-    public static int PlaceOf(Token token, int level) =>
+    public static int IndexOf(Token token, int level) =>
         level == 0 ? 0 : (int)((token.Value << PartitionBits) >> (64 - BitsPerLevel * level));
 
     /// <summary>
@@ -87,10 +87,10 @@ internal sealed class HashTree
     public bool IsCrowded => Depth < MaxDepth && Keys > (long)KeysPerLeaf * _levels[Depth].Length;
 
     /// <summary>The sum of a node.</summary>
-    public ulong Sum(int level, int place) => _levels[level][place];
+    public ulong Sum(int level, int index) => _levels[level][index];
 
     /// <summary>The sums of a node's children.</summary>
-    public ReadOnlySpan<ulong> Children(int level, int place) => _levels[level + 1].AsSpan(place * Fanout, Fanout);
+    public ReadOnlySpan<ulong> Children(int level, int index) => _levels[level + 1].AsSpan(index * Fanout, Fanout);
 
     /// <summary>Applies a change of a key's <see cref="SiblingSet.Hash"/>. A hash of 0 means that the key is absent.</summary>
     public void Update(Token token, ulong before, ulong after)
@@ -99,7 +99,7 @@ internal sealed class HashTree
             return;
         var difference = Entry(token, after) - Entry(token, before);
         for (var level = 0; level <= Depth; level++)
-            _levels[level][PlaceOf(token, level)] += difference;
+            _levels[level][IndexOf(token, level)] += difference;
         Keys += (after == 0 ? 0 : 1) - (before == 0 ? 0 : 1);
     }
 

@@ -99,19 +99,19 @@ public sealed partial class BucketCatalogue
         after = null;
         if ((Refuse(change) ?? (IsImplicit(change.Name) ? RefuseForDatabase(change, vacant) : null)) is { } refusal)
             return refusal;
-        var made = Made(change, epoch);
-        if (made?.Problem(replicas) is { } problem)
+        var definition = DefinitionAfter(change, epoch);
+        if (definition?.Problem(replicas) is { } problem)
             return new BucketRefusal(BucketProblem.Invalid, $"{problem} Nothing was changed.");
         // A database that cannot adopt the new settings is recreated if it is empty. Otherwise its old settings become explicit.
         var unsettled = UnsettledBy(change);
         var gone = Emptied(change).Union(unsettled.Select(database => database.Name).Where(vacant.Contains)).ToList();
         var definitions = Definitions.Concat(unsettled.Where(database => !gone.Contains(database.Name)))
-            .Where(bucket => bucket.Name != change.Name).Append(made).OfType<BucketDefinition>()
+            .Where(bucket => bucket.Name != change.Name).Append(definition).OfType<BucketDefinition>()
             .Select(bucket => gone.Contains(bucket.Name) ? bucket with { CreatedAt = epoch } : bucket)
             .OrderBy(bucket => bucket.Name).ToImmutableArray();
         if (definitions.Length > MaxBuckets)
             return Refusal(BucketProblem.TooMany, $"There are {MaxBuckets} buckets, which is the maximum.", "Drop one first.");
-        after = new BucketCatalogue(definitions, Remember(gone, epoch), _hasDatabases);
+        after = new BucketCatalogue(definitions, RecordDrops(gone, epoch), _hasDatabases);
         return null;
     }
 
@@ -120,7 +120,7 @@ public sealed partial class BucketCatalogue
         ReferenceEquals(this, other) || (Definitions.SequenceEqual(other.Definitions) && Dropped.SequenceEqual(other.Dropped));
 
     /// <summary>Returns the definition of the bucket after the change, or null if it has none.</summary>
-    private BucketDefinition? Made(BucketChange change, RingEpoch epoch) => (change, Find(change.Name)) switch
+    private BucketDefinition? DefinitionAfter(BucketChange change, RingEpoch epoch) => (change, Find(change.Name)) switch
     {
         (BucketChange.Create create, var database) =>
             new(create.Name, database?.CreatedAt ?? epoch, create.Policy, create.Quorum, create.DefaultTtl)
@@ -175,7 +175,7 @@ public sealed partial class BucketCatalogue
         return $"There is no bucket '{name}'.";
     }
 
-    private ImmutableArray<DroppedBucket> Remember(List<BucketName> gone, RingEpoch epoch)
+    private ImmutableArray<DroppedBucket> RecordDrops(List<BucketName> gone, RingEpoch epoch)
     {
         var dropped = Dropped.AddRange(gone.Select(name => new DroppedBucket(name, Find(name)!.CreatedAt, epoch)));
         while (dropped.Length > MaxDropped)

@@ -14,7 +14,7 @@ internal sealed class CounterLease
 {
     private ulong _next;
     private ulong _end;
-    private ulong _asked;
+    private ulong _requestedEnd;
 
     /// <param name="incarnation">The incarnation that owns the counters.</param>
     /// <param name="next">The first counter to issue: 1 for a new incarnation, otherwise the one after the stored end.</param>
@@ -23,7 +23,7 @@ internal sealed class CounterLease
     public CounterLease(Incarnation incarnation, ulong next, ulong end, ulong block)
     {
         Invariant.Check(next > 0 && block > 1);
-        (Incarnation, _next, _end, _asked, Block) = (incarnation, next, end, end, block);
+        (Incarnation, _next, _end, _requestedEnd, Block) = (incarnation, next, end, end, block);
     }
 
     /// <summary>The incarnation that owns the counters.</summary>
@@ -51,9 +51,9 @@ internal sealed class CounterLease
     public bool NeedsExtension(out ulong end)
     {
         end = _end + Block;
-        if (_asked > _end || _end + 1 - _next > Block / 2)
+        if (_requestedEnd > _end || _end + 1 - _next > Block / 2)
             return false;
-        _asked = end;
+        _requestedEnd = end;
         return true;
     }
 

@@ -14,16 +14,16 @@ internal sealed class FastestClock
     private static readonly TimeSpan FollowedFor = HybridClock.MaxAhead;
 
     private long _stamped;
-    private TimeSpan _cameAt;
+    private TimeSpan _observedAt;
 
     /// <summary>Records an accepted timestamp from another node.</summary>
     public void Observe(HybridTimestamp stamp, TimeSpan now)
     {
-        if (stamp.Milliseconds > MillisecondsAt(now) || now - _cameAt > FollowedFor / 2)
-            (_stamped, _cameAt) = (stamp.Milliseconds, now);
+        if (stamp.Milliseconds > MillisecondsAt(now) || now - _observedAt > FollowedFor / 2)
+            (_stamped, _observedAt) = (stamp.Milliseconds, now);
     }
 
     /// <summary>Returns the estimate in milliseconds since 1970; 0 if no timestamp arrived recently.</summary>
     public long MillisecondsAt(TimeSpan now) =>
-        _stamped > 0 && now - _cameAt < FollowedFor ? _stamped + (long)(now - _cameAt).TotalMilliseconds : 0;
+        _stamped > 0 && now - _observedAt < FollowedFor ? _stamped + (long)(now - _observedAt).TotalMilliseconds : 0;
 }

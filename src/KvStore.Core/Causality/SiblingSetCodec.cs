@@ -113,13 +113,13 @@ internal static class SiblingSetCodec
         var flags = rest[0];
         rest = rest[1..];
         ulong session = 0, sequence = 0, stamp = 0, expiry = 0, length = 0;
-        var whole = ClockCodec.TryReadDot(ref rest, out var dot)
+        var isValid = ClockCodec.TryReadDot(ref rest, out var dot)
             && ReadIf(flags, RequestFlag, ref rest, out session) && ReadIf(flags, RequestFlag, ref rest, out sequence)
             && ReadIf(flags, TimestampFlag, ref rest, out stamp) && ReadIf(flags, ExpiryFlag, ref rest, out expiry)
             && expiry <= long.MaxValue
             && ((flags & TombstoneFlag) != 0 || ClockCodec.TryReadVarint(ref rest, out length))
             && length <= (ulong)rest.Length;
-        if (!whole)
+        if (!isValid)
             return false;
         var value = source.Slice(source.Length - rest.Length, (int)length);
         rest = rest[(int)length..];

@@ -33,14 +33,14 @@ internal sealed class Cell(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> value
     /// Merges two cells of the same name. A version stays unless the other side has seen its write and no longer has it. Returns
     /// null if none stays, and <paramref name="ours"/> itself if it is unchanged.
     /// </summary>
-    public static Cell? Merge(Cell? ours, in KnownWrites weKnow, Cell? theirs, in KnownWrites theyKnow)
+    public static Cell? Merge(Cell? ours, in KnownWrites ourKnownWrites, Cell? theirs, in KnownWrites theirKnownWrites)
     {
         if (ours is null && theirs is null) return null;
         if (ours is not null && ours.Write.Dot == theirs?.Write.Dot)
-            return ours.Before(Merge(ours.Earlier, weKnow, theirs.Earlier, theyKnow));
+            return ours.Before(Merge(ours.Earlier, ourKnownWrites, theirs.Earlier, theirKnownWrites));
         if (ours is not null && (theirs is null || ours.Write.IsAfter(theirs.Write)))
-            return ours.UnlessKnown(theyKnow, Merge(ours.Earlier, weKnow, theirs, theyKnow));
-        return theirs!.UnlessKnown(weKnow, Merge(ours, weKnow, theirs.Earlier, theyKnow));
+            return ours.UnlessKnown(theirKnownWrites, Merge(ours.Earlier, ourKnownWrites, theirs, theirKnownWrites));
+        return theirs!.UnlessKnown(ourKnownWrites, Merge(ours, ourKnownWrites, theirs.Earlier, theirKnownWrites));
     }
 
     /// <summary>Walks two sequences that are sorted by name side by side.</summary>

@@ -89,7 +89,7 @@ internal static class CellCodec
     }
 
     private static Cell ReadVersions(
-        ref FieldReader reader, ReadOnlyMemory<byte> name, List<Incarnation> writers, ref CellWrite last, int most)
+        ref FieldReader reader, ReadOnlyMemory<byte> name, List<Incarnation> writers, ref CellWrite last, int max)
     {
         var (by, more) = Math.DivRem((int)reader.Count(writers.Count * 2 + 3), 2);
         if (by > 0)
@@ -99,7 +99,7 @@ internal static class CellCodec
             last = new CellWrite(dot, new HybridTimestamp(unchecked(last.Timestamp.Value + (ulong)reader.Signed())));
         }
         var (write, value) = (last, reader.Bytes());
-        var earlier = more == 1 && reader.Require(most > 1) ? ReadVersions(ref reader, name, writers, ref last, most - 1) : null;
+        var earlier = more == 1 && reader.Require(max > 1) ? ReadVersions(ref reader, name, writers, ref last, max - 1) : null;
         reader.Require(earlier is null || write.IsAfter(earlier.Write));
         return new Cell(name, value, write, earlier);
     }

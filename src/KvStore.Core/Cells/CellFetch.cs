@@ -20,7 +20,7 @@ internal sealed class CellFetch
 
     private readonly IPageStore _store;
     private readonly long _stepBytes;
-    private readonly Stack<CellRange> _toAsk = [];
+    private readonly Stack<CellRange> _toQuery = [];
     private readonly Stack<(CellRange Range, ArraySegment<Cell> Cells)> _toMerge = [];
     private LargeMerge _merge;
     private CellMap _cells;
@@ -30,8 +30,8 @@ internal sealed class CellFetch
     internal CellFetch(BucketKey key, LargeMerge merge, IPageStore store, long stepBytes)
     {
         (Key, Cause, _merge, _cells, _store, _stepBytes) = (key, merge.Arriving, merge, merge.Held.Cells, store, stepBytes);
-        if (!Cause.Cells.IsLarge) TakeWhole();
-        else foreach (var type in ObjectTypes.WithCells) _toAsk.Push(new CellRange(type));
+        if (!Cause.Cells.IsLarge) QueueAllCells();
+        else foreach (var type in ObjectTypes.WithCells) _toQuery.Push(new CellRange(type));
     }
 
     public BucketKey Key { get; }
@@ -51,16 +51,16 @@ internal sealed class CellFetch
     public FetchStep Next()
     {
         while (_unwritten < _stepBytes && _toMerge.TryPop(out var piece)) Merge(piece.Range, piece.Cells);
-        if (_toMerge.Count == 0 && _toAsk.Count == 0) return new FetchStep.Done();
+        if (_toMerge.Count == 0 && _toQuery.Count == 0) return new FetchStep.Done();
         if (_unwritten >= _stepBytes) return StagePages();
-        var questions = new List<CellRangeQuery>();
+        var queries = new List<CellRangeQuery>();
         for (var bytes = 0;
-            questions.Count < CellSource.MaxQuestions && bytes < CellSource.MessageBytes && _toAsk.TryPop(out var range);)
+            queries.Count < CellSource.MaxQueries && bytes < CellSource.MessageBytes && _toQuery.TryPop(out var range);)
         {
-            questions.Add(new CellRangeQuery(range, range.In(_cells).Count));
+            queries.Add(new CellRangeQuery(range, range.In(_cells).Count));
             bytes += range.From.Length + range.To.Length;
         }
-        return new FetchStep.Ask(Cause.Cells.Holder, _sourceHash, [.. questions]);
+        return new FetchStep.Query(Cause.Cells.Holder, _sourceHash, [.. queries]);
     }
 
     /// <summary>
@@ -75,19 +75,19 @@ internal sealed class CellFetch
         // The holder lost the object and recovered an older state. Cells missing from it were not removed, even if it had seen
         // them.
         if (!HasCause) _merge = _merge with { SeenByOther = SeenEvents.None };
-        if (!state.Cells.IsLarge) TakeWhole();
+        if (!state.Cells.IsLarge) QueueAllCells();
         foreach (var (range, sum, cells) in pieces.Reverse())
         {
             if (range.In(_cells).Sum == sum) continue;
-            if (cells is null) _toAsk.Push(range);
+            if (cells is null) _toQuery.Push(range);
             else _toMerge.Push((range, cells));
         }
         return true;
     }
 
-    private void TakeWhole()
+    private void QueueAllCells()
     {
-        _toAsk.Clear();
+        _toQuery.Clear();
         foreach (var type in ObjectTypes.WithCells)
             _toMerge.Push((new CellRange(type), _merge.Arriving.Cells.All(type).ToArray()));
     }
@@ -101,7 +101,7 @@ internal sealed class CellFetch
                 _toMerge.Push((range with { From = (ours ?? theirs)!.Name }, cells));
                 return;
             }
-            _cells = _cells.Replace(range.Type, ours, Cell.Merge(ours, _merge.WeKnow, theirs, _merge.TheyKnow));
+            _cells = _cells.Replace(range.Type, ours, Cell.Merge(ours, _merge.OurKnownWrites, theirs, _merge.TheirKnownWrites));
             _unwritten += Math.Max(ours?.Bytes ?? 0, theirs?.Bytes ?? 0);
             if (theirs is not null) cells = cells[1..];
         }

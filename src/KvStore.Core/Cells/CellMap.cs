@@ -19,9 +19,9 @@ internal sealed class CellMap
 
     private readonly CellNode?[] _roots;
 
-    internal CellMap(CellNode?[] roots, long bytes, PageLayout? book = null, PageReader? pages = null)
+    internal CellMap(CellNode?[] roots, long bytes, PageLayout? layout = null, PageReader? pages = null)
     {
-        (_roots, Bytes, Book, Pages) = (roots, bytes, book, pages);
+        (_roots, Bytes, Layout, Pages) = (roots, bytes, layout, pages);
         foreach (var root in roots.AsSpan(1)) Sum = unchecked(Sum + root!.Sum);
     }
 
@@ -33,18 +33,18 @@ internal sealed class CellMap
 
     public bool IsEmpty => Bytes == 0;
 
-    public bool IsLarge => Book is not null;
+    public bool IsLarge => Layout is not null;
 
     /// <summary>The node that stores the pages of a large map.</summary>
-    public NodeId Holder => Book?.Holder ?? NodeId.None;
+    public NodeId Holder => Layout?.Holder ?? NodeId.None;
 
     /// <summary>The exclusive upper bound of its page numbers.</summary>
-    public long NextPage => Book?.Next ?? PageLayout.First;
+    public long NextPage => Layout?.Next ?? PageLayout.First;
 
     /// <summary>The batch's delta, if this digest is replicated from a batch.</summary>
     public CellChange? Change { get; private init; }
 
-    internal PageLayout? Book { get; }
+    internal PageLayout? Layout { get; }
 
     internal PageReader? Pages { get; }
 
@@ -62,7 +62,7 @@ internal sealed class CellMap
 
     /// <summary>Opens a large map on the store that holds its pages.</summary>
     public CellMap On(IPageStore store, BucketKey key) =>
-        IsLarge ? new CellMap(_roots, Bytes, Book, new PageReader(store, key)) : this;
+        IsLarge ? new CellMap(_roots, Bytes, Layout, new PageReader(store, key)) : this;
 
     /// <summary>Returns the map with this cell under the name; null removes the cell.</summary>
     public CellMap Set(ObjectType type, ReadOnlySpan<byte> name, Cell? cell) => Replace(type, Find(type, name), cell);
@@ -81,7 +81,7 @@ internal sealed class CellMap
     }
 
     /// <summary>Merges two small maps, cell by cell.</summary>
-    internal static CellMap Merge(CellMap ours, KnownWrites weKnow, CellMap theirs, KnownWrites theyKnow) =>
+    internal static CellMap Merge(CellMap ours, KnownWrites ourKnownWrites, CellMap theirs, KnownWrites theirKnownWrites) =>
         ours.Sum == theirs.Sum
             ? ours
             : Of(type =>
@@ -90,7 +90,7 @@ internal sealed class CellMap
                 var kept = new List<Cell>((int)theirs.CountOf(type));
                 foreach (var (own, other) in Cell.Pair(ours.All(type), theirs.All(type)))
                 {
-                    if (Cell.Merge(own, weKnow, other, theyKnow) is { } cell) kept.Add(cell);
+                    if (Cell.Merge(own, ourKnownWrites, other, theirKnownWrites) is { } cell) kept.Add(cell);
                 }
                 return [.. kept];
             });
@@ -104,10 +104,10 @@ internal sealed class CellMap
         var roots = new CellNode?[Trees];
         for (var i = 1; i < Trees; i++) roots[i] = new CellNode.Stored(0, 0, Math.Max(a._roots[i]!.Count, b._roots[i]!.Count), 0);
         roots[Scores] = CellNode.Empty;
-        return new CellMap(roots, Math.Max(a.Bytes, b.Bytes), a.Book ?? b.Book);
+        return new CellMap(roots, Math.Max(a.Bytes, b.Bytes), a.Layout ?? b.Layout);
     }
 
-    internal CellMap With(CellChange? change) => new(_roots, Bytes, Book, Pages) { Change = change };
+    internal CellMap With(CellChange? change) => new(_roots, Bytes, Layout, Pages) { Change = change };
 
     /// <summary>Replaces the current cell of a name with another. Either may be null.</summary>
     internal CellMap Replace(ObjectType type, Cell? before, Cell? after)
@@ -123,18 +123,18 @@ internal sealed class CellMap
                 scores = new CellTree(scores, Pages).Set(scored.Name.Span, scored);
             roots[Scores] = scores;
         }
-        return new CellMap(roots, Bytes - (before?.Bytes ?? 0) + (after?.Bytes ?? 0), Book, Pages);
+        return new CellMap(roots, Bytes - (before?.Bytes ?? 0) + (after?.Bytes ?? 0), Layout, Pages);
     }
 
     internal CellTree TreeOf(ObjectType type) => new(_roots[(int)type]!, Pages);
 
     /// <summary>Returns a root. A small map builds its by-score tree on first use; racing threads build equal trees.</summary>
-    internal CellNode RootAt(int place)
+    internal CellNode RootAt(int index)
     {
-        if (_roots[place] is { } root) return root;
+        if (_roots[index] is { } root) return root;
         Cell[] scored = [.. All(ObjectType.SortedSet).Select(Scored)];
         Array.Sort(scored, static (a, b) => a.Name.Span.SequenceCompareTo(b.Name.Span));
-        return _roots[place] = new CellNode.Leaf(scored);
+        return _roots[index] = new CellNode.Leaf(scored);
     }
 
     private static Cell Scored(Cell member) =>

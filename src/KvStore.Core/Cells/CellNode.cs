@@ -36,7 +36,7 @@ internal abstract class CellNode
         public Cell[] Cells { get; }
 
         /// <summary>Returns the index of a name, or the bitwise complement of its insertion point.</summary>
-        public int PlaceOf(ReadOnlySpan<byte> name)
+        public int IndexOf(ReadOnlySpan<byte> name)
         {
             var (from, to) = (0, Cells.Length);
             while (from < to)
@@ -68,7 +68,7 @@ internal abstract class CellNode
         /// </summary>
         public ReadOnlyMemory<byte>[] Bounds { get; }
 
-        public int PlaceOf(ReadOnlySpan<byte> name)
+        public int IndexOf(ReadOnlySpan<byte> name)
         {
             var (from, to) = (0, Bounds.Length);
             while (from < to)

@@ -8,7 +8,7 @@ namespace KvStore.Core.Cells;
 /// </summary>
 internal static class CellSource
 {
-    public const int MaxQuestions = 64;
+    public const int MaxQueries = 64;
 
     public const int Fanout = 16;
 
@@ -17,25 +17,25 @@ internal static class CellSource
 
     /// <summary>Returns pieces that together cover the requested ranges, in order.</summary>
     /// <exception cref="CellsException">A page is unreadable.</exception>
-    public static ImmutableArray<CellRangeContent> Answer(CellMap cells, IEnumerable<CellRangeQuery> questions)
+    public static ImmutableArray<CellRangeContent> Answer(CellMap cells, IEnumerable<CellRangeQuery> queries)
     {
-        var (pieces, room) = (new List<CellRangeContent>(), (long)MessageBytes);
-        foreach (var (range, held) in questions)
+        var (pieces, bytesLeft) = (new List<CellRangeContent>(), (long)MessageBytes);
+        foreach (var (range, held) in queries)
         {
             var (rank, count, sum) = range.In(cells);
-            if (room <= 0) pieces.Add(new CellRangeContent(range, sum, Cells: null));
-            else if (count <= Fanout || held <= count / 4) Send(cells, range, sum, pieces, ref room);
-            else Divide(cells, range, (rank, count), pieces, ref room);
+            if (bytesLeft <= 0) pieces.Add(new CellRangeContent(range, sum, Cells: null));
+            else if (count <= Fanout || held <= count / 4) Send(cells, range, sum, pieces, ref bytesLeft);
+            else Divide(cells, range, (rank, count), pieces, ref bytesLeft);
         }
         return [.. pieces];
     }
 
-    private static void Send(CellMap cells, CellRange range, ulong sum, List<CellRangeContent> pieces, ref long room)
+    private static void Send(CellMap cells, CellRange range, ulong sum, List<CellRangeContent> pieces, ref long bytesLeft)
     {
         var (sent, sentSum) = (new List<Cell>(), 0UL);
         foreach (var cell in range.Of(cells))
         {
-            if (room <= 0)
+            if (bytesLeft <= 0)
             {
                 var bound = CellNode.Between(sent[^1].Name, cell.Name);
                 pieces.Add(new CellRangeContent(range with { To = bound }, sentSum, [.. sent]));
@@ -43,21 +43,21 @@ internal static class CellSource
                 return;
             }
             sent.Add(cell);
-            (room, sentSum) = (room - cell.Bytes, unchecked(sentSum + cell.Hash));
+            (bytesLeft, sentSum) = (bytesLeft - cell.Bytes, unchecked(sentSum + cell.Hash));
         }
         pieces.Add(new CellRangeContent(range, sum, [.. sent]));
     }
 
     private static void Divide(
-        CellMap cells, CellRange range, (long Rank, long Count) all, List<CellRangeContent> pieces, ref long room)
+        CellMap cells, CellRange range, (long Rank, long Count) all, List<CellRangeContent> pieces, ref long bytesLeft)
     {
         var parts = Math.Min(Fanout, all.Count / (Fanout / 2));
-        for (var part = 1; part < parts && room > 0; part++)
+        for (var part = 1; part < parts && bytesLeft > 0; part++)
         {
             Cell[] around = [.. cells.TreeOf(range.Type).From(all.Rank + all.Count * part / parts - 1).Take(2)];
             var first = range with { To = CellNode.Between(around[0].Name, around[1].Name) };
             pieces.Add(new CellRangeContent(first, first.In(cells).Sum, Cells: null));
-            (range, room) = (range with { From = first.To }, room - 2L * first.To.Length);
+            (range, bytesLeft) = (range with { From = first.To }, bytesLeft - 2L * first.To.Length);
         }
         pieces.Add(new CellRangeContent(range, range.In(cells).Sum, Cells: null));
     }

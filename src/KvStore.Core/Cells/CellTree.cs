@@ -11,9 +11,9 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
     public Cell? Find(ReadOnlySpan<byte> name)
     {
         var node = Open(Root);
-        while (node is Branch branch) node = Open(branch.Children[branch.PlaceOf(name)]);
+        while (node is Branch branch) node = Open(branch.Children[branch.IndexOf(name)]);
         var leaf = (Leaf)node;
-        return leaf.PlaceOf(name) is >= 0 and var place ? leaf.Cells[place] : null;
+        return leaf.IndexOf(name) is >= 0 and var index ? leaf.Cells[index] : null;
     }
 
     /// <summary>The number and the sum of the cells whose names are below this one.</summary>
@@ -22,13 +22,13 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
         var (node, count, sum) = (Open(Root), 0L, 0UL);
         while (node is Branch branch)
         {
-            var child = branch.PlaceOf(name);
+            var child = branch.IndexOf(name);
             foreach (var before in branch.Children.AsSpan(0, child))
                 (count, sum) = (count + before.Count, unchecked(sum + before.Sum));
             node = Open(branch.Children[child]);
         }
-        var place = ((Leaf)node).PlaceOf(name);
-        foreach (var before in ((Leaf)node).Cells.AsSpan(0, place < 0 ? ~place : place))
+        var index = ((Leaf)node).IndexOf(name);
+        foreach (var before in ((Leaf)node).Cells.AsSpan(0, index < 0 ? ~index : index))
             (count, sum) = (count + 1, unchecked(sum + before.Hash));
         return (count, sum);
     }
@@ -39,8 +39,8 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
         var step = backwards ? -1 : 1;
         while (rank >= 0 && rank < Root.Count)
         {
-            var (cells, place) = LeafOf(rank);
-            for (; place >= 0 && place < cells.Length; place += step, rank += step) yield return cells[place];
+            var (cells, index) = LeafOf(rank);
+            for (; index >= 0 && index < cells.Length; index += step, rank += step) yield return cells[index];
         }
     }
 
@@ -64,7 +64,7 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
         node = Open(node);
         if (node is Leaf leaf)
         {
-            var found = leaf.PlaceOf(name);
+            var found = leaf.IndexOf(name);
             var (from, to) = found < 0 ? (~found, ~found) : (found, found + 1);
             ReadOnlySpan<Cell> cells = leaf.Cells;
             return cell is null
@@ -72,36 +72,36 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
                 : new Leaf([.. cells[..from], cell, .. cells[to..]]);
         }
         var branch = (Branch)node;
-        var place = branch.PlaceOf(name);
-        var child = Set(branch.Children[place], name, cell);
-        if (child.Count == 0) return Without(branch, place);
+        var index = branch.IndexOf(name);
+        var child = Set(branch.Children[index], name, cell);
+        if (child.Count == 0) return Without(branch, index);
         if (cell is not null || child.Bytes >= PageBytes / 4 || branch.Children.Length == 1)
-            return branch.Replace(place, 1, child.Split());
-        var first = Math.Max(0, place - 1);
-        var (left, right) = place == 0 ? (child, Open(branch.Children[1])) : (Open(branch.Children[first]), child);
+            return branch.Replace(index, 1, child.Split());
+        var first = Math.Max(0, index - 1);
+        var (left, right) = index == 0 ? (child, Open(branch.Children[1])) : (Open(branch.Children[first]), child);
         CellNode both = left is Leaf low
             ? new Leaf([.. low.Cells, .. ((Leaf)right).Cells])
             : Join((Branch)left, branch.Bounds[first], (Branch)right);
         return branch.Replace(first, 2, both.Split());
     }
 
-    private static CellNode Without(Branch branch, int place)
+    private static CellNode Without(Branch branch, int index)
     {
         if (branch.Children.Length == 1) return Empty;
-        var bound = Math.Max(0, place - 1);
+        var bound = Math.Max(0, index - 1);
         return new Branch(
-            [.. branch.Children.AsSpan(0, place), .. branch.Children.AsSpan(place + 1)],
+            [.. branch.Children.AsSpan(0, index), .. branch.Children.AsSpan(index + 1)],
             [.. branch.Bounds.AsSpan(0, bound), .. branch.Bounds.AsSpan(bound + 1)]);
     }
 
-    private (Cell[] Cells, int Place) LeafOf(long rank)
+    private (Cell[] Cells, int Index) LeafOf(long rank)
     {
         var node = Open(Root);
         while (node is Branch branch)
         {
-            var place = 0;
-            while (rank >= branch.Children[place].Count) rank -= branch.Children[place++].Count;
-            node = Open(branch.Children[place]);
+            var index = 0;
+            while (rank >= branch.Children[index].Count) rank -= branch.Children[index++].Count;
+            node = Open(branch.Children[index]);
         }
         return (((Leaf)node).Cells, (int)rank);
     }

@@ -11,7 +11,7 @@ internal abstract record FetchStep
     }
 
     /// <summary>Query the holder's state with this hash, or its current state if 0, then call OnAnswer.</summary>
-    public sealed record Ask(NodeId Holder, ulong Hash, ImmutableArray<CellRangeQuery> Questions) : FetchStep;
+    public sealed record Query(NodeId Holder, ulong Hash, ImmutableArray<CellRangeQuery> Queries) : FetchStep;
 
     /// <summary>Write these pages, and continue when they are readable.</summary>
     public sealed record Write(PageBatch Pages) : FetchStep;

@@ -5,22 +5,22 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Cells;
 
 /// <summary>
-/// Reads the output of a <see cref="FieldWriter"/>. After the first error, <c>IsSound</c> is false and reads return zeros.
+/// Reads the output of a <see cref="FieldWriter"/>. After the first error, <c>IsValid</c> is false and reads return zeros.
 /// </summary>
 internal ref struct FieldReader(ReadOnlyMemory<byte> source)
 {
     private ReadOnlySpan<byte> _rest = source.Span;
 
-    public bool IsSound { get; private set; } = true;
+    public bool IsValid { get; private set; } = true;
 
     /// <summary>Whether all input was consumed without an error.</summary>
-    public readonly bool IsDone => IsSound && _rest.IsEmpty;
+    public readonly bool IsDone => IsValid && _rest.IsEmpty;
 
-    public bool Require(bool condition) => IsSound &= condition;
+    public bool Require(bool condition) => IsValid &= condition;
 
     public ulong Number() => Require(ClockCodec.TryReadVarint(ref _rest, out var value)) ? value : 0;
 
-    public long Count(long most = 1L << 48) => Number() is var value && Require(value <= (ulong)most) ? (long)value : 0;
+    public long Count(long max = 1L << 48) => Number() is var value && Require(value <= (ulong)max) ? (long)value : 0;
 
     /// <summary>Reads a count of items that each take at least one byte.</summary>
     public int Items() => Count() is var count && Require(count <= _rest.Length) ? (int)count : 0;

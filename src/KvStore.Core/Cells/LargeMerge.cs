@@ -14,11 +14,11 @@ namespace KvStore.Core.Cells;
 /// <param name="SeenByOther">The events that the sender has seen, if it reported them.</param>
 internal readonly record struct LargeMerge(SiblingSet Held, SiblingSet Arriving, SeenEvents Seen, SeenEvents SeenByOther)
 {
-    public KnownWrites WeKnow => new(Held.Context, Seen);
+    public KnownWrites OurKnownWrites => new(Held.Context, Seen);
 
-    public KnownWrites TheyKnow => new(Arriving.Context, SeenByOther);
+    public KnownWrites TheirKnownWrites => new(Arriving.Context, SeenByOther);
 
-    public bool NeedsFetch => IsLarge && !KeepsCells && !HasGround && !Replaces;
+    public bool NeedsFetch => IsLarge && !KeepsCells && !HasBase && !Replaces;
 
     private bool IsLarge => Held.Cells.IsLarge || Arriving.Cells.IsLarge;
 
@@ -29,15 +29,15 @@ internal readonly record struct LargeMerge(SiblingSet Held, SiblingSet Arriving,
     private bool KeepsCells => Held.Cells.Sum == Arriving.Cells.Sum && !Held.Cells.IsEmpty
         || (SeenByOther == SeenEvents.None && Held.Context.Covers(Arriving.Context) && !Arriving.Context.Covers(Held.Context));
 
-    private bool HasGround => Arriving.Cells.Change is { } change && Held.Context.Covers(change.Ground);
+    private bool HasBase => Arriving.Cells.Change is { } change && Held.Context.Covers(change.BaseContext);
 
     /// <summary>Whether the sender has seen every held write, so that only the cells that it sent remain.</summary>
-    private bool Replaces => !Arriving.Cells.IsLarge && TheyKnow.Covers(Held.Context);
+    private bool Replaces => !Arriving.Cells.IsLarge && TheirKnownWrites.Covers(Held.Context);
 
     /// <summary>Returns the merged state; <see cref="Held"/> itself if nothing changes or a fetch is needed.</summary>
     public SiblingSet Result() => !IsLarge ? SiblingSet.Sync(Held, Arriving, Seen, SeenByOther)
         : KeepsCells ? With(Held.Cells)
-        : HasGround ? With(Arriving.Cells.Change!.ApplyTo(Held.Cells, WeKnow, TheyKnow))
+        : HasBase ? With(Arriving.Cells.Change!.ApplyTo(Held.Cells, OurKnownWrites, TheirKnownWrites))
         : Replaces ? With(CellMap.Of(Survivors))
         : Held;
 
@@ -49,8 +49,8 @@ internal readonly record struct LargeMerge(SiblingSet Held, SiblingSet Arriving,
         var kept = new List<Cell>();
         foreach (var theirs in Arriving.Cells.All(type))
         {
-            var isNew = theirs.Earlier is null && !WeKnow.Covers(theirs.Write.Dot);
-            if ((isNew ? theirs : Cell.Merge(Held.Cells.Find(type, theirs.Name.Span), WeKnow, theirs, TheyKnow)) is { } cell)
+            var isNew = theirs.Earlier is null && !OurKnownWrites.Covers(theirs.Write.Dot);
+            if ((isNew ? theirs : Cell.Merge(Held.Cells.Find(type, theirs.Name.Span), OurKnownWrites, theirs, TheirKnownWrites)) is { } cell)
                 kept.Add(cell);
         }
         return [.. kept];

@@ -45,12 +45,12 @@ internal sealed class PageBatch
     /// <param name="holder">This node.</param>
     internal CellMap Settle(CellMap stored, CellMap cells, int smallBytes, NodeId holder)
     {
-        var book = cells.Book ?? stored.Book;
-        if (cells.IsLarge && cells.Bytes <= smallBytes / 2) cells = Gathered(cells);
-        if (!cells.IsLarge && book is not null)
+        var layout = cells.Layout ?? stored.Layout;
+        if (cells.IsLarge && cells.Bytes <= smallBytes / 2) cells = Inlined(cells);
+        if (!cells.IsLarge && layout is not null)
         {
-            if (book.Next > FewPages) DeletesFrom = PageLayout.First;
-            else for (var page = PageLayout.First; page < book.Next; page++) _pages.Add((page, null));
+            if (layout.Next > FewPages) DeletesFrom = PageLayout.First;
+            else for (var page = PageLayout.First; page < layout.Next; page++) _pages.Add((page, null));
         }
         return cells.IsLarge || cells.Bytes > smallBytes ? Write(cells, holder, spareBelow: PageLayout.First) : cells;
     }
@@ -62,10 +62,10 @@ internal sealed class PageBatch
 
     private CellMap Write(CellMap cells, NodeId holder, long spareBelow)
     {
-        var book = cells.Book ?? new PageLayout(holder, [], PageLayout.First);
-        var (roots, kept, unused, replaced) = (new CellNode[CellMap.Trees], new HashSet<long>(), new List<long>(), book.Replaced);
-        for (var i = 0; i < roots.Length; i++) NoteKept(roots[i] = CellTree.Fit(cells.RootAt(i)), kept);
-        foreach (var root in book.Roots) NoteUnused(root, kept, cells.Pages!, unused);
+        var layout = cells.Layout ?? new PageLayout(holder, [], PageLayout.First);
+        var (roots, kept, unused, replaced) = (new CellNode[CellMap.Trees], new HashSet<long>(), new List<long>(), layout.Replaced);
+        for (var i = 0; i < roots.Length; i++) CollectKept(roots[i] = CellTree.Fit(cells.RootAt(i)), kept);
+        foreach (var root in layout.Roots) CollectUnused(root, kept, cells.Pages!, unused);
         if (spareBelow == PageLayout.First)
         {
             unused.AddRange(replaced);
@@ -76,7 +76,7 @@ internal sealed class PageBatch
             if (page < spareBelow) replaced = replaced.Push(page);
             else _free.Push(page);
         }
-        _next = book.Next;
+        _next = layout.Next;
         roots = Array.ConvertAll(roots, Write);
         while (_free.TryPop(out var page)) _pages.Add((page, null));
         return new CellMap(roots, cells.Bytes, new PageLayout(holder, roots, _next) { Replaced = replaced });
@@ -91,20 +91,20 @@ internal sealed class PageBatch
         return new CellNode.Stored(page, node.Height, node.Count, node.Sum);
     }
 
-    private static void NoteKept(CellNode node, HashSet<long> kept)
+    private static void CollectKept(CellNode node, HashSet<long> kept)
     {
         if (node is CellNode.Stored stored) kept.Add(stored.Page);
-        foreach (var child in (node as CellNode.Branch)?.Children ?? []) NoteKept(child, kept);
+        foreach (var child in (node as CellNode.Branch)?.Children ?? []) CollectKept(child, kept);
     }
 
-    private static void NoteUnused(CellNode node, HashSet<long> kept, PageReader pages, List<long> unused)
+    private static void CollectUnused(CellNode node, HashSet<long> kept, PageReader pages, List<long> unused)
     {
         if (node is not CellNode.Stored stored || kept.Contains(stored.Page)) return;
         unused.Add(stored.Page);
         if (stored.Height == 0) return;
         try
         {
-            foreach (var child in ((CellNode.Branch)pages.Read(stored)).Children) NoteUnused(child, kept, pages, unused);
+            foreach (var child in ((CellNode.Branch)pages.Read(stored)).Children) CollectUnused(child, kept, pages, unused);
         }
         catch (CellsException)
         {
@@ -112,7 +112,7 @@ internal sealed class PageBatch
         }
     }
 
-    private static CellMap Gathered(CellMap cells)
+    private static CellMap Inlined(CellMap cells)
     {
         try
         {

@@ -10,9 +10,9 @@ internal static class PageCodec
 
     public static byte[] Write(CellNode node)
     {
-        var room = ArrayPool<byte>.Shared.Rent(
+        var buffer = ArrayPool<byte>.Shared.Rent(
             (int)(2 * ClockCodec.MaxVarint + (node is CellNode.Leaf of ? CellCodec.MaxSize(of.Cells) : node.Bytes)));
-        var writer = new FieldWriter(room);
+        var writer = new FieldWriter(buffer);
         writer.Count(node.Height);
         if (node is CellNode.Branch branch)
         {
@@ -24,8 +24,8 @@ internal static class PageCodec
         {
             CellCodec.Write(ref writer, node.Count, ((CellNode.Leaf)node).Cells);
         }
-        var bytes = room[..writer.Length];
-        ArrayPool<byte>.Shared.Return(room);
+        var bytes = buffer[..writer.Length];
+        ArrayPool<byte>.Shared.Return(buffer);
         return bytes;
     }
 

@@ -16,30 +16,30 @@ internal interface IPageStore
 /// <summary>Reads the pages of one state of one object, and caches the latest ones. Not thread-safe.</summary>
 internal sealed class PageReader(IPageStore store, BucketKey key)
 {
-    private const int MaxKept = 1024 * 1024;
+    private const int MaxCachedBytes = 1024 * 1024;
 
-    private readonly Dictionary<long, CellNode> _kept = [];
-    private long _keptBytes;
+    private readonly Dictionary<long, CellNode> _cache = [];
+    private long _cachedBytes;
 
     /// <summary>Null for no limit.</summary>
-    public PageReadBudget? Allowance { get; set; }
+    public PageReadBudget? ReadBudget { get; set; }
 
     public CellNode Read(CellNode.Stored stored)
     {
-        if (_kept.TryGetValue(stored.Page, out var node)) return node;
-        if (Allowance?.Left <= 0) throw new CellsException(key, CellsProblem.OverBudget);
+        if (_cache.TryGetValue(stored.Page, out var node)) return node;
+        if (ReadBudget?.Left <= 0) throw new CellsException(key, CellsProblem.OverBudget);
         var bytes = store.Read(key, stored.Page);
         node = bytes is null ? null : PageCodec.Read(bytes);
         if (node is null || (node.Height, node.Count, node.Sum) != (stored.Height, stored.Count, stored.Sum))
             throw new CellsException(key, CellsProblem.Damaged);
-        if (_keptBytes > MaxKept)
+        if (_cachedBytes > MaxCachedBytes)
         {
-            _kept.Clear();
-            _keptBytes = 0;
+            _cache.Clear();
+            _cachedBytes = 0;
         }
-        Allowance?.Left -= node.Bytes;
-        _keptBytes += node.Bytes;
-        return _kept[stored.Page] = node;
+        ReadBudget?.Left -= node.Bytes;
+        _cachedBytes += node.Bytes;
+        return _cache[stored.Page] = node;
     }
 }
 

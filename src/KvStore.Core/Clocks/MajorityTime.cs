@@ -25,7 +25,7 @@ internal readonly record struct MajorityTime
     /// Whether a command must wait for the other clocks. Treating the value as expired could destroy it. Treating it as live
     /// could acknowledge a change that expires immediately.
     /// </summary>
-    public bool CannotJudge(long expiresAt, long wall) => IsUnknown && expiresAt != 0 && expiresAt <= wall;
+    public bool IsExpiryUncertain(long expiresAt, long wall) => IsUnknown && expiresAt != 0 && expiresAt <= wall;
 
     public MajorityTime After(long milliseconds) => this with { Reached = Reached + milliseconds };
 }

@@ -11,7 +11,7 @@ internal abstract record GetEffect
     }
 
     /// <summary>Ask a replica (it may be on this node) for the key.</summary>
-    public sealed record Ask(NodeId Node, RingEpoch Epoch) : GetEffect;
+    public sealed record SendRead(NodeId Node, RingEpoch Epoch) : GetEffect;
 
     /// <summary>Call OnHedge after this long, unless finished.</summary>
     public sealed record StartHedgeTimer(TimeSpan After) : GetEffect;

@@ -38,17 +38,17 @@ internal sealed class GetOperation
     private readonly List<(NodeId Node, ReadReply Answer)> _answers = [];
     private readonly HashSet<NodeId> _repairing = [];
     private readonly HashSet<NodeId> _unrepaired = [];
-    private readonly HashSet<NodeId> _holders = [];
+    private readonly HashSet<NodeId> _upToDate = [];
     private PreferenceList _plan;
     private Quorum _needed;
     private SiblingSet _merged = SiblingSet.Empty;
     private int _maxPrimaries;
-    private bool _asksAll;
+    private bool _readsAll;
     private bool _hedged;
     private bool _confirming;
     private bool _replied;
     private bool _finished;
-    private RingEpoch _awaitedRing;
+    private RingEpoch _awaitedEpoch;
 
     /// <param name="plan">The key's preference list.</param>
     /// <param name="quorum">The required numbers of replies.</param>
@@ -70,7 +70,7 @@ internal sealed class GetOperation
         effects.Add(new GetEffect.StartTimer(_options.Deadline));
         if (_options.HedgeAfter > TimeSpan.Zero)
             effects.Add(new GetEffect.StartHedgeTimer(_options.HedgeAfter));
-        AskMore(effects);
+        ReadFromMore(effects);
         Decide(effects);
     }
 
@@ -84,7 +84,7 @@ internal sealed class GetOperation
         if (Uses(answer) && !_confirming)
             _merged = SiblingSet.Sync(_merged, answer.Set);
         if (!IsAuthoritative(from, answer))
-            AskAll(effects);
+            ReadFromAll(effects);
         Decide(effects);
     }
 
@@ -95,8 +95,8 @@ internal sealed class GetOperation
             return;
         if (refusal == Refusal.StaleEpoch)
         {
-            if (epoch > _plan.Epoch && epoch > _awaitedRing)
-                effects.Add(new GetEffect.RefreshRing(_awaitedRing = epoch));
+            if (epoch > _plan.Epoch && epoch > _awaitedEpoch)
+                effects.Add(new GetEffect.RefreshRing(_awaitedEpoch = epoch));
             return;
         }
 
@@ -104,7 +104,7 @@ internal sealed class GetOperation
             _unrepaired.Add(from);
         if (StateOf(from) == State.Asked)
             Set(from, State.Failed);
-        AskAll(effects);
+        ReadFromAll(effects);
         Decide(effects);
     }
 
@@ -113,7 +113,7 @@ internal sealed class GetOperation
     {
         if (_finished || !_repairing.Remove(from))
             return;
-        _holders.Add(from);
+        _upToDate.Add(from);
         Decide(effects);
     }
 
@@ -133,7 +133,7 @@ internal sealed class GetOperation
         _answers.RemoveAll(known => !plan.Primaries.Contains(known.Node));
         _repairing.Clear();
         _unrepaired.Clear();
-        AskAll(effects);
+        ReadFromAll(effects);
         Decide(effects);
     }
 
@@ -144,15 +144,15 @@ internal sealed class GetOperation
     {
         if (_finished || _replied || _confirming)
             return;
-        AskAll(effects);
+        ReadFromAll(effects);
         if (!_hedged && _options.ReplaceAfter > _options.HedgeAfter)
         {
             effects.Add(new GetEffect.StartHedgeTimer(_options.ReplaceAfter - _options.HedgeAfter));
         }
         else
         {
-            for (var silent = CountOf(State.Asked); silent > 0 && NextToAsk() is { } next; silent--)
-                Ask(next, effects);
+            for (var silent = CountOf(State.Asked); silent > 0 && NextTarget() is { } next; silent--)
+                SendRead(next, effects);
         }
 
         _hedged = true;
@@ -165,7 +165,7 @@ internal sealed class GetOperation
             return;
         if (!_replied)
         {
-            var enough = _quorum.Sloppy && !_options.Monotonic && SloppyMet(primariesOutstanding: 0);
+            var enough = _quorum.Sloppy && !_options.Monotonic && IsSloppyQuorumMet(primariesOutstanding: 0);
             Reply(enough ? GetResult.Done : GetResult.Timeout, effects);
         }
 
@@ -177,37 +177,37 @@ internal sealed class GetOperation
     /// Returns the number of primaries that must hold a state for every later read of R to see it. This also holds if a set of
     /// fewer than N gains primaries, each filled from any existing one.
     /// </summary>
-    private int HoldersNeeded(ImmutableArray<NodeId> primaries) =>
+    private int CopiesNeeded(ImmutableArray<NodeId> primaries) =>
         Math.Min(primaries.Length, Math.Max(1, _quorum.N - _quorum.R + 1));
 
-    private void AskAll(List<GetEffect> effects)
+    private void ReadFromAll(List<GetEffect> effects)
     {
-        _asksAll = true;
-        AskMore(effects);
+        _readsAll = true;
+        ReadFromMore(effects);
     }
 
     /// <summary>
     /// Sends queries until enough are pending or answered: at most one per primary, with a fallback replacing each primary that
     /// cannot reply.
     /// </summary>
-    private void AskMore(List<GetEffect> effects)
+    private void ReadFromMore(List<GetEffect> effects)
     {
-        var few = Math.Max(
-            Math.Max(_options.AskFirst, _options.Monotonic ? HoldersNeeded(_plan.Primaries) : 0),
+        var initial = Math.Max(
+            Math.Max(_options.InitialFanout, _options.Monotonic ? CopiesNeeded(_plan.Primaries) : 0),
             Math.Max(_needed.R, _needed.PR));
-        var wanted = _asksAll ? _plan.Primaries.Length : Math.Min(_plan.Primaries.Length, few);
-        while (_states.Count - CountOf(State.Failed) < wanted && NextToAsk() is { } next)
-            Ask(next, effects);
+        var fanout = _readsAll ? _plan.Primaries.Length : Math.Min(_plan.Primaries.Length, initial);
+        while (_states.Count - CountOf(State.Failed) < fanout && NextTarget() is { } next)
+            SendRead(next, effects);
     }
 
-    private NodeId? NextToAsk()
+    private NodeId? NextTarget()
     {
         if (_states.Count == 0 && _options.Nearest is { } nearest && _plan.Primaries.Contains(nearest) && _isReachable(nearest))
             return nearest;
-        return FirstToAsk(_plan.Primaries) ?? (_quorum.Sloppy ? FirstToAsk(_plan.Fallbacks) : null);
+        return FirstIdle(_plan.Primaries) ?? (_quorum.Sloppy ? FirstIdle(_plan.Fallbacks) : null);
     }
 
-    private NodeId? FirstToAsk(ImmutableArray<NodeId> nodes)
+    private NodeId? FirstIdle(ImmutableArray<NodeId> nodes)
     {
         foreach (var node in nodes)
         {
@@ -259,40 +259,40 @@ internal sealed class GetOperation
         return count;
     }
 
-    private void Ask(NodeId node, List<GetEffect> effects)
+    private void SendRead(NodeId node, List<GetEffect> effects)
     {
         Set(node, State.Asked);
-        effects.Add(new GetEffect.Ask(node, _plan.Epoch));
+        effects.Add(new GetEffect.SendRead(node, _plan.Epoch));
     }
 
     private void Decide(List<GetEffect> effects)
     {
         if (_replied)
         {
-            RepairTheRest(effects);
+            FinishReadRepair(effects);
             return;
         }
 
-        if (Met(PrimariesOutstanding()) && (!_options.Monotonic || Confirmed(effects)))
+        if (IsQuorumMet(PrimariesOutstanding()) && (!_options.Monotonic || Confirmed(effects)))
         {
             Reply(GetResult.Done, effects);
-            RepairTheRest(effects);
+            FinishReadRepair(effects);
         }
-        else if (CountOf(State.Asked) == 0 && _repairing.Count == 0 && _awaitedRing <= _plan.Epoch)
+        else if (CountOf(State.Asked) == 0 && _repairing.Count == 0 && _awaitedEpoch <= _plan.Epoch)
         {
             Reply(GetResult.QuorumImpossible, effects);
-            RepairTheRest(effects);
+            FinishReadRepair(effects);
         }
     }
 
-    private bool Met(int primariesOutstanding) =>
+    private bool IsQuorumMet(int primariesOutstanding) =>
         PrimariesAnswered() >= _needed.PR
-        && (PrimariesAnswered() + FallbacksWithData() >= _needed.R || (_quorum.Sloppy && SloppyMet(primariesOutstanding)));
+        && (PrimariesAnswered() + FallbacksWithData() >= _needed.R || (_quorum.Sloppy && IsSloppyQuorumMet(primariesOutstanding)));
 
     /// <summary>
     /// Whether R is met with empty fallback replies, which count only if no primary is pending and at least one has replied.
     /// </summary>
-    private bool SloppyMet(int primariesOutstanding) =>
+    private bool IsSloppyQuorumMet(int primariesOutstanding) =>
         primariesOutstanding == 0 && PrimariesAnswered() >= Math.Max(1, _needed.PR)
         && PrimariesAnswered() + FallbacksAnswered() >= _needed.R;
 
@@ -333,34 +333,34 @@ internal sealed class GetOperation
         foreach (var (node, answer) in _answers)
         {
             if (IsAuthoritative(node, answer) && answer.Set.Dominates(_merged))
-                _holders.Add(node);
+                _upToDate.Add(node);
         }
 
-        if (_merged.IsEmpty || (IsHeldBy(_plan.OldPrimaries) && IsHeldBy(_plan.NewPrimaries)))
+        if (_merged.IsEmpty || (IsReplicatedTo(_plan.OldPrimaries) && IsReplicatedTo(_plan.NewPrimaries)))
             return true;
-        AskAll(effects);
+        ReadFromAll(effects);
         RepairStale(effects);
         RepairUnasked(effects);
         return false;
     }
 
-    private bool IsHeldBy(ImmutableArray<NodeId> primaries) => _holders.Count(primaries.Contains) >= HoldersNeeded(primaries);
+    private bool IsReplicatedTo(ImmutableArray<NodeId> primaries) => _upToDate.Count(primaries.Contains) >= CopiesNeeded(primaries);
 
     /// <summary>Repairs the primaries of a moving partition that serve no reads now, but recently did or soon will.</summary>
     private void RepairUnasked(List<GetEffect> effects)
     {
         foreach (var node in _plan.WriteTargets)
         {
-            if (!_plan.Primaries.Contains(node) && !_holders.Contains(node) && !_unrepaired.Contains(node) && _isReachable(node))
+            if (!_plan.Primaries.Contains(node) && !_upToDate.Contains(node) && !_unrepaired.Contains(node) && _isReachable(node))
                 Repair(node, effects);
         }
     }
 
     /// <summary>Runs after the reply: once all queried nodes have responded, repairs the stale primaries and finishes.</summary>
-    private void RepairTheRest(List<GetEffect> effects)
+    private void FinishReadRepair(List<GetEffect> effects)
     {
-        if (!_asksAll && _answers.Exists(IsStale))
-            AskAll(effects);
+        if (!_readsAll && _answers.Exists(IsStale))
+            ReadFromAll(effects);
         if (CountOf(State.Asked) > 0)
             return;
         RepairStale(effects);
@@ -380,9 +380,9 @@ internal sealed class GetOperation
     {
         if (_repairing.Contains(node))
             return;
-        var lacking = _merged.Cells.IsLarge ? LackingAt(node) : [_merged];
-        (lacking.Length == 1 ? _repairing : _unrepaired).Add(node);
-        foreach (var state in lacking)
+        var missing = _merged.Cells.IsLarge ? StatesMissingAt(node) : [_merged];
+        (missing.Length == 1 ? _repairing : _unrepaired).Add(node);
+        foreach (var state in missing)
             effects.Add(new GetEffect.Repair(node, _plan.Epoch, state));
     }
 
@@ -391,17 +391,17 @@ internal sealed class GetOperation
     /// are sent instead. If no single one suffices, all are sent and the node is not awaited, because its acknowledgments could
     /// not be told apart.
     /// </summary>
-    private SiblingSet[] LackingAt(NodeId node)
+    private SiblingSet[] StatesMissingAt(NodeId node)
     {
         var own = _answers.Find(known => known.Node == node).Answer.Set ?? SiblingSet.Empty;
-        SiblingSet[] lacking = [.. States.Where(state => !own.Dominates(state))];
-        return Array.Find(lacking, state => own.Context.Join(state.Context).Covers(_merged.Context)) is { } enough ? [enough]
-            : lacking.Length > 1 ? lacking
+        SiblingSet[] missing = [.. States.Where(state => !own.Dominates(state))];
+        return Array.Find(missing, state => own.Context.Join(state.Context).Covers(_merged.Context)) is { } enough ? [enough]
+            : missing.Length > 1 ? missing
             : [];
     }
 
     private bool IsStale((NodeId Node, ReadReply Answer) known) =>
-        !_merged.IsEmpty && _plan.Primaries.Contains(known.Node) && !_holders.Contains(known.Node)
+        !_merged.IsEmpty && _plan.Primaries.Contains(known.Node) && !_upToDate.Contains(known.Node)
         && !_unrepaired.Contains(known.Node)
         && (known.Answer.Kind == ReadReplyKind.Unreadable || !known.Answer.Set.Dominates(_merged));
 

@@ -11,12 +11,12 @@ namespace KvStore.Core.Coordination;
 /// Invariants: (1) a page never splits a position; (2) it has at most <see cref="MaxBytes"/>, unless a single position is larger.
 /// </summary>
 /// <param name="from">The current scan position.</param>
-/// <param name="wanted">The requested number of keys.</param>
-internal sealed class KeyPageBuilder(ScanPosition from, int wanted)
+/// <param name="pageSize">The requested number of keys.</param>
+internal sealed class KeyPageBuilder(ScanPosition from, int pageSize)
 {
     public const int MaxBytes = 1 << 20;
 
-    private const int StretchBits = HashSlot.Bits + 5;
+    private const int SegmentBits = HashSlot.Bits + 5;
 
     private readonly PriorityQueue<Key, Token> _highestFirst = new(Comparer<Token>.Create((a, b) => b.CompareTo(a)));
     private Token _lowest = new(ulong.MaxValue);
@@ -35,18 +35,18 @@ internal sealed class KeyPageBuilder(ScanPosition from, int wanted)
         _bytes += key.Length;
         if (token < _lowest)
             _lowest = token;
-        while (_highestFirst.Count > wanted && StretchOf(Highest) > _lowest)
-            GiveUpFrom(StretchOf(Highest));
+        while (_highestFirst.Count > pageSize && SegmentOf(Highest) > _lowest)
+            TruncateAt(SegmentOf(Highest));
         while (_bytes > MaxBytes && ScanPosition.Of(Highest).First > _lowest)
-            GiveUpFrom(ScanPosition.Of(Highest).First);
+            TruncateAt(ScanPosition.Of(Highest).First);
     }
 
     public KeyPage Build() =>
         new([.. _highestFirst.UnorderedItems.OrderBy(item => item.Priority).Select(item => item.Element)], _next);
 
-    private static Token StretchOf(Token token) => new(token.Value & ~(ulong.MaxValue >> StretchBits));
+    private static Token SegmentOf(Token token) => new(token.Value & ~(ulong.MaxValue >> SegmentBits));
 
-    private void GiveUpFrom(Token first)
+    private void TruncateAt(Token first)
     {
         _next = ScanPosition.Of(first);
         while (Highest >= first)

@@ -10,7 +10,7 @@ internal abstract record ListEffect
     }
 
     /// <summary>Request a page from this primary.</summary>
-    public sealed record Ask(NodeId Node, RingEpoch Epoch) : ListEffect;
+    public sealed record SendList(NodeId Node, RingEpoch Epoch) : ListEffect;
 
     /// <summary>Fetch the newer ring from this primary, and call OnPlan with its plan.</summary>
     public sealed record RefreshRing(NodeId From, RingEpoch AtLeast) : ListEffect;

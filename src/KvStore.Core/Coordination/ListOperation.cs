@@ -20,10 +20,10 @@ namespace KvStore.Core.Coordination;
 internal sealed class ListOperation(
     PreferenceList plan, BucketDefinition bucket, int partitionCount, Quorum quorum, Func<NodeId, bool> isReachable)
 {
-    private readonly HashSet<NodeId> _asked = [];
+    private readonly HashSet<NodeId> _pending = [];
     private readonly Dictionary<NodeId, KeyPage> _pages = [];
     private PreferenceList _plan = plan;
-    private RingEpoch _awaitedRing;
+    private RingEpoch _awaitedEpoch;
     private bool _isSlow;
     private bool _replied;
 
@@ -32,8 +32,8 @@ internal sealed class ListOperation(
     {
         foreach (var node in _plan.Primaries.Where(isReachable))
         {
-            _asked.Add(node);
-            effects.Add(new ListEffect.Ask(node, _plan.Epoch));
+            _pending.Add(node);
+            effects.Add(new ListEffect.SendList(node, _plan.Epoch));
         }
 
         Decide(effects);
@@ -42,7 +42,7 @@ internal sealed class ListOperation(
     /// <summary>Handles a primary's page.</summary>
     public void OnPage(NodeId from, KeyPage page, List<ListEffect> effects)
     {
-        if (!_asked.Remove(from))
+        if (!_pending.Remove(from))
             return;
         _pages.Add(from, page);
         Decide(effects);
@@ -51,15 +51,15 @@ internal sealed class ListOperation(
     /// <summary>Handles a primary that refused or is unreachable.</summary>
     public void OnRefused(NodeId from, List<ListEffect> effects)
     {
-        _asked.Remove(from);
+        _pending.Remove(from);
         Decide(effects);
     }
 
     /// <summary>Handles a stale-epoch refusal. The primary stays pending, and is queried again under the newer ring.</summary>
     public void OnStale(NodeId from, RingEpoch epoch, List<ListEffect> effects)
     {
-        if (!_replied && epoch > _plan.Epoch && epoch > _awaitedRing)
-            effects.Add(new ListEffect.RefreshRing(from, _awaitedRing = epoch));
+        if (!_replied && epoch > _plan.Epoch && epoch > _awaitedEpoch)
+            effects.Add(new ListEffect.RefreshRing(from, _awaitedEpoch = epoch));
     }
 
     /// <summary>Restarts with the primaries of a newer ring.</summary>
@@ -68,7 +68,7 @@ internal sealed class ListOperation(
         if (_replied || newer.Epoch <= _plan.Epoch)
             return;
         _plan = newer;
-        _asked.Clear();
+        _pending.Clear();
         _pages.Clear();
         Start(effects);
     }
@@ -86,9 +86,9 @@ internal sealed class ListOperation(
     private void Decide(List<ListEffect> effects)
     {
         var needed = quorum.Among(_plan.Primaries.Length).R;
-        if (_pages.Count >= needed && (_isSlow || _asked.Count == 0))
+        if (_pages.Count >= needed && (_isSlow || _pending.Count == 0))
             Reply(Merged(), effects);
-        else if (_pages.Count + _asked.Count < needed)
+        else if (_pages.Count + _pending.Count < needed)
             Reply(new ListOutcome(GetResult.QuorumImpossible, [], null), effects);
     }
 
@@ -97,8 +97,8 @@ internal sealed class ListOperation(
         ScanPosition? next = null;
         foreach (var page in _pages.Values)
         {
-            if (page.Next is { } stops && (next is null || stops < next))
-                next = stops;
+            if (page.Next is { } pageEnd && (next is null || pageEnd < next))
+                next = pageEnd;
         }
 
         var counts = new Dictionary<Key, int>();

@@ -26,15 +26,15 @@ internal sealed class PutOperation
     private readonly HashSet<NodeId> _failed = [];
     private Refusal _lastRefusal;
     private PreferenceList _plan;
-    private Quorum _ofOld;
-    private Quorum _ofNew;
+    private Quorum _oldQuorum;
+    private Quorum _newQuorum;
     private NodeId? _selfFallbackFor;
     private SiblingSet? _set;
     private Dot? _dot;
     private bool _replied;
     private bool _finished;
     private bool _minting;
-    private RingEpoch _awaitedRing;
+    private RingEpoch _awaitedEpoch;
 
     /// <param name="self">The coordinating node, which must be in the plan.</param>
     /// <param name="plan">The key's preference list.</param>
@@ -47,7 +47,7 @@ internal sealed class PutOperation
     {
         Invariant.Check(plan.IsPrimary(self) || plan.Fallbacks.Contains(self));
         (_self, _plan, _quorum, _isReachable, _deadline, _hedgeAfter) = (self, plan, quorum, isReachable, deadline, hedgeAfter);
-        (_ofOld, _ofNew) = (quorum, quorum);
+        (_oldQuorum, _newQuorum) = (quorum, quorum);
         BuildSlots();
     }
 
@@ -59,8 +59,8 @@ internal sealed class PutOperation
 
     /// <summary>The counts of the acknowledgments so far.</summary>
     public OperationTally Tally => new(
-        SmallerOf(static (_, slot) => slot.PrimaryAcked), Count(static slot => !slot.PrimaryAcked && slot.FallbackAcked),
-        SmallerOf(static (_, slot) => slot.Durable), Count(static slot => slot.Hinted), _failed.Count);
+        MinAcrossSets(static (_, slot) => slot.PrimaryAcked), Count(static slot => !slot.PrimaryAcked && slot.FallbackAcked),
+        MinAcrossSets(static (_, slot) => slot.Durable), Count(static slot => slot.Hinted), _failed.Count);
 
     /// <summary>
     /// Returns the first reachable node, primaries before fallbacks, or null. Every other node forwards its writes there,
@@ -103,7 +103,7 @@ internal sealed class PutOperation
             return;
         (_dot, _set) = (dot, set);
         foreach (var slot in _slots)
-            Ask(slot, effects);
+            Replicate(slot, effects);
         if (_hedgeAfter > TimeSpan.Zero && _quorum.Sloppy)
             effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter));
         Decide(effects);
@@ -144,8 +144,8 @@ internal sealed class PutOperation
         if (refusal == Refusal.StaleEpoch)
         {
             _minting &= from != _self;
-            if (epoch > _plan.Epoch && epoch > _awaitedRing)
-                effects.Add(new PutEffect.RefreshRing(_awaitedRing = epoch));
+            if (epoch > _plan.Epoch && epoch > _awaitedEpoch)
+                effects.Add(new PutEffect.RefreshRing(_awaitedEpoch = epoch));
             return;
         }
 
@@ -191,7 +191,7 @@ internal sealed class PutOperation
         {
             CarryOver(before, slot);
             if (!slot.PrimaryAcked && !slot.FallbackAcked)
-                Ask(slot, effects);
+                Replicate(slot, effects);
         }
 
         Decide(effects);
@@ -227,7 +227,7 @@ internal sealed class PutOperation
     private void BuildSlots()
     {
         _slots.Clear();
-        (_ofOld, _ofNew) = (_quorum.Among(_plan.OldPrimaries.Length), _quorum.Among(_plan.NewPrimaries.Length));
+        (_oldQuorum, _newQuorum) = (_quorum.Among(_plan.OldPrimaries.Length), _quorum.Among(_plan.NewPrimaries.Length));
         _selfFallbackFor = null;
         foreach (var primary in _plan.WriteTargets)
             _slots.Add(new WriteSlot(primary));
@@ -241,12 +241,12 @@ internal sealed class PutOperation
     /// <summary>Whether enough primaries or fallbacks are reachable to meet the quorum.</summary>
     private bool CanStart()
     {
-        var fallbacks = _quorum.Sloppy ? _plan.Fallbacks.Count(Reach) : 0;
-        return Meets(static (put, slot) => put.Reach(slot.Primary), static quorum => Math.Max(quorum.W, quorum.DW), fallbacks)
-            && Meets(static (put, slot) => put.Reach(slot.Primary), static quorum => quorum.PW);
+        var fallbacks = _quorum.Sloppy ? _plan.Fallbacks.Count(CanReach) : 0;
+        return MeetsQuorum(static (put, slot) => put.CanReach(slot.Primary), static quorum => Math.Max(quorum.W, quorum.DW), fallbacks)
+            && MeetsQuorum(static (put, slot) => put.CanReach(slot.Primary), static quorum => quorum.PW);
     }
 
-    private bool Reach(NodeId node) => node == _self || _isReachable(node);
+    private bool CanReach(NodeId node) => node == _self || _isReachable(node);
 
     private void Mint(List<PutEffect> effects)
     {
@@ -254,7 +254,7 @@ internal sealed class PutOperation
         effects.Add(new PutEffect.Mint(_plan.Epoch, _selfFallbackFor));
     }
 
-    private void Ask(WriteSlot slot, List<PutEffect> effects)
+    private void Replicate(WriteSlot slot, List<PutEffect> effects)
     {
         if (slot.Primary == _self)
         {
@@ -362,21 +362,21 @@ internal sealed class PutOperation
 
     private void Decide(List<PutEffect> effects)
     {
-        if (!_replied && Meets(static (put, slot) => put.IsFilled(slot), static quorum => quorum.W)
-            && Meets(static (_, slot) => slot.PrimaryAcked, static quorum => quorum.PW)
-            && Meets(static (put, slot) => slot.Durable && put.IsFilled(slot), static quorum => quorum.DW))
+        if (!_replied && MeetsQuorum(static (put, slot) => put.IsFilled(slot), static quorum => quorum.W)
+            && MeetsQuorum(static (_, slot) => slot.PrimaryAcked, static quorum => quorum.PW)
+            && MeetsQuorum(static (put, slot) => slot.Durable && put.IsFilled(slot), static quorum => quorum.DW))
             Reply(RequestResult.Done, PutReason.None, Refusal.None, effects);
         else if (!_replied && !StillPossible())
             Reply(RequestResult.Unknown, PutReason.QuorumImpossible, _lastRefusal, effects);
-        if (_slots.TrueForAll(static slot => !slot.Pending) && _awaitedRing <= _plan.Epoch)
+        if (_slots.TrueForAll(static slot => !slot.Pending) && _awaitedEpoch <= _plan.Epoch)
             Finish(effects);
     }
 
     private bool StillPossible() =>
-        _awaitedRing > _plan.Epoch
-        || (Meets(static (put, slot) => put.MayBeFilled(slot), static quorum => quorum.W)
-            && Meets(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending, static quorum => quorum.PW)
-            && Meets(static (put, slot) => slot.Durable || (put.MayBeFilled(slot) && slot.Pending), static quorum => quorum.DW));
+        _awaitedEpoch > _plan.Epoch
+        || (MeetsQuorum(static (put, slot) => put.MayBeFilled(slot), static quorum => quorum.W)
+            && MeetsQuorum(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending, static quorum => quorum.PW)
+            && MeetsQuorum(static (put, slot) => slot.Durable || (put.MayBeFilled(slot) && slot.Pending), static quorum => quorum.DW));
 
     /// <summary>
     /// Whether a slot counts toward W. A write without a sloppy quorum counts only primaries, although a fallback coordinator
@@ -389,19 +389,19 @@ internal sealed class PutOperation
     private bool CountsFallbacks =>
         _quorum.Sloppy
         && (!PrimariesFirst
-            || !Meets(
+            || !MeetsQuorum(
                 static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending || slot.PrimaryRefused, static quorum => quorum.W));
 
     /// <summary>Whether enough slots count in both the old and the new set of primaries, whose quorums may differ.</summary>
-    private bool Meets(Func<PutOperation, WriteSlot, bool> counts, Func<Quorum, int> needed, int more = 0)
+    private bool MeetsQuorum(Func<PutOperation, WriteSlot, bool> counts, Func<Quorum, int> needed, int more = 0)
     {
-        var (old, @new) = InEachSet(counts);
-        return old + more >= needed(_ofOld) && (!_plan.IsMoving || @new + more >= needed(_ofNew));
+        var (old, @new) = CountPerSet(counts);
+        return old + more >= needed(_oldQuorum) && (!_plan.IsMoving || @new + more >= needed(_newQuorum));
     }
 
-    private int SmallerOf(Func<PutOperation, WriteSlot, bool> counts)
+    private int MinAcrossSets(Func<PutOperation, WriteSlot, bool> counts)
     {
-        var (old, @new) = InEachSet(counts);
+        var (old, @new) = CountPerSet(counts);
         return _plan.IsMoving ? Math.Min(old, @new) : old;
     }
 
@@ -409,7 +409,7 @@ internal sealed class PutOperation
     /// Counts the matching slots among the old and the new primaries. It runs several times per reply, so predicates are static
     /// to avoid allocations.
     /// </summary>
-    private (int Old, int New) InEachSet(Func<PutOperation, WriteSlot, bool> counts)
+    private (int Old, int New) CountPerSet(Func<PutOperation, WriteSlot, bool> counts)
     {
         var (old, @new) = (0, 0);
         foreach (var slot in _slots)

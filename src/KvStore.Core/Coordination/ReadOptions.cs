@@ -11,7 +11,7 @@ internal sealed record ReadOptions
     /// <summary>
     /// The number of replicas to query first, at least R and PR. The rest are queried if these miss the quorum or differ.
     /// </summary>
-    public int AskFirst { get; init; } = int.MaxValue;
+    public int InitialFanout { get; init; } = int.MaxValue;
 
     /// <summary>The node to query first if it is a primary: the coordinator.</summary>
     public NodeId? Nearest { get; init; }

@@ -11,12 +11,12 @@ internal abstract record CountEffect
     }
 
     /// <summary>Request this primary's count, then call OnAnswer with the poll number.</summary>
-    public sealed record Ask(long Poll, NodeId Node, PartitionId Partition, RingEpoch Epoch) : CountEffect;
+    public sealed record SendCount(long Poll, NodeId Node, PartitionId Partition, RingEpoch Epoch) : CountEffect;
 
     /// <summary>The final result.</summary>
     /// <param name="Sum">The totals of all partitions except the open ones.</param>
     /// <param name="Open">The partitions whose primaries disagree, or of which too few replied.</param>
-    /// <param name="IsOfQuorums">Whether R primaries of every partition replied. Only then is a key that none of them has also
+    /// <param name="HasQuorums">Whether R primaries of every partition replied. Only then is a key that none of them has also
     /// invisible to reads.</param>
-    public sealed record Reply(KeyTotals Sum, ImmutableArray<PartitionId> Open, bool IsOfQuorums) : CountEffect;
+    public sealed record Reply(KeyTotals Sum, ImmutableArray<PartitionId> Open, bool HasQuorums) : CountEffect;
 }

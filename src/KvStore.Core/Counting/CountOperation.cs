@@ -7,7 +7,7 @@ namespace KvStore.Core.Counting;
 /// <summary>
 /// Counts a bucket's keys by adding up the counts that each partition's primaries maintain. Owned by one driver; not thread-safe.
 /// <para>Invariants: (1) it emits exactly one Reply; (2) every partition is either counted once or listed as open; (3) at most
-/// <see cref="SideBySide"/> partitions are polled at a time, so that the links have capacity for other requests.</para>
+/// <see cref="MaxConcurrentPolls"/> partitions are polled at a time, so that the links have capacity for other requests.</para>
 /// </summary>
 /// <param name="ring">Returns the current ring.</param>
 /// <param name="quorum">The bucket's quorum.</param>
@@ -17,25 +17,25 @@ namespace KvStore.Core.Counting;
 internal sealed class CountOperation(
     Func<Ring> ring, Quorum quorum, bool isEstimate, Func<NodeId, bool> isReachable, IReadOnlySet<PartitionId>? among = null)
 {
-    public const int SideBySide = 64;
+    public const int MaxConcurrentPolls = 64;
 
     /// <summary>
     /// Primaries usually disagree because of a write in flight, and polling again is far cheaper than listing keys.
     /// </summary>
     private const int MaxAttempts = 4;
 
-    private readonly Queue<(PartitionId Partition, int Attempt)> _toAsk = new(
+    private readonly Queue<(PartitionId Partition, int Attempt)> _toPoll = new(
         (among ?? ring().Partitions).Select(partition => (partition, 1)));
     private readonly Dictionary<long, PartitionCountPoll> _polls = [];
     private readonly List<PartitionId> _open = [];
     private KeyTotals _sum;
     private long _lastPoll;
-    private bool _hasMoved;
+    private bool _hasProgressed;
     private bool _isSlow;
     private bool _lacksQuorum;
     private bool _replied;
 
-    public void Start(List<CountEffect> effects) => GoOn(effects);
+    public void Start(List<CountEffect> effects) => Advance(effects);
 
     /// <summary>Handles a primary's reply. The totals are null if it has no count or was unreachable.</summary>
     public void OnAnswer(long poll, NodeId from, KeyTotals? tally, List<CountEffect> effects)
@@ -43,9 +43,9 @@ internal sealed class CountOperation(
         if (!_polls.TryGetValue(poll, out var asked))
             return;
         asked.OnAnswer(from, tally);
-        _hasMoved |= tally is not null;
+        _hasProgressed |= tally is not null;
         Decide(poll);
-        GoOn(effects);
+        Advance(effects);
     }
 
     /// <summary>Stops waiting for slow primaries: from now on, a read quorum of replies ends a poll.</summary>
@@ -54,7 +54,7 @@ internal sealed class CountOperation(
         _isSlow = true;
         foreach (var poll in _polls.Keys.Order())
             Decide(poll);
-        GoOn(effects);
+        Advance(effects);
     }
 
     /// <summary>
@@ -63,34 +63,34 @@ internal sealed class CountOperation(
     /// </summary>
     public void OnTimeout(List<CountEffect> effects)
     {
-        if (!_hasMoved)
+        if (!_hasProgressed)
         {
-            _open.AddRange(_polls.Values.Select(poll => poll.Partition).Concat(_toAsk.Select(next => next.Partition)));
+            _open.AddRange(_polls.Values.Select(poll => poll.Partition).Concat(_toPoll.Select(next => next.Partition)));
             _polls.Clear();
-            _toAsk.Clear();
-            GoOn(effects);
+            _toPoll.Clear();
+            Advance(effects);
         }
 
-        _hasMoved = false;
+        _hasProgressed = false;
     }
 
-    private void GoOn(List<CountEffect> effects)
+    private void Advance(List<CountEffect> effects)
     {
-        while (_polls.Count < SideBySide && _toAsk.TryDequeue(out var next))
+        while (_polls.Count < MaxConcurrentPolls && _toPoll.TryDequeue(out var next))
         {
             var plan = ring().PreferenceList(next.Partition, quorum.N);
             var primaries = plan.Primaries.Where(isReachable).ToList();
             _polls.Add(++_lastPoll,
                 new PartitionCountPoll(next.Partition, next.Attempt, quorum.Among(plan.Primaries.Length), primaries));
             foreach (var primary in primaries)
-                effects.Add(new CountEffect.Ask(_lastPoll, primary, next.Partition, plan.Epoch));
+                effects.Add(new CountEffect.SendCount(_lastPoll, primary, next.Partition, plan.Epoch));
             Decide(_lastPoll);
         }
 
         if (_polls.Count > 0 || _replied)
             return;
         _replied = true;
-        effects.Add(new CountEffect.Reply(_sum, [.. _open], IsOfQuorums: _open.Count == 0 && !_lacksQuorum));
+        effects.Add(new CountEffect.Reply(_sum, [.. _open], HasQuorums: _open.Count == 0 && !_lacksQuorum));
     }
 
     private void Decide(long number)
@@ -99,10 +99,10 @@ internal sealed class CountOperation(
         if (!poll.IsOver(_isSlow))
             return;
         _polls.Remove(number);
-        if ((isEstimate ? poll.Likeliest() : poll.Agreed()) is { } tally)
+        if ((isEstimate ? poll.BestEstimate() : poll.Agreed()) is { } tally)
             (_sum, _lacksQuorum) = (_sum.Plus(tally), _lacksQuorum || !poll.HasQuorum);
         else if (poll.Attempt < MaxAttempts)
-            _toAsk.Enqueue((poll.Partition, poll.Attempt + 1));
+            _toPoll.Enqueue((poll.Partition, poll.Attempt + 1));
         else
             _open.Add(poll.Partition);
     }

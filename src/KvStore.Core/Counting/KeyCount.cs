@@ -32,7 +32,7 @@ internal sealed class KeyCount(long asOf, int maxMoments = KeyCount.MaxMoments)
             Add(before.TallyOf(key).Negated(), before.ExpiresAt);
         if (after != default)
             Add(after.TallyOf(key), after.ExpiresAt);
-        MakeRoom(now);
+        Trim(now);
     }
 
     /// <summary>
@@ -56,10 +56,10 @@ internal sealed class KeyCount(long asOf, int maxMoments = KeyCount.MaxMoments)
     {
         Invariant.Check(other.AsOf == AsOf);
         Total = Total.Plus(other.Total);
-        ForgetFrom(Math.Min(Horizon, other.Horizon));
+        LowerHorizon(Math.Min(Horizon, other.Horizon));
         foreach (var (moment, tally) in other.Moments)
             AddToMoment(tally, moment);
-        MakeRoom(AsOf);
+        Trim(AsOf);
     }
 
     private void Add(KeyTotals tally, long expiresAt)
@@ -82,17 +82,17 @@ internal sealed class KeyCount(long asOf, int maxMoments = KeyCount.MaxMoments)
     }
 
     /// <summary>Frees a quarter of the capacity at once, to amortize the cost over many changes.</summary>
-    private void MakeRoom(long now)
+    private void Trim(long now)
     {
         if (Moments.Count <= maxMoments)
             return;
         Advance(now);
         var kept = maxMoments * 3 / 4;
         if (Moments.Count > kept)
-            ForgetFrom(Moments.Keys.Order().ElementAt(kept));
+            LowerHorizon(Moments.Keys.Order().ElementAt(kept));
     }
 
-    private void ForgetFrom(long horizon)
+    private void LowerHorizon(long horizon)
     {
         Horizon = horizon;
         foreach (var moment in Moments.Keys)

@@ -10,36 +10,36 @@ namespace KvStore.Core.Counting;
 internal sealed class PartitionCountPoll(PartitionId partition, int attempt, Quorum quorum, IEnumerable<NodeId> asked)
 {
     private readonly HashSet<NodeId> _awaited = [.. asked];
-    private readonly List<KeyTotals> _answers = [];
+    private readonly List<KeyTotals> _replies = [];
 
     public PartitionId Partition => partition;
 
     public int Attempt => attempt;
 
-    public bool HasQuorum => _answers.Count >= quorum.R;
+    public bool HasQuorum => _replies.Count >= quorum.R;
 
     /// <summary>The number of primaries that both forms a read quorum and overlaps every write quorum.</summary>
-    private int Convincing => Math.Max(quorum.R, quorum.N - quorum.W + 1);
+    private int RepliesNeeded => Math.Max(quorum.R, quorum.N - quorum.W + 1);
 
     public void OnAnswer(NodeId from, KeyTotals? tally)
     {
         if (_awaited.Remove(from) && tally is { } given)
-            _answers.Add(given);
+            _replies.Add(given);
     }
 
     /// <summary>Whether the poll can end without further replies.</summary>
     public bool IsOver(bool isSlow) =>
-        _awaited.Count == 0 || (isSlow && HasQuorum) || _answers.Exists(tally => Alike(tally) >= Convincing);
+        _awaited.Count == 0 || (isSlow && HasQuorum) || _replies.Exists(tally => CountEqual(tally) >= RepliesNeeded);
 
     /// <summary>Returns the totals that enough primaries agree on, or null if the keys must be listed.</summary>
     public KeyTotals? Agreed() =>
-        Likeliest() is { } tally && HasQuorum && WithSameKeys(tally) >= Math.Min(Convincing, _answers.Count) ? tally : null;
+        BestEstimate() is { } tally && HasQuorum && WithSameKeys(tally) >= Math.Min(RepliesNeeded, _replies.Count) ? tally : null;
 
     /// <summary>Returns the most common totals, preferring more keys on a tie; null if no primary has replied.</summary>
-    public KeyTotals? Likeliest() =>
-        _answers.Count == 0 ? null : _answers.MaxBy(tally => (WithSameKeys(tally), Alike(tally), tally.Keys));
+    public KeyTotals? BestEstimate() =>
+        _replies.Count == 0 ? null : _replies.MaxBy(tally => (WithSameKeys(tally), CountEqual(tally), tally.Keys));
 
-    private int Alike(KeyTotals tally) => _answers.Count(other => other == tally);
+    private int CountEqual(KeyTotals tally) => _replies.Count(other => other == tally);
 
-    private int WithSameKeys(KeyTotals tally) => _answers.Count(other => other.Keys == tally.Keys && other.Names == tally.Names);
+    private int WithSameKeys(KeyTotals tally) => _replies.Count(other => other.Keys == tally.Keys && other.Names == tally.Names);
 }

@@ -11,7 +11,7 @@ internal abstract record ReapEffect
     }
 
     /// <summary>Query a primary for the keys that it has in these states and can reap, then call OnAgreed or OnFailed.</summary>
-    public sealed record Ask(NodeId Node, RingEpoch Epoch, IReadOnlyList<KeyHash> Keys) : ReapEffect;
+    public sealed record Propose(NodeId Node, RingEpoch Epoch, IReadOnlyList<KeyHash> Keys) : ReapEffect;
 
     /// <summary>Remove these keys from the local replica (Replica.OnReap for each).</summary>
     public sealed record Reap(IReadOnlyList<KeyHash> Keys) : ReapEffect;

@@ -37,7 +37,7 @@ internal sealed class ReapRound
         }
 
         foreach (var node in _others)
-            effects.Add(new ReapEffect.Ask(node, _epoch, Agreed()));
+            effects.Add(new ReapEffect.Propose(node, _epoch, Agreed()));
         Decide(effects);
     }
 

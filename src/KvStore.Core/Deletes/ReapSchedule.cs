@@ -30,15 +30,15 @@ internal sealed class ReapSchedule
     /// </summary>
     public void OnPartitions(IEnumerable<PartitionId> partitions, TimeSpan now, Func<double> random)
     {
-        var wanted = partitions.ToHashSet();
-        foreach (var gone in _due.Keys.Where(partition => !wanted.Contains(partition)).ToList())
+        var current = partitions.ToHashSet();
+        foreach (var gone in _due.Keys.Where(partition => !current.Contains(partition)).ToList())
             _due.Remove(gone);
-        foreach (var partition in wanted.Order())
+        foreach (var partition in current.Order())
             _due.TryAdd(partition, now + _interval * random());
     }
 
     /// <summary>Makes a partition due immediately, if it is in the schedule.</summary>
-    public void Hasten(PartitionId partition, TimeSpan now)
+    public void Expedite(PartitionId partition, TimeSpan now)
     {
         if (_due.TryGetValue(partition, out var due) && due > now)
             _due[partition] = now;

@@ -11,7 +11,7 @@ internal abstract record RetireEffect
     }
 
     /// <summary>Request a primary's seen events and current incarnation, then call OnSeen or OnFailed.</summary>
-    public sealed record Ask(NodeId Primary, RingEpoch Epoch) : RetireEffect;
+    public sealed record RequestSeen(NodeId Primary, RingEpoch Epoch) : RetireEffect;
 
     /// <summary>List the local keys whose states satisfy <see cref="RetireRound.Needs"/>, then call OnListed.</summary>
     public sealed record ListKeys : RetireEffect
@@ -26,7 +26,7 @@ internal abstract record RetireEffect
     /// <summary>
     /// Request that the primary add these origins to its seen claim (Replica.TryAdopt), then call OnAdopted or OnFailed.
     /// </summary>
-    public sealed record Adopt(NodeId Primary, RingEpoch Epoch, Incarnation Owners, VersionVector Origins) : RetireEffect;
+    public sealed record Adopt(NodeId Primary, RingEpoch Epoch, Incarnation PrimaryIncarnation, VersionVector Origins) : RetireEffect;
 
     /// <summary>Record that a primary's seen claim now includes these origins (Replica.OnRetired).</summary>
     public sealed record Retired(VersionVector Origins) : RetireEffect;

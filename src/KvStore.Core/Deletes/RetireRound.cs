@@ -21,7 +21,7 @@ internal sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector
 {
     private readonly HashSet<BucketKey> _waiting = [];
     private VersionVector _seen = VersionVector.Empty;
-    private Incarnation _under;
+    private Incarnation _primaryIncarnation;
     private bool _ended;
 
     /// <summary>Starts the round.</summary>
@@ -30,15 +30,15 @@ internal sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector
         if (origins.IsEmpty)
             End(isRetired: false, effects);
         else
-            effects.Add(new RetireEffect.Ask(primary, epoch));
+            effects.Add(new RetireEffect.RequestSeen(primary, epoch));
     }
 
     /// <summary>Handles the reply of a complete primary: its current incarnation and the events that it has seen.</summary>
-    public void OnSeen(Incarnation under, VersionVector seen, List<RetireEffect> effects)
+    public void OnSeen(Incarnation incarnation, VersionVector seen, List<RetireEffect> effects)
     {
-        if (_ended || _under != default)
+        if (_ended || _primaryIncarnation != default)
             return;
-        (_under, _seen) = (under, seen);
+        (_primaryIncarnation, _seen) = (incarnation, seen);
         if (seen.Covers(origins))
             Retire(effects);
         else
@@ -65,14 +65,14 @@ internal sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector
         _waiting.UnionWith(keys);
         foreach (var key in _waiting.Order())
             effects.Add(new RetireEffect.Push(primary, epoch, key));
-        AdoptWhenAllIsThere(effects);
+        AdoptIfAllPushed(effects);
     }
 
     /// <summary>Records that the primary has stored a key's state durably.</summary>
     public void OnStored(BucketKey key, List<RetireEffect> effects)
     {
         if (!_ended && _waiting.Remove(key))
-            AdoptWhenAllIsThere(effects);
+            AdoptIfAllPushed(effects);
     }
 
     /// <summary>Records that the primary has durably adopted the origins.</summary>
@@ -89,10 +89,10 @@ internal sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector
             End(isRetired: false, effects);
     }
 
-    private void AdoptWhenAllIsThere(List<RetireEffect> effects)
+    private void AdoptIfAllPushed(List<RetireEffect> effects)
     {
         if (_waiting.Count == 0)
-            effects.Add(new RetireEffect.Adopt(primary, epoch, _under, origins));
+            effects.Add(new RetireEffect.Adopt(primary, epoch, _primaryIncarnation, origins));
     }
 
     private void Retire(List<RetireEffect> effects)

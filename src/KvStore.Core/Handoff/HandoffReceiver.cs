@@ -33,7 +33,7 @@ internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progres
         if (_stored.IsComplete)
             Finish(effects);
         else
-            Ask(random, effects);
+            RequestStream(random, effects);
     }
 
     /// <summary>Handles a message from the source.</summary>
@@ -77,7 +77,7 @@ internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progres
     public void OnTimer(ulong number, ulong random, List<HandoffEffect> effects)
     {
         if (number == TimerNumber && !_isFilled && _waiting.Count == 0)
-            Ask(random, effects);
+            RequestStream(random, effects);
         else if (number == TimerNumber && !_isFilled)
             effects.Add(new HandoffEffect.StartTimer(TimerNumber, options.Timeout));
     }
@@ -92,7 +92,7 @@ internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progres
     /// <summary>Changes with each session and each batch, so that older timers are ignored.</summary>
     private ulong TimerNumber => unchecked(_session + _received);
 
-    private void Ask(ulong random, List<HandoffEffect> effects)
+    private void RequestStream(ulong random, List<HandoffEffect> effects)
     {
         _session = random | 1;
         _received = 0;

@@ -55,7 +55,7 @@ internal sealed class HandoffSender(HandoffId handoff, HandoffOptions options)
             return;
         _seen = seen;
         _hasSnapshot = true;
-        ReadOn(effects);
+        ReadNext(effects);
     }
 
     /// <summary>Sends the next keys of the snapshot, in order. <paramref name="isEnd"/> is true if no more follow.</summary>
@@ -68,7 +68,7 @@ internal sealed class HandoffSender(HandoffId handoff, HandoffOptions options)
         effects.Add(new HandoffEffect.Send(
             handoff.Receiver, new HandoffMessage.Batch(handoff, _session, ++_sent, _after, items, isEnd, _seen)));
         _after = items.IsEmpty ? _after : items[^1].Key;
-        ReadOn(effects);
+        ReadNext(effects);
     }
 
     /// <summary>Stops the handoff because the move has finished or was cancelled.</summary>
@@ -101,10 +101,10 @@ internal sealed class HandoffSender(HandoffId handoff, HandoffOptions options)
         if (IsComplete)
             Stop(effects);
         else
-            ReadOn(effects);
+            ReadNext(effects);
     }
 
-    private void ReadOn(List<HandoffEffect> effects)
+    private void ReadNext(List<HandoffEffect> effects)
     {
         if (_isReading || _isAtEnd || !_hasSnapshot || _sent - _acknowledged >= (ulong)options.Window)
             return;

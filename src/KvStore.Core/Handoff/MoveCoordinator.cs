@@ -49,7 +49,7 @@ internal sealed class MoveCoordinator(MoveOptions options)
             return;
         progress.OnFenced(primary, epoch);
         if (progress.IsFenced(isLive))
-            Ask(progress, isLive, effects);
+            SendRequests(progress, isLive, effects);
         ProposeNext(isLive, effects);
     }
 
@@ -83,7 +83,7 @@ internal sealed class MoveCoordinator(MoveOptions options)
     public void OnTick(Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {
         foreach (var progress in _moving.Values)
-            Ask(progress, isLive, effects);
+            SendRequests(progress, isLive, effects);
         ProposeNext(isLive, effects, isTick: true);
     }
 
@@ -98,10 +98,10 @@ internal sealed class MoveCoordinator(MoveOptions options)
             _moving[partition] = new PartitionProgress(PartitionMove.Of(ring, partition)!, phase, ring.Epoch, ring.IsLost);
     }
 
-    private static void Ask(PartitionProgress progress, Func<NodeId, bool> isLive, List<MoveEffect> effects)
+    private static void SendRequests(PartitionProgress progress, Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {
         var partition = progress.Move.Partition;
-        foreach (var primary in progress.Owners.Where(primary => isLive(primary) && !progress.HasFenced(primary)))
+        foreach (var primary in progress.Primaries.Where(primary => isLive(primary) && !progress.HasFenced(primary)))
             effects.Add(new MoveEffect.AskFence(primary, partition, progress.Epoch));
         if (progress.Phase != MovePhase.WriteBothReadOld || !progress.IsFenced(isLive))
             return;

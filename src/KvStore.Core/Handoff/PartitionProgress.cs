@@ -24,7 +24,7 @@ internal sealed class PartitionProgress(PartitionMove move, MovePhase phase, Rin
     public RingEpoch Epoch => epoch;
 
     /// <summary>The old and new primaries.</summary>
-    public ImmutableArray<NodeId> Owners { get; } = [.. move.Old.Union(move.New)];
+    public ImmutableArray<NodeId> Primaries { get; } = [.. move.Old.Union(move.New)];
 
     public void OnFenced(NodeId primary, RingEpoch fence)
     {
@@ -32,15 +32,15 @@ internal sealed class PartitionProgress(PartitionMove move, MovePhase phase, Rin
             _fenced.Add(primary);
     }
 
-    public void OnFilled(NodeId receiver, RingEpoch asked)
+    public void OnFilled(NodeId receiver, RingEpoch requestEpoch)
     {
-        if (asked >= epoch)
+        if (requestEpoch >= epoch)
             _filled.Add(receiver);
     }
 
-    public void OnReaffirmed(NodeId primary, RingEpoch asked)
+    public void OnReaffirmed(NodeId primary, RingEpoch requestEpoch)
     {
-        if (asked >= epoch)
+        if (requestEpoch >= epoch)
             _reaffirmed.Add(primary);
     }
 
@@ -56,7 +56,7 @@ internal sealed class PartitionProgress(PartitionMove move, MovePhase phase, Rin
     /// never be replaced.
     /// </summary>
     public bool IsFenced(Func<NodeId, bool> isLive) =>
-        Owners.Where(isLive).All(_fenced.Contains) && move.Old.Count(_fenced.Contains) >= _oldQuorum;
+        Primaries.Where(isLive).All(_fenced.Contains) && move.Old.Count(_fenced.Contains) >= _oldQuorum;
 
     /// <summary>Whether every new primary is filled.</summary>
     public bool IsFilled() => move.Fills.All(fill => _filled.Contains(fill.Receiver));

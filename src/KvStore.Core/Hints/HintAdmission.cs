@@ -18,9 +18,9 @@ internal sealed class HintAdmission(HintAdmissionOptions options)
 
     private readonly Dictionary<NodeId, Requester> _requesters = [];
     private long _rate = options.StartRate;
-    private double _room;
-    private TimeSpan _filled;
-    private long _lastPlace;
+    private double _tokens;
+    private TimeSpan _refilledAt;
+    private long _lastPosition;
     private bool _started;
 
     /// <summary>The current rate, in bytes per second.</summary>
@@ -28,7 +28,7 @@ internal sealed class HintAdmission(HintAdmissionOptions options)
 
     private long Capacity => Math.Max(_rate, LargestObject);
 
-    private double Saved => _requesters.Values.Sum(requester => requester.Saved);
+    private double Reserved => _requesters.Values.Sum(requester => requester.Reserved);
 
     /// <summary>
     /// Returns the number of hints and bytes that the requester may send now: either none, or at least its first hint.
@@ -40,40 +40,40 @@ internal sealed class HintAdmission(HintAdmissionOptions options)
     /// <param name="now">The monotonic clock.</param>
     public (int Hints, long Bytes) OnAsk(NodeId from, int hints, long bytes, int first, TimeSpan now)
     {
-        var requester = Known(from, now);
-        Fill(now);
+        var requester = RequesterOf(from, now);
+        Refill(now);
         if (hints <= 0 || bytes <= 0)
             return (0, 0);
         var need = Math.Clamp(first, 1, Capacity);
-        var share = requester.Saved + (_room - Saved) / _requesters.Count;
+        var share = requester.Reserved + (_tokens - Reserved) / _requesters.Count;
         if (share >= need)
             return Grant(requester, hints, Math.Max(first, Math.Min(bytes, (long)share)));
-        if (requester.Place == 0)
-            (requester.Place, requester.Saved) = (++_lastPlace, share);
-        return _room >= need && IsFirstInLine(requester) ? Grant(requester, hints, Math.Max(first, need)) : (0, 0);
+        if (requester.QueuePosition == 0)
+            (requester.QueuePosition, requester.Reserved) = (++_lastPosition, share);
+        return _tokens >= need && IsFirstInLine(requester) ? Grant(requester, hints, Math.Max(first, need)) : (0, 0);
     }
 
     /// <summary>Adjusts the rate according to whether the storage engine keeps up with writes. Call once per second.</summary>
-    public void OnHealth(bool isWell) =>
-        _rate = isWell ? Math.Min(options.MaxRate, _rate + _rate / 2) : Math.Max(options.MinRate, _rate / 2);
+    public void OnHealth(bool isHealthy) =>
+        _rate = isHealthy ? Math.Min(options.MaxRate, _rate + _rate / 2) : Math.Max(options.MinRate, _rate / 2);
 
     /// <summary>
     /// Refills the bucket, up to one second's worth or the largest object, whichever is more. Queued requesters accumulate their
     /// share of the inflow.
     /// </summary>
-    private void Fill(TimeSpan now)
+    private void Refill(TimeSpan now)
     {
-        var inflow = (_started ? (now - _filled).TotalSeconds : 1) * _rate;
+        var inflow = (_started ? (now - _refilledAt).TotalSeconds : 1) * _rate;
         _started = true;
-        _filled = now;
-        _room = Math.Min(Capacity, _room + inflow);
-        foreach (var waiting in _requesters.Values.Where(requester => requester.Place != 0))
-            waiting.Saved += inflow / _requesters.Count;
-        KeepSavedWithinRoom();
+        _refilledAt = now;
+        _tokens = Math.Min(Capacity, _tokens + inflow);
+        foreach (var waiting in _requesters.Values.Where(requester => requester.QueuePosition != 0))
+            waiting.Reserved += inflow / _requesters.Count;
+        CapReservations();
     }
 
     /// <summary>Returns the requester's entry. Removes inactive requesters, which lose their queue positions.</summary>
-    private Requester Known(NodeId from, TimeSpan now)
+    private Requester RequesterOf(NodeId from, TimeSpan now)
     {
         if (!_requesters.TryGetValue(from, out var known))
             _requesters.Add(from, known = new Requester());
@@ -84,13 +84,13 @@ internal sealed class HintAdmission(HintAdmissionOptions options)
     }
 
     private bool IsFirstInLine(Requester requester) =>
-        !_requesters.Values.Any(other => other.Place != 0 && other.Place < requester.Place);
+        !_requesters.Values.Any(other => other.QueuePosition != 0 && other.QueuePosition < requester.QueuePosition);
 
     private (int Hints, long Bytes) Grant(Requester requester, int hints, long bytes)
     {
-        (requester.Place, requester.Saved) = (0, 0);
-        _room = Math.Max(0, _room - bytes);
-        KeepSavedWithinRoom();
+        (requester.QueuePosition, requester.Reserved) = (0, 0);
+        _tokens = Math.Max(0, _tokens - bytes);
+        CapReservations();
         return (hints, bytes);
     }
 
@@ -98,13 +98,13 @@ internal sealed class HintAdmission(HintAdmissionOptions options)
     /// Scales the accumulated shares down to the bucket's content. They can exceed it because a full bucket discards inflow, and
     /// because the head of the queue may use the shares of others.
     /// </summary>
-    private void KeepSavedWithinRoom()
+    private void CapReservations()
     {
-        var saved = Saved;
-        if (saved <= _room)
+        var reserved = Reserved;
+        if (reserved <= _tokens)
             return;
         foreach (var requester in _requesters.Values)
-            requester.Saved *= _room / saved;
+            requester.Reserved *= _tokens / reserved;
     }
 
     private sealed class Requester
@@ -112,9 +112,9 @@ internal sealed class HintAdmission(HintAdmissionOptions options)
         public TimeSpan AskedAt { get; set; }
 
         /// <summary>The position in the queue of requesters whose share was too small; 0 if not queued.</summary>
-        public long Place { get; set; }
+        public long QueuePosition { get; set; }
 
         /// <summary>The accumulated share, in bytes; 0 if not queued.</summary>
-        public double Saved { get; set; }
+        public double Reserved { get; set; }
     }
 }

@@ -14,7 +14,7 @@ internal abstract record HintEffect
     /// <param name="Hints">The number of hints that are ready.</param>
     /// <param name="Bytes">Their total size.</param>
     /// <param name="First">The size of the oldest hint, which a smaller quota would leave waiting.</param>
-    public sealed record Ask(NodeId To, int Hints, long Bytes, int First) : HintEffect;
+    public sealed record RequestQuota(NodeId To, int Hints, long Bytes, int First) : HintEffect;
 
     /// <summary>
     /// Read the key's state and send it to a node as a merge. Call OnDelivered when the node has stored it durably, or

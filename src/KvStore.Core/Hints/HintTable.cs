@@ -22,7 +22,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     private readonly SortedDictionary<NodeId, LinkedList<HintEntry>> _byPrimary = [];
     private readonly Dictionary<HintId, LinkedListNode<HintEntry>> _entries = [];
     private readonly Dictionary<BucketKey, (int Hints, bool Counted)> _copies = [];
-    private readonly HashSet<NodeId> _asked = [];
+    private readonly HashSet<NodeId> _quotaRequested = [];
     private ulong _lastGeneration = firstGeneration;
     private int _inFlight;
 
@@ -33,7 +33,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     public long Bytes { get; private set; }
 
     /// <summary>The number of hints for each primary.</summary>
-    public IEnumerable<(NodeId Primary, int Hints)> Owners => _byPrimary.Select(entry => (entry.Key, entry.Value.Count));
+    public IEnumerable<(NodeId Primary, int Hints)> ByPrimary => _byPrimary.Select(entry => (entry.Key, entry.Value.Count));
 
     /// <summary>
     /// Adds or updates a hint. Returns false if the table is full. A counted copy must then not be acknowledged. For an uncounted
@@ -110,8 +110,8 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
             return;
         foreach (var (target, hints) in Deliverable(ring, isReachable))
         {
-            if (_asked.Add(target))
-                effects.Add(new HintEffect.Ask(
+            if (_quotaRequested.Add(target))
+                effects.Add(new HintEffect.RequestQuota(
                     target, Math.Min(free, hints.Count), hints.Take(free).Sum(hint => (long)hint.Bytes), hints[0].Bytes));
         }
     }
@@ -123,7 +123,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     public void OnGranted(
         NodeId target, int hints, long bytes, Ring ring, Func<NodeId, bool> isReachable, List<HintEffect> effects)
     {
-        if (!_asked.Remove(target) || !Deliverable(ring, isReachable).TryGetValue(target, out var waiting))
+        if (!_quotaRequested.Remove(target) || !Deliverable(ring, isReachable).TryGetValue(target, out var waiting))
             return;
         foreach (var hint in waiting.Take(hints))
         {
@@ -144,7 +144,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     {
         if (!_entries.TryGetValue(id, out var node))
             return;
-        Land(node.Value);
+        EndDelivery(node.Value);
         if (node.Value.Generation != generation)
             return;
         End(node.Value, effects);
@@ -154,11 +154,11 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     public void OnUndelivered(HintId id)
     {
         if (_entries.TryGetValue(id, out var node))
-            Land(node.Value);
+            EndDelivery(node.Value);
     }
 
     /// <summary>Records that a quota request timed out.</summary>
-    public void OnUnanswered(NodeId target) => _asked.Remove(target);
+    public void OnUnanswered(NodeId target) => _quotaRequested.Remove(target);
 
     /// <summary>
     /// Returns a bounded number of deliverable hints for each target, oldest first. The target is the intended node if it is
@@ -232,7 +232,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         Bytes += hint.Bytes;
     }
 
-    private void Land(HintEntry hint)
+    private void EndDelivery(HintEntry hint)
     {
         if (hint.InFlightTo.IsNone)
             return;
@@ -242,21 +242,21 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
 
     private void End(HintEntry hint, List<HintEffect> effects)
     {
-        Land(hint);
+        EndDelivery(hint);
         Bytes -= hint.Bytes;
         _entries.Remove(hint.Id, out var node);
         var hints = _byPrimary[hint.Id.Primary];
         hints.Remove(node!);
         if (hints.Count == 0)
             _byPrimary.Remove(hint.Id.Primary);
-        effects.Add(new HintEffect.Remove(hint.Id, LeaveCopy(hint.Id.Key)));
+        effects.Add(new HintEffect.Remove(hint.Id, ReleaseCopy(hint.Id.Key)));
     }
 
     /// <summary>
     /// Releases one hint's reference to a copy. Returns true if the copy may be dropped: this was the last hint, and the copy was
     /// stored for a quorum.
     /// </summary>
-    private bool LeaveCopy(BucketKey key)
+    private bool ReleaseCopy(BucketKey key)
     {
         var (hints, counted) = _copies[key];
         if (hints > 1)

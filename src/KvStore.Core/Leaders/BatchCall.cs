@@ -25,7 +25,7 @@ internal class BatchCall(RequestId request, IKeyFunction function, TimeSpan dead
     public ulong Settled { get; init; }
 
     /// <summary>The indexes of its keys among the keys of its batch.</summary>
-    public ImmutableArray<int> Places { get; internal set; } = [0];
+    public ImmutableArray<int> KeyIndexes { get; internal set; } = [0];
 
     /// <summary>The outcome, valid once the batch's change is acknowledged.</summary>
     public RequestResult Result { get; internal set; } = RequestResult.Unknown;

@@ -12,16 +12,16 @@ internal sealed class BatchKey(BucketKey name)
     public BucketKey Name { get; } = name;
 
     /// <summary>Whether the key must be read from R primaries before the commands run.</summary>
-    public bool NeedsReading { get; init; }
+    public bool NeedsQuorumRead { get; init; }
 
     /// <summary>
     /// The states of other primaries, which the replica merges before the commands run. Small states are already merged into
     /// one. Large collections arrive as digests, without their members, so each primary has its own entry.
     /// </summary>
-    public ImmutableArray<SiblingSet> Readings { get; set; } = [];
+    public ImmutableArray<SiblingSet> PeerStates { get; set; } = [];
 
     /// <summary>The replies that those primaries have cached for the batch's retried commands.</summary>
-    public List<CachedReply> Heard { get; } = [];
+    public List<CachedReply> PeerReplies { get; } = [];
 
     internal KeyContent Content { get; set; }
 

@@ -23,16 +23,16 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public const int MaxKeys = 4096;
 
     /// <summary>The maximum bytes of keys and values that a batch writes. They are sent in one message.</summary>
-    public const int MaxWritten = 16 * 1024 * 1024;
+    public const int MaxWrittenBytes = 16 * 1024 * 1024;
 
     /// <summary>The maximum bytes of values or pages that a batch reads.</summary>
     public const int MaxRead = 64 * 1024 * 1024;
 
-    private CachedReply[] _answers = [];
-    private KeyContent[] _found = [];
-    private KeyContent?[] _made = [];
-    private long _written;
-    private PageReadBudget? _allowance;
+    private CachedReply[] _replies = [];
+    private KeyContent[] _before = [];
+    private KeyContent?[] _after = [];
+    private long _writtenBytes;
+    private PageReadBudget? _readBudget;
 
     public ImmutableArray<BatchKey> Keys { get; } = keys;
 
@@ -45,7 +45,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         [.. calls.Where(call => call.IsRepeat && !call.Function.OnlyReads).Select(call => call.Request)];
 
     /// <summary>The replies that are replicated with the change.</summary>
-    public ImmutableArray<CachedReply> Answers => ImmutableCollectionsMarshal.AsImmutableArray(_answers);
+    public ImmutableArray<CachedReply> Answers => ImmutableCollectionsMarshal.AsImmutableArray(_replies);
 
     /// <summary>
     /// The states to replicate atomically after the commands have run. Empty if there is nothing to acknowledge.
@@ -56,7 +56,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// Whether a cached reply was used. Its change may still be unacknowledged, and must be acknowledged before the reply is
     /// resent.
     /// </summary>
-    public bool HasRecalled { get; private set; }
+    public bool HasCachedReplies { get; private set; }
 
     /// <summary>Whether the batch may store a value. Other batches still run when the disk is full.</summary>
     public bool MayStoreValue => Calls.Any(static call => call.Function.MayStoreValue);
@@ -66,65 +66,65 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// not use, the failure is reported as Unreachable, so that the sender retries.
     /// </summary>
     public CommandFailure FailureOf(BatchCall call, CommandFailure ofBatch) =>
-        ofBatch == CommandFailure.OverBudget && call.Places.Length < Keys.Length ? CommandFailure.Unreachable : ofBatch;
+        ofBatch == CommandFailure.OverBudget && call.KeyIndexes.Length < Keys.Length ? CommandFailure.Unreachable : ofBatch;
 
     /// <summary>Runs the commands on the replica's stored states, which are given in the order of <see cref="Keys"/>.</summary>
-    internal void Run(ReadOnlySpan<SiblingSet> held, ReplyCache memory, ReplicaTime time)
+    internal void Run(ReadOnlySpan<SiblingSet> stored, ReplyCache replyCache, ReplicaTime time)
     {
         for (var i = 0; i < Keys.Length; i++)
             (Keys[i].Content, Keys[i].Cells, Keys[i].IsChanged) =
-                (KeyContent.Of(held[i], Bucket.Conflicts, time.ExpiryTime), held[i].Cells, false);
-        _allowance = null;
-        foreach (var key in Keys) key.Cells.Pages?.Allowance = _allowance ??= new PageReadBudget(MaxRead);
+                (KeyContent.Of(stored[i], Bucket.Conflicts, time.ExpiryTime), stored[i].Cells, false);
+        _readBudget = null;
+        foreach (var key in Keys) key.Cells.Pages?.ReadBudget = _readBudget ??= new PageReadBudget(MaxRead);
         try
         {
-            RunCalls(memory, time);
+            RunCalls(replyCache, time);
         }
         finally
         {
-            foreach (var key in Keys) key.Cells.Pages?.Allowance = null;
+            foreach (var key in Keys) key.Cells.Pages?.ReadBudget = null;
         }
     }
 
-    private void RunCalls(ReplyCache memory, ReplicaTime time)
+    private void RunCalls(ReplyCache replyCache, ReplicaTime time)
     {
-        (_answers, _found, _made, _written) =
+        (_replies, _before, _after, _writtenBytes) =
             (new CachedReply[Calls.Count], new KeyContent[Keys.Length], new KeyContent?[Keys.Length], 0);
         var ran = 0;
         foreach (var call in Calls)
         {
-            memory.Settle(call.Request.Session, call.Settled);
+            replyCache.Settle(call.Request.Session, call.Settled);
             if (call.Function.OnlyReads) TryRun(call, time);
-            else if (call.IsRepeat) Recall(call, memory, _answers.AsSpan(0, ran), time.Now);
-            else if (TryRun(call, time)) _answers[ran++] = new CachedReply(call.Request, ReplyCache.Kept(call.Answer));
+            else if (call.IsRepeat) ReplyFromCache(call, replyCache, _replies.AsSpan(0, ran), time.Now);
+            else if (TryRun(call, time)) _replies[ran++] = new CachedReply(call.Request, ReplyCache.Cacheable(call.Answer));
         }
-        if (ran < _answers.Length) Array.Resize(ref _answers, ran);
+        if (ran < _replies.Length) Array.Resize(ref _replies, ran);
     }
 
     /// <summary>Collects the states to replicate, once the replica has minted the dots.</summary>
-    internal void OnMinted(ReadOnlySpan<SiblingSet> held)
+    internal void OnMinted(ReadOnlySpan<SiblingSet> stored)
     {
         var states = ImmutableArray.CreateBuilder<KeyState>(Keys.Length);
         for (var i = 0; i < Keys.Length; i++)
         {
-            if (Keys[i].IsChanged || HasRecalled) states.Add(new KeyState(Keys[i].Name, held[i]));
+            if (Keys[i].IsChanged || HasCachedReplies) states.Add(new KeyState(Keys[i].Name, stored[i]));
         }
         States = states.DrainToImmutable();
     }
 
     private bool TryRun(BatchCall call, ReplicaTime time)
     {
-        var places = call.Places;
-        for (var i = 0; i < places.Length; i++) (_found[i], _made[i]) = (Keys[places[i]].Content, null);
-        if (Decide(call, time) is not { } answer || !TryTakeRoom(call)) return false;
-        for (var i = 0; i < places.Length; i++)
+        var indexes = call.KeyIndexes;
+        for (var i = 0; i < indexes.Length; i++) (_before[i], _after[i]) = (Keys[indexes[i]].Content, null);
+        if (Execute(call, time) is not { } answer || !TryReserveBytes(call)) return false;
+        for (var i = 0; i < indexes.Length; i++)
         {
-            if (_made[i] is not { } made) continue;
-            var key = Keys[places[i]];
-            var expiresAt = !made.Exists ? 0
-                : made.Restored is null ? Bucket.ExpiryOf(made.ExpiresAt, time.WallMilliseconds)
-                : made.ExpiresAt;
-            key.Content = made with { ExpiresAt = expiresAt, Stamp = key.Content.Stamp + 1, Mark = made.MarkAfter(key.Content) };
+            if (_after[i] is not { } changed) continue;
+            var key = Keys[indexes[i]];
+            var expiresAt = !changed.Exists ? 0
+                : changed.Restored is null ? Bucket.ExpiryOf(changed.ExpiresAt, time.WallMilliseconds)
+                : changed.ExpiresAt;
+            key.Content = changed with { ExpiresAt = expiresAt, Stamp = key.Content.Stamp + 1, Mark = changed.MarkAfter(key.Content) };
             key.IsChanged = true;
         }
         (call.Result, call.Answer) = (RequestResult.Done, answer);
@@ -135,12 +135,12 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// Runs a command; returns null if the batch would read more than <see cref="MaxRead"/> bytes of collection pages. The sender
     /// then retries the command, unless it exceeded the limit on its own.
     /// </summary>
-    private ReadOnlyMemory<byte>? Decide(BatchCall call, ReplicaTime time)
+    private ReadOnlyMemory<byte>? Execute(BatchCall call, ReplicaTime time)
     {
-        var hasFullReadBudget = _allowance?.Left == MaxRead;
+        var hasFullReadBudget = _readBudget?.Left == MaxRead;
         try
         {
-            return call.Function.Run(_found.AsSpan(0, call.Places.Length), _made.AsSpan(0, call.Places.Length), time);
+            return call.Function.Run(_before.AsSpan(0, call.KeyIndexes.Length), _after.AsSpan(0, call.KeyIndexes.Length), time);
         }
         catch (CellsException unread) when (unread.Problem == CellsProblem.OverBudget)
         {
@@ -151,33 +151,33 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     }
 
     /// <summary>
-    /// Counts a command's changes toward <see cref="MaxWritten"/>. If they do not fit, fails the command and returns false. The
+    /// Counts a command's changes toward <see cref="MaxWrittenBytes"/>. If they do not fit, fails the command and returns false. The
     /// sender then retries it, unless the command exceeds the limit on its own.
     /// </summary>
-    private bool TryTakeRoom(BatchCall call)
+    private bool TryReserveBytes(BatchCall call)
     {
         long own = 0, replaced = 0;
-        for (var i = 0; i < call.Places.Length; i++)
+        for (var i = 0; i < call.KeyIndexes.Length; i++)
         {
-            if (_made[i] is not { } made) continue;
-            var key = Keys[call.Places[i]];
-            own += key.BytesOf(made);
+            if (_after[i] is not { } changed) continue;
+            var key = Keys[call.KeyIndexes[i]];
+            own += key.BytesOf(changed);
             if (key.IsChanged) replaced += key.BytesOf(key.Content);
         }
-        var fits = _written - replaced + own <= MaxWritten;
-        if (fits) _written += own - replaced;
+        var fits = _writtenBytes - replaced + own <= MaxWrittenBytes;
+        if (fits) _writtenBytes += own - replaced;
         else
             (call.Result, call.Failure) =
-                (RequestResult.NotDone, own - replaced > MaxWritten ? CommandFailure.OverBudget : CommandFailure.Unreachable);
+                (RequestResult.NotDone, own - replaced > MaxWrittenBytes ? CommandFailure.OverBudget : CommandFailure.Unreachable);
         return fits;
     }
 
-    private void Recall(BatchCall call, ReplyCache memory, ReadOnlySpan<CachedReply> ofBatch, TimeSpan now)
+    private void ReplyFromCache(BatchCall call, ReplyCache replyCache, ReadOnlySpan<CachedReply> ofBatch, TimeSpan now)
     {
-        var isSure = !call.Places.Any(place => memory.RecentConflicts.Contains(Keys[place].Name, now));
+        var isCacheReliable = !call.KeyIndexes.Any(index => replyCache.RecentConflicts.Contains(Keys[index].Name, now));
         if (TryFind(ofBatch, call.Request, out var answer)
-            || (isSure && (memory.TryFind(call.Request, out answer) || TryFindPeerReply(call, out answer))))
-            (call.Result, call.Answer, HasRecalled) = (RequestResult.Done, answer, true);
+            || (isCacheReliable && (replyCache.TryFind(call.Request, out answer) || TryFindPeerReply(call, out answer))))
+            (call.Result, call.Answer, HasCachedReplies) = (RequestResult.Done, answer, true);
         else
             (call.Result, call.Failure) = (RequestResult.Unknown, CommandFailure.Forgotten);
     }
@@ -189,16 +189,16 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     private bool TryFindPeerReply(BatchCall call, out ReadOnlyMemory<byte> answer)
     {
         answer = default;
-        foreach (var place in call.Places)
+        foreach (var index in call.KeyIndexes)
         {
-            if (!TryFind(CollectionsMarshal.AsSpan(Keys[place].Heard), call.Request, out answer)) return false;
+            if (!TryFind(CollectionsMarshal.AsSpan(Keys[index].PeerReplies), call.Request, out answer)) return false;
         }
         return true;
     }
 
-    private static bool TryFind(ReadOnlySpan<CachedReply> among, RequestId request, out ReadOnlyMemory<byte> answer)
+    private static bool TryFind(ReadOnlySpan<CachedReply> replies, RequestId request, out ReadOnlyMemory<byte> answer)
     {
-        foreach (var known in among)
+        foreach (var known in replies)
         {
             answer = known.Answer;
             if (known.Request == request) return true;

@@ -11,13 +11,13 @@ namespace KvStore.Core.Leaders;
 internal static class CommandSeed
 {
     /// <param name="request">The command's request.</param>
-    /// <param name="draw">The number of commands that this leader has received.</param>
-    public static ulong Of(RequestId request, ulong draw)
+    /// <param name="counter">The number of commands that this leader has received.</param>
+    public static ulong Of(RequestId request, ulong counter)
     {
         Span<byte> bytes = stackalloc byte[3 * sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, request.Session);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[sizeof(ulong)..], request.Sequence);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[(2 * sizeof(ulong))..], draw);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[(2 * sizeof(ulong))..], counter);
         return StableHash.Of(bytes);
     }
 }

@@ -11,13 +11,13 @@ namespace KvStore.Core.Leaders;
 /// </summary>
 internal sealed class ForkedKeys
 {
-    private const int Places = 256;
+    private const int SlotCount = 256;
 
     private TimeSpan[]? _until;
 
-    public void Add(BucketKey key, TimeSpan now) => (_until ??= new TimeSpan[Places])[PlaceOf(key)] = now + ReplyCache.KeepFor;
+    public void Add(BucketKey key, TimeSpan now) => (_until ??= new TimeSpan[SlotCount])[SlotOf(key)] = now + ReplyCache.KeepFor;
 
-    public bool Contains(BucketKey key, TimeSpan now) => now < _until?[PlaceOf(key)];
+    public bool Contains(BucketKey key, TimeSpan now) => now < _until?[SlotOf(key)];
 
-    private static int PlaceOf(BucketKey key) => (int)(StableHash.Of(key.Key.Span) % Places);
+    private static int SlotOf(BucketKey key) => (int)(StableHash.Of(key.Key.Span) % SlotCount);
 }

@@ -64,8 +64,8 @@ internal interface IKeyFunction
     bool OnlyReads => false;
 
     /// <param name="found">The content of its keys, in the order of the call.</param>
-    /// <param name="made">Receives the new content; left null for keys that the command does not write.</param>
+    /// <param name="changes">Receives the new content; left null for keys that the command does not write.</param>
     /// <param name="time">The time, which is the same for the whole batch.</param>
     /// <returns>The encoded reply; never empty.</returns>
-    ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time);
+    ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time);
 }

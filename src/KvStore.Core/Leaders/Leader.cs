@@ -32,23 +32,23 @@ internal sealed class Leader(NodeId self)
     public const int MaxBatchCommands = 4096;
 
     /// <summary>The time after startup during which a node may still be opening its links.</summary>
-    private static readonly TimeSpan Connecting = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StartupGracePeriod = TimeSpan.FromSeconds(5);
 
     private readonly LeaderQueues _queues = new();
     private readonly HashSet<NodeId> _yielded = [];
-    private readonly Dictionary<(NodeId Node, NodeId For), (ulong Number, TimeSpan At)> _asked = [];
+    private readonly Dictionary<(NodeId Node, NodeId For), (ulong Number, TimeSpan At)> _pendingRequests = [];
     private readonly List<Requester> _requesters = [];
     private readonly HashSet<(NodeId Node, NodeId For)> _relayedYields = [];
     private NodeId? _lastKnownLeader;
-    private bool _isHolderAway;
+    private bool _isLastLeaderUnreachable;
     private RingEpoch _epoch;
     private ulong _reachabilityVersion;
     private ImmutableArray<NodeId> _unreachable = [];
-    private TimeSpan _heardAt;
-    private long _term;
-    private ulong _questions;
-    private int _batches;
-    private bool _isAsking;
+    private TimeSpan _lastReplyAt;
+    private long _generation;
+    private ulong _lastRequestNumber;
+    private int _runningBatches;
+    private bool _isAcquiring;
     private bool _isClosing;
     private bool _isClosed;
 
@@ -60,7 +60,7 @@ internal sealed class Leader(NodeId self)
     /// yet are probably up, and one of them may be running batches as the leader.
     /// </summary>
     public static Quorum QuorumOf(BucketDefinition bucket, TimeSpan sinceStart) =>
-        sinceStart < Connecting ? bucket.Quorum.Strict : bucket.Quorum;
+        sinceStart < StartupGracePeriod ? bucket.Quorum.Strict : bucket.Quorum;
 
     /// <summary>Queues a command on distinct keys of this partition.</summary>
     public void OnCall(
@@ -74,28 +74,28 @@ internal sealed class Leader(NodeId self)
     /// <param name="by">The requester.</param>
     /// <param name="for">The prospective leader: the requester, or a node that cannot reach this one.</param>
     /// <param name="number">The request's number.</param>
-    /// <param name="away">The primaries that the requester cannot reach.</param>
+    /// <param name="unreachable">The primaries that the requester cannot reach.</param>
     /// <param name="view">The current view of the cluster.</param>
     /// <param name="effects">Receives the effects.</param>
     public void OnAsked(
-        NodeId by, NodeId @for, ulong number, ImmutableArray<NodeId> away, in LeaderView view, List<LeaderEffect> effects)
+        NodeId by, NodeId @for, ulong number, ImmutableArray<NodeId> unreachable, in LeaderView view, List<LeaderEffect> effects)
     {
         _requesters.RemoveAll(known => (known.By, known.For) == (by, @for));
-        _requesters.Add(new Requester(by, @for, number, away, view.Now));
+        _requesters.Add(new Requester(by, @for, number, unreachable, view.Now));
         Advance(view, effects);
     }
 
     /// <summary>Handles a yield: that primary's batches have ended, and it will ask before it begins another.</summary>
     public void OnYielded(NodeId by, NodeId @for, ulong number, in LeaderView view, List<LeaderEffect> effects)
     {
-        Forget(view);
-        if (_asked.GetValueOrDefault((by, @for)).Number == number && _asked.Remove((by, @for)))
+        InvalidateIfStale(view);
+        if (_pendingRequests.GetValueOrDefault((by, @for)).Number == number && _pendingRequests.Remove((by, @for)))
         {
             if (@for != self) _relayedYields.Add((by, @for));
             else
             {
                 _yielded.Add(by);
-                _heardAt = view.Now;
+                _lastReplyAt = view.Now;
             }
         }
         Advance(view, effects);
@@ -105,21 +105,21 @@ internal sealed class Leader(NodeId self)
     /// Handles a failed request to yield. A primary that is confirmed unreachable counts as having yielded. Any other is asked
     /// again later.
     /// </summary>
-    public void OnNotYielded(NodeId by, bool isAway, in LeaderView view, List<LeaderEffect> effects)
+    public void OnYieldFailed(NodeId by, bool isUnreachable, in LeaderView view, List<LeaderEffect> effects)
     {
-        var isOwn = _asked.Remove((by, self));
-        foreach (var asked in _asked.Keys)
+        var isOwn = _pendingRequests.Remove((by, self));
+        foreach (var request in _pendingRequests.Keys)
         {
-            if (asked.Node == by) _asked.Remove(asked);
+            if (request.Node == by) _pendingRequests.Remove(request);
         }
         // A node that is reachable again may have a batch in flight.
-        if (!isAway || view.IsReachable(by))
+        if (!isUnreachable || view.IsReachable(by))
         {
             effects.Add(LeaderEffect.StartTimer.Instance);
             return;
         }
         if (isOwn) _yielded.Add(by);
-        _isHolderAway |= _lastKnownLeader == by;
+        _isLastLeaderUnreachable |= _lastKnownLeader == by;
         Advance(view, effects);
     }
 
@@ -134,9 +134,9 @@ internal sealed class Leader(NodeId self)
     /// <param name="effects">Receives the effects.</param>
     public void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? readAt, in LeaderView view, List<LeaderEffect> effects)
     {
-        _batches--;
+        _runningBatches--;
         _queues.End(batch, isDone ? readAt + Freshness : TimeSpan.Zero);
-        if (readAt > _heardAt) _heardAt = readAt.Value;
+        if (readAt > _lastReplyAt) _lastReplyAt = readAt.Value;
         Advance(view, effects);
     }
 
@@ -150,54 +150,54 @@ internal sealed class Leader(NodeId self)
 
     private void Advance(in LeaderView view, List<LeaderEffect> effects)
     {
-        Forget(view);
-        _isAsking &= _queues.HasReady;
-        if (_batches == 0) Yield(view, effects);
-        if (_isClosing && _batches == 0 && !_isClosed)
+        InvalidateIfStale(view);
+        _isAcquiring &= _queues.HasReady;
+        if (_runningBatches == 0) Yield(view, effects);
+        if (_isClosing && _runningBatches == 0 && !_isClosed)
         {
             _isClosed = true;
             effects.Add(LeaderEffect.Closed.Instance);
         }
-        if (!_queues.HasReady || (!_isAsking && IsAsked(view))) return;
+        if (!_queues.HasReady || (!_isAcquiring && HasRequester(view))) return;
         if (!MayBegin(view, effects))
         {
-            _isAsking = true;
+            _isAcquiring = true;
             _queues.RefuseLate(view.Now, effects);
             effects.Add(LeaderEffect.StartTimer.Instance);
             return;
         }
-        (_isAsking, _lastKnownLeader, _isHolderAway) = (false, self, false);
-        for (; _queues.Next(_term, view.Now, effects) is { } batch; _batches++) effects.Add(new LeaderEffect.Begin(batch));
+        (_isAcquiring, _lastKnownLeader, _isLastLeaderUnreachable) = (false, self, false);
+        for (; _queues.Next(_generation, view.Now, effects) is { } batch; _runningBatches++) effects.Add(new LeaderEffect.Begin(batch));
     }
 
     /// <summary>Discards the received yields, and requires new quorum reads, if another leader may have acted since.</summary>
-    private void Forget(in LeaderView view)
+    private void InvalidateIfStale(in LeaderView view)
     {
         // A primary can become unreachable before the reachability version changes. Earlier yields are then invalid,
         // because the requests did not list that primary as one to ask on this node's behalf.
-        var away = AwayFrom(view);
+        var unreachable = UnreachablePrimaries(view);
         var isChanged = view.Plan.Epoch != _epoch || view.ReachabilityVersion != _reachabilityVersion
-            || !away.SequenceEqual(_unreachable);
+            || !unreachable.SequenceEqual(_unreachable);
         // Ignore pending yields too: one may have been delayed by a broken connection, and its sender may be leading again.
         if (isChanged)
         {
-            _asked.Clear();
+            _pendingRequests.Clear();
             _relayedYields.Clear();
-            _isHolderAway = false;
+            _isLastLeaderUnreachable = false;
         }
-        if (isChanged || view.Now - _heardAt >= Freshness) NewTerm();
-        (_epoch, _reachabilityVersion, _unreachable) = (view.Plan.Epoch, view.ReachabilityVersion, away);
-        _queues.Forget(_term, view.Now);
+        if (isChanged || view.Now - _lastReplyAt >= Freshness) NextGeneration();
+        (_epoch, _reachabilityVersion, _unreachable) = (view.Plan.Epoch, view.ReachabilityVersion, unreachable);
+        _queues.EvictIdle(_generation, view.Now);
     }
 
-    private void NewTerm()
+    private void NextGeneration()
     {
         _yielded.Clear();
-        _term++;
+        _generation++;
     }
 
     /// <summary>Whether a reachable node is waiting for this one to yield.</summary>
-    private bool IsAsked(in LeaderView view)
+    private bool HasRequester(in LeaderView view)
     {
         foreach (var requester in _requesters)
         {
@@ -214,7 +214,7 @@ internal sealed class Leader(NodeId self)
     {
         for (var i = 0; i < _requesters.Count;)
         {
-            var (by, @for, number, away, at) = _requesters[i];
+            var (by, @for, number, unreachable, at) = _requesters[i];
             if (!view.IsReachable(by))
             {
                 // A reply would wait for a connection and arrive stale. A live requester asks again.
@@ -223,7 +223,7 @@ internal sealed class Leader(NodeId self)
                 effects.Add(LeaderEffect.StartTimer.Instance);
                 continue;
             }
-            if ((_isAsking && Precedes(@for, view.Plan)) || !IsHandoverConfirmed(away, @for, view, effects))
+            if ((_isAcquiring && Precedes(@for, view.Plan)) || !IsHandoverConfirmed(unreachable, @for, view, effects))
             {
                 i++;
                 continue;
@@ -233,11 +233,11 @@ internal sealed class Leader(NodeId self)
             _yielded.Remove(by);
             _yielded.Remove(@for);
             // Cancel this node's pending requests to those two nodes: their replies would predate this handover.
-            foreach (var asked in _asked.Keys)
+            foreach (var request in _pendingRequests.Keys)
             {
-                if (asked.Node == by || asked.Node == @for) _asked.Remove(asked);
+                if (request.Node == by || request.Node == @for) _pendingRequests.Remove(request);
             }
-            (_lastKnownLeader, _isHolderAway, _term) = (@for, false, _term + 1);
+            (_lastKnownLeader, _isLastLeaderUnreachable, _generation) = (@for, false, _generation + 1);
             effects.Add(new LeaderEffect.Yield(by, @for, number));
         }
     }
@@ -245,17 +245,17 @@ internal sealed class Leader(NodeId self)
     /// <summary>
     /// Whether all nodes that this one can reach, but the prospective leader cannot, have yielded. Asks those that have not.
     /// </summary>
-    private bool IsHandoverConfirmed(ImmutableArray<NodeId> away, NodeId @for, in LeaderView view, List<LeaderEffect> effects)
+    private bool IsHandoverConfirmed(ImmutableArray<NodeId> unreachable, NodeId @for, in LeaderView view, List<LeaderEffect> effects)
     {
-        var are = true;
-        foreach (var node in away)
+        var isConfirmed = true;
+        foreach (var node in unreachable)
         {
             if (node == self || node == @for || _relayedYields.Contains((node, @for)) || !view.IsReachable(node)) continue;
-            are = false;
-            Ask(node, @for, view, effects);
+            isConfirmed = false;
+            RequestYield(node, @for, view, effects);
         }
-        if (!are) effects.Add(LeaderEffect.StartTimer.Instance);
-        return are;
+        if (!isConfirmed) effects.Add(LeaderEffect.StartTimer.Instance);
+        return isConfirmed;
     }
 
     private bool Precedes(NodeId other, PreferenceList plan)
@@ -271,45 +271,45 @@ internal sealed class Leader(NodeId self)
     /// <summary>Whether every other reachable primary has yielded. Asks those that have not.</summary>
     private bool MayBegin(in LeaderView view, List<LeaderEffect> effects)
     {
-        var may = true;
+        var allYielded = true;
         foreach (var primary in view.Plan.WriteTargets)
         {
-            if (primary == self || _yielded.Contains(primary) || !MayAct(primary, view)) continue;
-            may = false;
-            Ask(primary, self, view, effects);
+            if (primary == self || _yielded.Contains(primary) || !MayBeLeading(primary, view)) continue;
+            allYielded = false;
+            RequestYield(primary, self, view, effects);
         }
-        return may;
+        return allYielded;
     }
 
     /// <summary>
     /// Whether a node may be running commands. The last node that this one yielded to is asked even if it appears unreachable,
     /// because it may be back before the view shows it.
     /// </summary>
-    private bool MayAct(NodeId node, in LeaderView view) =>
+    private bool MayBeLeading(NodeId node, in LeaderView view) =>
         view.IsReachable(node)
-        || (node == _lastKnownLeader && !_isHolderAway
-            && !(_asked.TryGetValue((node, self), out var asked) && view.Now - asked.At >= Freshness));
+        || (node == _lastKnownLeader && !_isLastLeaderUnreachable
+            && !(_pendingRequests.TryGetValue((node, self), out var request) && view.Now - request.At >= Freshness));
 
     /// <summary>Sends a request to yield, and repeats it after a while: a request or its reply can be lost silently.</summary>
-    private void Ask(NodeId node, NodeId @for, in LeaderView view, List<LeaderEffect> effects)
+    private void RequestYield(NodeId node, NodeId @for, in LeaderView view, List<LeaderEffect> effects)
     {
         var now = view.Now;
-        var isAsked = _asked.TryGetValue((node, @for), out var asked);
-        if (isAsked && now - asked.At < Freshness) return;
-        var number = isAsked ? asked.Number : ++_questions;
-        _asked[(node, @for)] = (number, now);
-        effects.Add(new LeaderEffect.Ask(node, @for, number, @for == self ? _unreachable : []));
+        var isPending = _pendingRequests.TryGetValue((node, @for), out var request);
+        if (isPending && now - request.At < Freshness) return;
+        var number = isPending ? request.Number : ++_lastRequestNumber;
+        _pendingRequests[(node, @for)] = (number, now);
+        effects.Add(new LeaderEffect.RequestYield(node, @for, number, @for == self ? _unreachable : []));
     }
 
-    private ImmutableArray<NodeId> AwayFrom(in LeaderView view)
+    private ImmutableArray<NodeId> UnreachablePrimaries(in LeaderView view)
     {
-        ImmutableArray<NodeId> away = [];
+        ImmutableArray<NodeId> unreachable = [];
         foreach (var primary in view.Plan.WriteTargets)
         {
-            if (primary != self && !view.IsReachable(primary)) away = away.Add(primary);
+            if (primary != self && !view.IsReachable(primary)) unreachable = unreachable.Add(primary);
         }
-        return away;
+        return unreachable;
     }
 
-    private readonly record struct Requester(NodeId By, NodeId For, ulong Number, ImmutableArray<NodeId> Away, TimeSpan At);
+    private readonly record struct Requester(NodeId By, NodeId For, ulong Number, ImmutableArray<NodeId> Unreachable, TimeSpan At);
 }

@@ -11,13 +11,13 @@ internal abstract record LeaderEffect
     {
     }
 
-    /// <summary>Ask a node to yield the partition, then call OnYielded or OnNotYielded.</summary>
+    /// <summary>Ask a node to yield the partition, then call OnYielded or OnYieldFailed.</summary>
     /// <param name="Node">The recipient.</param>
     /// <param name="For">The prospective leader: this node, or one that asked this node.</param>
     /// <param name="Number">The request's number, which the reply repeats.</param>
-    /// <param name="Away">The primaries that this node cannot reach, for the recipient to ask; empty in a relayed
+    /// <param name="Unreachable">The primaries that this node cannot reach, for the recipient to ask; empty in a relayed
     /// request.</param>
-    public sealed record Ask(NodeId Node, NodeId For, ulong Number, ImmutableArray<NodeId> Away) : LeaderEffect;
+    public sealed record RequestYield(NodeId Node, NodeId For, ulong Number, ImmutableArray<NodeId> Unreachable) : LeaderEffect;
 
     /// <summary>Tell a requester that this node's batches have ended, and that it will ask before it begins another.</summary>
     /// <param name="Node">The requester.</param>
@@ -29,7 +29,7 @@ internal abstract record LeaderEffect
     public sealed record Begin(CommandBatch Batch) : LeaderEffect
     {
         /// <summary>Whether to read from R primaries first.</summary>
-        public bool Reads => Batch.Keys.Any(static key => key.NeedsReading);
+        public bool Reads => Batch.Keys.Any(static key => key.NeedsQuorumRead);
     }
 
     /// <summary>Answer this call: it was not run.</summary>

@@ -14,19 +14,20 @@ internal sealed class LeaderKey(BucketKey key)
 
     public bool IsInBatch { get; set; }
 
-    public bool IsWanted => IsInBatch || Waiting.Count > 0;
+    public bool IsInUse => IsInBatch || Waiting.Count > 0;
 
     /// <summary>Whether the key is in the ready queue, from which batches begin.</summary>
     public bool IsReady { get; set; }
 
     /// <summary>Whether the key is queued for removal when its read becomes stale.</summary>
-    public bool IsCooling { get; set; }
+    public bool IsInIdleQueue { get; set; }
 
     /// <summary>The key's index in the batch being gathered; null if it is not in that batch.</summary>
-    public int? Place { get; set; }
+    public int? BatchIndex { get; set; }
 
-    /// <summary>The leader's term when the last batch began. The term increases if another node may have led.</summary>
-    public long Term { get; set; }
+    /// <summary>The leader's generation when the last batch began: a local counter that increases if another node may have
+    /// led.</summary>
+    public long Generation { get; set; }
 
     /// <summary>The time until which a batch may skip the quorum read, because R primaries answered recently.</summary>
     public TimeSpan FreshUntil { get; set; }
@@ -36,7 +37,7 @@ internal sealed class LeaderKey(BucketKey key)
 internal sealed class WaitingCall(BatchCall call, BucketDefinition bucket, LeaderKey[] keys)
 {
     /// <summary>The number of keys at which the call is known to be first. Avoids rescanning a call with many keys.</summary>
-    private int _firstIn;
+    private int _headOfQueues;
 
     public BatchCall Call => call;
 
@@ -47,10 +48,10 @@ internal sealed class WaitingCall(BatchCall call, BucketDefinition bucket, Leade
     /// <summary>Whether the call is first in the queue of each of its keys.</summary>
     public bool IsFirst()
     {
-        while (_firstIn < keys.Length && !keys[_firstIn].IsInBatch && keys[_firstIn].Waiting.Peek() == this) _firstIn++;
-        return _firstIn == keys.Length;
+        while (_headOfQueues < keys.Length && !keys[_headOfQueues].IsInBatch && keys[_headOfQueues].Waiting.Peek() == this) _headOfQueues++;
+        return _headOfQueues == keys.Length;
     }
 
     /// <summary>Resets the check, because an earlier call has taken one of its keys into a batch.</summary>
-    public void LookAgain() => _firstIn = 0;
+    public void ResetScan() => _headOfQueues = 0;
 }

@@ -13,12 +13,12 @@ namespace KvStore.Core.Leaders;
 internal sealed class LeaderQueues
 {
     /// <summary>A further call may add keys to a batch only up to this total.</summary>
-    private const int GrowsTo = 16;
+    private const int MaxCoalescedKeys = 16;
 
     private readonly Dictionary<BucketKey, LeaderKey> _keys = [];
-    private readonly Queue<LeaderKey> _cooling = new();
+    private readonly Queue<LeaderKey> _idle = new();
     private readonly Queue<LeaderKey> _ready = new();
-    private readonly List<LeaderKey> _gathered = [];
+    private readonly List<LeaderKey> _batchKeys = [];
 
     /// <summary>The number of tracked keys.</summary>
     public int Count => _keys.Count;
@@ -41,12 +41,12 @@ internal sealed class LeaderQueues
     }
 
     /// <summary>Returns the next batch that can begin, or null.</summary>
-    public CommandBatch? Next(long term, TimeSpan now, List<LeaderEffect> effects)
+    public CommandBatch? Next(long generation, TimeSpan now, List<LeaderEffect> effects)
     {
         while (_ready.TryDequeue(out var key))
         {
             key.IsReady = false;
-            if (FirstAt(key, now, effects) is { } first) return Begin(first.Bucket, Gather(first, now, effects), term, now);
+            if (NextRunnable(key, now, effects) is { } first) return Begin(first.Bucket, FormBatch(first, now, effects), generation, now);
         }
         return null;
     }
@@ -70,31 +70,31 @@ internal sealed class LeaderQueues
         for (var left = _ready.Count; left > 0; left--)
         {
             var key = _ready.Dequeue();
-            key.IsReady = FirstAt(key, now, effects) is not null;
+            key.IsReady = NextRunnable(key, now, effects) is not null;
             if (key.IsReady) _ready.Enqueue(key);
         }
     }
 
     /// <summary>Refuses all waiting calls.</summary>
-    public void RefuseAll(CommandFailure why, List<LeaderEffect> effects)
+    public void RefuseAll(CommandFailure failure, List<LeaderEffect> effects)
     {
         foreach (var key in _keys.Values)
         {
             while (key.Waiting.TryDequeue(out var waiting))
             {
-                if (waiting.Keys[0] == key) effects.Add(new LeaderEffect.Refuse(waiting.Call, why));
+                if (waiting.Keys[0] == key) effects.Add(new LeaderEffect.Refuse(waiting.Call, failure));
             }
         }
         _ready.Clear();
     }
 
     /// <summary>Removes the idle keys whose reads are stale.</summary>
-    public void Forget(long term, TimeSpan now)
+    public void EvictIdle(long generation, TimeSpan now)
     {
-        while (_cooling.TryPeek(out var key) && (key.IsWanted || key.FreshUntil <= now || key.Term != term))
+        while (_idle.TryPeek(out var key) && (key.IsInUse || key.FreshUntil <= now || key.Generation != generation))
         {
-            _cooling.Dequeue().IsCooling = false;
-            if (!key.IsWanted) _keys.Remove(key.Key);
+            _idle.Dequeue().IsInIdleQueue = false;
+            if (!key.IsInUse) _keys.Remove(key.Key);
         }
     }
 
@@ -102,7 +102,7 @@ internal sealed class LeaderQueues
     /// Returns the next runnable call at a key. Refuses expired calls: their senders were told that the outcome is unknown, and
     /// they should not run late.
     /// </summary>
-    private WaitingCall? FirstAt(LeaderKey key, TimeSpan now, List<LeaderEffect> effects)
+    private WaitingCall? NextRunnable(LeaderKey key, TimeSpan now, List<LeaderEffect> effects)
     {
         while (key.Waiting.TryPeek(out var first) && first.IsFirst())
         {
@@ -118,12 +118,12 @@ internal sealed class LeaderQueues
     }
 
     /// <summary>Forms a batch from a call and the calls that become first in their queues as it is filled.</summary>
-    private List<BatchCall> Gather(WaitingCall first, TimeSpan now, List<LeaderEffect> effects)
+    private List<BatchCall> FormBatch(WaitingCall first, TimeSpan now, List<LeaderEffect> effects)
     {
         List<BatchCall> calls = [Take(first)];
-        for (var i = 0; i < _gathered.Count; i++)
+        for (var i = 0; i < _batchKeys.Count; i++)
         {
-            while (calls.Count < Leader.MaxBatchCommands && FirstAt(_gathered[i], now, effects) is { } next
+            while (calls.Count < Leader.MaxBatchCommands && NextRunnable(_batchKeys[i], now, effects) is { } next
                 && Fits(next, first.Bucket))
                 calls.Add(Take(next));
         }
@@ -132,40 +132,40 @@ internal sealed class LeaderQueues
 
     private bool Fits(WaitingCall waiting, BucketDefinition bucket)
     {
-        var room = Math.Max(0, GrowsTo - _gathered.Count);
+        var room = Math.Max(0, MaxCoalescedKeys - _batchKeys.Count);
         foreach (var key in waiting.Keys)
         {
-            if (key.Place is null && --room < 0) return false;
+            if (key.BatchIndex is null && --room < 0) return false;
         }
         return waiting.Bucket.CreatedAt == bucket.CreatedAt;
     }
 
     private BatchCall Take(WaitingCall waiting)
     {
-        var places = ImmutableArray.CreateBuilder<int>(waiting.Keys.Length);
+        var indexes = ImmutableArray.CreateBuilder<int>(waiting.Keys.Length);
         foreach (var key in waiting.Keys)
         {
             key.Waiting.Dequeue();
-            if (key.Place is null) _gathered.Add(key);
-            places.Add(key.Place ??= _gathered.Count - 1);
+            if (key.BatchIndex is null) _batchKeys.Add(key);
+            indexes.Add(key.BatchIndex ??= _batchKeys.Count - 1);
         }
-        waiting.Call.Places = places.MoveToImmutable();
+        waiting.Call.KeyIndexes = indexes.MoveToImmutable();
         return waiting.Call;
     }
 
-    private CommandBatch Begin(BucketDefinition bucket, List<BatchCall> calls, long term, TimeSpan now)
+    private CommandBatch Begin(BucketDefinition bucket, List<BatchCall> calls, long generation, TimeSpan now)
     {
         var hasRepeats = calls.Exists(static call => call.IsRepeat);
-        var keys = ImmutableArray.CreateBuilder<BatchKey>(_gathered.Count);
-        foreach (var key in _gathered)
+        var keys = ImmutableArray.CreateBuilder<BatchKey>(_batchKeys.Count);
+        foreach (var key in _batchKeys)
         {
-            var isFresh = key.Term == term && now < key.FreshUntil;
-            (key.IsInBatch, key.Term, key.Place) = (true, term, null);
+            var isFresh = key.Generation == generation && now < key.FreshUntil;
+            (key.IsInBatch, key.Generation, key.BatchIndex) = (true, generation, null);
             if (!isFresh) key.FreshUntil = TimeSpan.Zero;
-            if (key.Waiting.TryPeek(out var next)) next.LookAgain();
-            keys.Add(new BatchKey(key.Key) { NeedsReading = !isFresh || hasRepeats });
+            if (key.Waiting.TryPeek(out var next)) next.ResetScan();
+            keys.Add(new BatchKey(key.Key) { NeedsQuorumRead = !isFresh || hasRepeats });
         }
-        _gathered.Clear();
+        _batchKeys.Clear();
         return new CommandBatch(keys.MoveToImmutable(), bucket, calls);
     }
 
@@ -177,10 +177,10 @@ internal sealed class LeaderQueues
             key.IsReady = true;
             _ready.Enqueue(key);
         }
-        else if (key.Waiting.Count == 0 && !key.IsCooling)
+        else if (key.Waiting.Count == 0 && !key.IsInIdleQueue)
         {
-            key.IsCooling = true;
-            _cooling.Enqueue(key);
+            key.IsInIdleQueue = true;
+            _idle.Enqueue(key);
         }
     }
 }

@@ -8,8 +8,8 @@ namespace KvStore.Core.Leaders;
 /// running again. In memory only. Owned by one replica; not thread-safe.
 /// <para>A session reports the sequence number up to which it has received its replies. Those settled replies are evicted first,
 /// so that a fast sender does not displace replies that a slow one may still need.</para>
-/// <para>Invariants: (1) an unsettled reply stays for <see cref="KeepFor"/>, unless the cache exceeds <see cref="MaxAnswers"/> or
-/// <see cref="MaxBytes"/> and evicts the oldest; (2) for a reply over <see cref="MaxOfOne"/> bytes, only the fact that the
+/// <para>Invariants: (1) an unsettled reply stays for <see cref="KeepFor"/>, unless the cache exceeds <see cref="MaxReplies"/> or
+/// <see cref="MaxBytes"/> and evicts the oldest; (2) for a reply over <see cref="MaxReplyBytes"/> bytes, only the fact that the
 /// command ran is kept.</para>
 /// </summary>
 internal sealed class ReplyCache
@@ -17,9 +17,9 @@ internal sealed class ReplyCache
     /// <summary>Longer than a request may take, with all its attempts.</summary>
     public static readonly TimeSpan KeepFor = TimeSpan.FromMinutes(2);
 
-    public const int MaxAnswers = 20_000;
+    public const int MaxReplies = 20_000;
     public const int MaxBytes = 4 * 1024 * 1024;
-    public const int MaxOfOne = 1024;
+    public const int MaxReplyBytes = 1024;
 
     /// <summary>The interval between sweeps, which clean up idle sessions.</summary>
     private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(10);
@@ -35,7 +35,7 @@ internal sealed class ReplyCache
     public ForkedKeys RecentConflicts { get; } = new();
 
     /// <summary>Returns the reply as it is cached: empty if it is too long.</summary>
-    public static ReadOnlyMemory<byte> Kept(ReadOnlyMemory<byte> answer) => answer.Length <= MaxOfOne ? answer : default;
+    public static ReadOnlyMemory<byte> Cacheable(ReadOnlyMemory<byte> answer) => answer.Length <= MaxReplyBytes ? answer : default;
 
     public bool TryFind(RequestId request, out ReadOnlyMemory<byte> answer)
     {
@@ -54,25 +54,25 @@ internal sealed class ReplyCache
     public void Settle(ulong session, ulong upTo)
     {
         if (upTo == 0 || !_sessions.TryGetValue(session, out var known)) return;
-        while (known.Answers.TryPeek(out var first) && first.Sequence <= upTo) Forget(known);
+        while (known.Answers.TryPeek(out var first) && first.Sequence <= upTo) EvictOldest(known);
     }
 
     /// <summary>Caches copies of the replies, because a slice would keep its whole message in memory.</summary>
     public void Remember(ImmutableArray<CachedReply> answers, TimeSpan now)
     {
         if (answers.IsEmpty) return;
-        Memory<byte> rest = new byte[answers.Sum(static known => Kept(known.Answer).Length)];
+        Memory<byte> buffer = new byte[answers.Sum(static known => Cacheable(known.Answer).Length)];
         foreach (var (request, answer) in answers)
         {
-            var kept = rest[..Kept(answer).Length];
-            Kept(answer).CopyTo(kept);
-            rest = rest[kept.Length..];
+            var kept = buffer[..Cacheable(answer).Length];
+            Cacheable(answer).CopyTo(kept);
+            buffer = buffer[kept.Length..];
             if (!_sessions.TryGetValue(request.Session, out var session)) _sessions.Add(request.Session, session = new Session());
             session.Answers.Enqueue((request.Sequence, kept, now));
             Count++;
             _bytes += kept.Length;
         }
-        if (now - _sweptAt >= SweepEvery || Count > MaxAnswers || _bytes > MaxBytes) Sweep(now);
+        if (now - _sweptAt >= SweepEvery || Count > MaxReplies || _bytes > MaxBytes) Sweep(now);
     }
 
     /// <summary>Clears the cache, because the changes may not have been stored.</summary>
@@ -85,20 +85,20 @@ internal sealed class ReplyCache
     private void Sweep(TimeSpan now)
     {
         _sweptAt = now;
-        var oldest = KeepFor;
+        var maxAge = KeepFor;
         do
         {
             foreach (var (id, session) in _sessions)
             {
-                while (session.Answers.TryPeek(out var first) && now - first.At >= oldest) Forget(session);
+                while (session.Answers.TryPeek(out var first) && now - first.At >= maxAge) EvictOldest(session);
                 if (session.Answers.Count == 0) _sessions.Remove(id);
             }
-            oldest /= 2;
+            maxAge /= 2;
         }
-        while (Count > MaxAnswers || _bytes > MaxBytes);
+        while (Count > MaxReplies || _bytes > MaxBytes);
     }
 
-    private void Forget(Session session)
+    private void EvictOldest(Session session)
     {
         _bytes -= session.Answers.Dequeue().Answer.Length;
         Count--;

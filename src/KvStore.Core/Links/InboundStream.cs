@@ -29,10 +29,10 @@ internal sealed class InboundStream<TAsk>(LinkOptions options)
     public int Unanswered => _unanswered.Count;
 
     /// <summary>
-    /// Processes a batch. Adds the deliverable messages to <paramref name="taken"/>, with deadlines converted to the local clock,
+    /// Processes a batch. Adds the deliverable messages to <paramref name="accepted"/>, with deadlines converted to the local clock,
     /// and returns the number of expired messages.
     /// </summary>
-    public int OnBatch(LinkBatch batch, TimeSpan now, List<LinkItem> taken, List<LinkEffect<TAsk>> effects)
+    public int OnBatch(LinkBatch batch, TimeSpan now, List<LinkItem> accepted, List<LinkEffect<TAsk>> effects)
     {
         if (batch.Number > Received)
             Received = batch.Number;
@@ -44,24 +44,24 @@ internal sealed class InboundStream<TAsk>(LinkOptions options)
             if (item.Due <= sendersNow)
                 expired += Drop(item);
             else if (item.Kind == LinkItemKind.Part)
-                Keep(item, now + Left(item, sendersNow));
-            else if (Complete(item) is { } whole && Admit(batch, whole, now, sendersNow, effects))
-                taken.Add(whole with { Due = now + Left(item, sendersNow) });
+                BufferPart(item, now + TimeLeft(item, sendersNow));
+            else if (Complete(item) is { } assembled && Admit(batch, assembled, now, sendersNow, effects))
+                accepted.Add(assembled with { Due = now + TimeLeft(item, sendersNow) });
         }
 
         return expired;
     }
 
     /// <summary>Marks a request as answered. Returns false if it was already answered or has expired.</summary>
-    public bool TryAnswer(ulong correlation) => _unanswered.Remove(correlation);
+    public bool TryCompleteRequest(ulong correlation) => _unanswered.Remove(correlation);
 
     /// <summary>Discards the requests and incomplete messages whose deadlines have passed.</summary>
     public void Expire(TimeSpan now)
     {
-        foreach (var over in _unanswered.Where(question => question.Value <= now).Select(question => question.Key).ToList())
-            _unanswered.Remove(over);
-        foreach (var over in _incomplete.Where(message => message.Value.Until <= now).Select(message => message.Key).ToList())
-            Forget(over);
+        foreach (var overdue in _unanswered.Where(request => request.Value <= now).Select(request => request.Key).ToList())
+            _unanswered.Remove(overdue);
+        foreach (var overdue in _incomplete.Where(message => message.Value.Until <= now).Select(message => message.Key).ToList())
+            DiscardParts(overdue);
     }
 
     private bool Admit(LinkBatch batch, LinkItem item, TimeSpan now, TimeSpan sendersNow, List<LinkEffect<TAsk>> effects)
@@ -74,20 +74,20 @@ internal sealed class InboundStream<TAsk>(LinkOptions options)
             return false;
         }
 
-        _unanswered[item.Correlation] = now + Left(item, sendersNow);
+        _unanswered[item.Correlation] = now + TimeLeft(item, sendersNow);
         return true;
     }
 
-    private TimeSpan Left(LinkItem item, TimeSpan sendersNow) =>
+    private TimeSpan TimeLeft(LinkItem item, TimeSpan sendersNow) =>
         TimeSpan.FromTicks(Math.Min((item.Due - sendersNow).Ticks, options.MaxWait.Ticks));
 
-    private void Keep(LinkItem part, TimeSpan until)
+    private void BufferPart(LinkItem part, TimeSpan until)
     {
         if (part.Body.IsEmpty)
             return;
         if (part.Offset == 0 && _incompleteBytes + Overhead + part.Body.Length <= options.MaxBytes)
         {
-            Forget(part.Correlation);
+            DiscardParts(part.Correlation);
             _incomplete[part.Correlation] = (new ArrayBufferWriter<byte>(2 * part.Body.Length), until);
             _incompleteBytes += Overhead;
         }
@@ -97,7 +97,7 @@ internal sealed class InboundStream<TAsk>(LinkOptions options)
         var bytes = message.Bytes;
         if (bytes.WrittenCount != part.Offset || _incompleteBytes + part.Body.Length > options.MaxBytes)
         {
-            Forget(part.Correlation);
+            DiscardParts(part.Correlation);
             return;
         }
 
@@ -113,18 +113,18 @@ internal sealed class InboundStream<TAsk>(LinkOptions options)
         if (!_incomplete.TryGetValue(item.PartsOf, out var message) || message.Bytes.WrittenCount != item.Offset)
             return null;
         var bytes = message.Bytes;
-        Forget(item.PartsOf);
+        DiscardParts(item.PartsOf);
         bytes.Write(item.Body.Span);
         return LinkItem.Of(item.Kind, item.Correlation, item.Due, bytes.WrittenMemory);
     }
 
     private int Drop(LinkItem item)
     {
-        Forget(item.Kind == LinkItemKind.Part ? item.Correlation : item.PartsOf);
+        DiscardParts(item.Kind == LinkItemKind.Part ? item.Correlation : item.PartsOf);
         return item.Kind == LinkItemKind.Part ? 0 : 1;
     }
 
-    private void Forget(ulong parts)
+    private void DiscardParts(ulong parts)
     {
         if (_incomplete.Remove(parts, out var message))
             _incompleteBytes -= Overhead + message.Bytes.WrittenCount;

@@ -17,9 +17,9 @@ internal abstract record LinkEffect<TAsk>
     public sealed record Welcome : LinkEffect<TAsk>;
 
     /// <summary>
-    /// Reject a process's hello, with the reason. <c>IsForGood</c> means that the process and its data are permanently excluded.
+    /// Reject a process's hello, with the reason. <c>IsPermanent</c> means that the process and its data are permanently excluded.
     /// </summary>
-    public sealed record Refuse(ulong Process, bool IsForGood, string Reason) : LinkEffect<TAsk>;
+    public sealed record Refuse(ulong Process, bool IsPermanent, string Reason) : LinkEffect<TAsk>;
 
     /// <summary>Notify the peer that this process does not know it, so it must send a hello first.</summary>
     public sealed record RequestIdentity : LinkEffect<TAsk>;
@@ -32,11 +32,11 @@ internal abstract record LinkEffect<TAsk>
     /// <summary>Send a batch.</summary>
     public sealed record Send(LinkBatch Batch) : LinkEffect<TAsk>;
 
-    /// <summary>Call OnGathered after this delay.</summary>
-    public sealed record StartGather(TimeSpan After) : LinkEffect<TAsk>;
+    /// <summary>Call OnLingerElapsed after this delay.</summary>
+    public sealed record StartLingerTimer(TimeSpan After) : LinkEffect<TAsk>;
 
     /// <summary>
-    /// Call OnSoon after the driver has processed its pending input. The resulting messages then share one batch, and a reply can
+    /// Call OnFlush after the driver has processed its pending input. The resulting messages then share one batch, and a reply can
     /// carry the acknowledgment.
     /// </summary>
     public sealed record SendSoon : LinkEffect<TAsk>
@@ -48,13 +48,13 @@ internal abstract record LinkEffect<TAsk>
     /// Deliver a message to this node. Reply to a request by calling Answer. <paramref name="Until"/> is the sender's deadline on
     /// the local clock.
     /// </summary>
-    public sealed record Deliver(LinkItemKind Kind, LinkRequestId Question, ReadOnlyMemory<byte> Body, TimeSpan Until)
+    public sealed record Deliver(LinkItemKind Kind, LinkRequestId Request, ReadOnlyMemory<byte> Body, TimeSpan Until)
         : LinkEffect<TAsk>;
 
     /// <summary>
     /// Reply to this request with a refusal immediately, because too many of the peer's requests are unanswered.
     /// </summary>
-    public sealed record Overload(LinkRequestId Question, ReadOnlyMemory<byte> Body) : LinkEffect<TAsk>;
+    public sealed record Overload(LinkRequestId Request, ReadOnlyMemory<byte> Body) : LinkEffect<TAsk>;
 
     /// <summary>A request received its reply.</summary>
     public sealed record Answered(TAsk Ask, ReadOnlyMemory<byte> Body) : LinkEffect<TAsk>;

@@ -10,17 +10,17 @@ namespace KvStore.Core.Links;
 /// <param name="maxDrift">The maximum drift between the two clocks, as a fraction of elapsed time.</param>
 internal sealed class MessageAge(double maxDrift)
 {
-    private TimeSpan _least;
-    private TimeSpan _at;
-    private bool _any;
+    private TimeSpan _minDelay;
+    private TimeSpan _sampledAt;
+    private bool _hasSample;
 
     /// <summary>Returns the age of a message that has just arrived. Both clocks are monotonic.</summary>
     public TimeSpan OnReceived(TimeSpan sentAt, TimeSpan now)
     {
         var difference = now - sentAt;
-        var least = _least + (now - _at) * maxDrift;
-        _least = !_any || difference < least ? difference : least;
-        (_any, _at) = (true, now);
-        return difference - _least;
+        var minDelay = _minDelay + (now - _sampledAt) * maxDrift;
+        _minDelay = !_hasSample || difference < minDelay ? difference : minDelay;
+        (_hasSample, _sampledAt) = (true, now);
+        return difference - _minDelay;
     }
 }

@@ -17,7 +17,7 @@ namespace KvStore.Core.Links;
 /// within the process, so that a late reply cannot match another request.</param>
 internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
 {
-    private readonly Queue<LinkItem> _whole = new();
+    private readonly Queue<LinkItem> _unsplit = new();
     private readonly Queue<LinkItem> _parts = new();
     private readonly Queue<(ulong Number, int Bytes)> _inFlight = new();
     private readonly Dictionary<ulong, Waiting> _asks = [];
@@ -25,13 +25,13 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     private ulong _lastCorrelation = (ulong)restarts << 40;
     private ulong _lastParts = (ulong)restarts << 40;
     private long _queuedBytes;
-    private int _wholeBytes;
+    private int _unsplitBytes;
     private long _inFlightBytes;
-    private TimeSpan? _gatheringSince;
+    private TimeSpan? _lingeringSince;
 
     public int Asks => _asks.Count;
 
-    public bool IsEmpty => _whole.Count == 0 && _parts.Count == 0;
+    public bool IsEmpty => _unsplit.Count == 0 && _parts.Count == 0;
 
     public bool HasRoom(int bytes) => _queuedBytes + _inFlightBytes + bytes + LinkItem.Overhead <= options.MaxBytes;
 
@@ -48,8 +48,8 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     {
         if (item.Body.Length <= options.MaxBatchBytes)
         {
-            _whole.Enqueue(item);
-            _wholeBytes += item.Size;
+            _unsplit.Enqueue(item);
+            _unsplitBytes += item.Size;
             _queuedBytes += item.Size;
             return;
         }
@@ -76,7 +76,7 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
         {
             if (!MaySend(now))
             {
-                _gatheringSince ??= now;
+                _lingeringSince ??= now;
                 return null;
             }
 
@@ -88,12 +88,12 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
             return (_lastNumber, _inFlight.Count >= options.MaxInFlight, items);
         }
 
-        _gatheringSince = null;
+        _lingeringSince = null;
         return null;
     }
 
     /// <summary>The time at which buffered messages must be sent; null if none are buffered.</summary>
-    public TimeSpan? GatherUntil => _gatheringSince + options.MaxGather;
+    public TimeSpan? LingerUntil => _lingeringSince + options.MaxGather;
 
     /// <summary>
     /// Records that the peer has received every batch up to this number. Returns whether any was newly acknowledged.
@@ -117,9 +117,9 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     /// <summary>Removes the expired requests and returns their number. Requesters detect the timeout themselves.</summary>
     public int Expire(TimeSpan now)
     {
-        var over = _asks.Where(ask => ask.Value.Due <= now).Select(ask => ask.Key).ToList();
-        over.ForEach(correlation => _asks.Remove(correlation));
-        return over.Count;
+        var overdue = _asks.Where(ask => ask.Value.Due <= now).Select(ask => ask.Key).ToList();
+        overdue.ForEach(correlation => _asks.Remove(correlation));
+        return overdue.Count;
     }
 
     /// <summary>
@@ -147,16 +147,16 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     public void OnPeerReplaced(List<LinkEffect<TAsk>> effects)
     {
         Break(effects);
-        for (var left = _whole.Count; left > 0; left--)
+        for (var left = _unsplit.Count; left > 0; left--)
         {
-            var item = _whole.Dequeue();
+            var item = _unsplit.Dequeue();
             if (item.Kind != LinkItemKind.Answer)
             {
-                _whole.Enqueue(item);
+                _unsplit.Enqueue(item);
                 continue;
             }
 
-            _wholeBytes -= item.Size;
+            _unsplitBytes -= item.Size;
             _queuedBytes -= item.Size;
         }
     }
@@ -165,35 +165,35 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     public void Clear(List<LinkEffect<TAsk>> effects)
     {
         Break(effects);
-        _whole.Clear();
-        (_wholeBytes, _queuedBytes, _gatheringSince) = (0, 0, null);
+        _unsplit.Clear();
+        (_unsplitBytes, _queuedBytes, _lingeringSince) = (0, 0, null);
         Fail(_ => true, effects);
     }
 
     private bool MaySend(TimeSpan now) =>
         _inFlight.Count < options.MaxInFlight
-        || _wholeBytes >= options.MaxBatchBytes
-        || _whole.Count >= options.MaxBatchItems
-        || GatherUntil <= now;
+        || _unsplitBytes >= options.MaxBatchBytes
+        || _unsplit.Count >= options.MaxBatchItems
+        || LingerUntil <= now;
 
     /// <summary>Dequeues small messages up to the batch limits, and one part of a large message.</summary>
     private ImmutableArray<LinkItem> Take(TimeSpan now, ref int expired, out int bytes)
     {
         var items = ImmutableArray.CreateBuilder<LinkItem>(
-            Math.Min(options.MaxBatchItems, _whole.Count) + Math.Min(1, _parts.Count));
+            Math.Min(options.MaxBatchItems, _unsplit.Count) + Math.Min(1, _parts.Count));
         bytes = 0;
-        while (items.Count < options.MaxBatchItems && _whole.TryPeek(out var item)
+        while (items.Count < options.MaxBatchItems && _unsplit.TryPeek(out var item)
             && (bytes == 0 || bytes + item.Size <= options.MaxBatchBytes))
         {
-            _whole.Dequeue();
-            _wholeBytes -= item.Size;
+            _unsplit.Dequeue();
+            _unsplitBytes -= item.Size;
             _queuedBytes -= item.Size;
             if (item.Due <= now)
                 expired++;
             else
                 Add(items, item, ref bytes);
             if (item.Kind == LinkItemKind.Ask)
-                MarkSent(item.Correlation, isOver: item.Due <= now);
+                MarkSent(item.Correlation, isExpired: item.Due <= now);
         }
 
         if (_parts.TryDequeue(out var part))
@@ -201,10 +201,10 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
             _queuedBytes -= part.Size;
             Add(items, part, ref bytes);
             if (part.Kind == LinkItemKind.Ask)
-                MarkSent(part.Correlation, isOver: false);
+                MarkSent(part.Correlation, isExpired: false);
         }
 
-        _gatheringSince = IsEmpty ? null : now;
+        _lingeringSince = IsEmpty ? null : now;
         return items.DrainToImmutable();
     }
 
@@ -214,9 +214,9 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
         bytes += item.Size;
     }
 
-    private void MarkSent(ulong correlation, bool isOver)
+    private void MarkSent(ulong correlation, bool isExpired)
     {
-        if (isOver)
+        if (isExpired)
             _asks.Remove(correlation);
         ref var ask = ref CollectionsMarshal.GetValueRefOrNullRef(_asks, correlation);
         if (!System.Runtime.CompilerServices.Unsafe.IsNullRef(ref ask))

@@ -9,7 +9,7 @@ namespace KvStore.Core.Links;
 /// other fields match.</param>
 /// <param name="Start">The node's durable start number.</param>
 /// <param name="Process">A random number generated at that start.</param>
-/// <param name="Level">The highest cluster version that it supports.</param>
+/// <param name="MaxClusterVersion">The highest cluster version that it supports.</param>
 /// <param name="Features">A bit mask of the features that it supports beyond that version.</param>
 internal sealed record PeerIdentity(
-    ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int Level, ulong Features);
+    ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int MaxClusterVersion, ulong Features);

@@ -27,17 +27,17 @@ internal sealed class PeerLink<TAsk>(
 {
     private readonly PeerStarts _starts = starts ?? new PeerStarts();
     private readonly OutboundQueue<TAsk> _outgoing = new(options, restarts);
-    private readonly List<LinkItem> _taken = [];
+    private readonly List<LinkItem> _accepted = [];
     private InboundStream<TAsk> _incoming = new(options);
     private PeerIdentity? _peer;
     private State _state = State.Handshake;
     private TimeSpan _handshakeSince;
-    private bool _sendsSoon;
-    private bool _gathers;
+    private bool _isFlushScheduled;
+    private bool _isLingering;
     private bool _identityRequested;
 
     /// <summary>The number of ticks since the peer last replied to a hello or acknowledged a batch.</summary>
-    private int _unheard;
+    private int _silentTicks;
 
     private enum State : byte
     {
@@ -50,7 +50,7 @@ internal sealed class PeerLink<TAsk>(
     public bool IsOpen => _state == State.Open;
 
     /// <summary>Whether the handshake has failed or timed out, so that messages to the peer fail immediately.</summary>
-    public bool IsGivenUp => _state == State.Closed;
+    public bool IsClosed => _state == State.Closed;
 
     /// <summary>The number of requests that await the peer's reply.</summary>
     public int Asks => _outgoing.Asks;
@@ -95,15 +95,15 @@ internal sealed class PeerLink<TAsk>(
     /// refusal instead and set <paramref name="must"/>, which bypasses the size limit.
     /// </summary>
     public LinkAdmission Answer(
-        LinkRequestId question, ReadOnlyMemory<byte> body, bool must, List<LinkEffect<TAsk>> effects)
+        LinkRequestId request, ReadOnlyMemory<byte> body, bool must, List<LinkEffect<TAsk>> effects)
     {
-        if (_state == State.Closed || question.Process != _peer?.Process)
+        if (_state == State.Closed || request.Process != _peer?.Process)
             return LinkAdmission.Unreachable;
         if (!must && !_outgoing.HasRoom(body.Length))
             return LinkAdmission.Busy;
-        if (!_incoming.TryAnswer(question.Correlation) && !must)
+        if (!_incoming.TryCompleteRequest(request.Correlation) && !must)
             return LinkAdmission.Taken;
-        _outgoing.Enqueue(LinkItem.Of(LinkItemKind.Answer, question.Correlation, TimeSpan.MaxValue, body));
+        _outgoing.Enqueue(LinkItem.Of(LinkItemKind.Answer, request.Correlation, TimeSpan.MaxValue, body));
         SendSoon(effects);
         return LinkAdmission.Taken;
     }
@@ -115,13 +115,13 @@ internal sealed class PeerLink<TAsk>(
     /// <param name="effects">Receives the effects.</param>
     public bool OnHello(PeerIdentity other, int clusterVersion, TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
-        if (Refusal(other, clusterVersion, out var isForGood) is { } reason)
+        if (Refusal(other, clusterVersion, out var isPermanent) is { } reason)
         {
-            effects.Add(new LinkEffect<TAsk>.Refuse(other.Process, isForGood, reason));
+            effects.Add(new LinkEffect<TAsk>.Refuse(other.Process, isPermanent, reason));
             return false;
         }
 
-        Meet(other, now, effects);
+        SetPeer(other, now, effects);
         effects.Add(new LinkEffect<TAsk>.Welcome());
         if (!IsOpen)
             SendHello(now, effects);
@@ -131,14 +131,14 @@ internal sealed class PeerLink<TAsk>(
     /// <summary>Handles the peer's reply to this node's hello. The parameters are those of <see cref="OnHello"/>.</summary>
     public void OnWelcome(PeerIdentity other, int clusterVersion, TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
-        _unheard = 0;
+        _silentTicks = 0;
         if (Refusal(other, clusterVersion, out _) is { } reason)
         {
             Close(reason, effects);
             return;
         }
 
-        Meet(other, now, effects);
+        SetPeer(other, now, effects);
         if (!IsOpen)
             effects.Add(new LinkEffect<TAsk>.Opened(other));
         _state = State.Open;
@@ -146,13 +146,13 @@ internal sealed class PeerLink<TAsk>(
     }
 
     /// <summary>Handles the peer's rejection of a hello. A rejection of another process of this node is ignored.</summary>
-    public void OnUnwelcome(ulong process, bool isForGood, string reason, List<LinkEffect<TAsk>> effects)
+    public void OnHelloRejected(ulong process, bool isPermanent, string reason, List<LinkEffect<TAsk>> effects)
     {
         if (process != self.Process)
             return;
-        _unheard = 0;
+        _silentTicks = 0;
         Close(reason, effects);
-        if (isForGood)
+        if (isPermanent)
             effects.Add(new LinkEffect<TAsk>.Rejected(reason));
     }
 
@@ -185,14 +185,14 @@ internal sealed class PeerLink<TAsk>(
             return;
         }
 
-        var expired = _incoming.OnBatch(batch, now, _taken, effects);
-        foreach (var item in _taken)
-            Take(item, effects);
-        _taken.Clear();
+        var expired = _incoming.OnBatch(batch, now, _accepted, effects);
+        foreach (var item in _accepted)
+            Dispatch(item, effects);
+        _accepted.Clear();
         if (expired > 0)
             effects.Add(new LinkEffect<TAsk>.Expired(expired, WereSent: true));
         if (_outgoing.OnAcknowledged(batch.Acknowledged))
-            _unheard = 0;
+            _silentTicks = 0;
         if (_incoming.OwesAck || !_outgoing.IsEmpty)
             SendSoon(effects);
     }
@@ -201,18 +201,18 @@ internal sealed class PeerLink<TAsk>(
     /// Sends the queued messages once the link's actor has processed its pending input. If the peer awaits an acknowledgment and
     /// no batch carried it, sends it in an empty batch.
     /// </summary>
-    public void OnSoon(TimeSpan now, List<LinkEffect<TAsk>> effects)
+    public void OnFlush(TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
-        _sendsSoon = false;
+        _isFlushScheduled = false;
         Pump(now, effects);
         if (IsOpen && _incoming.OwesAck)
             Send(0, wantsAck: false, [], now, effects);
     }
 
     /// <summary>Sends the buffered messages when the buffering timer expires.</summary>
-    public void OnGathered(TimeSpan now, List<LinkEffect<TAsk>> effects)
+    public void OnLingerElapsed(TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
-        _gathers = false;
+        _isLingering = false;
         Pump(now, effects);
     }
 
@@ -226,15 +226,15 @@ internal sealed class PeerLink<TAsk>(
         _outgoing.Expire(now);
         if (_state == State.Handshake && now - _handshakeSince >= 2 * options.GreetEvery)
             Close("it does not answer", effects);
-        if (++_unheard >= (IsOpen ? 2 : 1) * options.GreetingsToHangUp)
+        if (++_silentTicks >= (IsOpen ? 2 : 1) * options.GreetingsToHangUp)
             Disconnect(now, effects);
-        else if (!IsOpen || _unheard >= options.GreetingsToHangUp)
+        else if (!IsOpen || _silentTicks >= options.GreetingsToHangUp)
             effects.Add(new LinkEffect<TAsk>.SendHello());
     }
 
     private void Disconnect(TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
-        _unheard = 0;
+        _silentTicks = 0;
         effects.Add(new LinkEffect<TAsk>.Disconnect());
         if (IsOpen)
             Break("it does not receive messages from this node", now, effects);
@@ -245,20 +245,20 @@ internal sealed class PeerLink<TAsk>(
     /// <summary>Returns the reason to refuse a process, or null if it is admitted.</summary>
     /// <param name="other">The identity that the peer presents.</param>
     /// <param name="clusterVersion">The ring's cluster version.</param>
-    /// <param name="isForGood">Whether this process and its data can never be admitted.</param>
-    private string? Refusal(PeerIdentity other, int clusterVersion, out bool isForGood)
+    /// <param name="isPermanent">Whether this process and its data can never be admitted.</param>
+    private string? Refusal(PeerIdentity other, int clusterVersion, out bool isPermanent)
     {
-        isForGood = false;
+        isPermanent = false;
         if (other.Node != peer)
             return $"node {other.Node} is at the address that the ring has for {peer}";
         if (other.Cluster != self.Cluster)
             return $"node {self.Node} is in cluster {self.Cluster}, node {other.Node} in {other.Cluster}: "
                 + "two clusters never merge";
-        if (other.Level < clusterVersion)
-            return $"the cluster version is {clusterVersion}, and node {other.Node} supports version {other.Level} at most: "
+        if (other.MaxClusterVersion < clusterVersion)
+            return $"the cluster version is {clusterVersion}, and node {other.Node} supports version {other.MaxClusterVersion} at most: "
                 + "it runs an older release. Update it";
         var admission = _starts.Admit(other.Node, other.DataSet, other.Start, other.Process);
-        isForGood = admission != PeerAdmission.Admitted;
+        isPermanent = admission != PeerAdmission.Admitted;
         return admission switch
         {
             PeerAdmission.OtherData => $"node {other.Node} was seen with other data than it has now. Its data was "
@@ -273,7 +273,7 @@ internal sealed class PeerLink<TAsk>(
     /// <summary>
     /// Records the peer's identity. If it is a new process, discards the state that was shared with the previous one.
     /// </summary>
-    private void Meet(PeerIdentity other, TimeSpan now, List<LinkEffect<TAsk>> effects)
+    private void SetPeer(PeerIdentity other, TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
         if (_peer?.Process == other.Process)
             return;
@@ -286,7 +286,7 @@ internal sealed class PeerLink<TAsk>(
             Break("the peer has restarted", now, effects);
     }
 
-    private void Take(LinkItem item, List<LinkEffect<TAsk>> effects)
+    private void Dispatch(LinkItem item, List<LinkEffect<TAsk>> effects)
     {
         if (item.Kind != LinkItemKind.Answer)
             effects.Add(new LinkEffect<TAsk>.Deliver(
@@ -297,9 +297,9 @@ internal sealed class PeerLink<TAsk>(
 
     private void SendSoon(List<LinkEffect<TAsk>> effects)
     {
-        if (_sendsSoon)
+        if (_isFlushScheduled)
             return;
-        _sendsSoon = true;
+        _isFlushScheduled = true;
         effects.Add(LinkEffect<TAsk>.SendSoon.Instance);
     }
 
@@ -312,10 +312,10 @@ internal sealed class PeerLink<TAsk>(
             Send(next.Number, next.WantsAck, next.Items, now, effects);
         if (expired > 0)
             effects.Add(new LinkEffect<TAsk>.Expired(expired, WereSent: false));
-        if (_gathers || _outgoing.GatherUntil is not { } until)
+        if (_isLingering || _outgoing.LingerUntil is not { } until)
             return;
-        _gathers = true;
-        effects.Add(new LinkEffect<TAsk>.StartGather(until - now));
+        _isLingering = true;
+        effects.Add(new LinkEffect<TAsk>.StartLingerTimer(until - now));
     }
 
     private void Send(ulong number, bool wantsAck, ImmutableArray<LinkItem> items, TimeSpan now, List<LinkEffect<TAsk>> effects)

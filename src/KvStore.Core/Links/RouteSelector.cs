@@ -17,11 +17,11 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     where TRoute : class
 {
     /// <summary>The maximum number of connections: one opened by each side, plus two that may have failed undetected.</summary>
-    private const int MaxLines = 4;
+    private const int MaxConnections = 4;
 
     private readonly List<TRoute> _up = [];
-    private readonly List<TRoute> _callers = [];
-    private TRoute? _heard;
+    private readonly List<TRoute> _inbound = [];
+    private TRoute? _lastReceivedOn;
     private bool _isConnecting;
 
     /// <summary>The route that the open link sends on; null while the link is not open.</summary>
@@ -45,13 +45,13 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     public void OnConnected(TRoute connection)
     {
         _isConnecting = false;
-        Raise(connection);
+        MarkUp(connection);
     }
 
     /// <summary>
     /// Records that the peer listens but accepts no direct connections. Returns whether to send a hello through remoting.
     /// </summary>
-    public bool OnTakesNone()
+    public bool OnDirectUnsupported()
     {
         _isConnecting = false;
         if (_up.Count > 0)
@@ -70,12 +70,12 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     /// <summary>
     /// Records an inbound connection that claims to be from the peer. If there are too many, returns an older one to close.
     /// </summary>
-    public TRoute? OnCalled(TRoute connection)
+    public TRoute? OnAccepted(TRoute connection)
     {
-        _callers.Add(connection);
-        if (_callers.Count + _up.Count <= MaxLines)
+        _inbound.Add(connection);
+        if (_inbound.Count + _up.Count <= MaxConnections)
             return null;
-        var oldest = _callers.Count > 1 ? _callers[0] : _up.Find(route => route != Active && route != _heard);
+        var oldest = _inbound.Count > 1 ? _inbound[0] : _up.Find(route => route != Active && route != _lastReceivedOn);
         if (oldest is not null)
             Drop(oldest);
         return oldest;
@@ -84,8 +84,8 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     /// <summary>Records that the link has accepted a hello on this route.</summary>
     public void OnHandshake(TRoute route)
     {
-        if (_callers.Remove(route))
-            Raise(route);
+        if (_inbound.Remove(route))
+            MarkUp(route);
     }
 
     /// <summary>Whether a reply to a hello on this route counts. While the link is open, only its own route does.</summary>
@@ -95,10 +95,10 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     public void OnOpened(TRoute route) => Active = route;
 
     /// <summary>Records that the link is no longer open.</summary>
-    public void OnClosed() => (Active, _heard) = (null, null);
+    public void OnClosed() => (Active, _lastReceivedOn) = (null, null);
 
     /// <summary>Records that a batch arrived on this route.</summary>
-    public void OnHeard(TRoute route) => _heard = route;
+    public void OnReceived(TRoute route) => _lastReceivedOn = route;
 
     /// <summary>
     /// Removes a route that has ended. Returns whether messages may have been lost or the peer is gone. A direct connection that
@@ -106,26 +106,26 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     /// </summary>
     public bool OnLost(TRoute route)
     {
-        var isLoss = route == Active || route == _heard;
+        var isLoss = route == Active || route == _lastReceivedOn;
         return Drop(route) && (isLoss || route == remoting);
     }
 
     /// <summary>Removes all routes and returns them for the caller to close.</summary>
     public IReadOnlyList<TRoute> Disconnect()
     {
-        List<TRoute> all = [.. _up, .. _callers];
+        List<TRoute> all = [.. _up, .. _inbound];
         _up.Clear();
-        _callers.Clear();
+        _inbound.Clear();
         return all;
     }
 
     /// <summary>Adds a direct connection. It replaces remoting, unless the open link uses remoting.</summary>
-    private void Raise(TRoute connection)
+    private void MarkUp(TRoute connection)
     {
         _up.Add(connection);
         if (Active != remoting)
             _up.Remove(remoting);
     }
 
-    private bool Drop(TRoute route) => _up.Remove(route) | _callers.Remove(route);
+    private bool Drop(TRoute route) => _up.Remove(route) | _inbound.Remove(route);
 }

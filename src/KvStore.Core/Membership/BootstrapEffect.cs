@@ -10,12 +10,12 @@ internal abstract record BootstrapEffect
     }
 
     /// <summary>Request a ring member's vote, then call OnAnswered. A missing reply need not be reported.</summary>
-    public sealed record Ask(NodeId To, uint Round) : BootstrapEffect;
+    public sealed record RequestVote(NodeId To, uint Round) : BootstrapEffect;
 
     /// <summary>Form the Akka.NET cluster now.</summary>
-    public sealed record Found : BootstrapEffect
+    public sealed record FormCluster : BootstrapEffect
     {
         /// <summary>The singleton instance.</summary>
-        public static readonly Found Instance = new();
+        public static readonly FormCluster Instance = new();
     }
 }

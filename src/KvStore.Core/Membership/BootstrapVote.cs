@@ -19,20 +19,20 @@ namespace KvStore.Core.Membership;
 internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstStart)
 {
     /// <summary>The time for which a promise binds the voter. It is longer than the candidate may use the promise.</summary>
-    public static readonly TimeSpan Promise = TimeSpan.FromSeconds(6);
+    public static readonly TimeSpan PromiseDuration = TimeSpan.FromSeconds(6);
 
     /// <summary>The time for which a candidate counts promises, measured from before it sent the requests.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromSeconds(3);
 
     private readonly HashSet<NodeId> _granted = [];
     private NodeId _promisedTo;
-    private TimeSpan _promisedUntil = isFirstStart ? started : started + Promise;
+    private TimeSpan _promisedUntil = isFirstStart ? started : started + PromiseDuration;
     private TimeSpan _countedUntil;
     private uint _round;
-    private bool _isOver;
+    private bool _isDecided;
 
     /// <summary>Ends the vote because this node has joined a cluster.</summary>
-    public void OnMember() => _isOver = true;
+    public void OnMember() => _isDecided = true;
 
     /// <summary>Starts or continues a candidacy. Call periodically while this node is not in a cluster.</summary>
     /// <param name="now">The monotonic clock.</param>
@@ -42,33 +42,33 @@ internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstS
     public void OnTick(TimeSpan now, Ring ring, Func<NodeId, bool> isReachable, List<BootstrapEffect> effects)
     {
         var candidate = ring.Members.Select(member => member.Id).FirstOrDefault(node => node == self || isReachable(node));
-        if (_isOver || candidate != self || (ring.Members.Length > 1 && IsBound(self, now)))
+        if (_isDecided || candidate != self || (ring.Members.Length > 1 && IsPromisedToOther(self, now)))
             return;
         if (ring.Members.Count(member => member.Id == self || isReachable(member.Id)) < ring.Majority)
             return;
         if (now >= _countedUntil || _promisedTo != self)
         {
-            (_promisedTo, _promisedUntil, _countedUntil) = (self, now + Promise, now + Window);
+            (_promisedTo, _promisedUntil, _countedUntil) = (self, now + PromiseDuration, now + Window);
             _round++;
             _granted.Clear();
             _granted.Add(self);
         }
 
         foreach (var member in ring.Members.Where(member => !_granted.Contains(member.Id)))
-            effects.Add(new BootstrapEffect.Ask(member.Id, _round));
-        FoundIfMajority(ring, effects);
+            effects.Add(new BootstrapEffect.RequestVote(member.Id, _round));
+        FormClusterIfMajority(ring, effects);
     }
 
     /// <summary>Returns the reply to another member's vote request.</summary>
     public BootstrapReply OnAsked(NodeId from, TimeSpan now)
     {
-        if (_isOver)
+        if (_isDecided)
             return BootstrapReply.IsMember;
-        if (IsBound(from, now))
+        if (IsPromisedToOther(from, now))
             return BootstrapReply.Refused;
         if (_promisedTo == from && now < _promisedUntil)
             return now + Window <= _promisedUntil ? BootstrapReply.Granted : BootstrapReply.Refused;
-        (_promisedTo, _promisedUntil) = (from, now + Promise);
+        (_promisedTo, _promisedUntil) = (from, now + PromiseDuration);
         _granted.Clear();
         return BootstrapReply.Granted;
     }
@@ -76,19 +76,19 @@ internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstS
     /// <summary>Handles a member's reply to this node's vote request.</summary>
     public void OnAnswered(NodeId from, uint round, BootstrapReply answer, TimeSpan now, Ring ring, List<BootstrapEffect> effects)
     {
-        if (_isOver || answer != BootstrapReply.Granted || round != _round || now >= _countedUntil || _promisedTo != self)
+        if (_isDecided || answer != BootstrapReply.Granted || round != _round || now >= _countedUntil || _promisedTo != self)
             return;
         _granted.Add(from);
-        FoundIfMajority(ring, effects);
+        FormClusterIfMajority(ring, effects);
     }
 
-    private bool IsBound(NodeId requester, TimeSpan now) => now < _promisedUntil && _promisedTo != requester;
+    private bool IsPromisedToOther(NodeId requester, TimeSpan now) => now < _promisedUntil && _promisedTo != requester;
 
-    private void FoundIfMajority(Ring ring, List<BootstrapEffect> effects)
+    private void FormClusterIfMajority(Ring ring, List<BootstrapEffect> effects)
     {
         if (ring.Members.Count(member => _granted.Contains(member.Id)) < ring.Majority)
             return;
-        _isOver = true;
-        effects.Add(BootstrapEffect.Found.Instance);
+        _isDecided = true;
+        effects.Add(BootstrapEffect.FormCluster.Instance);
     }
 }

@@ -16,7 +16,7 @@ internal sealed class FormerAddresses
     /// <summary>Equal to the number of removed nodes that a ring records.</summary>
     private const int MaxFormer = RingShape.MaxRemoved;
 
-    private readonly Dictionary<NodeId, (uint Start, string Place)> _started = [];
+    private readonly Dictionary<NodeId, (uint Start, string HostAndPort)> _started = [];
     private readonly List<string> _former = [];
     private Ring? _ring;
 
@@ -27,7 +27,7 @@ internal sealed class FormerAddresses
             return;
         foreach (var gone in _ring?.Members.Where(member => !ring.Contains(member.Id)) ?? [])
         {
-            Add(PlaceOf(gone));
+            Add(AddressOf(gone));
             _started.Remove(gone.Id);
         }
 
@@ -35,27 +35,27 @@ internal sealed class FormerAddresses
     }
 
     /// <summary>Records the address that a node reports for its latest start.</summary>
-    public void OnStarted(NodeId node, uint start, string place)
+    public void OnStarted(NodeId node, uint start, string address)
     {
         if (_started.TryGetValue(node, out var last) && start <= last.Start)
             return;
-        var before = last.Place ?? _ring?.Member(node)?.Address;
-        _started[node] = (start, place);
-        if (before is not null && before != place)
+        var before = last.HostAndPort ?? _ring?.Member(node)?.Address;
+        _started[node] = (start, address);
+        if (before is not null && before != address)
             Add(before);
     }
 
     /// <summary>Whether the address once belonged to a member and now belongs to none.</summary>
-    public bool IsFormer(string place) =>
-        _former.Contains(place) && _ring?.Members.Any(member => PlaceOf(member) == place) != true;
+    public bool IsFormer(string address) =>
+        _former.Contains(address) && _ring?.Members.Any(member => AddressOf(member) == address) != true;
 
-    private string PlaceOf(RingMember member) =>
-        _started.TryGetValue(member.Id, out var last) ? last.Place : member.Address;
+    private string AddressOf(RingMember member) =>
+        _started.TryGetValue(member.Id, out var last) ? last.HostAndPort : member.Address;
 
-    private void Add(string place)
+    private void Add(string address)
     {
-        _former.Remove(place);
-        _former.Add(place);
+        _former.Remove(address);
+        _former.Add(address);
         if (_former.Count > MaxFormer)
             _former.RemoveAt(0);
     }

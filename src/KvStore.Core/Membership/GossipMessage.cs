@@ -11,7 +11,7 @@ internal abstract record GossipMessage(ClusterId Cluster)
 
     /// <summary>The heartbeats that the other side lacks, and the nodes for which it has newer ones.</summary>
     public sealed record Exchange(
-        ClusterId Cluster, ImmutableArray<Heartbeat> Newer, ImmutableArray<NodeId> Wanted) : GossipMessage(Cluster);
+        ClusterId Cluster, ImmutableArray<Heartbeat> Newer, ImmutableArray<NodeId> Requested) : GossipMessage(Cluster);
 
     /// <summary>The requested heartbeats.</summary>
     public sealed record Rest(ClusterId Cluster, ImmutableArray<Heartbeat> Newer) : GossipMessage(Cluster);

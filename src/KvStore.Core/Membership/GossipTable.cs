@@ -42,7 +42,7 @@ internal sealed class GossipTable
     public ImmutableDictionary<NodeId, NodeDescription> Descriptions => _descriptions;
 
     /// <summary>The latest heartbeats of the peers, ordered by id, followed by this node's own.</summary>
-    public IEnumerable<Heartbeat> Heartbeats => _peers.Values.Select(peer => peer.Heard).OfType<Heartbeat>().Append(_own);
+    public IEnumerable<Heartbeat> Heartbeats => _peers.Values.Select(peer => peer.LastHeartbeat).OfType<Heartbeat>().Append(_own);
 
     /// <summary>Replaces the set of peers with the members of a new ring.</summary>
     public void OnRing(Ring ring, TimeSpan now)
@@ -71,7 +71,7 @@ internal sealed class GossipTable
     /// <param name="effects">Receives the effects.</param>
     public void OnTick(TimeSpan now, ulong random, List<GossipEffect> effects)
     {
-        Judge(now, effects);
+        UpdateReachability(now, effects);
         _own = _own with
         {
             Count = _own.Count + 1,
@@ -86,7 +86,7 @@ internal sealed class GossipTable
         GossipMessage.Offer? offer = null;
         foreach (var peer in peers)
             effects.Add(new GossipEffect.Send(
-                peer, offer ??= new GossipMessage.Offer(Cluster, [.. Heartbeats.Select(heard => heard.Digest)])));
+                peer, offer ??= new GossipMessage.Offer(Cluster, [.. Heartbeats.Select(heartbeat => heartbeat.Digest)])));
     }
 
     /// <summary>Handles a peer's message.</summary>
@@ -102,7 +102,7 @@ internal sealed class GossipTable
             case GossipMessage.Exchange exchange:
                 OnRequestAnswered(from, now, effects);
                 Merge(exchange.Newer, now, effects);
-                var wanted = exchange.Wanted.Select(Find).OfType<Heartbeat>();
+                var wanted = exchange.Requested.Select(Find).OfType<Heartbeat>();
                 effects.Add(new GossipEffect.Send(from, new GossipMessage.Rest(Cluster, [.. wanted])));
                 break;
             case GossipMessage.Rest rest:
@@ -118,7 +118,7 @@ internal sealed class GossipTable
             return;
         known.Breaker.OnSuccess(now);
         if (!_reachability.IsReachable(peer))
-            Judge(now, effects);
+            UpdateReachability(now, effects);
     }
 
     /// <summary>Records that a request to a peer got no reply or could not be sent.</summary>
@@ -128,7 +128,7 @@ internal sealed class GossipTable
             return;
         known.Breaker.OnFailure(now);
         if (!known.Breaker.Allows(now) && _reachability.IsReachable(peer))
-            Judge(now, effects);
+            UpdateReachability(now, effects);
     }
 
     /// <summary>Records a new connection to a peer. This proves that the peer is alive, and clears any suspicion.</summary>
@@ -136,7 +136,7 @@ internal sealed class GossipTable
     {
         if (!_peers.TryGetValue(peer, out var known))
             return;
-        if (known.Heard is null)
+        if (known.LastHeartbeat is null)
             known.Since = now;
         else
             known.Detector.OnBeat(now);
@@ -153,13 +153,13 @@ internal sealed class GossipTable
             return;
         known.Breaker.Trip(now);
         if (_reachability.IsReachable(peer))
-            Judge(now, effects);
+            UpdateReachability(now, effects);
     }
 
     /// <summary>Returns a peer's current phi value, for diagnostics.</summary>
     public double Phi(NodeId peer, TimeSpan now) => _peers.TryGetValue(peer, out var known) ? known.Detector.Phi(now) : 0;
 
-    private void Judge(TimeSpan now, List<GossipEffect> effects)
+    private void UpdateReachability(TimeSpan now, List<GossipEffect> effects)
     {
         var unreachable = ImmutableHashSet.CreateBuilder<NodeId>();
         foreach (var (node, peer) in _peers)
@@ -178,7 +178,7 @@ internal sealed class GossipTable
     /// Whether a peer is suspected. A peer without any heartbeat gets a grace period for gossip to reach this node.
     /// </summary>
     private bool IsSilent(Peer peer, TimeSpan now) =>
-        peer.Heard is null
+        peer.LastHeartbeat is null
             ? now - peer.Since > 5 * _options.Interval + _options.AcceptablePause
             : peer.Detector.Phi(now) >= _options.PhiThreshold;
 
@@ -189,31 +189,31 @@ internal sealed class GossipTable
         var offered = new Dictionary<NodeId, HeartbeatDigest>();
         foreach (var digest in offer.Digests)
             offered[digest.Node] = digest;
-        foreach (var heard in Heartbeats)
+        foreach (var heartbeat in Heartbeats)
         {
-            if (!offered.TryGetValue(heard.Node, out var digest) || heard.Digest.IsNewerThan(digest))
-                newer.Add(heard);
+            if (!offered.TryGetValue(heartbeat.Node, out var digest) || heartbeat.Digest.IsNewerThan(digest))
+                newer.Add(heartbeat);
         }
 
         foreach (var digest in offer.Digests)
         {
-            if (_peers.TryGetValue(digest.Node, out var peer) && (peer.Heard is null || digest.IsNewerThan(peer.Heard.Digest)))
+            if (_peers.TryGetValue(digest.Node, out var peer) && (peer.LastHeartbeat is null || digest.IsNewerThan(peer.LastHeartbeat.Digest)))
                 wanted.Add(digest.Node);
         }
 
         return new GossipMessage.Exchange(Cluster, newer.DrainToImmutable(), wanted.DrainToImmutable());
     }
 
-    private void Merge(ImmutableArray<Heartbeat> heard, TimeSpan now, List<GossipEffect> effects)
+    private void Merge(ImmutableArray<Heartbeat> heartbeat, TimeSpan now, List<GossipEffect> effects)
     {
         var recovered = false;
-        foreach (var beat in heard)
+        foreach (var beat in heartbeat)
         {
             if (!_peers.TryGetValue(beat.Node, out var peer))
                 continue;
-            if (peer.Heard is not null && !beat.Digest.IsNewerThan(peer.Heard.Digest))
+            if (peer.LastHeartbeat is not null && !beat.Digest.IsNewerThan(peer.LastHeartbeat.Digest))
                 continue;
-            if (peer.Heard is null || beat.Start > peer.Heard.Start)
+            if (peer.LastHeartbeat is null || beat.Start > peer.LastHeartbeat.Start)
             {
                 peer.Detector = new PhiDetector(_options);
                 effects.Add(new GossipEffect.PeerStarted(beat.Node, beat.Start, beat.Address));
@@ -221,14 +221,14 @@ internal sealed class GossipTable
 
             if (beat.Epoch > _own.Epoch)
                 effects.Add(new GossipEffect.NewerRingSeen(beat.Node, beat.Epoch));
-            peer.Heard = beat;
+            peer.LastHeartbeat = beat;
             Describe(beat, effects);
             peer.Detector.OnBeat(now);
             recovered |= !_reachability.IsReachable(beat.Node);
         }
 
         if (recovered)
-            Judge(now, effects);
+            UpdateReachability(now, effects);
     }
 
     private void Describe(Heartbeat beat, List<GossipEffect> effects)
@@ -240,7 +240,7 @@ internal sealed class GossipTable
     }
 
     private Heartbeat? Find(NodeId node) =>
-        node == _own.Node ? _own : _peers.TryGetValue(node, out var peer) ? peer.Heard : null;
+        node == _own.Node ? _own : _peers.TryGetValue(node, out var peer) ? peer.LastHeartbeat : null;
 
     /// <summary>
     /// Returns a few distinct random peers. Suspects are included, because only contact shows that they have recovered.
@@ -265,6 +265,6 @@ internal sealed class GossipTable
 
         public TimeSpan Since { get; set; } = since;
 
-        public Heartbeat? Heard { get; set; }
+        public Heartbeat? LastHeartbeat { get; set; }
     }
 }

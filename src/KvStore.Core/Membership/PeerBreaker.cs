@@ -7,7 +7,7 @@ namespace KvStore.Core.Membership;
 /// </summary>
 internal sealed class PeerBreaker(BreakerOptions options)
 {
-    private int _inARow;
+    private int _consecutiveFailures;
     private int _failures;
     private int _requests;
     private int _openings;
@@ -22,7 +22,7 @@ internal sealed class PeerBreaker(BreakerOptions options)
     public void OnSuccess(TimeSpan now)
     {
         Count(now);
-        _inARow = 0;
+        _consecutiveFailures = 0;
         _isOpen = false;
         _openings = 0;
     }
@@ -31,9 +31,9 @@ internal sealed class PeerBreaker(BreakerOptions options)
     public void OnFailure(TimeSpan now)
     {
         Count(now);
-        _inARow++;
+        _consecutiveFailures++;
         _failures++;
-        var tripped = _inARow >= options.ConsecutiveFailures
+        var tripped = _consecutiveFailures >= options.ConsecutiveFailures
             || (_requests >= options.MinRequests && _failures >= _requests * options.FailureRatio);
         if (_isOpen ? now >= _openUntil : tripped)
             Open(now);

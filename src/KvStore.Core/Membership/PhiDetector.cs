@@ -14,7 +14,7 @@ internal sealed class PhiDetector(GossipOptions options)
     private readonly float[] _window = new float[WindowSize];
     private TimeSpan _last;
     private int _beats;
-    private int _held;
+    private int _samples;
     private double _sum;
     private double _sumOfSquares;
 
@@ -22,7 +22,7 @@ internal sealed class PhiDetector(GossipOptions options)
     public void OnBeat(TimeSpan now)
     {
         if (_beats++ > 0)
-            Remember((float)Math.Min((now - _last).TotalSeconds, Longest()));
+            AddSample((float)Math.Min((now - _last).TotalSeconds, MaxInterval()));
         _last = now;
     }
 
@@ -31,24 +31,24 @@ internal sealed class PhiDetector(GossipOptions options)
     {
         if (_beats == 0)
             return 0;
-        var (mean, deviation) = Usual();
+        var (mean, deviation) = Distribution();
         var silence = (now - _last - options.AcceptablePause).TotalSeconds;
         return silence <= 0 ? 0 : MinusLogOfTail((silence - mean) / deviation);
     }
 
-    private (double Mean, double Deviation) Usual()
+    private (double Mean, double Deviation) Distribution()
     {
-        var mean = _held == 0 ? options.Interval.TotalSeconds : _sum / _held;
-        var variance = _held < 2 ? Math.Pow(mean / 4, 2) : Math.Max(0, _sumOfSquares / _held - mean * mean);
+        var mean = _samples == 0 ? options.Interval.TotalSeconds : _sum / _samples;
+        var variance = _samples < 2 ? Math.Pow(mean / 4, 2) : Math.Max(0, _sumOfSquares / _samples - mean * mean);
         return (mean, Math.Max(Math.Sqrt(variance), options.MinDeviation.TotalSeconds));
     }
 
     /// <summary>
     /// Returns the approximate silence at which suspicion begins. A tail of 10^-8 is five to six standard deviations out.
     /// </summary>
-    private double Longest()
+    private double MaxInterval()
     {
-        var (mean, deviation) = Usual();
+        var (mean, deviation) = Distribution();
         return mean + options.AcceptablePause.TotalSeconds + 6 * deviation;
     }
 
@@ -63,17 +63,17 @@ internal sealed class PhiDetector(GossipOptions options)
         return log / Math.Log(10);
     }
 
-    private void Remember(float interval)
+    private void AddSample(float interval)
     {
         var slot = (_beats - 2) % WindowSize;
-        if (_held == WindowSize)
+        if (_samples == WindowSize)
         {
             _sum -= _window[slot];
             _sumOfSquares -= (double)_window[slot] * _window[slot];
         }
         else
         {
-            _held++;
+            _samples++;
         }
 
         _window[slot] = interval;

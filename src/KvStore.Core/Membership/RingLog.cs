@@ -22,7 +22,7 @@ internal sealed class RingLog
     private readonly RoundBackoff _backoff;
     private AcceptorState<Ring> _vote = AcceptorState<Ring>.Empty;
     private PaxosRound<Ring>? _round;
-    private Ring? _wanted;
+    private Ring? _ownProposal;
     private Ring? _proposed;
     private Ballot _highest;
     private int _attempt;
@@ -51,7 +51,7 @@ internal sealed class RingLog
     public Ring? Current { get; private set; }
 
     /// <summary>Whether a proposal made here is not settled yet.</summary>
-    public bool IsProposing => _wanted is not null;
+    public bool IsProposing => _ownProposal is not null;
 
     private RingEpoch Epoch => Current?.Epoch ?? RingEpoch.None;
 
@@ -74,7 +74,7 @@ internal sealed class RingLog
     {
         if (IsProposing || Current is null || next.Cluster != Cluster || next.Epoch != Epoch.Next())
             return false;
-        _wanted = next;
+        _ownProposal = next;
         _backoff.Reset();
         BeginRound(effects);
         return true;
@@ -83,7 +83,7 @@ internal sealed class RingLog
     /// <summary>Abandons the local proposal without an outcome. It may still be decided if it has reached a voter.</summary>
     public void Abandon()
     {
-        _wanted = null;
+        _ownProposal = null;
         _round = null;
         _attempt++;
     }
@@ -91,7 +91,7 @@ internal sealed class RingLog
     /// <summary>Handles a message from a ring log, which may be this one.</summary>
     public void OnMessage(NodeId from, RingLogMessage message, ulong random, List<RingLogEffect> effects)
     {
-        if (IsForeign(from, message, effects) || IsBeyond(message, effects))
+        if (IsForeign(from, message, effects) || IsUnsupportedVersion(message, effects))
             return;
         switch (message)
         {
@@ -159,7 +159,7 @@ internal sealed class RingLog
     /// Whether the message carries a ring with an unsupported cluster version. If that ring is decided, this node can no longer
     /// take part in the cluster.
     /// </summary>
-    private bool IsBeyond(RingLogMessage message, List<RingLogEffect> effects)
+    private bool IsUnsupportedVersion(RingLogMessage message, List<RingLogEffect> effects)
     {
         var ring = message switch
         {
@@ -232,7 +232,7 @@ internal sealed class RingLog
         switch (round.Stage)
         {
             case RoundStage.Promised:
-                _proposed = round.Value ?? _wanted!;
+                _proposed = round.Value ?? _ownProposal!;
                 round.BeginAccept();
                 RequestVotes(round, effects);
                 break;
@@ -247,9 +247,9 @@ internal sealed class RingLog
 
     private void Decide(Ring ring, List<RingLogEffect> effects)
     {
-        var told = Current!.Members.Concat(ring.Members).Select(member => member.Id).Distinct().Where(node => node != _self);
+        var recipients = Current!.Members.Concat(ring.Members).Select(member => member.Id).Distinct().Where(node => node != _self);
         Learn(ring, effects);
-        foreach (var node in told)
+        foreach (var node in recipients)
             effects.Add(new RingLogEffect.Send(node, new RingLogMessage.Learned(ring)));
     }
 
@@ -276,19 +276,19 @@ internal sealed class RingLog
 
     private void Settle(Ring decided, List<RingLogEffect> effects)
     {
-        if (_wanted is not { } wanted)
+        if (_ownProposal is not { } proposal)
             return;
         Abandon();
-        effects.Add(new RingLogEffect.ProposalSettled(wanted, OutcomeOf(wanted, decided)));
+        effects.Add(new RingLogEffect.ProposalSettled(proposal, OutcomeOf(proposal, decided)));
     }
 
     /// <summary>
     /// Determines the outcome of a proposal. If the decided epoch is later, the outcome is unknown: another proposer may have
     /// completed the proposal, and past rings are not stored.
     /// </summary>
-    private static ProposalOutcome OutcomeOf(Ring wanted, Ring decided) =>
-        decided.Epoch > wanted.Epoch ? ProposalOutcome.Unknown
-        : decided.IsSameAs(wanted) ? ProposalOutcome.Decided
+    private static ProposalOutcome OutcomeOf(Ring proposal, Ring decided) =>
+        decided.Epoch > proposal.Epoch ? ProposalOutcome.Unknown
+        : decided.IsSameAs(proposal) ? ProposalOutcome.Decided
         : ProposalOutcome.Superseded;
 
     private Electorate Voters() => Electorate.Of([.. Current!.Voters()]);

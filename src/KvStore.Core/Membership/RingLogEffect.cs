@@ -39,5 +39,5 @@ internal abstract record RingLogEffect
     public sealed record StartTimer(int Number, TimeSpan Delay) : RingLogEffect;
 
     /// <summary>The local proposal is settled, because a ring of its epoch or a later one is decided.</summary>
-    public sealed record ProposalSettled(Ring Proposed, ProposalOutcome Fate) : RingLogEffect;
+    public sealed record ProposalSettled(Ring Proposed, ProposalOutcome Outcome) : RingLogEffect;
 }

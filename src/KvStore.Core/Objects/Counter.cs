@@ -95,8 +95,8 @@ internal sealed class Counter
 
     private static void Raise(List<Tally> tallies, Tally tally)
     {
-        var place = tallies.FindIndex(known => known.Name == tally.Name);
-        if (place < 0) tallies.Add(tally);
-        else if (tally.Last.Counter > tallies[place].Last.Counter) tallies[place] = tally;
+        var index = tallies.FindIndex(known => known.Name == tally.Name);
+        if (index < 0) tallies.Add(tally);
+        else if (tally.Last.Counter > tallies[index].Last.Counter) tallies[index] = tally;
     }
 }

@@ -12,15 +12,15 @@ internal static class MembersCodec
     /// <summary>Encodes the members. The result for a non-empty object is at most <see cref="Members.Bytes"/> long.</summary>
     public static byte[] Encode(Members members)
     {
-        var room = GC.AllocateUninitializedArray<byte>(checked((int)members.Bytes + 1));
-        var writer = new FieldWriter(room);
+        var buffer = GC.AllocateUninitializedArray<byte>(checked((int)members.Bytes + 1));
+        var writer = new FieldWriter(buffer);
         writer.Count(members.Count);
         foreach (var member in members.From(0))
         {
             writer.Bytes(member.Name);
             writer.Bytes(member.Value);
         }
-        return room[..writer.Length];
+        return buffer[..writer.Length];
     }
 
     /// <summary>
@@ -30,7 +30,7 @@ internal static class MembersCodec
     {
         var reader = new FieldReader(bytes);
         var all = new List<Member>();
-        for (var left = reader.Items(); left > 0 && reader.IsSound; left--)
+        for (var left = reader.Items(); left > 0 && reader.IsValid; left--)
         {
             var member = new Member(reader.Bytes(), reader.Bytes());
             reader.Require(member.Fits(type) && (all.Count == 0 || all[^1].Name.Span.SequenceCompareTo(member.Name.Span) < 0));

@@ -14,7 +14,7 @@ internal static class ObjectCodec
 
     private enum Form
     {
-        Whole = 0,
+        Inline = 0,
         Digest = 1,
         DigestWithChange = 2,
     }
@@ -23,7 +23,7 @@ internal static class ObjectCodec
     {
         var size = MaxDigest + (!set.Cells.IsLarge ? MaxSize(set.Cells) : 0);
         if (set.Cells.Change is { } change)
-            size += ClockCodec.MaxSize(change.Ground) + MaxSize(change.Written) + change.Bytes - change.Written.Bytes;
+            size += ClockCodec.MaxSize(change.BaseContext) + MaxSize(change.Written) + change.Bytes - change.Written.Bytes;
         foreach (var sibling in set.Siblings)
             size += (1 + (sibling.Part?.Tallies.Length ?? 0)) * (ClockCodec.MaxDot + 3 * ClockCodec.MaxVarint);
         return size;
@@ -34,9 +34,9 @@ internal static class ObjectCodec
         var writer = new FieldWriter(target);
         foreach (var sibling in set.Siblings) Write(ref writer, sibling);
         var cells = set.Cells;
-        writer.Count((int)(!cells.IsLarge ? Form.Whole : cells.Change is null ? Form.Digest : Form.DigestWithChange));
+        writer.Count((int)(!cells.IsLarge ? Form.Inline : cells.Change is null ? Form.Digest : Form.DigestWithChange));
         if (cells.IsLarge) WriteDigest(ref writer, cells);
-        else WriteWhole(ref writer, cells);
+        else WriteInline(ref writer, cells);
         if (cells.Change is { } change) Write(ref writer, change);
         return writer.Length;
     }
@@ -47,7 +47,7 @@ internal static class ObjectCodec
         var reader = new FieldReader(source);
         for (var i = 0; i < siblings.Length; i++) siblings[i] = siblings[i].With(ReadPart(ref reader, siblings[i]));
         var form = (Form)reader.Count((int)Form.DigestWithChange);
-        var cells = form == Form.Whole ? ReadWhole(ref reader, clock) : ReadDigest(ref reader);
+        var cells = form == Form.Inline ? ReadInline(ref reader, clock) : ReadDigest(ref reader);
         if (form == Form.DigestWithChange) cells = cells.With(ReadChange(ref reader, clock));
         return reader.IsDone && SiblingSet.Of(clock, siblings).With(cells) is { IsPlain: false } set ? set : null;
     }
@@ -80,20 +80,20 @@ internal static class ObjectCodec
         if (kind == Total) return ObjectPart.TotalOf(ReadTally(ref reader, sibling.Dot));
         var decidedAt = new HybridTimestamp(kind == 0 ? 0 : reader.Number());
         var tallies = ImmutableArray.CreateBuilder<Tally>(0);
-        for (var left = reader.Items(); left > 0 && reader.IsSound; left--) tallies.Add(ReadTally(ref reader, reader.Dot()));
+        for (var left = reader.Items(); left > 0 && reader.IsValid; left--) tallies.Add(ReadTally(ref reader, reader.Dot()));
         return ObjectPart.HeadOf((ObjectType)kind, decidedAt, tallies.DrainToImmutable());
     }
 
     private static Tally ReadTally(ref FieldReader reader, Dot last) =>
         new(last, reader.Number(), unchecked(reader.Signed() + ((Int128)reader.Signed() << 64)));
 
-    private static void WriteWhole(ref FieldWriter writer, CellMap cells)
+    private static void WriteInline(ref FieldWriter writer, CellMap cells)
     {
         for (var type = ObjectType.Hash; type <= ObjectType.SortedSet; type++)
             CellCodec.Write(ref writer, cells.CountOf(type), cells.CountOf(type) == 0 ? [] : cells.All(type));
     }
 
-    private static CellMap ReadWhole(ref FieldReader reader, VersionVector clock)
+    private static CellMap ReadInline(ref FieldReader reader, VersionVector clock)
     {
         var cells = new Cell[CellMap.Trees][];
         for (var i = 1; i < cells.Length; i++) cells[i] = CellCodec.Read(ref reader, (ObjectType)i, clock);
@@ -103,7 +103,7 @@ internal static class ObjectCodec
     private static void WriteDigest(ref FieldWriter writer, CellMap cells)
     {
         writer.Node(cells.Holder);
-        writer.Count(cells.Book!.Next);
+        writer.Count(cells.Layout!.Next);
         writer.Count(cells.Bytes);
         for (var i = 0; i < CellMap.Trees; i++)
         {
@@ -121,8 +121,8 @@ internal static class ObjectCodec
 
     private static void Write(ref FieldWriter writer, CellChange change)
     {
-        writer.Clock(change.Ground);
-        WriteWhole(ref writer, change.Written);
+        writer.Clock(change.BaseContext);
+        WriteInline(ref writer, change.Written);
         writer.Count(change.Removed.Count);
         foreach (var (type, name) in change.Removed)
         {
@@ -133,10 +133,10 @@ internal static class ObjectCodec
 
     private static CellChange ReadChange(ref FieldReader reader, VersionVector clock)
     {
-        var (ground, written, removed) =
-            (reader.Clock(), ReadWhole(ref reader, clock), new List<(ObjectType, ReadOnlyMemory<byte>)>());
-        for (var left = reader.Items(); left > 0 && reader.IsSound; left--)
+        var (baseContext, written, removed) =
+            (reader.Clock(), ReadInline(ref reader, clock), new List<(ObjectType, ReadOnlyMemory<byte>)>());
+        for (var left = reader.Items(); left > 0 && reader.IsValid; left--)
             removed.Add(((ObjectType)(reader.Count(CellMap.Trees - 2) + 1), reader.Bytes()));
-        return new CellChange(ground, written, removed);
+        return new CellChange(baseContext, written, removed);
     }
 }

@@ -13,7 +13,7 @@ namespace KvStore.Core.Objects;
 internal static class ObjectWrites
 {
     /// <summary>The maximum number of hidden cells, those of a type that lost a conflict, that one change removes.</summary>
-    private const int HiddenAtOnce = 1024;
+    private const int MaxHiddenRemovals = 1024;
 
     /// <summary>
     /// Writes a string or tombstone that replaces all cells, the counter, and the strings that the context covers.
@@ -42,13 +42,13 @@ internal static class ObjectWrites
     /// <summary>Writes the commands' changes to an object's members, or a new object that replaces the current value.</summary>
     public static SiblingSet Write(SiblingSet held, Members members, long expiresAt, CellWrite write, RequestId mark = default)
     {
-        var goesOn = members.Origin == held.Cells;
-        var decidedAt = goesOn && ObjectView.HeadOf(held) is { } before && before.ExpiresAt == expiresAt
+        var continues = members.Origin == held.Cells;
+        var decidedAt = continues && ObjectView.HeadOf(held) is { } before && before.ExpiresAt == expiresAt
             ? before.DecidedAt
             : write.Timestamp;
         var head = Sibling.OfValue(write.Dot, default).With(mark, write.Timestamp, expiresAt)
             .With(ObjectPart.HeadOf(members.Type, decidedAt, Spend(held)));
-        var cells = goesOn
+        var cells = continues
             ? Change(held, members, write)
             : CellMap.Of(type =>
                 type == members.Type ? [.. members.From(0).Select(member => new Cell(member.Name, member.Value, write))] : []);
@@ -65,9 +65,9 @@ internal static class ObjectWrites
     public static SiblingSet? Count(SiblingSet held, Sibling version, ValueHistory history, Dot second)
     {
         var counter = new Counter(held);
-        var goesOn = !history.IsReplaced && counter.Value is not null;
-        if ((history.Added is null && !goesOn) || Counter.NumberOf(version.Value.Span) is not { } value) return null;
-        var spent = goesOn ? counter.Spent : counter.All();
+        var continues = !history.IsReplaced && counter.Value is not null;
+        if ((history.Added is null && !continues) || Counter.NumberOf(version.Value.Span) is not { } value) return null;
+        var spent = continues ? counter.Spent : counter.All();
         var isCarried = !history.IsReplaced && counter.Head?.ExpiresAt == version.ExpiresAt;
         var after = held;
         // A direct write's head spends all earlier-stamped totals. Replace it: this increment follows it, regardless of clocks.
@@ -75,7 +75,7 @@ internal static class ObjectWrites
         if (!headStays || history.Added is null || !spent.SequenceEqual(counter.Head!.Part?.Tallies ?? []))
         {
             // A new counter's implicit zero gets no timestamp, so that it loses to any concurrently set value.
-            var start = value - (history.Added ?? 0) - (goesOn ? counter.Added : 0);
+            var start = value - (history.Added ?? 0) - (continues ? counter.Added : 0);
             var stamp = isCarried ? counter.Head!.Timestamp
                 : held.IsEmpty && start == 0 && version.ExpiresAt == 0 ? HybridTimestamp.None
                 : version.Timestamp;
@@ -123,7 +123,7 @@ internal static class ObjectWrites
         for (var type = ObjectType.Hash; type <= ObjectType.SortedSet; type++)
         {
             for (long gone = 0, bytes = 0;
-                type != members.Type && cells.CountOf(type) > 0 && gone < HiddenAtOnce && bytes < 1 << 20; gone++)
+                type != members.Type && cells.CountOf(type) > 0 && gone < MaxHiddenRemovals && bytes < 1 << 20; gone++)
             {
                 var hidden = cells.All(type).First();
                 removed.Add((type, hidden.Name));

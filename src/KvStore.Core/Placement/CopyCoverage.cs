@@ -30,13 +30,13 @@ internal sealed record CopyCoverage(BucketName Bucket, IReadOnlyList<PartitionId
         {
             var list = ring.PreferenceList(partition, bucket.Quorum.N);
             var quorum = bucket.Quorum.Among(list.Primaries.Length);
-            var owners = list.Primaries.Count(
-                node => !copies.TryGetValue(node, out var whole) || !whole.Contains(partition.Value));
+            var missingPrimaries = list.Primaries.Count(
+                node => !copies.TryGetValue(node, out var complete) || !complete.Contains(partition.Value));
             var fallbacks = quorum.Sloppy
                 ? ring.Members.Count(member => !copies.ContainsKey(member.Id) && !list.Primaries.Contains(member.Id))
                 : 0;
-            if (owners == list.Primaries.Length) missing.Add(partition);
-            else if (owners + fallbacks >= quorum.W && owners >= quorum.PW) unsure.Add(partition);
+            if (missingPrimaries == list.Primaries.Length) missing.Add(partition);
+            else if (missingPrimaries + fallbacks >= quorum.W && missingPrimaries >= quorum.PW) unsure.Add(partition);
         }
         return new CopyCoverage(bucket.Name, missing, unsure);
     }

@@ -91,8 +91,8 @@ internal static class DisasterRecovery
         if (heir.IsNone)
             return null;
         var inherited = owners.ToBuilder();
-        for (var place = owners.Length - 1; place >= 0; place--)
-            inherited[place] = heir = lost.Contains(owners[place]) ? heir : owners[place];
+        for (var index = owners.Length - 1; index >= 0; index--)
+            inherited[index] = heir = lost.Contains(owners[index]) ? heir : owners[index];
         return inherited.ToImmutable();
     }
 

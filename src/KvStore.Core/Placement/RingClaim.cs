@@ -36,7 +36,7 @@ internal sealed class RingClaim
     {
         var claim = new RingClaim([.. owners], members, replicas, targets);
         claim.Fill();
-        claim.Level();
+        claim.EvenOut();
         return [.. claim._owners];
     }
 
@@ -45,50 +45,50 @@ internal sealed class RingClaim
     /// </summary>
     private void Fill()
     {
-        var takers = Takers();
-        if (takers.Count == 0)
+        var receivers = Receivers();
+        if (receivers.Count == 0)
             return;
-        var targets = takers.ToDictionary(node => node, node => -_surplus[node]);
-        for (var place = 0; place < _owners.Length; place++)
+        var targets = receivers.ToDictionary(node => node, node => -_surplus[node]);
+        for (var index = 0; index < _owners.Length; index++)
         {
-            if (!_owners[place].IsNone)
+            if (!_owners[index].IsNone)
                 continue;
-            var done = place + 1;
-            var best = takers
+            var done = index + 1;
+            var best = receivers
                 .Where(node => _surplus[node] < 0)
-                .OrderBy(node => Clashes(place, node))
+                .OrderBy(node => Clashes(index, node))
                 .ThenByDescending(node => (long)targets[node] * done - (long)(targets[node] + _surplus[node]) * _owners.Length)
                 .ThenBy(node => node)
                 .First();
-            Give(place, best);
+            Assign(index, best);
         }
     }
 
     /// <summary>
     /// Moves partitions from nodes above their target to nodes below it. The node with the largest deficit chooses first.
     /// </summary>
-    private void Level()
+    private void EvenOut()
     {
-        for (var takers = Takers(); takers.Count > 0; takers.RemoveAll(node => _surplus[node] == 0))
+        for (var receivers = Receivers(); receivers.Count > 0; receivers.RemoveAll(node => _surplus[node] == 0))
         {
-            foreach (var taker in takers)
-                Give(BestPlace(taker), taker);
+            foreach (var receiver in receivers)
+                Assign(BestIndex(receiver), receiver);
         }
     }
 
-    private int BestPlace(NodeId taker)
+    private int BestIndex(NodeId receiver)
     {
         var best = -1;
         var bestScore = (Clashes: int.MaxValue, Surplus: int.MinValue);
-        for (var place = 0; place < _owners.Length; place++)
+        for (var index = 0; index < _owners.Length; index++)
         {
-            var surplus = _surplus[_owners[place]];
+            var surplus = _surplus[_owners[index]];
             if (surplus <= 0)
                 continue;
-            var score = (Clashes: Clashes(place, taker), Surplus: surplus);
+            var score = (Clashes: Clashes(index, receiver), Surplus: surplus);
             if (score.Clashes > bestScore.Clashes || (score.Clashes == bestScore.Clashes && score.Surplus <= bestScore.Surplus))
                 continue;
-            best = place;
+            best = index;
             bestScore = score;
         }
 
@@ -99,21 +99,21 @@ internal sealed class RingClaim
     /// <summary>
     /// Returns the penalty for placing a node here. Its own partitions in the window weigh more than those of its rack.
     /// </summary>
-    private int Clashes(int place, NodeId node)
+    private int Clashes(int index, NodeId node)
     {
         var clashes = 0;
         for (var distance = 1; distance <= _window; distance++)
         {
-            clashes += ClashesAt(place + distance, distance, node);
-            clashes += ClashesAt(place - distance, distance, node);
+            clashes += ClashesAt(index + distance, distance, node);
+            clashes += ClashesAt(index - distance, distance, node);
         }
 
         return clashes;
     }
 
-    private int ClashesAt(int place, int distance, NodeId node)
+    private int ClashesAt(int index, int distance, NodeId node)
     {
-        var other = _owners[(place + _owners.Length) % _owners.Length];
+        var other = _owners[(index + _owners.Length) % _owners.Length];
         if (other.IsNone)
             return 0;
         if (other == node)
@@ -121,15 +121,15 @@ internal sealed class RingClaim
         return distance <= _rackWindow && _racks[other] == _racks[node] ? 1 : 0;
     }
 
-    private void Give(int place, NodeId taker)
+    private void Assign(int index, NodeId receiver)
     {
-        if (!_owners[place].IsNone)
-            _surplus[_owners[place]]--;
-        _owners[place] = taker;
-        _surplus[taker]++;
+        if (!_owners[index].IsNone)
+            _surplus[_owners[index]]--;
+        _owners[index] = receiver;
+        _surplus[receiver]++;
     }
 
-    private List<NodeId> Takers() =>
+    private List<NodeId> Receivers() =>
         [.. _surplus.Where(entry => entry.Value < 0).OrderBy(entry => entry.Value).ThenBy(entry => entry.Key)
             .Select(entry => entry.Key)];
 }

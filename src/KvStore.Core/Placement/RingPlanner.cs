@@ -193,8 +193,8 @@ internal static class RingPlanner
         return warnings.DrainToImmutable();
     }
 
-    private static string FewerCopies(int wanted, Quorum then) => then.N == 1
-        ? $"With 1 node there is 1 copy of each key, not {wanted}. If that node loses its disk, the data is gone."
-        : $"With {then.N} nodes there are {then.N} copies of each key, not {wanted}. "
-            + $"A read of the default bucket needs {then.R} of them, a write {then.W}.";
+    private static string FewerCopies(int replicas, Quorum quorum) => quorum.N == 1
+        ? $"With 1 node there is 1 copy of each key, not {replicas}. If that node loses its disk, the data is gone."
+        : $"With {quorum.N} nodes there are {quorum.N} copies of each key, not {replicas}. "
+            + $"A read of the default bucket needs {quorum.R} of them, a write {quorum.W}.";
 }

@@ -418,7 +418,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// </summary>
     private bool WaitsForClocks(RegisterValue found, in LeaderTime at)
     {
-        if (!at.Majority.CannotJudge(found.ExpiresAt, at.Wall))
+        if (!at.Majority.IsExpiryUncertain(found.ExpiresAt, at.Wall))
             return false;
         Stop();
         Pause(at);

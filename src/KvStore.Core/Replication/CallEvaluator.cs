@@ -21,11 +21,11 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     private SeenEvents SeenAsPrimary => state.Role == ReplicaRole.Primary ? state.Seen : SeenEvents.None;
 
     /// <summary>Returns a merge for this key that must first fetch a large object's members from a peer, or null.</summary>
-    public LargeMerge? MergeNeedingFetch(PendingCall call, int place, SiblingSet held)
+    public LargeMerge? MergeNeedingFetch(PendingCall call, int keyIndex, SiblingSet held)
     {
-        for (var i = 0; call.StateAt(place, i) is { } arriving; i++)
+        for (var i = 0; call.StateAt(keyIndex, i) is { } incoming; i++)
         {
-            if (MergeOf(held, arriving, call.SeenBySender) is { NeedsFetch: true } merge && !call.HasFetched(arriving))
+            if (MergeOf(held, incoming, call.SeenBySender) is { NeedsFetch: true } merge && !call.HasFetched(incoming))
                 return merge;
         }
 
@@ -39,9 +39,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         {
             return Apply(pending, call, ref next, time, effects);
         }
-        catch (CellsException unread)
+        catch (CellsException failure)
         {
-            return RefuseUnread(call, unread, effects);
+            return RefuseUnreadable(call, failure, effects);
         }
     }
 
@@ -60,9 +60,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
                 next[i] = Merge(call.Keys![i].Key, next[i], call.States[i].Set, SeenEvents.None, time);
             return call.Batch is null || RunBatch(call, next, time, effects);
         }
-        catch (CellsException unread)
+        catch (CellsException failure)
         {
-            return RefuseUnread(call, unread, effects);
+            return RefuseUnreadable(call, failure, effects);
         }
     }
 
@@ -103,20 +103,20 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         }
     }
 
-    private SiblingSet Merge(BucketKey key, SiblingSet held, SiblingSet arriving, SeenEvents seenBySender, ReplicaTime time)
+    private SiblingSet Merge(BucketKey key, SiblingSet held, SiblingSet incoming, SeenEvents seenBySender, ReplicaTime time)
     {
-        writes.Observe(held, arriving, time);
-        var merged = MergeOf(held, arriving, seenBySender).Result();
+        writes.Observe(held, incoming, time);
+        var merged = MergeOf(held, incoming, seenBySender).Result();
         // Distrust cached replies after concurrent writes. Concurrent increments leave no siblings, but two leaders may have
         // replied with the same number.
         if (merged.HeadCount > 1
-            || (!merged.IsPlain && !held.Context.Covers(arriving.Context) && !arriving.Context.Covers(held.Context)))
+            || (!merged.IsPlain && !held.Context.Covers(incoming.Context) && !incoming.Context.Covers(held.Context)))
             state.Replies.RecentConflicts.Add(key, time.Now);
         return merged;
     }
 
-    private LargeMerge MergeOf(SiblingSet held, SiblingSet arriving, SeenEvents seenBySender) =>
-        new(held, arriving, SeenAsPrimary, seenBySender);
+    private LargeMerge MergeOf(SiblingSet held, SiblingSet incoming, SeenEvents seenBySender) =>
+        new(held, incoming, SeenAsPrimary, seenBySender);
 
     private bool Write(PendingCall call, WriteRequest write, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
     {
@@ -133,13 +133,13 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         // A batch that skipped the quorum read relies on the local copy. If that was lost, the refusal makes the leader read the
         // key from the other primaries.
         var reliesOnLostCopy = false;
-        foreach (var key in batch.Keys) reliesOnLostCopy |= state.ClearLossSinceBatch(key.Name) && !key.NeedsReading;
+        foreach (var key in batch.Keys) reliesOnLostCopy |= state.ClearLossSinceBatch(key.Name) && !key.NeedsQuorumRead;
         if (reliesOnLostCopy) return Refuse(call, Refusal.NotReady, effects);
         for (var i = 0; i < next.Length; i++)
         {
-            foreach (var reading in batch.Keys[i].Readings)
-                next[i] = Merge(batch.Keys[i].Name, next[i], reading, SeenEvents.None, time);
-            if (time.CannotJudge(next[i])) return Refuse(call, Refusal.NotReady, effects);
+            foreach (var peerState in batch.Keys[i].PeerStates)
+                next[i] = Merge(batch.Keys[i].Name, next[i], peerState, SeenEvents.None, time);
+            if (time.IsExpiryUncertain(next[i])) return Refuse(call, Refusal.NotReady, effects);
         }
 
         batch.Run(next, state.Replies, time);
@@ -159,14 +159,14 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     private SiblingSet EndObject(SiblingSet dead, List<ReplicaEffect> effects)
     {
         if (state.Incarnation.Current is null)
-            state.Incarnation.Ask(effects);
+            state.Incarnation.RequestNew(effects);
         return state.Incarnation.TryMint(out var dot) ? ObjectWrites.End(dead, dot) : dead;
     }
 
-    private bool RefuseUnread(PendingCall call, CellsException unread, List<ReplicaEffect> effects)
+    private bool RefuseUnreadable(PendingCall call, CellsException failure, List<ReplicaEffect> effects)
     {
-        if (unread.Problem == CellsProblem.Damaged)
-            effects.Add(new ReplicaEffect.PageLost(unread.Key));
+        if (failure.Problem == CellsProblem.Damaged)
+            effects.Add(new ReplicaEffect.PageLost(failure.Key));
         return Refuse(call, Refusal.Unreadable, effects);
     }
 

@@ -125,7 +125,7 @@ internal sealed class CallScheduler
 
         pending.Waiting.RemoveRange(parked, taken - parked);
         if (parked > 0)
-            incarnation.Ask(effects);
+            incarnation.RequestNew(effects);
         if (!ReferenceEquals(next, held) || pending.InFlight.Exists(static call => call.FallbackFor is not null))
             _stores.Store(pending, next, pending.FallbackFor, lastMinted, effects);
         else
@@ -139,11 +139,11 @@ internal sealed class CallScheduler
 
     private void RunTogether(PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        if (!call.IsFirstEverywhere())
+        if (!call.IsFirstInAllQueues())
             return;
         if (call.Batch is not null && _state.Incarnation.Current is null)
         {
-            _state.Incarnation.Ask(effects);
+            _state.Incarnation.RequestNew(effects);
             return;
         }
 
@@ -152,7 +152,7 @@ internal sealed class CallScheduler
         {
             if (_evaluator.MergeNeedingFetch(call, i, keys[i].Held!) is not { } lacking)
                 continue;
-            call.WaitAgain();
+            call.ResetScan();
             Fetches.Begin(keys[i], lacking, time, effects);
             return;
         }

@@ -28,7 +28,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
     }
 
     /// <summary>Clears the remembered requests, because their writes may not have been stored.</summary>
-    public void Forget() => _recent.Clear();
+    public void ClearRecentRequests() => _recent.Clear();
 
     /// <summary>
     /// Applies a write and outputs its dot (new, or from an earlier attempt) and the new state, or returns a refusal.
@@ -46,7 +46,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
             return Refusal.Expired;
         if ((write.RefusesObjects || write.Mode != WriteMode.Overwrite)
             && ObjectView.HeadOf(held)?.IsDeadAt(time.ExpiryTime) == false)
-            return time.CannotJudge(held) ? Refusal.NotReady : Refusal.WrongType;
+            return time.IsExpiryUncertain(held) ? Refusal.NotReady : Refusal.WrongType;
         Dot second = default;
         if (!incarnation.TryMint(out dot)
             || ((write.History.Added is not null || !held.IsPlain) && !incarnation.TryMint(out second)))

@@ -37,9 +37,9 @@ internal sealed class PendingFetches(
         stores.Store(pending, result, fallbackFor: [], state.Incarnation.LastMinted, effects);
         pending.Fetch = null;
         if (fetch.HasCause)
-            pending.Waiting.Find(waiting => waiting.Brings(pending, fetch.Cause))?.OnFetched(fetch.Cause);
+            pending.Waiting.Find(waiting => waiting.Carries(pending, fetch.Cause))?.OnFetched(fetch.Cause);
         else
-            RefuseWaiting(pending, waiting => waiting.Brings(pending, fetch.Cause), time, effects);
+            RefuseWaiting(pending, waiting => waiting.Carries(pending, fetch.Cause), time, effects);
     }
 
     /// <summary>Abandons a fetch and refuses the calls that wait for the key. The stored state is unchanged.</summary>

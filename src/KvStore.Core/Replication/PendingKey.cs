@@ -22,7 +22,7 @@ internal enum CallKind : byte
 /// <summary>One call that waits for its key. <see cref="Result"/> is filled in when it is applied.</summary>
 internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
 {
-    private int _firstIn;
+    private int _headOfQueues;
     private List<SiblingSet>? _fetched;
 
     public CallId Id { get; } = id;
@@ -68,16 +68,16 @@ internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
     public bool HasWaited { get; set; }
 
     /// <summary>Returns the call's incoming state with this number for one of its keys; null past the last.</summary>
-    public SiblingSet? StateAt(int place, int number) =>
-        Batch?.Keys[place].Readings is { } readings ? readings.ElementAtOrDefault(number)
+    public SiblingSet? StateAt(int keyIndex, int number) =>
+        Batch?.Keys[keyIndex].PeerStates is { } peerStates ? peerStates.ElementAtOrDefault(number)
         : number > 0 ? null
         : States.IsEmpty ? Set
-        : States[place].Set;
+        : States[keyIndex].Set;
 
-    public bool Brings(PendingKey key, SiblingSet state)
+    public bool Carries(PendingKey key, SiblingSet state)
     {
-        var place = Keys is null ? 0 : Array.IndexOf(Keys, key);
-        return Batch?.Keys[place].Readings.Contains(state) ?? StateAt(place, 0) == state;
+        var keyIndex = Keys is null ? 0 : Array.IndexOf(Keys, key);
+        return Batch?.Keys[keyIndex].PeerStates.Contains(state) ?? StateAt(keyIndex, 0) == state;
     }
 
     public bool HasFetched(SiblingSet state) => _fetched?.Contains(state) == true;
@@ -91,18 +91,18 @@ internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
             key.Waiting.Remove(this);
     }
 
-    /// <summary>Resets the progress of <c>IsFirstEverywhere</c>, because one of the keys is busy again.</summary>
-    public void WaitAgain() => _firstIn = 0;
+    /// <summary>Resets the progress of <c>IsFirstInAllQueues</c>, because one of the keys is busy again.</summary>
+    public void ResetScan() => _headOfQueues = 0;
 
     /// <summary>
     /// Whether the call is first in the queue of each of its <see cref="Keys"/>. A key that passed is not checked again until
-    /// <c>WaitAgain</c> is called.
+    /// <c>ResetScan</c> is called.
     /// </summary>
-    public bool IsFirstEverywhere()
+    public bool IsFirstInAllQueues()
     {
-        while (_firstIn < Keys!.Length && Keys[_firstIn].IsFree && Keys[_firstIn].Waiting[0] == this)
-            _firstIn++;
-        return _firstIn == Keys.Length;
+        while (_headOfQueues < Keys!.Length && Keys[_headOfQueues].IsFree && Keys[_headOfQueues].Waiting[0] == this)
+            _headOfQueues++;
+        return _headOfQueues == Keys.Length;
     }
 }
 

@@ -98,7 +98,7 @@ internal sealed class Replica
     public SeenClaim SeenClaim => new(Origins, Meta.Watermarks);
 
     /// <summary>The replies of the commands whose changes are stored here.</summary>
-    public ReplyCache Answers => _state.Replies;
+    public ReplyCache CachedReplies => _state.Replies;
 
     /// <inheritdoc cref="RetiredEvents.Remaining"/>
     public VersionVector ToRetire => _retired.Remaining;
@@ -164,13 +164,13 @@ internal sealed class Replica
             time, effects);
 
     /// <summary>Whether a read at this epoch can bypass the queue, as most can.</summary>
-    /// <remarks>The driver then only passes the stored state to <see cref="AnswerOf"/>.</remarks>
-    public bool IsReadAlone(RingEpoch epoch, BucketKey key) =>
+    /// <remarks>The driver then only passes the stored state to <see cref="ReadReplyOf"/>.</remarks>
+    public bool CanReadDirectly(RingEpoch epoch, BucketKey key) =>
         _queues.RefusalAt(epoch) == Refusal.None && _queues.Find(key) is null;
 
     /// <summary>Returns this replica's reply to a read.</summary>
     /// <param name="held">The stored state.</param>
-    public ReadReply AnswerOf(SiblingSet held) => Meta.ReplyTo(held);
+    public ReadReply ReadReplyOf(SiblingSet held) => Meta.ReplyTo(held);
 
     /// <summary>Reads a key. Replies with Answered or Refused.</summary>
     public void OnRead(CallId call, RingEpoch epoch, BucketKey key, ReplicaTime time, List<ReplicaEffect> effects)
@@ -244,7 +244,7 @@ internal sealed class Replica
     {
         _queues.RefuseAll(effects);
         _stores.Clear();
-        _writes.Forget();
+        _writes.ClearRecentRequests();
         _state.OnStorageLost(meta, effects);
     }
 
@@ -255,7 +255,7 @@ internal sealed class Replica
     {
         Invariant.Check(_queues.Calls == 0 && _stores.IsEmpty);
         _queues.Clear();
-        _writes.Forget();
+        _writes.ClearRecentRequests();
         _state.OnBucketsGone(effects);
     }
 
@@ -313,13 +313,13 @@ internal sealed class Replica
         _state.Save(effects);
     }
 
-    /// <inheritdoc cref="RetiredEvents.OnAskedSeen"/>
-    public (Incarnation Under, VersionVector Seen)? OnAskedSeen(RingEpoch epoch, List<ReplicaEffect> effects) =>
-        _retired.OnAskedSeen(epoch, effects);
+    /// <inheritdoc cref="RetiredEvents.OnSeenRequest"/>
+    public (Incarnation PrimaryIncarnation, VersionVector Seen)? OnSeenRequest(RingEpoch epoch, List<ReplicaEffect> effects) =>
+        _retired.OnSeenRequest(epoch, effects);
 
     /// <inheritdoc cref="RetiredEvents.TryAdopt"/>
-    public bool TryAdopt(RingEpoch epoch, Incarnation under, VersionVector origins, List<ReplicaEffect> effects) =>
-        _retired.TryAdopt(epoch, under, origins, effects);
+    public bool TryAdopt(RingEpoch epoch, Incarnation primaryIncarnation, VersionVector origins, List<ReplicaEffect> effects) =>
+        _retired.TryAdopt(epoch, primaryIncarnation, origins, effects);
 
     /// <inheritdoc cref="RetiredEvents.Add"/>
     public void OnRetired(VersionVector origins) => _retired.Add(origins);

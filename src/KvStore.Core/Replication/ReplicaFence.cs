@@ -9,7 +9,7 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal sealed class ReplicaFence(RingEpoch epoch)
 {
-    private readonly InFlightCalls _inside = new();
+    private readonly InFlightCalls _inFlight = new();
     private readonly List<(CallId Call, RingEpoch Epoch)> _waiting = [];
     private RingEpoch _durable = epoch;
 
@@ -20,10 +20,10 @@ internal sealed class ReplicaFence(RingEpoch epoch)
     public RingEpoch Confirmed { get; private set; } = epoch;
 
     /// <summary>Records that a call was admitted.</summary>
-    public void Enter(RingEpoch callEpoch) => _inside.Enter(callEpoch);
+    public void Enter(RingEpoch callEpoch) => _inFlight.Enter(callEpoch);
 
     /// <summary>Records that a call was answered.</summary>
-    public void Leave(RingEpoch callEpoch) => _inside.Leave(callEpoch);
+    public void Leave(RingEpoch callEpoch) => _inFlight.Leave(callEpoch);
 
     /// <summary>Raises the fence; true when it has to be made durable.</summary>
     public bool Raise(CallId call, RingEpoch fence)
@@ -50,7 +50,7 @@ internal sealed class ReplicaFence(RingEpoch epoch)
         for (var i = 0; i < _waiting.Count; i++)
         {
             var (call, fence) = _waiting[i];
-            if (fence > _durable || !_inside.IsDrainedBelow(fence))
+            if (fence > _durable || !_inFlight.IsDrainedBelow(fence))
                 continue;
             if (fence > Confirmed)
                 Confirmed = fence;

@@ -12,7 +12,7 @@ internal sealed class ReplicaIncarnation(ulong leaseBlock)
 {
     private readonly SortedDictionary<long, ulong> _mintedBefore = [];
     private CounterLease? _lease;
-    private bool _asked;
+    private bool _isRequested;
 
     /// <summary>The current incarnation; null after one has ended, until the next is durable.</summary>
     public Incarnation? Current => _lease?.Incarnation;
@@ -27,7 +27,7 @@ internal sealed class ReplicaIncarnation(ulong leaseBlock)
     public void Begin(Incarnation incarnation, ulong next, ulong end)
     {
         Invariant.Check(_lease is null || incarnation > _lease.Incarnation);
-        (_asked, _lease) = (false, new CounterLease(incarnation, next, end, leaseBlock));
+        (_isRequested, _lease) = (false, new CounterLease(incarnation, next, end, leaseBlock));
     }
 
     /// <summary>Mints a dot; returns false if there is no lease or it is exhausted.</summary>
@@ -73,11 +73,11 @@ internal sealed class ReplicaIncarnation(ulong leaseBlock)
     }
 
     /// <summary>Asks for the next incarnation, once.</summary>
-    public void Ask(List<ReplicaEffect> effects)
+    public void RequestNew(List<ReplicaEffect> effects)
     {
-        if (_asked)
+        if (_isRequested)
             return;
-        _asked = true;
+        _isRequested = true;
         effects.Add(new ReplicaEffect.BeginIncarnation(leaseBlock));
     }
 

@@ -40,7 +40,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
         if (Meta.Tenure is { } current && Incarnation.Current is null && stoppedCleanly)
             Incarnation.Begin(current, Meta.LeaseEnd + 1, Meta.LeaseEnd);
         if (Incarnation.Current is null)
-            Incarnation.Ask(effects);
+            Incarnation.RequestNew(effects);
         Incarnation.Extend(effects);
         Tree.Start(Role, effects);
     }

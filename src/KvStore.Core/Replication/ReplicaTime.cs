@@ -15,11 +15,11 @@ internal readonly record struct ReplicaTime(TimeSpan Now, long WallMilliseconds)
     public long ExpiryTime => Majority.ExpiryTime(WallMilliseconds);
 
     /// <summary>Whether a write to this state has to wait for the other primaries' clocks.</summary>
-    public bool CannotJudge(SiblingSet state)
+    public bool IsExpiryUncertain(SiblingSet state)
     {
         foreach (var sibling in state.Siblings)
         {
-            if (Majority.CannotJudge(sibling.ExpiresAt, WallMilliseconds)) return true;
+            if (Majority.IsExpiryUncertain(sibling.ExpiresAt, WallMilliseconds)) return true;
         }
         return false;
     }

@@ -28,25 +28,25 @@ internal sealed class RetiredEvents(ReplicaState state)
     /// Tells a fallback which events this primary has seen. The result is valid for the returned incarnation. Returns null, and
     /// the fallback retries, unless this is a complete primary at that epoch with an incarnation; if it has none, it begins one.
     /// </summary>
-    public (Incarnation Under, VersionVector Seen)? OnAskedSeen(RingEpoch epoch, List<ReplicaEffect> effects)
+    public (Incarnation PrimaryIncarnation, VersionVector Seen)? OnSeenRequest(RingEpoch epoch, List<ReplicaEffect> effects)
     {
         if (epoch != state.Fence.Epoch || !state.Meta.IsCompletePrimary)
             return null;
         if (state.Incarnation.Current is { } current)
             return (current, state.Meta.Watermarks.Join(state.Origins));
-        state.Incarnation.Ask(effects);
+        state.Incarnation.RequestNew(effects);
         return null;
     }
 
     /// <summary>
     /// Adopts a fallback's events up to these counters, all of which the fallback has delivered here. Succeeds only on a complete
-    /// primary that has lost nothing since it replied under the incarnation <paramref name="under"/>.
+    /// primary that has lost nothing since it replied under the incarnation <paramref name="primaryIncarnation"/>.
     /// </summary>
-    public bool TryAdopt(RingEpoch epoch, Incarnation under, VersionVector origins, List<ReplicaEffect> effects)
+    public bool TryAdopt(RingEpoch epoch, Incarnation primaryIncarnation, VersionVector origins, List<ReplicaEffect> effects)
     {
-        var may = epoch == state.Fence.Epoch && state.Meta.IsCompletePrimary && state.Incarnation.Current == under;
-        if (may)
+        var canAdopt = epoch == state.Fence.Epoch && state.Meta.IsCompletePrimary && state.Incarnation.Current == primaryIncarnation;
+        if (canAdopt)
             state.AdoptOrigins(origins, effects);
-        return may;
+        return canAdopt;
     }
 }

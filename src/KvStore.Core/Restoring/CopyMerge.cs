@@ -21,7 +21,7 @@ internal sealed class CopyMerge(
     public int CompletePrimaries => copies.Count(IsCompletePrimary);
 
     /// <summary>Whether every write that W primaries acknowledged is in one of the copies.</summary>
-    public bool MeetsEveryWrite => CompletePrimaries + bucket.Quorum.Among(plan.Primaries.Length).W > plan.Primaries.Length;
+    public bool OverlapsEveryWrite => CompletePrimaries + bucket.Quorum.Among(plan.Primaries.Length).W > plan.Primaries.Length;
 
     /// <summary>
     /// Returns a key's visible content: nothing, its strings, or the parts of its object, which are read lazily.
@@ -110,9 +110,9 @@ internal sealed class CopyMerge(
         foreach (var (copy, state) in sides)
         {
             var known = IsCompletePrimary(copy) ? state.Context.Join(SeenBy(copy)) : state.Context;
-            var (weKnow, theyKnow) = (new KnownWrites(clock, SeenEvents.None), new KnownWrites(known, SeenEvents.None));
+            var (ourKnownWrites, theirKnownWrites) = (new KnownWrites(clock, SeenEvents.None), new KnownWrites(known, SeenEvents.None));
             cells = Cell.Pair(cells, copy.ReadCells(name, state.Cells, type))
-                .Select(pair => Cell.Merge(pair.Ours, weKnow, pair.Theirs, theyKnow)).OfType<Cell>();
+                .Select(pair => Cell.Merge(pair.Ours, ourKnownWrites, pair.Theirs, theirKnownWrites)).OfType<Cell>();
             clock = clock.Join(known);
         }
         return cells;

@@ -63,7 +63,7 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
         return null;
     }
 
-    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time)
+    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changed, ReplicaTime time)
     {
         var outcomes = new byte[Keys.Length];
         for (var i = 0; i < Keys.Length; i++)
@@ -72,12 +72,12 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
             if (Latest(key, time.ExpiryTime) is not { } latest) continue;
             if (key.Part is not null)
             {
-                outcomes[i] = (byte)WritePart(key, found[i], ref made[i]);
+                outcomes[i] = (byte)WritePart(key, found[i], ref changed[i]);
                 continue;
             }
             // The values of an earlier attempt are rewritten, because they may have reached fewer than W primaries.
             var outcome = OutcomeOf(hasOwn: found[i].Exists && !(found[i].Stored is { } stored && key.IsAllOf(stored)));
-            if (outcome != RestoreOutcome.Kept) made[i] = new KeyContent(true, latest.Bytes, latest.ExpiresAt) { Restored = key };
+            if (outcome != RestoreOutcome.Kept) changed[i] = new KeyContent(true, latest.Bytes, latest.ExpiresAt) { Restored = key };
             outcomes[i] = (byte)outcome;
         }
         return outcomes;
@@ -113,24 +113,24 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
         };
     }
 
-    object IRegisterFunction.Recall(RecentRequest made) => made.Answer.ToArray();
+    object IRegisterFunction.Recall(RecentRequest changed) => changed.Answer.ToArray();
 
     /// <summary>
     /// Writes one part of an object. The head is written even if no member is new, because an earlier attempt may have reached
     /// fewer than W primaries.
     /// </summary>
-    private RestoreOutcome WritePart(RestoredKey key, in KeyContent found, ref KeyContent? made)
+    private RestoreOutcome WritePart(RestoredKey key, in KeyContent found, ref KeyContent? changed)
     {
         var (part, expiresAt) = (key.Part!, key.Values[0].ExpiresAt);
         var (members, isBegun) = (part.Members, part.IsSourceOf(found.Mark));
         // Complete a partial object from another backup. Keeping it would look like success; replacing it could lose client
         // writes.
         var joins = Replaces ? part.IsOfRun(found.Mark, RunId) : isBegun || RestoredPart.IsUnfinished(found.Mark);
-        var goesOn = found.Members?.Type == members.Type && (!part.IsFirst || joins);
-        var outcome = goesOn || !found.Exists ? RestoreOutcome.Restored
+        var continues = found.Members?.Type == members.Type && (!part.IsFirst || joins);
+        var outcome = continues || !found.Exists ? RestoreOutcome.Restored
             : part.IsFirst ? OutcomeOf(hasOwn: !isBegun) : RestoreOutcome.Kept;
         if (outcome == RestoreOutcome.Kept) return outcome;
-        if (goesOn)
+        if (continues)
         {
             (members, expiresAt) = (found.Members!, found.ExpiresAt);
             foreach (var (name, value) in part.Members.From(0))
@@ -138,7 +138,7 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
                 if (Replaces || members.Find(name.Span) is null) members = members.With(name, value);
             }
         }
-        made = new KeyContent(true, default, expiresAt)
+        changed = new KeyContent(true, default, expiresAt)
         {
             Members = members,
             Restored = key,

@@ -34,11 +34,11 @@ internal sealed record RestoredKey(Key Key, ImmutableArray<RestoredValue> Values
     /// Returns the request id for writing one value. It is the same in every attempt, so readers see the value once even if two
     /// leaders have written it.
     /// </summary>
-    internal RequestId RequestOf(int place)
+    internal RequestId RequestOf(int index)
     {
-        var (bytes, expiresAt) = Values[place];
+        var (bytes, expiresAt) = Values[index];
         // Equal siblings must get distinct ids. Their indexes are unsuitable, because they shift when another sibling expires.
-        var twins = Values.Take(place).Count(other => other.ExpiresAt == expiresAt && other.Bytes.Span.SequenceEqual(bytes.Span));
+        var twins = Values.Take(index).Count(other => other.ExpiresAt == expiresAt && other.Bytes.Span.SequenceEqual(bytes.Span));
         return new RequestId(
             Mix64.Fold(Mix64.Fold(StableHash.Of(Key.Span), StableHash.Of(bytes.Span)), (ulong)expiresAt) | 1, (ulong)twins + 1);
     }

@@ -26,12 +26,12 @@ internal sealed record RestoredPart(Members Members, ulong Source, bool IsFirst 
 
     internal bool IsSourceOf(RequestId mark) => mark.Session == (Source | 1);
 
-    internal bool IsOfRun(RequestId mark, uint run) => mark == Mark(run, isWhole: true) || mark == Mark(run, isWhole: false);
+    internal bool IsOfRun(RequestId mark, uint run) => mark == Mark(run, isComplete: true) || mark == Mark(run, isComplete: false);
 
     /// <summary>
     /// Returns the mark after this part. A part that is repeated after the last one leaves the object complete.
     /// </summary>
-    internal RequestId MarkAfter(RequestId before, uint run) => Mark(run, IsLast || before == Mark(run, isWhole: true));
+    internal RequestId MarkAfter(RequestId before, uint run) => Mark(run, IsLast || before == Mark(run, isComplete: true));
 
-    private RequestId Mark(uint run, bool isWhole) => new(Source | 1, 2UL * run + (isWhole ? 2u : 1u));
+    private RequestId Mark(uint run, bool isComplete) => new(Source | 1, 2UL * run + (isComplete ? 2u : 1u));
 }

@@ -37,7 +37,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     private readonly ulong _firstSession;
     private readonly HealingCounters _counters;
     private ulong _sessions;
-    private ulong _draws;
+    private ulong _randomCounter;
     private long _reaped;
     private int _lostMembers;
 
@@ -58,10 +58,10 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         Receive<ReplicaExchanges.ReplicaIncomplete>(m => MarkAll(pair => pair.Partition == m.Partition));
         Receive<ReplicaReaping.Ended>(OnReaped);
         Receive<CompareNow>(m => MarkAll(pair => pair.Partition == m.Partition));
-        Receive<ReapNow>(m => _reaps.Hasten(m.Partition, Now));
+        Receive<ReapNow>(m => _reaps.Expedite(m.Partition, Now));
         Receive<Repair>(_ =>
         {
-            _journal.Forget();
+            _journal.ResetResults();
             Sender.Tell(new RepairBegun(MarkAll(_ => true)));
         });
         Receive<GetStatus>(_ => Sender.Tell(_journal.Status(_tombstones.Values.Sum(), _reaped)));
@@ -90,10 +90,10 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     private void OnRing(Ring ring)
     {
         var pairs = PairsOf(ring, _self).ToList();
-        _schedule.OnPairs(pairs, Now, Draw);
+        _schedule.OnPairs(pairs, Now, NextRandom);
         _journal.OnPairs(pairs);
         // A partition with a single primary has no pairs, but its deleted keys must still be reaped.
-        _reaps.OnPartitions(ring.PartitionsOf(_self, ring.Replicas), Now, Draw);
+        _reaps.OnPartitions(ring.PartitionsOf(_self, ring.Replicas), Now, NextRandom);
         // A replica that only waited to compare with a lost member is complete after its next exchange.
         var lost = ring.Members.Count(member => ring.IsLost(member.Id));
         if (lost > _lostMembers) _replicas.Tell(ReportIfIncomplete.Instance);
@@ -116,9 +116,9 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     {
         _journal.OnEnded(ended);
         HealingCounters.OnExchange(ended.Outcome, ended.Sent, ended.Received);
-        if (!ended.WasOurs) return;
+        if (!ended.WasInitiator) return;
         var differed = ended.Sent + ended.Received > 0;
-        _schedule.OnEnded(ended.Pair, ended.Outcome == ExchangeEnd.Complete, Now, Draw(), differed);
+        _schedule.OnEnded(ended.Pair, ended.Outcome == ExchangeEnd.Complete, Now, NextRandom(), differed);
         if (differed)
             _log.Info(
                 "Exchange of {Pair}: {Outcome}, {Sent} keys sent, {Received} received", ended.Pair, ended.Outcome, ended.Sent,
@@ -128,7 +128,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 
     private void OnReaped(ReplicaReaping.Ended ended)
     {
-        _reaps.OnEnded(ended.Partition, Now, Draw());
+        _reaps.OnEnded(ended.Partition, Now, NextRandom());
         _tombstones[ended.Partition] = ended.Waiting;
         _reaped += ended.Reaped;
         HealingCounters.OnReaped(ended.Reaped);
@@ -151,11 +151,11 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     /// <summary>
     /// Returns jitter between 0 and 1, to spread work over time. It differs between nodes, and is deterministic.
     /// </summary>
-    private double Draw()
+    private double NextRandom()
     {
         Span<byte> bytes = stackalloc byte[NodeId.Size + sizeof(ulong)];
         _self.Write(bytes);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[NodeId.Size..], ++_draws);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[NodeId.Size..], ++_randomCounter);
         return (StableHash.Of(bytes) >> 11) / (double)(1L << 53);
     }
 

@@ -28,7 +28,7 @@ internal sealed class ExchangeJournal
     }
 
     /// <summary>Resets every pair's last outcome, before all pairs are compared again.</summary>
-    public void Forget()
+    public void ResetResults()
     {
         foreach (var pair in _last.Keys.ToList()) _last[pair] = Last.None;
     }
@@ -38,7 +38,7 @@ internal sealed class ExchangeJournal
         var complete = ended.Outcome == ExchangeEnd.Complete;
         (_done, _failed) = (_done + (complete ? 1 : 0), _failed + (complete ? 0 : 1));
         (_sent, _received) = (_sent + ended.Sent, _received + ended.Received);
-        if (!ended.WasOurs || !_last.ContainsKey(ended.Pair)) return;
+        if (!ended.WasInitiator || !_last.ContainsKey(ended.Pair)) return;
         _last[ended.Pair] = !complete ? Last.Failed : ended.Sent + ended.Received == 0 ? Last.Equal : Last.Differing;
     }
 

@@ -37,7 +37,7 @@ internal interface IReplicaHost
     CallId Call(Action<ReplicaEffect> done);
 
     /// <summary>Lists the matching keys. Unreadable keys are reported to the replica before the callback runs.</summary>
-    void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>> done);
+    void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done);
 
     /// <summary>
     /// Reads a page as <see cref="StorageProtocol.ListDue"/> describes. Unreadable keys are reported to the replica before the
@@ -60,7 +60,7 @@ internal interface IReplicaHost
     void Ask(NodeId node, IWireMessage message, Action<object> done);
 
     /// <summary>Discards the callbacks of all pending requests to other nodes.</summary>
-    void ForgetAsked();
+    void ClearPendingRequests();
 
     /// <summary>Returns true if the connection to a node is open.</summary>
     bool IsLinked(NodeId node);

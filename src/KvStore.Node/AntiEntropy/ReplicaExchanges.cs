@@ -15,10 +15,10 @@ namespace KvStore.Node.AntiEntropy;
 /// </summary>
 internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings settings)
 {
-    private const int MaxAnswered = 16;
+    private const int MaxResponding = 16;
 
-    private readonly Dictionary<ulong, Side> _begun = [];
-    private readonly Dictionary<(NodeId From, ulong Session), Side> _answered = [];
+    private readonly Dictionary<ulong, Side> _initiated = [];
+    private readonly Dictionary<(NodeId From, ulong Session), Side> _responding = [];
 
     /// <summary>Begins an exchange; <see cref="Ended"/> follows.</summary>
     public void Begin(Start start)
@@ -27,33 +27,33 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
         var session = new ExchangeSession(replica.ConfirmedFence, replica.Tree, replica.SeenClaim, settings.Exchange);
         var side = new Side(start.Peer, start.Session)
         {
-            IsOurs = true, OnListed = session.OnListed, OnRead = session.OnRead, OnMerged = session.OnMerged,
-            OnMessage = session.OnMessage, OnSecondLook = session.OnSecondLook, OnTimeout = session.OnTimeout,
+            IsInitiator = true, OnListed = session.OnListed, OnRead = session.OnRead, OnMerged = session.OnMerged,
+            OnMessage = session.OnMessage, OnRecheck = session.OnRecheck, OnTimeout = session.OnTimeout,
         };
-        _begun.Add(start.Session, side);
+        _initiated.Add(start.Session, side);
         Run(side, session.Start);
     }
 
     /// <summary>Handles a message from the other side of an exchange.</summary>
     public void OnStep(ReplicaProtocol.ExchangeStep step)
     {
-        if (IsAnswer(step.Step))
+        if (IsResponse(step.Step))
         {
-            if (_begun.TryGetValue(step.Session, out var begun) && begun.Peer == step.From)
-                Run(begun, effects => begun.OnMessage(step.Step, effects));
+            if (_initiated.TryGetValue(step.Session, out var initiated) && initiated.Peer == step.From)
+                Run(initiated, effects => initiated.OnMessage(step.Step, effects));
             return;
         }
-        if (!_answered.TryGetValue((step.From, step.Session), out var side))
+        if (!_responding.TryGetValue((step.From, step.Session), out var side))
         {
             if (step.Step is not ExchangeMessage.Open) return;
-            if (_answered.Count >= MaxAnswered)
+            if (_responding.Count >= MaxResponding)
             {
                 Send(
                     step.From, step.Session,
                     new ExchangeMessage.Declined(ExchangeEnd.Busy, host.Replica.Fence) { Step = step.Step.Step });
                 return;
             }
-            _answered.Add((step.From, step.Session), side = Answerer(step));
+            _responding.Add((step.From, step.Session), side = NewResponder(step));
         }
         Run(side, effects => side.OnMessage(step.Step, effects));
     }
@@ -61,22 +61,22 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     /// <summary>Reports the exchanges that this replica started as failed, when its actor stops.</summary>
     public void OnStopped()
     {
-        foreach (var side in _begun.Values)
+        foreach (var side in _initiated.Values)
             host.Publish(new Ended(new ExchangePair(host.Partition, side.Peer), true, ExchangeEnd.Failed, 0, 0));
     }
 
     /// <summary>Ends all exchanges, because what they have seen belongs to a past epoch.</summary>
     public void EndAll()
     {
-        foreach (var side in _begun.Values.Concat(_answered.Values).ToList())
+        foreach (var side in _initiated.Values.Concat(_responding.Values).ToList())
             OnEnd(side, new ExchangeEffect.End(ExchangeEnd.StaleEpoch, 0, 0));
     }
 
-    private static bool IsAnswer(ExchangeMessage step) =>
+    private static bool IsResponse(ExchangeMessage step) =>
         step is ExchangeMessage.Opened or ExchangeMessage.Declined or ExchangeMessage.Sums or ExchangeMessage.Listed
             or ExchangeMessage.Pushed or ExchangeMessage.Pulled or ExchangeMessage.Failed;
 
-    private Side Answerer(ReplicaProtocol.ExchangeStep opening)
+    private Side NewResponder(ReplicaProtocol.ExchangeStep opening)
     {
         var replica = host.Replica;
         var responder = new ExchangeResponder(
@@ -87,7 +87,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
             OnRead = responder.OnRead,
             OnMerged = responder.OnMerged,
             OnMessage = responder.OnMessage,
-            OnSecondLook = _ => { },
+            OnRecheck = _ => { },
             OnTimeout = effects => effects.Add(new ExchangeEffect.End(ExchangeEnd.Timeout, 0, 0)),
         };
     }
@@ -108,8 +108,8 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
             case ExchangeEffect.Send send:
                 Send(side.Peer, side.Session, send.Message);
                 break;
-            case ExchangeEffect.StartRecheck look:
-                host.StartTimer(side.SecondLook, look.After, () => Run(side, side.OnSecondLook));
+            case ExchangeEffect.StartRecheck recheck:
+                host.StartTimer(side.RecheckTimer, recheck.After, () => Run(side, side.OnRecheck));
                 break;
             case ExchangeEffect.ListKeys list:
                 host.List(ListingFilter.Of(list), entries => Run(side, effects => side.OnListed(entries, effects)));
@@ -138,11 +138,11 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     {
         side.HasEnded = true;
         host.StopTimer(side);
-        host.StopTimer(side.SecondLook);
-        if (side.IsOurs) _begun.Remove(side.Session);
-        else _answered.Remove((side.Peer, side.Session));
+        host.StopTimer(side.RecheckTimer);
+        if (side.IsInitiator) _initiated.Remove(side.Session);
+        else _responding.Remove((side.Peer, side.Session));
         host.Publish(
-            new Ended(new ExchangePair(host.Partition, side.Peer), side.IsOurs, end.Outcome, end.KeysSent, end.KeysReceived));
+            new Ended(new ExchangePair(host.Partition, side.Peer), side.IsInitiator, end.Outcome, end.KeysSent, end.KeysReceived));
     }
 
     private void Send(NodeId to, ulong session, ExchangeMessage message) =>
@@ -186,8 +186,8 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
 
     /// <summary>Published on the event stream when an exchange has ended on this node.</summary>
     /// <param name="Pair">The partition and the peer.</param>
-    /// <param name="WasOurs">Whether this node started it.</param>
-    public sealed record Ended(ExchangePair Pair, bool WasOurs, ExchangeEnd Outcome, long Sent, long Received) : ILocalMessage;
+    /// <param name="WasInitiator">Whether this node started it.</param>
+    public sealed record Ended(ExchangePair Pair, bool WasInitiator, ExchangeEnd Outcome, long Sent, long Received) : ILocalMessage;
 
     /// <summary>
     /// Published on the event stream when a local replica may lack data, and must compare with every other primary.
@@ -202,9 +202,9 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
         public ulong Session => session;
 
         /// <summary>The key of the recheck timer.</summary>
-        public object SecondLook { get; } = new();
+        public object RecheckTimer { get; } = new();
 
-        public bool IsOurs { get; init; }
+        public bool IsInitiator { get; init; }
 
         public bool HasEnded { get; set; }
 
@@ -216,7 +216,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
 
         public required Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnMerged { get; init; }
 
-        public required Action<List<ExchangeEffect>> OnSecondLook { get; init; }
+        public required Action<List<ExchangeEffect>> OnRecheck { get; init; }
 
         public required Action<List<ExchangeEffect>> OnTimeout { get; init; }
     }

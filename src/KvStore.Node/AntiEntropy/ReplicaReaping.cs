@@ -52,7 +52,7 @@ internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings sett
     }
 
     /// <summary>Replies to another primary with the proposed keys that have the same state here and can be reaped.</summary>
-    public void OnAsked(ReplicaProtocol.AskReap ask, IActorRef requester) => AfterRemovals(() =>
+    public void OnProposed(ReplicaProtocol.AskReap ask, IActorRef requester) => AfterRemovals(() =>
     {
         var agreed = new List<BucketKey>();
         Read(ask.Keys, static proposed => proposed.Key, (proposed, state) =>
@@ -116,7 +116,7 @@ internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings sett
         host.StartTimer(this, settings.Timeout, () =>
         {
             if (round != _round) return;
-            host.ForgetAsked();
+            host.ClearPendingRequests();
             End();
         });
         Run(round, round.Start);
@@ -141,7 +141,7 @@ internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings sett
     {
         switch (effect)
         {
-            case ReapEffect.Ask ask:
+            case ReapEffect.Propose ask:
                 host.Ask(
                     ask.Node, new ReplicaProtocol.AskReap(ask.Epoch, host.Partition, [.. ask.Keys]),
                     answer => OnAnswer(round, answer));

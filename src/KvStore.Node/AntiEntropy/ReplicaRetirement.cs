@@ -41,17 +41,17 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
         else if (_waiting.Count < MaxWaiting)
         {
             _waiting[drop.Key] = (drop, hints);
-            Try();
+            StartRound();
         }
     }
 
     /// <summary>
     /// Replies to a fallback that wants this replica to adopt its dots, with the events that this replica has seen.
     /// </summary>
-    public void OnAskedSeen(ReplicaProtocol.AskSeen ask, IActorRef requester)
+    public void OnSeenRequest(ReplicaProtocol.AskSeen ask, IActorRef requester)
     {
-        if (host.Replica.OnAskedSeen(ask.Epoch, host.Effects) is var (under, seen))
-            requester.Tell(new ReplicaProtocol.SeenReply(host.Self, host.Partition, under, seen));
+        if (host.Replica.OnSeenRequest(ask.Epoch, host.Effects) is var (primaryIncarnation, seen))
+            requester.Tell(new ReplicaProtocol.SeenReply(host.Self, host.Partition, primaryIncarnation, seen));
         else
             Refuse(requester);
     }
@@ -59,7 +59,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     /// <summary>Adopts a fallback's dots, after the fallback has sent all states that this replica lacked.</summary>
     public void OnAdopt(ReplicaProtocol.AdoptOrigins adopt, IActorRef requester)
     {
-        if (host.Replica.TryAdopt(adopt.Epoch, adopt.Under, adopt.Origins, host.Effects))
+        if (host.Replica.TryAdopt(adopt.Epoch, adopt.PrimaryIncarnation, adopt.Origins, host.Effects))
             host.WhenStored(() => requester.Tell(new ReplicaProtocol.OriginsAdopted(host.Self, host.Partition)));
         else
             Refuse(requester);
@@ -69,7 +69,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
         requester.Tell(new ReplicaProtocol.ReplicaRefused(host.Self, Refusal.NotReady, host.Replica.Fence));
 
     /// <summary>Starts a round if drops are waiting, or releases them if there is nothing left to retire.</summary>
-    private void Try()
+    private void StartRound()
     {
         if (_round is not null || _waiting.Count == 0) return;
         if (host.Replica.IsRetired || host.Replica.Role == ReplicaRole.Primary)
@@ -81,7 +81,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
         var primaries = host.OtherPrimaries.Where(host.IsLinked).ToList();
         if (origins.IsEmpty || primaries.Count == 0)
         {
-            TryLater(); // a write is still in flight, or no primary is connected
+            RetryLater(); // a write is still in flight, or no primary is connected
             return;
         }
         _round = new RetireRound(host.Replica.Fence, primaries[_rounds++ % primaries.Count], origins);
@@ -89,7 +89,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
         Run(round => round.Start);
     }
 
-    private void TryLater() => host.StartTimer(_retry, settings.RetryAfter, Try);
+    private void RetryLater() => host.StartTimer(_retry, settings.RetryAfter, StartRound);
 
     private void ReportRetired()
     {
@@ -105,7 +105,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
             if (host.Replica.IsRetired) return;
             // A dot was minted before the drop ran, so the copy remains. If it does not, the retry has nothing to drop.
             _waiting[drop.Key] = (drop, hints);
-            TryLater();
+            RetryLater();
         });
         host.Replica.OnDrop(call, host.Replica.Fence, drop.Key, drop.Hash, ifRetired: true, host.Now, host.Effects);
     }
@@ -122,27 +122,27 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     {
         switch (effect)
         {
-            case RetireEffect.Ask ask:
-                Ask(round, ask.Primary, new ReplicaProtocol.AskSeen(ask.Epoch, host.Partition), (answer, then) =>
+            case RetireEffect.RequestSeen ask:
+                Ask(round, ask.Primary, new ReplicaProtocol.AskSeen(ask.Epoch, host.Partition), (answer, followUps) =>
                 {
-                    if (answer is ReplicaProtocol.SeenReply seen) round.OnSeen(seen.Under, seen.Seen, then);
-                    else round.OnFailed(then);
+                    if (answer is ReplicaProtocol.SeenReply seen) round.OnSeen(seen.PrimaryIncarnation, seen.Seen, followUps);
+                    else round.OnFailed(followUps);
                 });
                 break;
             case RetireEffect.ListKeys:
                 host.List(ListingFilter.Where(round.Needs), entries =>
-                    RunIf(round, then => round.OnListed(entries.Select(entry => entry.Key), then)));
+                    RunIf(round, followUps => round.OnListed(entries.Select(entry => entry.Key), followUps)));
                 break;
             case RetireEffect.Push push:
                 _pushes.Enqueue(push);
                 PushNext(round);
                 break;
             case RetireEffect.Adopt adopt:
-                var message = new ReplicaProtocol.AdoptOrigins(adopt.Epoch, host.Partition, adopt.Owners, adopt.Origins);
-                Ask(round, adopt.Primary, message, (answer, then) =>
+                var message = new ReplicaProtocol.AdoptOrigins(adopt.Epoch, host.Partition, adopt.PrimaryIncarnation, adopt.Origins);
+                Ask(round, adopt.Primary, message, (answer, followUps) =>
                 {
-                    if (answer is ReplicaProtocol.OriginsAdopted) round.OnAdopted(then);
-                    else round.OnFailed(then);
+                    if (answer is ReplicaProtocol.OriginsAdopted) round.OnAdopted(followUps);
+                    else round.OnFailed(followUps);
                 });
                 break;
             case RetireEffect.Retired retired:
@@ -173,11 +173,11 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
             }
             var store = new ReplicaProtocol.StoreReplica(
                 push.Epoch, host.Partition, push.Key, read.Set, FallbackFor: null, PushBudget);
-            Ask(round, push.Primary, store, (stored, then) =>
+            Ask(round, push.Primary, store, (stored, followUps) =>
             {
                 _isPushing = false;
-                if (stored is ReplicaProtocol.ReplicaStored) round.OnStored(push.Key, then);
-                else round.OnFailed(then);
+                if (stored is ReplicaProtocol.ReplicaStored) round.OnStored(push.Key, followUps);
+                else round.OnFailed(followUps);
                 PushNext(round);
             });
         });
@@ -185,7 +185,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     }
 
     private void Ask(RetireRound round, NodeId primary, IWireMessage message, Action<object, List<RetireEffect>> answered) =>
-        host.Ask(primary, message, answer => RunIf(round, then => answered(answer, then)));
+        host.Ask(primary, message, answer => RunIf(round, followUps => answered(answer, followUps)));
 
     private void RunIf(RetireRound round, Action<List<RetireEffect>> step)
     {
@@ -196,9 +196,9 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     {
         (_round, _isPushing) = (null, false);
         _pushes.Clear();
-        host.ForgetAsked();
+        host.ClearPendingRequests();
         host.StopTimer(this);
-        if (isRetired) Try();
-        else TryLater();
+        if (isRetired) StartRound();
+        else RetryLater();
     }
 }

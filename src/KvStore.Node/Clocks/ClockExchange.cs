@@ -19,7 +19,7 @@ internal sealed class ClockExchange(NodeClock clock, CurrentRing ring, Peers pee
     /// </summary>
     public IEnumerable<NodeId> Unread =>
         ring.Value!.Members.Select(member => member.Id)
-            .Where(peer => peers.LevelOf(peer) >= ClusterVersion.V4 && !clock.Cluster.Knows(peer));
+            .Where(peer => peers.ClusterVersionOf(peer) >= ClusterVersion.V4 && !clock.Cluster.Knows(peer));
 
     /// <param name="answered">The stamp of the message that is being answered, if any.</param>
     public ClockStamp Stamp(ClockStamp? answered) =>

@@ -9,9 +9,9 @@ namespace KvStore.Node.Coordination;
 /// </summary>
 internal sealed class Alarm : ILocalMessage
 {
-    internal Alarm(IActorRef sleeper, TimeSpan due) => (Sleeper, Due) = (sleeper, due);
+    internal Alarm(IActorRef recipient, TimeSpan due) => (Recipient, Due) = (recipient, due);
 
-    internal IActorRef Sleeper { get; }
+    internal IActorRef Recipient { get; }
 
     /// <summary>The due time, on the actor system's monotonic clock.</summary>
     internal TimeSpan Due { get; }

@@ -21,18 +21,18 @@ internal sealed class Alarms(IScheduler scheduler)
     private readonly Lock _gate = new();
     private readonly Alarm?[] _first = new Alarm?[Slots];
     private int _count;
-    private TimeSpan _lookedAt = scheduler.MonotonicClock;
+    private TimeSpan _scannedUntil = scheduler.MonotonicClock;
     private TimeSpan _wakesAt = Never;
 
     /// <summary>Sets a new alarm, and cancels the one that it replaces, if any.</summary>
-    public void Set(ref Alarm? alarm, TimeSpan after, IActorRef sleeper)
+    public void Set(ref Alarm? alarm, TimeSpan after, IActorRef recipient)
     {
         Cancel(alarm);
         var due = scheduler.MonotonicClock + after;
         lock (_gate)
         {
             // This thread may have been delayed past the due time, and slots that the wheel has passed are not scanned again.
-            alarm = new Alarm(sleeper, due > _lookedAt ? due : _lookedAt);
+            alarm = new Alarm(recipient, due > _scannedUntil ? due : _scannedUntil);
             Link(alarm);
             if (alarm.Due < _wakesAt) WakeAt(alarm.Due);
         }
@@ -86,14 +86,14 @@ internal sealed class Alarms(IScheduler scheduler)
             _wakesAt = Never;
             var now = scheduler.MonotonicClock;
             if (_count > 0) alarm = TakeUntil(now);
-            _lookedAt = now;
+            _scannedUntil = now;
             if (_count > 0) WakeAt(NextAfter(now));
         }
         while (alarm is not null)
         {
             var next = alarm.Next;
             alarm.Next = null;
-            alarm.Sleeper.Tell(alarm, ActorRefs.NoSender);
+            alarm.Recipient.Tell(alarm, ActorRefs.NoSender);
             alarm = next;
         }
     }
@@ -103,7 +103,7 @@ internal sealed class Alarms(IScheduler scheduler)
     {
         Alarm? taken = null;
         var last = NumberOf(now);
-        for (var slot = Math.Max(NumberOf(_lookedAt), last - Slots + 1); slot <= last; slot++)
+        for (var slot = Math.Max(NumberOf(_scannedUntil), last - Slots + 1); slot <= last; slot++)
         {
             for (var alarm = FirstOf(slot); alarm is not null;)
             {

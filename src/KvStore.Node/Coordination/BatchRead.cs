@@ -28,7 +28,7 @@ internal sealed class BatchRead(RequestContext context, PreferenceList plan, Quo
     {
         for (; Outcome is null && _open.Count < MaxConcurrent && _next < batch.Keys.Length; _next++)
         {
-            if (!batch.Keys[_next].NeedsReading) continue;
+            if (!batch.Keys[_next].NeedsQuorumRead) continue;
             var read = new KeyRead(context, Plan, quorum, batch, batch.Keys[_next], timeout);
             _open.Add(_next, read);
             read.Start(new TaggedRef(self, _next));
@@ -54,7 +54,7 @@ internal sealed class BatchRead(RequestContext context, PreferenceList plan, Quo
         if (read.Outcome is not { } outcome) return;
         _open.Remove(index);
         if (read.Plan.Epoch > Plan.Epoch) Plan = read.Plan;
-        foreach (var state in batch.Keys[index].Readings) _bytes += state.ValueBytes();
+        foreach (var state in batch.Keys[index].PeerStates) _bytes += state.ValueBytes();
         if (outcome != GetResult.Done) Outcome = CommandFailure.TooFewPrimaries;
         else if (_bytes > CommandBatch.MaxRead) Outcome = CommandFailure.OverBudget;
     }

@@ -10,29 +10,29 @@ namespace KvStore.Node.Coordination;
 internal static class ClientFilter
 {
     /// <param name="message">The received message.</param>
-    /// <param name="own">This node's cluster.</param>
-    /// <param name="answer">The reply to send if the request is rejected.</param>
+    /// <param name="localCluster">This node's cluster.</param>
+    /// <param name="reply">The reply to send if the request is rejected.</param>
     /// <returns>The request to run, or null if there is none.</returns>
-    public static IWireMessage? Open(IWireMessage message, ClusterId own, out IWireMessage? answer)
+    public static IWireMessage? Open(IWireMessage message, ClusterId localCluster, out IWireMessage? reply)
     {
-        answer = null;
+        reply = null;
         if (message is ClientProtocol.GetRing) return message;
         if (message is not ClientProtocol.Addressed addressed)
         {
             if (IdOf(message) is { } bare)
-                answer = new ClientProtocol.BadRequest(bare,
+                reply = new ClientProtocol.BadRequest(bare,
                     "The request names no cluster. Nothing was done. "
                     + "Send it in ClientProtocol.Addressed, with the cluster's id from the ring.");
             return null;
         }
         if (Read(addressed.Request) is not { } request)
         {
-            answer = NotUnderstood(addressed.Request);
+            reply = NotUnderstood(addressed.Request);
             return null;
         }
         if (IdOf(request) is not { } id) return null;
-        if (addressed.Cluster == own) return request;
-        answer = new ClientProtocol.OtherCluster(id, own);
+        if (addressed.Cluster == localCluster) return request;
+        reply = new ClientProtocol.OtherCluster(id, localCluster);
         return null;
     }
 

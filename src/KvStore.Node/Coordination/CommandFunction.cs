@@ -15,7 +15,7 @@ internal sealed class CommandFunction(
 
     public bool OnlyReads => command.Command.IsRead;
 
-    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time)
+    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)
     {
         var keys = new KeyValue?[found.Length];
         for (var i = 0; i < keys.Length; i++) keys[i] = ToKeyValue(found[i]);
@@ -28,7 +28,7 @@ internal sealed class CommandFunction(
         var answer = command.Run(keys, at);
         for (var i = 0; i < keys.Length; i++)
         {
-            if (keys[i] is { } after) made[i] = ContentOf(after);
+            if (keys[i] is { } after) changes[i] = ContentOf(after);
         }
         return answer;
     }

@@ -28,13 +28,13 @@ internal sealed class CoordinatorActor : ReceiveActor
     private readonly RequestCapacity _requestSlots;
     private readonly LeaderTable _leaders = new();
     private IActorRef? _strongLeaders;
-    private IActorRef? _closer;
-    private int _open;
+    private IActorRef? _closeRequester;
+    private int _openLeaders;
     private long _started;
 
-    public CoordinatorActor(RequestContext context, RequestCapacity places)
+    public CoordinatorActor(RequestContext context, RequestCapacity capacity)
     {
-        (_context, _requestSlots) = (context, places);
+        (_context, _requestSlots) = (context, capacity);
         Receive<ClientProtocol.Get>(OnGet);
         Receive<ClientProtocol.Put>(OnPut);
         Receive<ClientProtocol.DoRegister>(OnRegister);
@@ -45,7 +45,7 @@ internal sealed class CoordinatorActor : ReceiveActor
         Receive<ClientProtocol.ChangeBucket>(OnChangeBucket);
         Receive<ClientProtocol.GetRing>(OnGetRing);
         Receive<WaitingRequest.Resumed>(resumed => OnResumed(resumed.Request, resumed.Budget));
-        Receive<RequestEnded>(_ => _requestSlots.Leave());
+        Receive<RequestEnded>(_ => _requestSlots.Release());
         Receive<ReplicaProtocol.LeadershipRequest>(
             ask => Leader(ask.Partition).Forward(ask), ask => ask.Partition.Value < _context.Ring.PartitionCount);
         Receive<CloseLeaders>(_ => OnClose());
@@ -59,14 +59,14 @@ internal sealed class CoordinatorActor : ReceiveActor
 
     public static Props Props(RequestContext context, int maxInFlight)
     {
-        var places = new RequestCapacity(maxInFlight);
-        return LocalProps.Of(() => new CoordinatorActor(context, places));
+        var capacity = new RequestCapacity(maxInFlight);
+        return LocalProps.Of(() => new CoordinatorActor(context, capacity));
     }
 
     /// <summary>Releases the slot of a child that failed to initialize, because it sends no <c>RequestEnded</c>.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(failure =>
     {
-        if (failure is ActorInitializationException) _requestSlots.Leave();
+        if (failure is ActorInitializationException) _requestSlots.Release();
         return KvSupervision.OfRequests.Decider.Decide(failure);
     });
 
@@ -95,9 +95,9 @@ internal sealed class CoordinatorActor : ReceiveActor
             return;
         }
         if (!Admit(put, asRegister: false, put.Quorum, out var bucket, out var quorum) || !AdmitValue(put, put.Value)) return;
-        if (!_context.Contexts.TryOpen(put.Key, put.Context.Span, out var context, out var wrong))
+        if (!_context.Contexts.TryOpen(put.Key, put.Context.Span, out var context, out var error))
         {
-            Refuse(put, wrong);
+            Refuse(put, error);
             return;
         }
         var plan = PlanOf(put.Key, quorum);
@@ -120,7 +120,7 @@ internal sealed class CoordinatorActor : ReceiveActor
                 new ClientProtocol.RegisterDone(request.Request, new RegisterOutcome.NotDone(RegisterFailure.NoMajority)));
         else if (coordinator != _context.Self)
             _context.Peers.Link(coordinator).Forward(request with { ForwardedAtEpoch = plan.Epoch });
-        else AtStrongLeader(request);
+        else ForwardToStrongLeader(request);
     }
 
     /// <summary>
@@ -142,18 +142,18 @@ internal sealed class CoordinatorActor : ReceiveActor
         var leader = isStrong ? CoordinatorOf(plan, request.ForwardedAtEpoch) : LeaderOf(plan, request.ForwardedAtEpoch);
         if (leader is not { } node) Sender.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
         else if (node != _context.Self) _context.Peers.Link(node).Forward(request with { ForwardedAtEpoch = plan.Epoch });
-        else if (_closer is not null)
+        else if (_closeRequester is not null)
             Sender.Tell(NotRun(request, Sender is Links.ReplyRef ? CommandFailure.Stopping : CommandFailure.Unreachable));
         // A restarted node receives requests shortly before it can reach its peers. The command would fail with too few
         // primaries, so reply Unreachable, which the sender retries.
         else if (Sender is Links.ReplyRef requester && !_context.IsReachable(requester.Node))
             Sender.Tell(NotRun(request, CommandFailure.Unreachable));
-        else if (isStrong) AtStrongLeader(request);
+        else if (isStrong) ForwardToStrongLeader(request);
         else if (!_context.LeaderCapacity.TryTake()) RefuseAsBusy(request);
         else Leader(plan.Partition).Forward(new LeaderActor.Run(request, bucket));
     }
 
-    private void AtStrongLeader(ClientProtocol.IClientRequest request)
+    private void ForwardToStrongLeader(ClientProtocol.IClientRequest request)
     {
         if (!_context.LeaderCapacity.TryTake()) RefuseAsBusy(request);
         else
@@ -180,20 +180,20 @@ internal sealed class CoordinatorActor : ReceiveActor
             partition,
             Context.Watch(Context.ActorOf(LeaderActor.Props(_context, partition), $"leader-{partition.Value}-{++_started}")));
 
-    private static ClientProtocol.CommandDone NotRun(ClientProtocol.RunCommand request, CommandFailure why) =>
-        new(request.Request, RequestResult.NotDone, why, default);
+    private static ClientProtocol.CommandDone NotRun(ClientProtocol.RunCommand request, CommandFailure reason) =>
+        new(request.Request, RequestResult.NotDone, reason, default);
 
     private void OnClose()
     {
-        _closer = Sender;
+        _closeRequester = Sender;
         foreach (var leader in _leaders.All) leader.Tell(LeaderActor.CloseLeader.Instance);
-        _open = _leaders.Count;
-        if (_open == 0) _closer.Tell(new LeadersClosed());
+        _openLeaders = _leaders.Count;
+        if (_openLeaders == 0) _closeRequester.Tell(new LeadersClosed());
     }
 
     private void OnLeaderClosed()
     {
-        if (--_open == 0) _closer.Tell(new LeadersClosed());
+        if (--_openLeaders == 0) _closeRequester.Tell(new LeadersClosed());
     }
 
     /// <summary>
@@ -204,11 +204,11 @@ internal sealed class CoordinatorActor : ReceiveActor
     {
         bucket = null!;
         quorum = null!;
-        if (_requestSlots.AreTaken) RefuseAsBusy(request);
+        if (_requestSlots.IsFull) RefuseAsBusy(request);
         else if (!VersionGate.IsOpen(_context.Ring)) Hold(request);
         else if (_context.Ring.Buckets.Find(request.Key.Bucket) is not { } found)
             Refuse(request, $"There is no bucket '{request.Key.Bucket}'. Nothing was done.");
-        else if (!found.Admits(asRegister, asked, out quorum, out var wrong)) Refuse(request, wrong);
+        else if (!found.Admits(asRegister, asked, out quorum, out var error)) Refuse(request, error);
         else
         {
             bucket = found;
@@ -234,9 +234,9 @@ internal sealed class CoordinatorActor : ReceiveActor
 
     private bool AdmitValue(ClientProtocol.IClientRequest request, ReadOnlyMemory<byte>? value)
     {
-        var (bytes, most) = (value?.Length ?? 0, _context.MaxValueBytes);
-        if (bytes <= most) return true;
-        Refuse(request, $"The value has {bytes} bytes, and this node's limit is {most}. Nothing was done. "
+        var (bytes, limit) = (value?.Length ?? 0, _context.MaxValueBytes);
+        if (bytes <= limit) return true;
+        Refuse(request, $"The value has {bytes} bytes, and this node's limit is {limit}. Nothing was done. "
             + $"kv-store.limits.value-bytes can be set to {LimitSettings.LargestString} at most.");
         return false;
     }
@@ -252,7 +252,7 @@ internal sealed class CoordinatorActor : ReceiveActor
 
     private void OnList(ClientProtocol.ListKeys request)
     {
-        if (_requestSlots.AreTaken) Sender.Tell(new ClientProtocol.Busy(request.Request));
+        if (_requestSlots.IsFull) Sender.Tell(new ClientProtocol.Busy(request.Request));
         else if (!VersionGate.IsOpen(_context.Ring)) Hold(request);
         else if (_context.Ring.Buckets.Find(request.Bucket) is not { } bucket)
             Refuse(request, $"There is no bucket '{request.Bucket}'. Nothing was done.");
@@ -268,14 +268,14 @@ internal sealed class CoordinatorActor : ReceiveActor
     private void OnCount(QuorumCount.CountKeys request)
     {
         var ring = _context.Ring;
-        if (_requestSlots.AreTaken || !VersionGate.IsOpen(ring) || ring.Buckets.Find(request.Bucket) is not { } bucket)
+        if (_requestSlots.IsFull || !VersionGate.IsOpen(ring) || ring.Buckets.Find(request.Bucket) is not { } bucket)
             Sender.Tell(QuorumCount.KeysCounted.Nothing(ring.PartitionCount));
         else StartChild(QuorumCount.Props(_context, bucket, request, Sender), "list");
     }
 
     private void OnChangeBucket(ClientProtocol.ChangeBucket request)
     {
-        if (_requestSlots.AreTaken) Sender.Tell(new ClientProtocol.Busy(request.Request));
+        if (_requestSlots.IsFull) Sender.Tell(new ClientProtocol.Busy(request.Request));
         else StartChild(BucketRequest.Props(_context.RingOwner, request, Sender), "bucket");
     }
 
@@ -297,10 +297,10 @@ internal sealed class CoordinatorActor : ReceiveActor
         Sender.Tell(new ClientProtocol.Busy(request.Request));
     }
 
-    private void Refuse(ClientProtocol.IClientRequest request, string why)
+    private void Refuse(ClientProtocol.IClientRequest request, string reason)
     {
         RequestCounters.OnRefused("bad_request");
-        Sender.Tell(new ClientProtocol.BadRequest(request.Request, why));
+        Sender.Tell(new ClientProtocol.BadRequest(request.Request, reason));
     }
 
     private PreferenceList PlanOf(BucketKey key, Quorum quorum) => _context.Ring.PreferenceList(key, quorum.N);

@@ -9,8 +9,8 @@ namespace KvStore.Node.Coordination;
 /// </summary>
 internal sealed class IdleLeaders
 {
-    private const int MaxOfHalf = 32 * 1024;
-    private const int MaxBytesOfHalf = 16 * 1024 * 1024;
+    private const int MaxPerGeneration = 32 * 1024;
+    private const int MaxBytesPerGeneration = 16 * 1024 * 1024;
     private const int OverheadBytes = 256;
 
     private Dictionary<BucketKey, StrongLeader> _young = [];
@@ -29,7 +29,7 @@ internal sealed class IdleLeaders
     {
         _young.Add(leader.Key, leader);
         _bytes += leader.RestingBytes = leader.Register.KnownBytes + OverheadBytes;
-        if (_young.Count < MaxOfHalf && _bytes < MaxBytesOfHalf) return;
+        if (_young.Count < MaxPerGeneration && _bytes < MaxBytesPerGeneration) return;
         (_old, _young, _bytes) = (_young, [], 0);
     }
 

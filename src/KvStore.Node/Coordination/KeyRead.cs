@@ -29,7 +29,7 @@ internal sealed class KeyRead(
 
     public override bool OnMessage(object message)
     {
-        if (message is ReplicaProtocol.ReplicaRead read) key.Heard.AddRange(read.Answers);
+        if (message is ReplicaProtocol.ReplicaRead read) key.PeerReplies.AddRange(read.Answers);
         return base.OnMessage(message);
     }
 
@@ -41,7 +41,7 @@ internal sealed class KeyRead(
             Start(Self);
             return;
         }
-        key.Readings = outcome.State.Cells.IsLarge ? [.. States] : outcome.State.IsEmpty ? [] : [outcome.State];
+        key.PeerStates = outcome.State.Cells.IsLarge ? [.. States] : outcome.State.IsEmpty ? [] : [outcome.State];
         Outcome = outcome.Result;
         Stop();
     }

@@ -29,8 +29,8 @@ internal sealed class LeaderActor : UntypedActor
     private Ring? _ring;
     private PreferenceList _plan = null!;
     private Alarm? _alarm;
-    private ulong _draws;
-    private int _taken;
+    private ulong _seedCounter;
+    private int _usedCapacity;
 
     public LeaderActor(RequestContext context, PartitionId partition)
     {
@@ -48,7 +48,7 @@ internal sealed class LeaderActor : UntypedActor
     protected override void PostStop()
     {
         _context.Alarms.Cancel(_alarm);
-        _context.LeaderCapacity.Leave(_taken);
+        _context.LeaderCapacity.Release(_usedCapacity);
     }
 
     protected override void OnReceive(object message)
@@ -59,18 +59,18 @@ internal sealed class LeaderActor : UntypedActor
                 OnRun(run);
                 break;
             case QuorumBatch.Ended m:
-                Leave(m.Batch.Calls.Count);
+                Release(m.Batch.Calls.Count);
                 _leader.OnBatchEnded(m.Batch, m.IsDone, m.ReadAt, View(), _effects);
                 break;
             case ReplicaProtocol.LeadershipRequest m:
                 _requesters[(m.From, m.For)] = Sender;
-                _leader.OnAsked(m.From, m.For, m.Number, m.Away, View(), _effects);
+                _leader.OnAsked(m.From, m.For, m.Number, m.Unreachable, View(), _effects);
                 break;
             case ReplicaProtocol.LeadershipYielded m:
                 _leader.OnYielded(m.Node, m.For, m.Number, View(), _effects);
                 break;
             case ReplicaProtocol.ReplicaRefused m:
-                _leader.OnNotYielded(m.Node, m.Refusal == Refusal.Unreachable, View(), _effects);
+                _leader.OnYieldFailed(m.Node, m.Refusal == Refusal.Unreachable, View(), _effects);
                 break;
             case Alarm alarm:
                 if (alarm == _alarm) _leader.OnTick(View(), _effects);
@@ -88,27 +88,27 @@ internal sealed class LeaderActor : UntypedActor
 
     private void OnRun(Run run)
     {
-        _taken++;
+        _usedCapacity++;
         var request = run.Request;
         if (RestoreCodec.TryRead(request.Invocation, out var batch))
         {
             if (ReceivedRestoreBatch.Refusal(batch, request, _context) is { } refusal) Refuse(request, refusal);
             else Call(run, [.. batch.Keys.Select(key => request.Key with { Key = key.Key })], batch);
         }
-        else if (!ReceivedCommand.TryRead(request, Now, out var sent, out var why))
+        else if (!ReceivedCommand.TryRead(request, Now, out var command, out var error))
         {
-            Refuse(request, why);
+            Refuse(request, error);
         }
-        else if (sent.Keys.Length > 1 && !sent.Keys.All(key => run.Bucket.KeepsTogether(request.Key.Key, key.Key)))
+        else if (command.Keys.Length > 1 && !command.Keys.All(key => run.Bucket.KeepsTogether(request.Key.Key, key.Key)))
         {
             Refuse(request, "The keys of the command are not stored together. Nothing was done.");
         }
         else
         {
-            var seed = CommandSeed.Of(request.Request, ++_draws);
+            var seed = CommandSeed.Of(request.Request, ++_seedCounter);
             Call(
-                run, sent.Keys,
-                new CommandFunction(sent, seed, _context.MaxValueBytes, () => Now, _context.Ring.Level, _context.Cursors));
+                run, command.Keys,
+                new CommandFunction(command, seed, _context.MaxValueBytes, () => Now, _context.Ring.Level, _context.Cursors));
         }
     }
 
@@ -123,24 +123,24 @@ internal sealed class LeaderActor : UntypedActor
         _leader.OnCall(keys, run.Bucket, call, View(), _effects);
     }
 
-    private void Refuse(ClientProtocol.RunCommand request, string why)
+    private void Refuse(ClientProtocol.RunCommand request, string error)
     {
-        Leave(1);
-        Sender.Tell(new ClientProtocol.BadRequest(request.Request, why));
+        Release(1);
+        Sender.Tell(new ClientProtocol.BadRequest(request.Request, error));
     }
 
-    private void Leave(int places)
+    private void Release(int count)
     {
-        _taken -= places;
-        _context.LeaderCapacity.Leave(places);
+        _usedCapacity -= count;
+        _context.LeaderCapacity.Release(count);
     }
 
     private LeaderView View()
     {
         if (_context.Ring is var ring && ring != _ring) (_ring, _plan) = (ring, ring.PreferenceList(_partition, ring.Replicas));
-        var opinion = _context.Reachability.Opinion.Version << 32;
-        foreach (var primary in _plan.OldPrimaries) opinion += (uint)_context.Peers.ChangesOf(primary);
-        return new LeaderView(_plan, opinion, _isReachable, Now);
+        var reachabilityVersion = _context.Reachability.Opinion.Version << 32;
+        foreach (var primary in _plan.OldPrimaries) reachabilityVersion += (uint)_context.Peers.ChangesOf(primary);
+        return new LeaderView(_plan, reachabilityVersion, _isReachable, Now);
     }
 
     /// <summary>
@@ -156,7 +156,7 @@ internal sealed class LeaderActor : UntypedActor
             return;
         }
         foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);
-        Leave(commandBatch.Calls.Count);
+        Release(commandBatch.Calls.Count);
         _leader.OnBatchEnded(commandBatch, isDone: false, readAt: null, View(), _effects);
     }
 
@@ -168,12 +168,12 @@ internal sealed class LeaderActor : UntypedActor
                 Begin(begin.Batch, begin.Reads);
                 break;
             case LeaderEffect.Refuse refuse:
-                Leave(1);
+                Release(1);
                 ((LeaderCall)refuse.Call).Tell(RequestResult.NotDone, refuse.Failure);
                 break;
-            case LeaderEffect.Ask ask:
+            case LeaderEffect.RequestYield ask:
                 _context.Peers.Link(ask.Node).Tell(
-                    new ReplicaProtocol.LeadershipRequest(_plan.Epoch, _partition, _context.Self, ask.For, ask.Number, ask.Away));
+                    new ReplicaProtocol.LeadershipRequest(_plan.Epoch, _partition, _context.Self, ask.For, ask.Number, ask.Unreachable));
                 break;
             case LeaderEffect.Yield yield:
                 if (_requesters.Remove((yield.Node, yield.For), out var requester))

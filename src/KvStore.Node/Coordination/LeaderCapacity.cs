@@ -12,5 +12,5 @@ internal sealed class LeaderCapacity(int count)
         return false;
     }
 
-    public void Leave(int places) => Interlocked.Add(ref _taken, -places);
+    public void Release(int slots) => Interlocked.Add(ref _taken, -slots);
 }

@@ -20,7 +20,7 @@ internal sealed class QuorumBatch : WriteDriver
 {
     private readonly CommandBatch _batch;
     private readonly TimeSpan _deadline;
-    private readonly TimeSpan _began = Now;
+    private readonly TimeSpan _startedAt = Now;
     private readonly bool _reads;
     private BatchRead? _read;
     private TimeSpan? _readAt;
@@ -165,7 +165,7 @@ internal sealed class QuorumBatch : WriteDriver
     private void OnReplied(RequestResult result, TimeSpan? readAt)
     {
         _hasReplied = true;
-        RequestCounters.OnBatch(result, Now - _began);
+        RequestCounters.OnBatch(result, Now - _startedAt);
         Context.Parent.Tell(new Ended(_batch, result == RequestResult.Done, readAt));
     }
 

@@ -75,7 +75,7 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
     {
         switch (effect)
         {
-            case ListEffect.Ask ask:
+            case ListEffect.SendList ask:
                 _context.ReplicasOf(ask.Node).Tell(new ReplicaProtocol.ListReplica(
                     ask.Epoch, _plan.Partition, _request.Bucket, _request.From, _request.Max, _request.Budget)
                 {

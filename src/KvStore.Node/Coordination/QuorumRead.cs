@@ -34,7 +34,7 @@ internal sealed class QuorumRead(
     private void Start(ActorSystem system, IActorRef self)
     {
         (_system, _began) = (system, system.Scheduler.MonotonicClock);
-        StartRead(self, quorum, askFirst: quorum.R, get.Monotonic);
+        StartRead(self, quorum, initialFanout: quorum.R, get.Monotonic);
     }
 
     private IWireMessage ReplyOf(GetOutcome outcome)

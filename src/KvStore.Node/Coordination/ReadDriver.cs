@@ -85,16 +85,16 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     /// <summary>Starts the read, replacing any earlier attempt.</summary>
     /// <param name="self">The value of <see cref="Self"/>.</param>
     /// <param name="quorum">The required numbers of replies.</param>
-    /// <param name="askFirst">The number of replicas to query first.</param>
+    /// <param name="initialFanout">The number of replicas to query first.</param>
     /// <param name="monotonic">Whether to repair before replying.</param>
-    protected void StartRead(IActorRef self, Quorum quorum, int askFirst, bool monotonic)
+    protected void StartRead(IActorRef self, Quorum quorum, int initialFanout, bool monotonic)
     {
         var options = new ReadOptions
         {
             Deadline = timeout,
             HedgeAfter = context.Timeouts.Hedge,
             ReplaceAfter = context.Timeouts.Replica,
-            AskFirst = askFirst,
+            InitialFanout = initialFanout,
             Nearest = context.Self,
             Monotonic = monotonic,
         };
@@ -117,7 +117,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     {
         switch (effect)
         {
-            case GetEffect.Ask ask:
+            case GetEffect.SendRead ask:
                 context.ReplicaOf(ask.Node, Plan.Partition, ask.Epoch).Tell(
                     new ReplicaProtocol.ReadReplica(ask.Epoch, Plan.Partition, key, timeout) { Repeats = Repeats }, Self);
                 break;

@@ -15,9 +15,9 @@ internal static class ReceivedRestoreBatch
     {
         if (ring.Buckets.Find(request.Key.Bucket) is not { } bucket) return $"There is no bucket '{request.Key.Bucket}'.";
         var partition = ring.PartitionOf(request.Key);
-        var areHere = batch.Keys.All(
+        var haveSameLeader = batch.Keys.All(
             key => bucket.IsStrong ? key.Key == request.Key.Key : ring.PartitionOf(bucket.TokenOf(key.Key)) == partition);
-        return areHere
+        return haveSameLeader
             ? batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes)
             : "The keys of the batch do not have the same leader.";
     }

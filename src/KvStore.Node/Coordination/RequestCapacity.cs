@@ -10,9 +10,9 @@ internal sealed class RequestCapacity(int count)
 {
     private int _taken;
 
-    public bool AreTaken => _taken >= count;
+    public bool IsFull => _taken >= count;
 
     public void Take() => _taken++;
 
-    public void Leave() => Invariant.Check(--_taken >= 0);
+    public void Release() => Invariant.Check(--_taken >= 0);
 }

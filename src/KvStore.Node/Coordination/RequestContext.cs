@@ -67,5 +67,5 @@ internal sealed record RequestContext(
     /// <summary>Returns the actor that accepts requests for the replicas of a local or remote node.</summary>
     public IActorRef ReplicasOf(NodeId node) => node == Self ? Replicas : Peers.Link(node);
 
-    public bool IsReachable(NodeId node) => node == Self || (Peers.MayHear(node) && Reachability.IsReachable(node));
+    public bool IsReachable(NodeId node) => node == Self || (Peers.IsLinkUsable(node) && Reachability.IsReachable(node));
 }

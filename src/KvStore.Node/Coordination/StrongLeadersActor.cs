@@ -56,7 +56,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _context.LeaderCapacity.Leave(_taken);
+        _context.LeaderCapacity.Release(_taken);
     }
 
     protected override void OnReceive(object message)
@@ -110,7 +110,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
 
     private void Refuse(ClientProtocol.RunCommand run, string why)
     {
-        _context.LeaderCapacity.Leave(1);
+        _context.LeaderCapacity.Release(1);
         Sender.Tell(new ClientProtocol.BadRequest(run.Request, why));
     }
 
@@ -242,13 +242,13 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     private void Tell(RegisterRequest request, RegisterResult result)
     {
         _taken--;
-        _context.LeaderCapacity.Leave(1);
+        _context.LeaderCapacity.Release(1);
         var requester = (Requester)request.Tag!;
         RequestCounters.OnRegister(result, Now - requester.Since);
         if (!requester.IsCommand)
         {
             requester.Client.Tell(result.Answer is TypeMismatch met
-                ? ClientProtocol.BadRequest.WrongType(request.Id, met.Type) with { Met = met }
+                ? ClientProtocol.BadRequest.WrongType(request.Id, met.Type) with { Mismatch = met }
                 : new ClientProtocol.RegisterDone(request.Id, OutcomeOf(result)));
             return;
         }

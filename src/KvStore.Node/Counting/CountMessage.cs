@@ -16,7 +16,7 @@ internal abstract record CountMessage : ILocalMessage
     /// <summary>
     /// A query that the partition's replica has admitted, because this node is a complete primary in the query's epoch.
     /// </summary>
-    public sealed record Asked(ReplicaProtocol.CountReplica Question, IActorRef Requester) : CountMessage;
+    public sealed record Asked(ReplicaProtocol.CountReplica Request, IActorRef Requester) : CountMessage;
 
     /// <summary>A bucket that has no count was written to.</summary>
     public sealed record Changed(BucketName Bucket) : CountMessage;

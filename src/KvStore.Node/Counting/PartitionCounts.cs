@@ -46,7 +46,7 @@ internal sealed class PartitionCounts(
     private long Now => clock.Now;
 
     /// <summary>
-    /// Discards the counts when the actor starts a new life, because the outcome of its last writes is unknown.
+    /// Discards the counts when the actor reopens its storage, because the outcome of its last writes is unknown.
     /// </summary>
     public void OnOpening()
     {
@@ -58,7 +58,7 @@ internal sealed class PartitionCounts(
     {
         (_isOpen, _isSaved) = (true, saved is not null);
         foreach (var kept in MaintainedCountsCodec.Read(saved, context.Ring.Buckets)) _counts[kept.Bucket.Name] = kept;
-        AskAgain();
+        RetryWaiting();
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ internal sealed class PartitionCounts(
     /// </summary>
     public void OnChange(BucketKey name, SiblingSet? before, SiblingSet after)
     {
-        if (before is null) Forget();
+        if (before is null) Invalidate();
         else if (Changing(name.Bucket) is { Bucket.Conflicts: var policy } kept)
             kept.Change(name.Key, CountedKey.Of(name.Key, before, policy), CountedKey.Of(name.Key, after, policy), Now);
     }
@@ -78,7 +78,7 @@ internal sealed class PartitionCounts(
     /// Invalidates all counts when keys are damaged or deleted in bulk, because their contribution is unknown. The next query
     /// starts a recount.
     /// </summary>
-    public void Forget()
+    public void Invalidate()
     {
         DeleteSaved();
         foreach (var bucket in _counts.Keys.ToList()) _counts[bucket] = null;
@@ -87,14 +87,14 @@ internal sealed class PartitionCounts(
     }
 
     /// <summary>Removes the counts of buckets that were dropped or emptied, before their keys are deleted.</summary>
-    public void Forget(GoneBuckets gone)
+    public void Invalidate(GoneBuckets gone)
     {
         DeleteSaved();
         foreach (var bucket in _counts.Keys)
         {
             if (gone.Names.Contains(bucket) != gone.AllButThese) _counts.Remove(bucket);
         }
-        AskAgain();
+        RetryWaiting();
     }
 
     /// <summary>Saves the complete counts for the next start.</summary>
@@ -143,13 +143,13 @@ internal sealed class PartitionCounts(
 
     private void OnAsked(CountMessage.Asked asked)
     {
-        var (question, buckets) = (asked.Question, context.Ring.Buckets);
-        var kept = _counts.GetValueOrDefault(question.Bucket) is { } found && found.IsOf(buckets) ? found : null;
-        if (!buckets.Admits(question.Bucket, question.Epoch)) Refuse(asked, Refusal.StaleEpoch);
-        else if (kept is { IsComplete: true } && kept.At(Now, question.IsEstimate) is { } tally) Answer(asked, tally);
+        var (request, buckets) = (asked.Request, context.Ring.Buckets);
+        var kept = _counts.GetValueOrDefault(request.Bucket) is { } found && found.IsOf(buckets) ? found : null;
+        if (!buckets.Admits(request.Bucket, request.Epoch)) Refuse(asked, Refusal.StaleEpoch);
+        else if (kept is { IsComplete: true } && kept.At(Now, request.IsEstimate) is { } tally) Answer(asked, tally);
         else
         {
-            if (_isOpen && kept is not { IsComplete: false }) Recount(buckets.Find(question.Bucket)!);
+            if (_isOpen && kept is not { IsComplete: false }) Recount(buckets.Find(request.Bucket)!);
             Wait(asked);
         }
     }
@@ -158,7 +158,7 @@ internal sealed class PartitionCounts(
     {
         var now = Now;
         var kept = _counts[bucket.Name] = new MaintainedCount(bucket, new KeyCount(now), isComplete: false);
-        context.Storage.Tell(new Recounts.Wanted(self, partition, kept, now));
+        context.Storage.Tell(new Recounts.Request(self, partition, kept, now));
     }
 
     /// <summary>
@@ -170,12 +170,12 @@ internal sealed class PartitionCounts(
         var bucket = kept.Bucket.Name;
         if (count is null) _counts[bucket] = null;
         else kept.Complete(count);
-        foreach (var asked in _waiting.Where(asked => asked.Question.Bucket == bucket))
+        foreach (var asked in _waiting.Where(asked => asked.Request.Bucket == bucket))
         {
-            if (count is not null && kept.At(Now, asked.Question.IsEstimate) is { } tally) Answer(asked, tally);
+            if (count is not null && kept.At(Now, asked.Request.IsEstimate) is { } tally) Answer(asked, tally);
             else Refuse(asked, count is null ? Refusal.Unreadable : Refusal.Busy);
         }
-        _waiting.RemoveAll(asked => asked.Question.Bucket == bucket);
+        _waiting.RemoveAll(asked => asked.Request.Bucket == bucket);
     }
 
     private void Wait(CountMessage.Asked asked)
@@ -186,7 +186,7 @@ internal sealed class PartitionCounts(
         _waiting.RemoveAt(0);
     }
 
-    private void AskAgain()
+    private void RetryWaiting()
     {
         foreach (var asked in _waiting) self.Tell(asked);
         _waiting.Clear();

@@ -72,12 +72,12 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
     {
         switch (effect)
         {
-            case CountEffect.Ask ask:
-                var question = new ReplicaProtocol.CountReplica(ask.Epoch, ask.Partition, _request.Bucket, _request.IsEstimate);
-                _context.ReplicasOf(ask.Node).Tell(question, new TaggedRef(Self, ask.Poll));
+            case CountEffect.SendCount ask:
+                var countRequest = new ReplicaProtocol.CountReplica(ask.Epoch, ask.Partition, _request.Bucket, _request.IsEstimate);
+                _context.ReplicasOf(ask.Node).Tell(countRequest, new TaggedRef(Self, ask.Poll));
                 break;
             case CountEffect.Reply reply:
-                _answer = new KeysCounted(reply.Sum, reply.Open) { Vacant = reply.IsOfQuorums ? _vacant : default };
+                _answer = new KeysCounted(reply.Sum, reply.Open) { Vacant = reply.HasQuorums ? _vacant : default };
                 Context.Stop(Self);
                 break;
             default:

@@ -26,17 +26,17 @@ internal sealed class Recounts(NodeDisk disk, IActorRef reader)
 
     public void Add(AtSnapshot job)
     {
-        _jobs.Enqueue((job, new KeyCount(job.Wanted.AsOf)));
+        _jobs.Enqueue((job, new KeyCount(job.Request.AsOf)));
         if (_jobs.Count == 1) reader.Tell(NextPiece.Instance);
     }
 
-    public void GoOn()
+    public void ReadNextPiece()
     {
         if (!_jobs.TryPeek(out var first)) return;
         try
         {
             if (!TryReadPiece(first.Job, first.Count)) End(count: null);
-            else if (!_iterator!.Valid) End(first.Count, first.Job.Wanted.For.Bucket.IsStrong ? default : Unused(first.Job));
+            else if (!_iterator!.Valid) End(first.Count, first.Job.Request.For.Bucket.IsStrong ? default : Unused(first.Job));
         }
         catch (Exception e) when (e is StorageException or WireFormatException)
         {
@@ -54,7 +54,7 @@ internal sealed class Recounts(NodeDisk disk, IActorRef reader)
 
     private bool TryReadPiece(AtSnapshot job, KeyCount count)
     {
-        var (partition, bucket) = (job.Wanted.Partition, job.Wanted.For.Bucket);
+        var (partition, bucket) = (job.Request.Partition, job.Request.For.Bucket);
         if (_iterator is null)
         {
             var prefix = bucket.IsStrong ? DataKeys.Registers(partition, bucket.Name) : DataKeys.States(partition, bucket.Name);
@@ -87,7 +87,7 @@ internal sealed class Recounts(NodeDisk disk, IActorRef reader)
     /// </summary>
     private DatabaseSet Unused(AtSnapshot job)
     {
-        var (partition, unused) = (job.Wanted.Partition, default(DatabaseSet));
+        var (partition, unused) = (job.Request.Partition, default(DatabaseSet));
         try
         {
             using var states = disk.Store.NewIterator(
@@ -113,7 +113,7 @@ internal sealed class Recounts(NodeDisk disk, IActorRef reader)
         _iterator?.Dispose();
         _iterator = null;
         job.Snapshot.Dispose();
-        job.Wanted.ReplyTo.Tell(new CountMessage.Recounted(job.Wanted.For, count, unused));
+        job.Request.ReplyTo.Tell(new CountMessage.Recounted(job.Request.For, count, unused));
     }
 
     /// <summary>
@@ -121,9 +121,9 @@ internal sealed class Recounts(NodeDisk disk, IActorRef reader)
     /// <see cref="CountMessage.Recounted"/>. Only the bucket of <paramref name="For"/> may be read; the rest belongs to the
     /// sender's thread.
     /// </summary>
-    public sealed record Wanted(IActorRef ReplyTo, PartitionId Partition, MaintainedCount For, long AsOf) : ILocalMessage;
+    public sealed record Request(IActorRef ReplyTo, PartitionId Partition, MaintainedCount For, long AsOf) : ILocalMessage;
 
-    public sealed record AtSnapshot(Wanted Wanted, StoreSnapshot Snapshot) : ILocalMessage;
+    public sealed record AtSnapshot(Request Request, StoreSnapshot Snapshot) : ILocalMessage;
 
     public sealed class NextPiece : ILocalMessage
     {

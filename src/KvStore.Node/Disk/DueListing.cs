@@ -32,7 +32,7 @@ internal static class DueListing
             // A damaged index loses no data: the other primaries propose the same keys from theirs.
             hasHoles = request.DueBy is null;
         }
-        return new StorageProtocol.DueListed(request.Life, request.Tag, entries, next, unreadable, hasHoles);
+        return new StorageProtocol.DueListed(request.WriterId, request.Tag, entries, next, unreadable, hasHoles);
     }
 
     private static byte[]? ReadIndex(LsmStore store, StorageProtocol.ListDue request, long dueBy, List<DueKey> entries)

@@ -44,25 +44,25 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
         if (!isName) return false;
         var token = request.Bucket.TokenOf(name.Key);
         if (!_page.Wants(token)) return true;
-        if (!TryIsThere(at.Value.ToArray(), out var isThere)) return false;
-        if (isThere) _page.Add(name.Key, token);
+        if (!TryIsLive(at.Value.ToArray(), out var isLive)) return false;
+        if (isLive) _page.Add(name.Key, token);
         return true;
     }
 
-    private bool TryIsThere(byte[] bytes, out bool isThere)
+    private bool TryIsLive(byte[] bytes, out bool isLive)
     {
-        isThere = false;
+        isLive = false;
         if (!request.Bucket.IsStrong)
         {
             if (!SiblingSetCodec.TryRead(bytes, out var set)) return false;
-            isThere = SiblingView.LatestShown(set, request.Bucket.Conflicts, request.WallMilliseconds, out _) is { } shown
+            isLive = SiblingView.LatestShown(set, request.Bucket.Conflicts, request.WallMilliseconds, out _) is { } shown
                 && IsWanted(shown.Type);
             return true;
         }
         try
         {
             var value = WireCodec.DecodeRegister(bytes).Since(request.Bucket.CreatedAt).Value;
-            isThere = value is { Data: not null } && (value.ExpiresAt == 0 || value.ExpiresAt > request.WallMilliseconds)
+            isLive = value is { Data: not null } && (value.ExpiresAt == 0 || value.ExpiresAt > request.WallMilliseconds)
                 && IsWanted(value.Type);
             return true;
         }

@@ -23,7 +23,7 @@ public sealed class NodeDisk : IExtension
     private readonly bool[] _reopened = new bool[PartitionId.MaxCount];
     private DataSet? _data;
     private IDisposable? _gauges;
-    private long _lives;
+    private long _lastWriterId;
     private int _incarnations;
     private volatile bool _isBehind;
     private volatile bool _isFull;
@@ -97,9 +97,9 @@ public sealed class NodeDisk : IExtension
     }
 
     /// <summary>
-    /// Returns a unique number for one life of a client of the storage actor, so that it can ignore replies to an earlier life.
+    /// Returns a new writer id. A client of the storage actor takes one whenever it opens, so that it can ignore older replies.
     /// </summary>
-    public long NextLife() => Interlocked.Increment(ref _lives);
+    public long NextLife() => Interlocked.Increment(ref _lastWriterId);
 
     /// <summary>Returns the next incarnation number of this start, counted across all partitions.</summary>
     public uint NextTenure() => (uint)Interlocked.Increment(ref _incarnations);

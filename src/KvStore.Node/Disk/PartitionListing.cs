@@ -20,9 +20,9 @@ internal static class PartitionListing
         {
             using var iterator = store.NewIterator(
                 new IterateOptions { Prefix = DataKeys.States(request.Partition), FillCache = false });
-            if (request.Wanted.Range.After is { } after) iterator.Seek(DataKeys.State(request.Partition, after));
+            if (request.Filter.Range.After is { } after) iterator.Seek(DataKeys.State(request.Partition, after));
             else iterator.SeekToFirst();
-            while (iterator.Valid && entries.Count < request.Wanted.Max && Add(iterator, request.Wanted, entries, unreadable))
+            while (iterator.Valid && entries.Count < request.Filter.Max && Add(iterator, request.Filter, entries, unreadable))
                 iterator.Next();
         }
         catch (StorageException)
@@ -30,17 +30,17 @@ internal static class PartitionListing
             // Keys after the damage are not listed, and the replica is notified of the hole.
             hasHoles = true;
         }
-        return new StorageProtocol.Listed(request.Life, request.Tag, entries, unreadable, hasHoles);
+        return new StorageProtocol.Listed(request.WriterId, request.Tag, entries, unreadable, hasHoles);
     }
 
     /// <summary>Returns false once the key is beyond the requested range.</summary>
-    private static bool Add(StoreIterator at, ListingFilter wanted, List<KeyHash> entries, List<BucketKey> unreadable)
+    private static bool Add(StoreIterator at, ListingFilter filter, List<KeyHash> entries, List<BucketKey> unreadable)
     {
         if (!DataKeys.TryReadState(at.Key, out _, out var name)) return true;
-        if (!wanted.Range.Contains(name)) return !wanted.Range.IsBeyond(name);
-        if (wanted.Leaves is { } leaves && !leaves.Contains(HashTree.PlaceOf(Token.Of(name), wanted.Level))) return true;
+        if (!filter.Range.Contains(name)) return !filter.Range.IsBeyond(name);
+        if (filter.Leaves is { } leaves && !leaves.Contains(HashTree.IndexOf(Token.Of(name), filter.Level))) return true;
         if (!SiblingSetCodec.TryRead(at.Value.ToArray(), out var set)) unreadable.Add(name);
-        else if (wanted.If?.Invoke(set) != false) entries.Add(new KeyHash(name, set.Hash));
+        else if (filter.If?.Invoke(set) != false) entries.Add(new KeyHash(name, set.Hash));
         return true;
     }
 }

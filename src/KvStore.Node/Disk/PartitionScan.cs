@@ -54,7 +54,7 @@ internal sealed class PartitionScan
         var unreadable = _unreadable.ToArray();
         _unreadable.Clear();
         return new StorageProtocol.Scanned(
-            Request.Life, Request.Tag, entries, unreadable, _hasHoles, isLast, isLast ? _highest : 0);
+            Request.WriterId, Request.Tag, entries, unreadable, _hasHoles, isLast, isLast ? _highest : 0);
     }
 
     /// <summary>Releases the iterator and the snapshot.</summary>

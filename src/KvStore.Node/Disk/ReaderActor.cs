@@ -23,7 +23,7 @@ internal sealed class ReaderActor : ReceiveActor
         _disk = disk;
         _recounts = new Recounts(disk, Self);
         Receive<StorageProtocol.Load>(load =>
-            load.ReplyTo.Tell(new StorageProtocol.Loaded(load.Life, load.Name, _disk.Load(load.Key))));
+            load.ReplyTo.Tell(new StorageProtocol.Loaded(load.WriterId, load.Name, _disk.Load(load.Key))));
         Receive<StorageProtocol.ReadRecord>(OnReadRecord);
         Receive<StorageProtocol.ListStates>(list => list.ReplyTo.Tell(PartitionListing.Read(_disk.Store, list)));
         Receive<StorageProtocol.ListDue>(list => list.ReplyTo.Tell(DueListing.Read(_disk.Store, list)));
@@ -34,9 +34,9 @@ internal sealed class ReaderActor : ReceiveActor
             _scans.Enqueue(scan);
             if (_running is null) Begin();
         });
-        Receive<GoOn>(_ => OnGoOn());
+        Receive<ContinueScan>(_ => OnContinueScan());
         Receive<Recounts.AtSnapshot>(_recounts.Add);
-        Receive<Recounts.NextPiece>(_ => _recounts.GoOn());
+        Receive<Recounts.NextPiece>(_ => _recounts.ReadNextPiece());
     }
 
     public static Props Props(NodeDisk disk) => LocalProps.Of(() => new ReaderActor(disk));
@@ -51,7 +51,7 @@ internal sealed class ReaderActor : ReceiveActor
     private void OnReadRecord(StorageProtocol.ReadRecord read)
     {
         var isReadable = _disk.TryReadRecord(read.Key, mayWait: true, out var bytes) == RecordLookup.Done;
-        read.ReplyTo.Tell(new StorageProtocol.RecordRead(read.Life, read.Name, bytes, isReadable));
+        read.ReplyTo.Tell(new StorageProtocol.RecordRead(read.WriterId, read.Name, bytes, isReadable));
     }
 
     private void OnOpen(Open open)
@@ -62,7 +62,7 @@ internal sealed class ReaderActor : ReceiveActor
         byte[]? counts = null;
         if (request.Counts is { } key && _disk.TryReadRecord(key, mayWait: true, out counts) != RecordLookup.Done) counts = [];
         request.ReplyTo.Tell(
-            new StorageProtocol.ReplicaOpened(request.Life, open.Generation, meta, Read(DataKeys.Tree(request.Partition)), counts)
+            new StorageProtocol.ReplicaOpened(request.WriterId, open.Generation, meta, Read(DataKeys.Tree(request.Partition)), counts)
             {
                 Floor = RegisterRecords.FloorOf(_disk, request.Partition),
                 StagedPageDeletes = [.. StagedPages.LeftIn(_disk.Store, request.Partition)
@@ -88,17 +88,17 @@ internal sealed class ReaderActor : ReceiveActor
     {
         if (!_scans.TryDequeue(out var next)) return;
         _running = new PartitionScan(_disk.Store, next.Snapshot, next.Request);
-        Self.Tell(GoOn.Instance);
+        Self.Tell(ContinueScan.Instance);
     }
 
-    private void OnGoOn()
+    private void OnContinueScan()
     {
         if (_running is not { } scan) return;
         var piece = scan.Next();
         scan.Request.ReplyTo.Tell(piece);
         if (!piece.IsLast)
         {
-            Self.Tell(GoOn.Instance);
+            Self.Tell(ContinueScan.Instance);
             return;
         }
         scan.End();
@@ -112,8 +112,8 @@ internal sealed class ReaderActor : ReceiveActor
     /// <summary>Scans a partition at a snapshot.</summary>
     public sealed record ScanSnapshot(StorageProtocol.Scan Request, StoreSnapshot Snapshot) : ILocalMessage;
 
-    private sealed class GoOn : ILocalMessage
+    private sealed class ContinueScan : ILocalMessage
     {
-        public static readonly GoOn Instance = new();
+        public static readonly ContinueScan Instance = new();
     }
 }

@@ -32,7 +32,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     private readonly WriteBatch _gathered = new();
     private readonly Queue<Settling> _settling = new();
     private readonly Dictionary<IActorRef, Queue<object>> _held = [];
-    private List<StorageProtocol.Claim> _claims = [];
+    private List<StorageProtocol.WriteTicket> _tickets = [];
     private long _submitted;
     private bool _synced;
     private bool _submitQueued;
@@ -44,7 +44,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
         _readers = [.. Enumerable.Range(1, disk.Settings.Readers).Select(i =>
             Context.ActorOf(ReaderActor.Props(disk).WithDispatcher(StorageSettings.ReaderDispatcher), $"reader-{i}"))];
         Receive<StorageProtocol.Commit>(OnCommit);
-        Receive<StorageProtocol.Keep>(keep => Gather([keep.Write]), _ => !_isClosed);
+        Receive<StorageProtocol.WriteRecord>(record => Gather([record.Write]), _ => !_isClosed);
         Receive<SubmitGathered>(_ => Submit());
         Receive<Retry>(_ => OnRetry());
         Receive<BatchEnded>(OnBatchEnded);
@@ -57,10 +57,10 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
             ReaderOf(open.Partition.Value).Tell(new ReaderActor.Open(open, _generation))));
         Receive<StorageProtocol.Scan>(scan => WhenSettled(scan.ReplyTo, () =>
             ReaderOf(scan.Partition.Value).Tell(new ReaderActor.ScanSnapshot(scan, _disk.Store.Snapshot()))));
-        Receive<Recounts.Wanted>(wanted => WhenSettled(wanted.ReplyTo, () =>
-            ReaderOf(wanted.Partition.Value).Tell(new Recounts.AtSnapshot(wanted, _disk.Store.Snapshot()))));
+        Receive<Recounts.Request>(recount => WhenSettled(recount.ReplyTo, () =>
+            ReaderOf(recount.Partition.Value).Tell(new Recounts.AtSnapshot(recount, _disk.Store.Snapshot()))));
         Receive<StorageProtocol.Settle>(settle => WhenSettled(settle.ReplyTo, () =>
-            settle.ReplyTo.Tell(new StorageProtocol.Settled(settle.Life, _generation))));
+            settle.ReplyTo.Tell(new StorageProtocol.Settled(settle.WriterId, _generation))));
         Receive<StorageProtocol.CloseDisk>(_ => OnClose(Sender));
     }
 
@@ -87,14 +87,14 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
 
     private void OnCommit(StorageProtocol.Commit commit)
     {
-        if (commit.Claim.Generation != _generation || _isClosed) return;
-        if (_held.Count > 0 && _held.TryGetValue(commit.Claim.ReplyTo, out var held)) held.Enqueue(commit);
+        if (commit.Ticket.Generation != _generation || _isClosed) return;
+        if (_held.Count > 0 && _held.TryGetValue(commit.Ticket.ReplyTo, out var held)) held.Enqueue(commit);
         else Gather(commit);
     }
 
     private void Gather(StorageProtocol.Commit commit)
     {
-        _claims.Add(commit.Claim);
+        _tickets.Add(commit.Ticket);
         _synced |= commit.Synced;
         Gather(commit.Writes);
     }
@@ -120,11 +120,11 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     {
         _submitQueued &= isRetry;
         if (_gathered.Count == 0 || (_disk.IsBehind && !_disk.IsFull && !isRetry)) return;
-        var (claims, self, progress) = (_claims, _self, _progress);
+        var (tickets, self, progress) = (_tickets, _self, _progress);
         var options =
             new WriteOptions { Durability = _synced ? Durability.Group : null, NeverWait = true, UsesReserve = _disk.IsFull };
         var result = _disk.Store.Submit(
-            _gathered, completion => End(self, progress, claims, completion), out var isComplete, options);
+            _gathered, completion => End(self, progress, tickets, completion), out var isComplete, options);
         if (!result.IsDone)
         {
             Pause(result);
@@ -134,21 +134,21 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
         _disk.IsBehind = _disk.IsFull;
         _submitted++;
         if (_synced || _disk.AcknowledgesDurable)
-            foreach (var claim in claims)
-                if (claim.WantsLogged) claim.ReplyTo.Tell(new StorageProtocol.Logged(claim.Life, claim.Tag));
+            foreach (var ticket in tickets)
+                if (ticket.WantsLogged) ticket.ReplyTo.Tell(new StorageProtocol.Logged(ticket.WriterId, ticket.Tag));
         _gathered.Clear();
-        (_claims, _synced) = ([], false);
-        if (isComplete) End(self, progress, claims, new WriteCompletion(result.Sequence, null));
+        (_tickets, _synced) = ([], false);
+        if (isComplete) End(self, progress, tickets, new WriteCompletion(result.Sequence, null));
     }
 
     /// <summary>
     /// Completes a batch, on an engine thread or inline if the batch has nothing to wait for. Writers are notified directly, and
     /// this actor is woken only if it has work to do.
     /// </summary>
-    private static void End(IActorRef self, Progress progress, List<StorageProtocol.Claim> claims, WriteCompletion completion)
+    private static void End(IActorRef self, Progress progress, List<StorageProtocol.WriteTicket> tickets, WriteCompletion completion)
     {
         if (completion.IsDone)
-            foreach (var claim in claims) claim.ReplyTo.Tell(new StorageProtocol.Committed(claim.Life, claim.Tag));
+            foreach (var ticket in tickets) ticket.ReplyTo.Tell(new StorageProtocol.Committed(ticket.WriterId, ticket.Tag));
         Interlocked.Increment(ref progress.Ended);
         if (!completion.IsDone || Volatile.Read(ref progress.IsAwaited)) self.Tell(new BatchEnded(completion.Failure));
     }
@@ -165,14 +165,14 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     /// </summary>
     private void Pause(WriteResult result)
     {
-        var isNews = result.Status == WriteStatus.DiskFull && !_disk.IsFull;
-        if (isNews) _log.Warning("The disk is full. Writes are refused until there is space. Reads and deletes continue");
+        var becameFull = result.Status == WriteStatus.DiskFull && !_disk.IsFull;
+        if (becameFull) _log.Warning("The disk is full. Writes are refused until there is space. Reads and deletes continue");
         _disk.IsBehind = true;
-        _disk.IsFull |= isNews;
+        _disk.IsFull |= becameFull;
         Timers.StartSingleTimer(
             Retry.Instance, Retry.Instance,
             _disk.IsFull ? DiskFullPause : result.RetryAfter > ShortestPause ? result.RetryAfter : ShortestPause);
-        if (isNews) Submit(isRetry: true);
+        if (becameFull) Submit(isRetry: true);
     }
 
     private void OnRetry()

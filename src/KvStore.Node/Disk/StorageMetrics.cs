@@ -49,7 +49,7 @@ internal static class StorageMetrics
     {
         var node = new KeyValuePair<string, object?>("node", disk.Data.Identity.Node.ToString());
         var meter = new Meter(MeterName);
-        var shown = new WeakReference<NodeDisk>(disk);
+        var observed = new WeakReference<NodeDisk>(disk);
         Gauge("kv.storage.keys", null, "stored keys, including deleted ones", d => d.Keys.Sum());
         Gauge("kv.storage.behind", null, "1: writes are refused", d => d.IsBehind ? 1 : 0);
         Gauge("kv.storage.table.size", "By", "bytes in tables", d => d.Store.Statistics().Levels.Sum(level => level.Bytes));
@@ -70,6 +70,6 @@ internal static class StorageMetrics
             meter.CreateObservableCounter(name, () => Ask(value), unit, description);
 
         Measurement<long>[] Ask(Func<NodeDisk, long> value) =>
-            shown.TryGetTarget(out var target) ? [new Measurement<long>(value(target), node)] : [];
+            observed.TryGetTarget(out var target) ? [new Measurement<long>(value(target), node)] : [];
     }
 }

@@ -11,9 +11,9 @@ namespace KvStore.Node.Disk;
 
 /// <summary>
 /// The messages between a node's actors and its <see cref="StorageActor"/>. Local only.
-/// <para>A writer passes its life (<see cref="NodeDisk.NextLife"/>, a number that changes each time it opens or restarts) and the
-/// storage actor's generation, which it learns from <see cref="Settled"/>, <see cref="ReplicaOpened"/> or
-/// <see cref="StorageRestarted"/>. Messages of an earlier life or generation are dropped.</para>
+/// <para>A writer passes its writer id (<see cref="NodeDisk.NextLife"/>, a number that changes each time it opens or restarts)
+/// and the storage actor's generation, which it learns from <see cref="Settled"/>, <see cref="ReplicaOpened"/> or
+/// <see cref="StorageRestarted"/>. Messages of an earlier writer id or generation are dropped.</para>
 /// </summary>
 internal static class StorageProtocol
 {
@@ -25,57 +25,57 @@ internal static class StorageProtocol
     /// <summary>Identifies a writer and its request, so that replies can be matched.</summary>
     /// <param name="ReplyTo">Receives the replies; <c>ActorRefs.Nobody</c> if none are needed.</param>
     /// <param name="WantsLogged">Whether the writer needs <see cref="Logged"/>.</param>
-    public readonly record struct Claim(IActorRef ReplyTo, long Life, long Generation, long Tag, bool WantsLogged = false);
+    public readonly record struct WriteTicket(IActorRef ReplyTo, long WriterId, long Generation, long Tag, bool WantsLogged = false);
 
     /// <summary>
     /// Writes the records atomically, after all earlier writes. The replies are <see cref="Logged"/>, if it was requested and the
     /// acknowledgment waits for a sync, and <see cref="Committed"/>.
     /// </summary>
     /// <param name="Synced">Whether to sync before the acknowledgment, regardless of the sync setting.</param>
-    public sealed record Commit(Claim Claim, IReadOnlyList<DataWrite> Writes, bool Synced) : ILocalMessage;
+    public sealed record Commit(WriteTicket Ticket, IReadOnlyList<DataWrite> Writes, bool Synced) : ILocalMessage;
 
     /// <summary>Writes a record with the next batch. There is no reply.</summary>
-    public sealed record Keep(DataWrite Write) : ILocalMessage;
+    public sealed record WriteRecord(DataWrite Write) : ILocalMessage;
 
     /// <summary>
     /// The write is in the commit log, and only a machine crash can lose it. May arrive after <see cref="Committed"/>, and is
     /// then redundant.
     /// </summary>
-    public sealed record Logged(long Life, long Tag) : ILocalMessage;
+    public sealed record Logged(long WriterId, long Tag) : ILocalMessage;
 
     /// <summary>The write is as durable as requested, and visible to all later reads.</summary>
-    public sealed record Committed(long Life, long Tag) : ILocalMessage;
+    public sealed record Committed(long WriterId, long Tag) : ILocalMessage;
 
     /// <summary>Reads the state of a key from disk. The reply is <see cref="Loaded"/>.</summary>
-    public sealed record Load(IActorRef ReplyTo, long Life, PartitionId Partition, BucketKey Name, byte[] Key) : ILocalMessage;
+    public sealed record Load(IActorRef ReplyTo, long WriterId, PartitionId Partition, BucketKey Name, byte[] Key) : ILocalMessage;
 
-    public sealed record Loaded(long Life, BucketKey Name, LoadResult Result) : ILocalMessage;
+    public sealed record Loaded(long WriterId, BucketKey Name, LoadResult Result) : ILocalMessage;
 
     /// <summary>Reads a raw record. The reply is <see cref="RecordRead"/>.</summary>
-    public sealed record ReadRecord(IActorRef ReplyTo, long Life, PartitionId Partition, BucketKey Name, byte[] Key)
+    public sealed record ReadRecord(IActorRef ReplyTo, long WriterId, PartitionId Partition, BucketKey Name, byte[] Key)
         : ILocalMessage;
 
     /// <param name="Bytes">Null if there is no record.</param>
     /// <param name="IsReadable">False if the record cannot be read.</param>
-    public sealed record RecordRead(long Life, BucketKey Name, byte[]? Bytes, bool IsReadable) : ILocalMessage;
+    public sealed record RecordRead(long WriterId, BucketKey Name, byte[]? Bytes, bool IsReadable) : ILocalMessage;
 
     /// <summary>
-    /// Opens a replica: waits until the writes of its earlier lives have settled, then reads its metadata and hash tree. The
-    /// reply is <see cref="ReplicaOpened"/>.
+    /// Opens a replica: waits until the writes under its earlier writer ids have settled, then reads its metadata and hash tree.
+    /// The reply is <see cref="ReplicaOpened"/>.
     /// </summary>
     /// <param name="Counts">The key of the saved counts to load, or null.</param>
-    public sealed record OpenReplica(IActorRef ReplyTo, long Life, PartitionId Partition, byte[]? Counts = null) : ILocalMessage;
+    public sealed record OpenReplica(IActorRef ReplyTo, long WriterId, PartitionId Partition, byte[]? Counts = null) : ILocalMessage;
 
     /// <param name="Meta">Null if the metadata is absent or unreadable.</param>
     /// <param name="Tree">The hash tree that the last clean stop saved, or null.</param>
     /// <param name="Counts">Null if there are no saved counts; empty if they are unreadable.</param>
-    public sealed record ReplicaOpened(long Life, long Generation, ReplicaMeta? Meta, byte[]? Tree, byte[]? Counts = null)
+    public sealed record ReplicaOpened(long WriterId, long Generation, ReplicaMeta? Meta, byte[]? Tree, byte[]? Counts = null)
         : ILocalMessage
     {
         /// <summary>The floor of the partition's strong keys, or null if it is unreadable.</summary>
         public RegisterFloor? Floor { get; init; } = RegisterFloor.None;
 
-        /// <summary>The deletes that remove the staged pages left by fetches of an earlier life.</summary>
+        /// <summary>The deletes that remove the staged pages left by interrupted fetches.</summary>
         public IReadOnlyList<DataWrite> StagedPageDeletes { get; init; } = [];
     }
 
@@ -83,7 +83,7 @@ internal static class StorageProtocol
     /// Reads all states of a partition, after the sender's earlier writes. The replies are <see cref="Scanned"/> messages.
     /// </summary>
     /// <param name="Tenure">An incarnation whose highest counter the scan reports.</param>
-    public sealed record Scan(IActorRef ReplyTo, long Life, long Tag, PartitionId Partition, Incarnation? Tenure) : ILocalMessage;
+    public sealed record Scan(IActorRef ReplyTo, long WriterId, long Tag, PartitionId Partition, Incarnation? Tenure) : ILocalMessage;
 
     /// <summary>One part of a scan.</summary>
     /// <param name="Entries">The tokens and hashes of the states.</param>
@@ -93,13 +93,13 @@ internal static class StorageProtocol
     /// <param name="IsLast">Whether this is the last part.</param>
     /// <param name="Highest">In the last part, the incarnation's highest counter in any clock, or 0 if there is none.</param>
     public sealed record Scanned(
-        long Life, long Tag, IReadOnlyList<(ulong Token, ulong Hash)> Entries, IReadOnlyList<BucketKey> Unreadable, bool HasHoles,
+        long WriterId, long Tag, IReadOnlyList<(ulong Token, ulong Hash)> Entries, IReadOnlyList<BucketKey> Unreadable, bool HasHoles,
         bool IsLast, ulong Highest) : ILocalMessage;
 
     /// <summary>
     /// Lists the matching keys of a partition, with the hashes of their states. The reply is <see cref="Listed"/>.
     /// </summary>
-    public sealed record ListStates(IActorRef ReplyTo, long Life, long Tag, PartitionId Partition, ListingFilter Wanted)
+    public sealed record ListStates(IActorRef ReplyTo, long WriterId, long Tag, PartitionId Partition, ListingFilter Filter)
         : ILocalMessage;
 
     /// <param name="Entries">The matching keys that could be read.</param>
@@ -107,20 +107,20 @@ internal static class StorageProtocol
     /// <param name="HasHoles">Whether parts of the partition could not be read, so that not even their key names are
     /// known.</param>
     public sealed record Listed(
-        long Life, long Tag, IReadOnlyList<KeyHash> Entries, IReadOnlyList<BucketKey> Unreadable, bool HasHoles) : ILocalMessage;
+        long WriterId, long Tag, IReadOnlyList<KeyHash> Entries, IReadOnlyList<BucketKey> Unreadable, bool HasHoles) : ILocalMessage;
 
     /// <summary>Lists a page of a partition's due index. The reply is <see cref="DueListed"/>.</summary>
     /// <param name="DueBy">Lists the entries that are due at this time. Null scans the states instead, and lists the entries that
     /// the index lacks.</param>
     /// <param name="From">The position at which the previous page ended; null for the first page.</param>
-    public sealed record ListDue(IActorRef ReplyTo, long Life, long Tag, PartitionId Partition, long? DueBy, byte[]? From)
+    public sealed record ListDue(IActorRef ReplyTo, long WriterId, long Tag, PartitionId Partition, long? DueBy, byte[]? From)
         : ILocalMessage;
 
     /// <param name="Next">The start of the next page; null after the last.</param>
     /// <param name="Unreadable">The keys whose states cannot be read.</param>
     /// <param name="HasHoles">Whether states could not be read, so that not even their key names are known.</param>
     public sealed record DueListed(
-        long Life, long Tag, IReadOnlyList<DueKey> Entries, byte[]? Next, IReadOnlyList<BucketKey> Unreadable, bool HasHoles)
+        long WriterId, long Tag, IReadOnlyList<DueKey> Entries, byte[]? Next, IReadOnlyList<BucketKey> Unreadable, bool HasHoles)
         : ILocalMessage;
 
     /// <summary>
@@ -136,9 +136,9 @@ internal static class StorageProtocol
         long WallMilliseconds) : ILocalMessage;
 
     /// <summary>Requests a <see cref="Settled"/> reply once the sender's earlier writes are durable and visible.</summary>
-    public sealed record Settle(IActorRef ReplyTo, long Life) : ILocalMessage;
+    public sealed record Settle(IActorRef ReplyTo, long WriterId) : ILocalMessage;
 
-    public sealed record Settled(long Life, long Generation) : ILocalMessage;
+    public sealed record Settled(long WriterId, long Generation) : ILocalMessage;
 
     /// <summary>
     /// Published on the event stream when the storage actor has restarted. Earlier requests get no reply; each has by now either

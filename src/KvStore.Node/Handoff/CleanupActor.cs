@@ -28,7 +28,7 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
     private const int MaxAtOnce = 250;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AfterChange = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ScanInterval = TimeSpan.FromMinutes(10);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HandoffContext _context;
@@ -41,13 +41,13 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
     public CleanupActor(HandoffContext context, IActorRef hints)
     {
         (_context, _hints) = (context, hints);
-        Receive<CurrentRing.RingChanged>(_ => LookIn(AfterChange));
-        Receive<Look>(_ =>
+        Receive<CurrentRing.RingChanged>(_ => ScheduleScan(AfterChange));
+        Receive<StartScan>(_ =>
         {
             (_partition, _after) = (0, null);
-            GoOn();
+            ScanMore();
         });
-        Receive<Step>(_ => GoOn());
+        Receive<Step>(_ => ScanMore());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -58,37 +58,37 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
-        LookIn(AfterChange);
+        ScheduleScan(AfterChange);
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    private void LookIn(TimeSpan time)
+    private void ScheduleScan(TimeSpan time)
     {
         Timers.Cancel(Step.Instance);
-        Timers.StartSingleTimer(Look.Instance, Look.Instance, time);
+        Timers.StartSingleTimer(StartScan.Instance, StartScan.Instance, time);
     }
 
-    private void GoOn()
+    private void ScanMore()
     {
         var ring = _context.Ring.Value!;
-        var room = _context.Disk.IsBehind ? 0 : MaxAtOnce;
-        while (room > 0 && _partition < ring.PartitionCount)
+        var budget = _context.Disk.IsBehind ? 0 : MaxAtOnce;
+        while (budget > 0 && _partition < ring.PartitionCount)
         {
             var partition = new PartitionId(_partition);
-            if (IsLeft(ring, partition)) room -= Offer(partition, room);
-            if (room > 0) (_partition, _after) = (_partition + 1, null);
+            if (IsNoLongerOwned(ring, partition)) budget -= Offer(partition, budget);
+            if (budget > 0) (_partition, _after) = (_partition + 1, null);
         }
         if (_partition < ring.PartitionCount) Timers.StartSingleTimer(Step.Instance, Step.Instance, Pace);
-        else LookIn(LookEvery);
+        else ScheduleScan(ScanInterval);
     }
 
-    private bool IsLeft(Ring ring, PartitionId partition) =>
+    private bool IsNoLongerOwned(Ring ring, PartitionId partition) =>
         (ring.PhaseOf(partition) is MovePhase.None or MovePhase.Done)
         && !ring.PreferenceList(partition, ring.Replicas).IsPrimary(_context.Self);
 
     /// <summary>Offers the next keys of a partition for deletion, and returns their number.</summary>
-    private int Offer(PartitionId partition, int room)
+    private int Offer(PartitionId partition, int budget)
     {
         var offered = 0;
         try
@@ -97,7 +97,7 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
                 new IterateOptions { Prefix = DataKeys.States(partition), FillCache = false });
             if (_after is { } after) states.Seek([.. DataKeys.State(partition, after), 0]);
             else states.SeekToFirst();
-            for (; states.Valid && offered < room; states.Next())
+            for (; states.Valid && offered < budget; states.Next())
             {
                 if (!DataKeys.TryReadState(states.Key, out _, out var name)
                     || !SiblingSetCodec.TryRead(states.Value.ToArray(), out var set))
@@ -113,9 +113,9 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
         return offered;
     }
 
-    private sealed class Look : ILocalMessage
+    private sealed class StartScan : ILocalMessage
     {
-        public static readonly Look Instance = new();
+        public static readonly StartScan Instance = new();
     }
 
     private sealed class Step : ILocalMessage

@@ -30,8 +30,8 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
     private readonly List<HandoffEffect> _effects = [];
     private HandoffReceiver? _receiver;
     private VersionVector _seen = VersionVector.Empty;
-    private ulong _draws;
-    private long _life;
+    private ulong _randomCounter;
+    private long _writerId;
     private bool _isFilled;
 
     public FillActor(HandoffContext context, ReplicaProtocol.FillReplica fill, ulong random)
@@ -47,10 +47,10 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
         Receive<ProgressSaved>(saved => Do(receiver => receiver.OnStored(saved.Session, saved.Number, saved.Progress, _effects)),
             saved => saved.Handoff == _receiver?.Handoff);
         Receive<StreamTimer>(timer => Do(receiver => receiver.OnTimer(timer.Number, NextRandom(), _effects)));
-        Receive<HandoffMessages.FilledNoted>(
-            _ => _context.Storage.Tell(new StorageProtocol.Settle(Self, _life = _context.Disk.NextLife())));
-        Receive<StorageProtocol.Settled>(_ => OnFilled(), settled => settled.Life == _life);
-        Receive<EngineWrites.Again>(_ => _writes.GoOn());
+        Receive<HandoffMessages.MarkedFilled>(
+            _ => _context.Storage.Tell(new StorageProtocol.Settle(Self, _writerId = _context.Disk.NextLife())));
+        Receive<StorageProtocol.Settled>(_ => OnFilled(), settled => settled.WriterId == _writerId);
+        Receive<EngineWrites.Retry>(_ => _writes.SubmitWaiting());
         Receive<Status.Failure>(
             failure => throw new StorageException("the progress of a handoff stream could not be written", failure.Cause));
     }
@@ -67,7 +67,7 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
     private void OnAsked()
     {
         if (_isFilled) Announce();
-        else if (_sources.Count == 0) NoteFilled();
+        else if (_sources.Count == 0) MarkFilled();
     }
 
     private void NextSource()
@@ -75,7 +75,7 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
         if (!_sources.TryPeek(out var source))
         {
             _receiver = null;
-            NoteFilled();
+            MarkFilled();
             return;
         }
         var handoff = new HandoffId(_fill.Partition, source, _context.Self, _fill.Epoch);
@@ -86,7 +86,7 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
     /// <summary>
     /// Repeated until the replica replies, because the replica or the storage actor may have restarted meanwhile.
     /// </summary>
-    private void NoteFilled() => _context.Replicas.Tell(new HandoffMessages.NoteFilled(_fill.Partition, _fill.Epoch, _seen));
+    private void MarkFilled() => _context.Replicas.Tell(new HandoffMessages.MarkFilled(_fill.Partition, _fill.Epoch, _seen));
 
     private void Do(Action<HandoffReceiver> step)
     {
@@ -139,7 +139,7 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
 
     private void Announce() => _context.Announce(new ReplicaProtocol.ReplicaFilled(_context.Self, _fill.Partition, _fill.Epoch));
 
-    private ulong NextRandom() => unchecked(_random + (++_draws * 0x9E37_79B9_7F4A_7C15));
+    private ulong NextRandom() => unchecked(_random + (++_randomCounter * 0x9E37_79B9_7F4A_7C15));
 
     private sealed record ProgressSaved(HandoffId Handoff, ulong Session, ulong Number, HandoffProgress Progress) : ILocalMessage;
 

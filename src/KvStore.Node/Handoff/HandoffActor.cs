@@ -26,13 +26,13 @@ internal sealed class HandoffActor : ReceiveActor
     private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _fills = [];
     private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _reaffirmations = [];
     private readonly Dictionary<HandoffId, IActorRef> _sources = [];
-    private readonly BandwidthLimiter _pace;
-    private ulong _draws;
+    private readonly BandwidthLimiter _limiter;
+    private ulong _randomCounter;
 
     public HandoffActor(HandoffContext context)
     {
         _context = context;
-        _pace = new BandwidthLimiter(context.BytesPerSecond);
+        _limiter = new BandwidthLimiter(context.BytesPerSecond);
         Receive<ReplicaProtocol.FillReplica>(OnFill);
         Receive<ReplicaProtocol.ReaffirmKeys>(OnReaffirm);
         Receive<NodeProtocol.HandoffEnvelope>(OnEnvelope);
@@ -113,7 +113,7 @@ internal sealed class HandoffActor : ReceiveActor
     {
         if (_sources.TryGetValue(handoff, out var known)) return known;
         if (message is not HandoffMessage.Request || IsFull()) return null;
-        return _sources[handoff] = Context.Watch(Context.ActorOf(SourceActor.Props(_context, handoff, _pace)));
+        return _sources[handoff] = Context.Watch(Context.ActorOf(SourceActor.Props(_context, handoff, _limiter)));
     }
 
     private bool IsFull() => _fills.Count + _reaffirmations.Count + _sources.Count >= MaxStreams;
@@ -134,7 +134,7 @@ internal sealed class HandoffActor : ReceiveActor
         Span<byte> bytes = stackalloc byte[NodeId.Size + sizeof(uint) + sizeof(ulong)];
         _context.Self.Write(bytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[NodeId.Size..], _context.Disk.Data.StartNumber);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[(NodeId.Size + sizeof(uint))..], ++_draws);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[(NodeId.Size + sizeof(uint))..], ++_randomCounter);
         return StableHash.Of(bytes);
     }
 

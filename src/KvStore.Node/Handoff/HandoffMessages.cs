@@ -30,10 +30,10 @@ internal static class HandoffMessages
 
     /// <summary>
     /// Records that all data of the sources is stored. <paramref name="Seen"/> covers the events that they had seen. The
-    /// reply is <see cref="FilledNoted"/>, or none.
+    /// reply is <see cref="MarkedFilled"/>, or none.
     /// </summary>
-    public sealed record NoteFilled(PartitionId Partition, RingEpoch Epoch, VersionVector Seen) : ILocalMessage;
+    public sealed record MarkFilled(PartitionId Partition, RingEpoch Epoch, VersionVector Seen) : ILocalMessage;
 
     /// <summary>The replica is complete. The metadata that records this may not be on disk yet.</summary>
-    public sealed record FilledNoted(RingEpoch Epoch) : ILocalMessage;
+    public sealed record MarkedFilled(RingEpoch Epoch) : ILocalMessage;
 }

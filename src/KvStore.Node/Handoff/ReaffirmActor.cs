@@ -91,7 +91,7 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
         }
         (_floor, _isFloorHandedOn) = (floor, floor == RegisterFloor.None);
         HandFloorOn();
-        GoOn();
+        SubmitWaiting();
     }
 
     private void HandFloorOn()
@@ -110,7 +110,7 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
         if (IsDone) Announce();
     }
 
-    private void GoOn()
+    private void SubmitWaiting()
     {
         while (_inFlight.Count < MaxAtOnce && (_waiting.Count > 0 || !_isListed))
         {
@@ -140,13 +140,13 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
             return;
         }
         _inFlight.Remove(done.Request);
-        GoOn();
+        SubmitWaiting();
     }
 
     private void OnAgain(RequestId request)
     {
         if (_inFlight.Remove(request, out var key)) _waiting.Enqueue(key);
-        GoOn();
+        SubmitWaiting();
     }
 
     /// <summary>Queues the next keys, in order. Returns false if they cannot be read.</summary>

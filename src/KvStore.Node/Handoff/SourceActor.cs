@@ -22,32 +22,32 @@ namespace KvStore.Node.Handoff;
 /// </summary>
 internal sealed class SourceActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan Silence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HandoffContext _context;
     private readonly HandoffId _handoff;
-    private readonly BandwidthLimiter _pace;
+    private readonly BandwidthLimiter _limiter;
     private readonly HandoffSender _sender;
     private readonly List<HandoffEffect> _effects = [];
     private StoreSnapshot? _snapshot;
     private ulong _generation;
 
-    public SourceActor(HandoffContext context, HandoffId handoff, BandwidthLimiter pace)
+    public SourceActor(HandoffContext context, HandoffId handoff, BandwidthLimiter limiter)
     {
-        (_context, _handoff, _pace) = (context, handoff, pace);
+        (_context, _handoff, _limiter) = (context, handoff, limiter);
         _sender = new HandoffSender(handoff, context.Options);
         Receive<NodeProtocol.HandoffEnvelope>(envelope => Do(() => _sender.OnMessage(envelope.Message, _effects)));
         Receive<HandoffMessages.SourceReady>(OnReady);
-        Receive<ReadOn>(OnReadOn);
+        Receive<ReadNext>(OnReadNext);
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
-        SetReceiveTimeout(Silence);
+        SetReceiveTimeout(IdleTimeout);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(HandoffContext context, HandoffId handoff, BandwidthLimiter pace) =>
-        LocalProps.Of(() => new SourceActor(context, handoff, pace)).WithDispatcher(StorageSettings.ReaderDispatcher);
+    public static Props Props(HandoffContext context, HandoffId handoff, BandwidthLimiter limiter) =>
+        LocalProps.Of(() => new SourceActor(context, handoff, limiter)).WithDispatcher(StorageSettings.ReaderDispatcher);
 
     protected override void PostStop() => _snapshot?.Dispose();
 
@@ -73,8 +73,8 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
                 _context.Replicas.Tell(new HandoffMessages.PrepareSource(_handoff.Partition, _handoff.Epoch, take.Generation));
                 break;
             case HandoffEffect.Read read:
-                var wait = _pace.Take(read.Bytes, Context.System.Scheduler.MonotonicClock);
-                Timers.StartSingleTimer(nameof(ReadOn), new ReadOn(read.Generation, read.After, read.Bytes), wait);
+                var wait = _limiter.Take(read.Bytes, Context.System.Scheduler.MonotonicClock);
+                Timers.StartSingleTimer(nameof(ReadNext), new ReadNext(read.Generation, read.After, read.Bytes), wait);
                 break;
             case HandoffEffect.ReleaseSnapshot:
                 Release();
@@ -91,7 +91,7 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
         Do(() => _sender.OnSnapshot(ready.Generation, ready.Seen, _effects));
     }
 
-    private void OnReadOn(ReadOn read)
+    private void OnReadNext(ReadNext read)
     {
         if (_snapshot is null || read.Generation != _generation) return;
         ImmutableArray<HandoffItem> items;
@@ -111,7 +111,7 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
         Do(() => _sender.OnRead(read.Generation, items, isEnd, _effects));
     }
 
-    private ImmutableArray<HandoffItem> Read(ReadOn read, out bool isEnd)
+    private ImmutableArray<HandoffItem> Read(ReadNext read, out bool isEnd)
     {
         var items = ImmutableArray.CreateBuilder<HandoffItem>();
         using var states = _context.Disk.Store.NewIterator(new IterateOptions
@@ -141,5 +141,5 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
         _snapshot = null;
     }
 
-    private sealed record ReadOn(ulong Generation, BucketKey? After, int Bytes) : ILocalMessage;
+    private sealed record ReadNext(ulong Generation, BucketKey? After, int Bytes) : ILocalMessage;
 }

@@ -27,12 +27,12 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HintContext _context;
-    private readonly HintTable _book;
+    private readonly HintTable _table;
     private readonly HintAdmission _admission;
-    private readonly long _life;
+    private readonly long _writerId;
     private readonly List<HintEffect> _effects = [];
     private readonly Dictionary<NodeId, IActorRef> _deliveries = [];
-    private readonly Dictionary<NodeId, TimeSpan> _asked = [];
+    private readonly Dictionary<NodeId, TimeSpan> _quotaRequestedAt = [];
     private ulong _deliveredHash;
     private long _generation = -1;
     private bool _isLoaded;
@@ -43,9 +43,9 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     {
         _context = context;
         _admission = new HintAdmission(context.Settings.Taking);
-        _life = context.Disk.NextLife();
-        // Messages from the deliveries of an earlier life may still be in the mailbox.
-        _book = new HintTable(context.Settings.Keeping, (ulong)_life << 40);
+        _writerId = context.Disk.NextLife();
+        // Messages from deliveries that began before a restart may still be in the mailbox.
+        _table = new HintTable(context.Settings.Keeping, (ulong)_writerId << 40);
         Receive<ReplicaProtocol.StoreReplica>(m => Admit(
             m, m.FallbackFor, m.Partition,
             [(m.Key, m.Set.ValueBytes()), .. m.Others.Select(other => (other.Key, other.Set.ValueBytes()))]));
@@ -53,19 +53,19 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         Receive<KeepHint>(OnKeep);
         Receive<CopyStored>(OnStored);
         Receive<HintDelivery.Delivered>(OnDelivered);
-        Receive<HintDelivery.Undelivered>(m => _book.OnUndelivered(m.Hint));
-        Receive<NodeProtocol.HintQuotaRequest>(OnAsked);
+        Receive<HintDelivery.Undelivered>(m => _table.OnUndelivered(m.Hint));
+        Receive<NodeProtocol.HintQuotaRequest>(OnQuotaRequest);
         Receive<NodeProtocol.HintQuota>(OnGranted);
         Receive<NodeProtocol.RangeDirty>(OnRangeDirty);
         Receive<Tick>(_ => OnTick());
         Receive<HintLoader.Loaded>(OnLoaded);
-        Receive<StorageProtocol.Settled>(m => _generation = m.Generation, m => m.Life == _life);
+        Receive<StorageProtocol.Settled>(m => _generation = m.Generation, m => m.WriterId == _writerId);
         Receive<StorageProtocol.StorageRestarted>(m => _generation = m.Generation);
         Receive<StorageProtocol.Committed>(_ => { });
         Receive<StorageProtocol.Logged>(_ => { });
         Receive<CopyRetired>(m =>
         {
-            if (IsReady && !_book.IsKept(m.Drop.Key)) _context.Replicas.Tell(m.Drop);
+            if (IsReady && !_table.IsKept(m.Drop.Key)) _context.Replicas.Tell(m.Drop);
         });
         Receive<GetStatus>(_ => Sender.Tell(Status()));
     }
@@ -81,7 +81,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(StorageProtocol.StorageRestarted));
-        _context.Storage.Tell(new StorageProtocol.Settle(Self, _life));
+        _context.Storage.Tell(new StorageProtocol.Settle(Self, _writerId));
         Context.ActorOf(HintLoader.Props(_context.Disk).WithDispatcher(Node.Settings.StorageSettings.ReaderDispatcher), "loader");
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickEvery);
     }
@@ -99,9 +99,9 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
             return;
         }
         var kept = Array.ConvertAll(
-            copies, copy => new CopyStored(new HintId(primary, partition, Own(copy.Key)), SizeOf(copy.ValueBytes)));
+            copies, copy => new CopyStored(new HintId(primary, partition, CopyOf(copy.Key)), SizeOf(copy.ValueBytes)));
         if (!IsReady) Refuse(Core.Coordination.Refusal.NotReady);
-        else if (kept.All(copy => _book.TryKeep(copy.Hint, copy.Bytes, counts: true, Now, _effects)))
+        else if (kept.All(copy => _table.TryKeep(copy.Hint, copy.Bytes, counts: true, Now, _effects)))
             _context.Replicas.Tell(request, new HintedCopyRef(Sender, Self, kept));
         else Refuse(Core.Coordination.Refusal.Busy);
         Perform();
@@ -110,7 +110,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     /// <summary>Records that a copy is stored. A delivery that read the previous state does not cover this copy.</summary>
     private void OnStored(CopyStored stored)
     {
-        if (_book.OnStored(stored.Hint, stored.Bytes, Now))
+        if (_table.OnStored(stored.Hint, stored.Bytes, Now))
             Write(stored.Hint, new HintRecord(WallNow(), stored.Bytes, Counts: true).ToBytes());
     }
 
@@ -120,10 +120,10 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     /// <summary>Records that a primary lacks a key that the coordinator holds itself. Only the hint record is written.</summary>
     private void OnKeep(KeepHint keep)
     {
-        var id = new HintId(keep.Primary, keep.Partition, Own(keep.Key));
-        var before = _book.Count;
+        var id = new HintId(keep.Primary, keep.Partition, CopyOf(keep.Key));
+        var before = _table.Count;
         if (!IsReady) _effects.Add(new HintEffect.MarkDirty(keep.Primary, keep.Partition));
-        else if (_book.TryKeep(id, SizeOf(keep.ValueBytes), counts: false, Now, _effects) && _book.Count > before)
+        else if (_table.TryKeep(id, SizeOf(keep.ValueBytes), counts: false, Now, _effects) && _table.Count > before)
             Write(id, new HintRecord(WallNow(), SizeOf(keep.ValueBytes), Counts: false).ToBytes());
         Perform();
     }
@@ -133,12 +133,12 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         _delivered++;
         HealingCounters.OnDelivered();
         _deliveredHash = delivered.Hash;
-        _book.OnDelivered(delivered.Hint, delivered.Generation, _effects);
+        _table.OnDelivered(delivered.Hint, delivered.Generation, _effects);
         Perform();
         if (delivered.IsLast) RequestQuota();
     }
 
-    private void OnAsked(NodeProtocol.HintQuotaRequest asked)
+    private void OnQuotaRequest(NodeProtocol.HintQuotaRequest asked)
     {
         var (hints, bytes) = _admission.OnAsk(asked.From, asked.Hints, asked.Bytes, asked.First, Now);
         Sender.Tell(new NodeProtocol.HintQuota(_context.Self, hints, bytes));
@@ -150,21 +150,21 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         Sender.Tell(new NodeProtocol.RangeMarked(_context.Self));
     }
 
-    private void OnGranted(NodeProtocol.HintQuota room)
+    private void OnGranted(NodeProtocol.HintQuota quota)
     {
-        _asked.Remove(room.From);
-        _book.OnGranted(room.From, room.Hints, room.Bytes, _context.Ring, _context.Reachability.IsReachable, _effects);
+        _quotaRequestedAt.Remove(quota.From);
+        _table.OnGranted(quota.From, quota.Hints, quota.Bytes, _context.Ring, _context.Reachability.IsReachable, _effects);
         Perform();
     }
 
     private void OnTick()
     {
-        _admission.OnHealth(isWell: !_context.Disk.IsBehind);
-        _context.Counters.SetHints(_book.Count, _book.Bytes);
-        foreach (var (node, _) in _asked.Where(asked => Now - asked.Value > AnswerTimeout).ToList())
+        _admission.OnHealth(isHealthy: !_context.Disk.IsBehind);
+        _context.Counters.SetHints(_table.Count, _table.Bytes);
+        foreach (var (node, _) in _quotaRequestedAt.Where(asked => Now - asked.Value > AnswerTimeout).ToList())
         {
-            _asked.Remove(node);
-            _book.OnUnanswered(node);
+            _quotaRequestedAt.Remove(node);
+            _table.OnUnanswered(node);
         }
         RequestQuota();
     }
@@ -172,7 +172,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     private void RequestQuota()
     {
         if (!IsReady) return;
-        _book.OnTick(Now, _context.Ring, _context.Reachability.IsReachable, _effects);
+        _table.OnTick(Now, _context.Ring, _context.Reachability.IsReachable, _effects);
         Perform();
     }
 
@@ -181,7 +181,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     {
         var (now, wall) = (Now, WallNow());
         foreach (var (id, record) in loaded.Hints)
-            _book.Recover(id, record.Bytes, record.Counts, now - TimeSpan.FromMilliseconds(Math.Max(0, wall - record.Since)));
+            _table.Recover(id, record.Bytes, record.Counts, now - TimeSpan.FromMilliseconds(Math.Max(0, wall - record.Since)));
         _isLoaded = true;
         if (loaded.Hints.Count > 0) _log.Info("{Count} hints for other nodes are on disk", loaded.Hints.Count);
     }
@@ -196,8 +196,8 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     {
         switch (effect)
         {
-            case HintEffect.Ask ask:
-                _asked[ask.To] = Now;
+            case HintEffect.RequestQuota ask:
+                _quotaRequestedAt[ask.To] = Now;
                 _context.HintsOf(ask.To, Self)
                     .Tell(new NodeProtocol.HintQuotaRequest(_context.Self, ask.Hints, ask.Bytes, ask.First), Self);
                 break;
@@ -228,7 +228,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     }
 
     private void Write(HintId id, ReadOnlyMemory<byte>? record) => _context.Storage.Tell(new StorageProtocol.Commit(
-        new StorageProtocol.Claim(ActorRefs.Nobody, _life, _generation, 0),
+        new StorageProtocol.WriteTicket(ActorRefs.Nobody, _writerId, _generation, 0),
         [new StorageProtocol.DataWrite(DataKeys.Hint(id), record)], Synced: false));
 
     private static long WallNow() => NodeClock.Get(Context.System).Now;
@@ -236,10 +236,10 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     private static int SizeOf(long valueBytes) => (int)Math.Min(int.MaxValue, valueBytes + 64);
 
     /// <summary>Copies a key's bytes, because a hint outlives the message that carried it.</summary>
-    private static BucketKey Own(BucketKey key) => new(key.Bucket, Key.Create(key.Key.Span.ToArray()));
+    private static BucketKey CopyOf(BucketKey key) => new(key.Bucket, Key.Create(key.Key.Span.ToArray()));
 
     private HintStatus Status() => new(
-        _book.Count, _book.Bytes, [.. _book.Owners.Select(primary => new PendingHints(primary.Primary, primary.Hints))],
+        _table.Count, _table.Bytes, [.. _table.ByPrimary.Select(primary => new PendingHints(primary.Primary, primary.Hints))],
         _delivered, _dirtied, _admission.Rate);
 
     /// <summary>Records that a primary lacks a write that this node, also a primary, has stored.</summary>

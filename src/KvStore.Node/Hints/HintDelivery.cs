@@ -41,7 +41,7 @@ internal sealed class HintDelivery : ReceiveActor, IWithTimers
 
     protected override void PostStop()
     {
-        foreach (var delivery in _inFlight.Values) Context.Parent.Tell(new Undelivered(delivery.What.Hint));
+        foreach (var delivery in _inFlight.Values) Context.Parent.Tell(new Undelivered(delivery.Request.Hint));
     }
 
     private void OnDeliver(Deliver deliver)
@@ -63,20 +63,20 @@ internal sealed class HintDelivery : ReceiveActor, IWithTimers
             case ReplicaProtocol.ReplicaRead { Answer.Kind: ReadReplyKind.Found } read:
                 Send(tagged.Tag, delivery, read.Answer.Set);
                 break;
-            case ReplicaProtocol.ReplicaStored when delivery.What.IsOnBehalf:
+            case ReplicaProtocol.ReplicaStored when delivery.Request.IsOnBehalf:
                 _context.HintsOf(_target, Context.Parent).Tell(
-                    new NodeProtocol.RangeDirty(_context.Self, delivery.What.Hint.Primary, delivery.What.Hint.Partition),
+                    new NodeProtocol.RangeDirty(_context.Self, delivery.Request.Hint.Primary, delivery.Request.Hint.Partition),
                     new TaggedRef(Self, tagged.Tag));
                 break;
             case ReplicaProtocol.ReplicaStored or NodeProtocol.RangeMarked:
             case ReplicaProtocol.ReplicaRead { Answer.Kind: ReadReplyKind.NotFound or ReadReplyKind.NoInformation }:
                 _inFlight.Remove(tagged.Tag);
                 Context.Parent.Tell(
-                    new Delivered(delivery.What.Hint, delivery.What.Generation, delivery.Hash, _inFlight.Count == 0));
+                    new Delivered(delivery.Request.Hint, delivery.Request.Generation, delivery.Hash, _inFlight.Count == 0));
                 break;
             default:
                 _inFlight.Remove(tagged.Tag);
-                Context.Parent.Tell(new Undelivered(delivery.What.Hint));
+                Context.Parent.Tell(new Undelivered(delivery.Request.Hint));
                 break;
         }
     }
@@ -84,7 +84,7 @@ internal sealed class HintDelivery : ReceiveActor, IWithTimers
     private void Send(long tag, InFlight delivery, SiblingSet set)
     {
         _inFlight[tag] = delivery with { Hash = set.Hash };
-        var hint = delivery.What.Hint;
+        var hint = delivery.Request.Hint;
         _context.ReplicasOf(_target).Tell(
             new ReplicaProtocol.StoreReplica(delivery.Epoch, hint.Partition, hint.Key, set, FallbackFor: null, Timeout),
             new TaggedRef(Self, tag));
@@ -95,7 +95,7 @@ internal sealed class HintDelivery : ReceiveActor, IWithTimers
         foreach (var (tag, delivery) in _inFlight.Where(entry => entry.Value.Until <= Now).ToList())
         {
             _inFlight.Remove(tag);
-            Context.Parent.Tell(new Undelivered(delivery.What.Hint));
+            Context.Parent.Tell(new Undelivered(delivery.Request.Hint));
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed class HintDelivery : ReceiveActor, IWithTimers
     /// <summary>The node rejected the state or did not reply in time, or the local state is unreadable.</summary>
     public sealed record Undelivered(HintId Hint) : ILocalMessage;
 
-    private sealed record InFlight(Deliver What, TimeSpan Until, RingEpoch Epoch, ulong Hash = 0);
+    private sealed record InFlight(Deliver Request, TimeSpan Until, RingEpoch Epoch, ulong Hash = 0);
 
     private sealed class Tick : ILocalMessage
     {

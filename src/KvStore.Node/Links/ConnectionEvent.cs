@@ -23,7 +23,7 @@ internal abstract record ConnectionEvent : INoSerializationVerificationNeeded, I
     public sealed record Unreachable(string Reason) : ConnectionEvent;
 
     /// <summary>An inbound connection was accepted. Its handshake will identify the caller.</summary>
-    public sealed record Called(PeerConnection DirectConnection) : ConnectionEvent;
+    public sealed record Accepted(PeerConnection DirectConnection) : ConnectionEvent;
 
     /// <summary>Either side closed the connection. No more messages arrive from it.</summary>
     public sealed record Lost(PeerConnection DirectConnection, string Reason) : ConnectionEvent;

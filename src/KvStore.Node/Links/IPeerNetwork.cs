@@ -41,7 +41,7 @@ internal interface IPeerNetwork
     void OpenConnection(Address address, string name, IActorRef link);
 
     /// <summary>
-    /// Registers a link for inbound connections to a name. The link receives <see cref="ConnectionEvent.Called"/> for each.
+    /// Registers a link for inbound connections to a name. The link receives <see cref="ConnectionEvent.Accepted"/> for each.
     /// </summary>
     void Answer(string name, IActorRef link);
 

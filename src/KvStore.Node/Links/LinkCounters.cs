@@ -6,13 +6,13 @@ namespace KvStore.Node.Links;
 public sealed class LinkCounters
 {
     private static readonly Meter Meter = new("KvStore.Links");
-    private readonly Figure _messages = new(
+    private readonly Metric _messages = new(
         "kv.links.messages", "Remote messages sent to peers, including standalone acknowledgments");
-    private readonly Figure _items = new("kv.links.items", "Requests, replies and one-way messages in those messages");
-    private readonly Figure _expired = new("kv.links.expired", "Items dropped after their deadline, without disk access");
-    private readonly Figure _refused = new(
+    private readonly Metric _items = new("kv.links.items", "Requests, replies and one-way messages in those messages");
+    private readonly Metric _expired = new("kv.links.expired", "Items dropped after their deadline, without disk access");
+    private readonly Metric _refused = new(
         "kv.links.refused", "Items refused immediately because the link was full or the peer unreachable");
-    private readonly Figure _lost = new("kv.links.lost", "Requests whose connection broke before the reply");
+    private readonly Metric _lost = new("kv.links.lost", "Requests whose connection broke before the reply");
 
     /// <summary>Remote messages sent: batches, and acknowledgements that went on their own.</summary>
     public long Messages => _messages.Value;
@@ -41,7 +41,7 @@ public sealed class LinkCounters
 
     internal void OnLost() => _lost.Add(1);
 
-    private sealed class Figure(string name, string description)
+    private sealed class Metric(string name, string description)
     {
         private readonly Counter<long> _counter = Meter.CreateCounter<long>(name, "{item}", description);
         private long _value;

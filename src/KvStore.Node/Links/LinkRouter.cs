@@ -78,7 +78,7 @@ internal sealed class LinkRouter
 
     public void OnOpened(IActorRef sender) => _routes.OnOpened(RouteOf(sender));
 
-    public void OnHeard(IActorRef sender) => _routes.OnHeard(RouteOf(sender));
+    public void OnReceived(IActorRef sender) => _routes.OnReceived(RouteOf(sender));
 
     public void OnClosed() => _routes.OnClosed();
 
@@ -102,21 +102,21 @@ internal sealed class LinkRouter
     }
 
     /// <summary>Handles an event, and returns whether the connection is lost or cannot be established.</summary>
-    public bool On(ConnectionEvent happened)
+    public bool On(ConnectionEvent connectionEvent)
     {
-        switch (happened)
+        switch (connectionEvent)
         {
             case ConnectionEvent.Connected connected:
                 _connections.Add(connected.DirectConnection);
                 _routes.OnConnected(connected.DirectConnection);
                 SendHello(connected.DirectConnection);
                 return false;
-            case ConnectionEvent.Called called:
-                _connections.Add(called.DirectConnection);
-                (_routes.OnCalled(called.DirectConnection) as PeerConnection)?.Cut();
+            case ConnectionEvent.Accepted accepted:
+                _connections.Add(accepted.DirectConnection);
+                (_routes.OnAccepted(accepted.DirectConnection) as PeerConnection)?.Cut();
                 return false;
             case ConnectionEvent.Unsupported:
-                if (_routes.OnTakesNone()) SendHello(_remote);
+                if (_routes.OnDirectUnsupported()) SendHello(_remote);
                 return false;
             case ConnectionEvent.Unreachable unreachable:
                 _log.Debug("Node {Node} at {Address} cannot be reached: {Reason}", _peer.Node, _peer.Address, unreachable.Reason);
@@ -148,7 +148,7 @@ internal sealed class LinkRouter
 
     private void SendHello(IActorRef route) => route.Tell(
         new NodeProtocol.Hello(
-            _self.Cluster, _self.Node, _self.DataSet, _self.Start, _self.Process, _self.Level, _self.Features,
+            _self.Cluster, _self.Node, _self.DataSet, _self.Start, _self.Process, _self.MaxClusterVersion, _self.Features,
             NodeProtocol.Runtime),
         _link);
 

@@ -19,7 +19,7 @@ internal static class LinkTraffic
     /// Returns whether a message has a reply. The others are notifications, or steps of a protocol with its own response
     /// messages.
     /// </summary>
-    public static bool IsAnswered(IWireMessage message) => message is not (
+    public static bool ExpectsReply(IWireMessage message) => message is not (
         GossipProtocol.Gossip or ReplicaProtocol.ExchangeStep or ReplicaProtocol.CommitReap or NodeProtocol.RingLogEnvelope
         or NodeProtocol.HandoffEnvelope or ReplicaProtocol.FillReplica or ReplicaProtocol.ReplicaFilled
         or ReplicaProtocol.ReaffirmKeys or ReplicaProtocol.KeysReaffirmed);
@@ -42,7 +42,7 @@ internal static class LinkTraffic
     /// Returns the reply to use for a node that gives none, or null to let the requester time out. A request that was sent may
     /// have been executed: a forwarded write then has an unknown outcome, while an extra write to a replica is harmless.
     /// </summary>
-    public static IWireMessage? Refuse(IWireMessage question, NodeId node, Refusal refusal, bool wasSent) => question switch
+    public static IWireMessage? Refuse(IWireMessage message, NodeId node, Refusal refusal, bool wasSent) => message switch
     {
         ReplicaProtocol.IReplicaRequest => new ReplicaProtocol.ReplicaRefused(node, refusal, RingEpoch.None),
         ClientProtocol.IClientRequest request when refusal == Refusal.Busy => new ClientProtocol.Busy(request.Request),
@@ -51,12 +51,12 @@ internal static class LinkTraffic
         ClientProtocol.Get get => new ClientProtocol.GetDone(get.Request, GetResult.QuorumImpossible, SiblingSet.Empty, default),
         ClientProtocol.RunCommand command => new ClientProtocol.CommandDone(
             command.Request, wasSent ? RequestResult.Unknown : RequestResult.NotDone, CommandFailure.Unreachable, default),
-        ClientProtocol.DoRegister register => new ClientProtocol.RegisterDone(register.Request, Undone(wasSent)),
+        ClientProtocol.DoRegister register => new ClientProtocol.RegisterDone(register.Request, FailedOutcome(wasSent)),
         ReportProtocol.AskReport => new ReportProtocol.Reported(null),
         _ => null,
     };
 
-    private static RegisterOutcome Undone(bool wasSent) => wasSent
+    private static RegisterOutcome FailedOutcome(bool wasSent) => wasSent
         ? new RegisterOutcome.Unknown(RegisterFailure.NoMajority)
         : new RegisterOutcome.NotDone(RegisterFailure.NoMajority);
 }

@@ -40,7 +40,7 @@ internal sealed class PeerAddress(NodeId node, Address address)
     /// <summary>
     /// The highest cluster version in the peer's last handshake. Written only by the link's actor, before <see cref="IsOpen"/>.
     /// </summary>
-    internal int Level { get; set; }
+    internal int MaxClusterVersion { get; set; }
 
     /// <summary>The number of times that the connection has opened or closed.</summary>
     public int Changes => Volatile.Read(ref _changes);
@@ -56,7 +56,7 @@ internal sealed class PeerAddress(NodeId node, Address address)
     }
 
     /// <summary>Whether the peer's address is connected but does not reply. Written only by the link's actor.</summary>
-    public bool IsMute
+    public bool IsUnresponsive
     {
         get => _isMute;
         internal set => _isMute = value;

@@ -8,12 +8,12 @@ namespace KvStore.Node.Links;
 /// </summary>
 internal abstract class PeerConnection(IActorRef link) : MinimalActorRef
 {
-    private static long _made;
+    private static long _lastId;
 
     /// <summary>
     /// A unique path. Refs with the same path are equal, so the close of one connection would be mistaken for that of another.
     /// </summary>
-    public override ActorPath Path { get; } = link.Path / $"line-{Interlocked.Increment(ref _made)}";
+    public override ActorPath Path { get; } = link.Path / $"line-{Interlocked.Increment(ref _lastId)}";
 
     public override IActorRefProvider Provider => ((IInternalActorRef)link).Provider;
 

@@ -20,7 +20,7 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
     /// <summary>
     /// The send buffer limit. A link limits its own in-flight bytes; this is a backstop for when it has reset its count.
     /// </summary>
-    private readonly int _room = (int)Math.Min(2 * (options ?? new LinkOptions()).MaxBytes, 1 << 30);
+    private readonly int _bufferBytes = (int)Math.Min(2 * (options ?? new LinkOptions()).MaxBytes, 1 << 30);
 
     /// <summary>
     /// The paths that non-members may reach: the receptionist and the coordinator; the links and the ring owner, where a node on
@@ -51,11 +51,11 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
         else link.Tell(ConnectionEvent.Unsupported.Instance, ActorRefs.NoSender);
     }
 
-    public void Answer(string name, IActorRef link) => SocketTransport.Of(system)?.Connections.Answer(name, _room, connection =>
+    public void Answer(string name, IActorRef link) => SocketTransport.Of(system)?.Connections.Answer(name, _bufferBytes, connection =>
     {
-        var called = new SocketConnection(connection, link, _log);
-        link.Tell(new ConnectionEvent.Called(called), ActorRefs.NoSender);
-        _ = called.Read();
+        var accepted = new SocketConnection(connection, link, _log);
+        link.Tell(new ConnectionEvent.Accepted(accepted), ActorRefs.NoSender);
+        _ = accepted.Read();
     });
 
     public void Leave(string name) => SocketTransport.Of(system)?.Connections.Leave(name);
@@ -64,7 +64,7 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
 
     private async Task OpenConnection(Connector connections, Address address, string name, IActorRef link)
     {
-        var answer = await connections.OpenConnection(address, name, _room);
+        var answer = await connections.OpenConnection(address, name, _bufferBytes);
         if (answer.DirectConnection is { } connection)
         {
             var connected = new SocketConnection(connection, link, _log);

@@ -9,17 +9,17 @@ namespace KvStore.Node.Links;
 /// The sender of a request from a peer. A message told to it returns over the link with the request's id. It represents a remote
 /// actor, cannot be watched, and never leaves this node. Immutable and thread-safe.
 /// </summary>
-internal sealed class ReplyRef(IActorRef link, LinkRequestId question) : MinimalActorRef
+internal sealed class ReplyRef(IActorRef link, LinkRequestId request) : MinimalActorRef
 {
     /// <summary>The node that sent the request.</summary>
     public NodeId Node { get; init; }
 
-    public override ActorPath Path => link.Path / $"{question.Correlation}";
+    public override ActorPath Path => link.Path / $"{request.Correlation}";
 
     public override IActorRefProvider Provider => ((IInternalActorRef)link).Provider;
 
     protected override void TellInternal(object message, IActorRef? sender)
     {
-        if (message is IWireMessage answer) link.Tell(new PeerLinkActor.Answer(question, answer));
+        if (message is IWireMessage reply) link.Tell(new PeerLinkActor.Answer(request, reply));
     }
 }

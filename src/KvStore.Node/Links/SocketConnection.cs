@@ -26,14 +26,14 @@ internal sealed class SocketConnection : PeerConnection
     /// <summary>
     /// Forwards incoming messages to the link. Call it once, after the link has been notified of the connection.
     /// </summary>
-    public async Task Read() => _link.Tell(new ConnectionEvent.Lost(this, await _connection.Read(Take)), ActorRefs.NoSender);
+    public async Task Read() => _link.Tell(new ConnectionEvent.Lost(this, await _connection.Read(OnFrame)), ActorRefs.NoSender);
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is IWireMessage said) WireCodec.EncodeNumbered(said, _send);
+        if (message is IWireMessage wireMessage) WireCodec.EncodeNumbered(wireMessage, _send);
     }
 
-    private void Take(ArraySegment<byte> frame)
+    private void OnFrame(ArraySegment<byte> frame)
     {
         try
         {

@@ -21,15 +21,15 @@ internal sealed class MaintenanceActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly NodeContext _node;
     private readonly TimeSpan _interval;
-    private readonly MaintenanceTasks _orders;
+    private readonly MaintenanceTasks _tasks;
     private readonly Address _address = ((ExtendedActorSystem)Context.System).Provider.DefaultAddress;
     private IActorRef? _region;
 
     public MaintenanceActor(NodeContext node, IActorRef ringOwner, IActorRef antiEntropy)
     {
         (_node, _interval) = (node, node.Settings.AntiEntropy.KeeperInterval);
-        _orders = new MaintenanceTasks(
-            _ => ringOwner.Tell(RingCommands.LookAfterMoves.Instance),
+        _tasks = new MaintenanceTasks(
+            _ => ringOwner.Tell(RingCommands.AdvanceMoves.Instance),
             partition => antiEntropy.Tell(new AntiEntropyActor.CompareNow(partition)),
             partition => antiEntropy.Tell(new AntiEntropyActor.ReapNow(partition)));
         Receive<Started>(started =>
@@ -40,7 +40,7 @@ internal sealed class MaintenanceActor : ReceiveActor, IWithTimers
         });
         Receive<Status.Failure>(
             failure => _log.Warning("The partition timers failed to start. Nothing depends on them: {0}", failure.Cause.Message));
-        Receive<Wake>(_ => PartitionSharding.WakeTimers(_region!, KeptFromHere()));
+        Receive<Wake>(_ => PartitionSharding.WakeTimers(_region!, LocallyLedPartitions()));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -53,7 +53,7 @@ internal sealed class MaintenanceActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         var allocation = new PartitionAllocation(partition => PrimariesOf(partition), IsReachable, NodeOf);
-        PartitionSharding.Start(Context.System, Ring.PartitionCount, _orders, _interval, allocation)
+        PartitionSharding.Start(Context.System, Ring.PartitionCount, _tasks, _interval, allocation)
             .PipeTo(Self, success: region => new Started(region));
     }
 
@@ -76,7 +76,7 @@ internal sealed class MaintenanceActor : ReceiveActor, IWithTimers
             return Task.FromResult(Done.Instance);
         });
 
-    private IEnumerable<PartitionId> KeptFromHere() =>
+    private IEnumerable<PartitionId> LocallyLedPartitions() =>
         Ring.PartitionsOf(_node.Self.Id, Ring.Replicas)
             .Where(partition => PrimariesOf(partition).FirstOrDefault(IsReachable) == _node.Self.Id);
 

@@ -16,11 +16,11 @@ internal static class PartitionSharding
 
     /// <summary>Starts the region. A timer has no state to lose, so it is simply stopped when it moves.</summary>
     public static Task<IActorRef> Start(
-        ActorSystem system, int partitions, MaintenanceTasks orders, TimeSpan interval, PartitionAllocation allocation) =>
+        ActorSystem system, int partitions, MaintenanceTasks tasks, TimeSpan interval, PartitionAllocation allocation) =>
         ClusterSharding.Get(system).StartAsync(
             TypeName,
             id =>
-                PartitionTimer.Props(new PartitionId(int.Parse(id, CultureInfo.InvariantCulture)), partitions, orders, interval),
+                PartitionTimer.Props(new PartitionId(int.Parse(id, CultureInfo.InvariantCulture)), partitions, tasks, interval),
             ClusterShardingSettings.Create(system).WithPassivateIdleAfter(TimeSpan.Zero),
             new OneShardEach(),
             allocation,

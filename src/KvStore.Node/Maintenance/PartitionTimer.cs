@@ -14,26 +14,26 @@ namespace KvStore.Node.Maintenance;
 internal sealed class PartitionTimer : UntypedActor, IWithTimers
 {
     private readonly PartitionId _partition;
-    private readonly Action<PartitionId>[] _orders;
+    private readonly Action<PartitionId>[] _tasks;
     private readonly TimeSpan _interval;
     private readonly TimeSpan _first;
     private int _rotation;
 
-    public PartitionTimer(PartitionId partition, int partitions, MaintenanceTasks orders, TimeSpan interval)
+    public PartitionTimer(PartitionId partition, int partitions, MaintenanceTasks tasks, TimeSpan interval)
     {
         _partition = partition;
-        _orders = [orders.Handoff, orders.Exchange, orders.Reap];
+        _tasks = [tasks.Handoff, tasks.Exchange, tasks.Reap];
         _interval = interval;
-        _first = FirstOrderAfter(partition, partitions, interval);
+        _first = InitialDelay(partition, partitions, interval);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="interval">The time between two tasks. Each task repeats every three intervals.</param>
-    public static Props Props(PartitionId partition, int partitions, MaintenanceTasks orders, TimeSpan interval) =>
-        LocalProps.Of(() => new PartitionTimer(partition, partitions, orders, interval));
+    public static Props Props(PartitionId partition, int partitions, MaintenanceTasks tasks, TimeSpan interval) =>
+        LocalProps.Of(() => new PartitionTimer(partition, partitions, tasks, interval));
 
-    internal static TimeSpan FirstOrderAfter(PartitionId partition, int partitions, TimeSpan interval) =>
+    internal static TimeSpan InitialDelay(PartitionId partition, int partitions, TimeSpan interval) =>
         interval * (partition.Value + 1) / partitions;
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _first, _interval);
@@ -41,7 +41,7 @@ internal sealed class PartitionTimer : UntypedActor, IWithTimers
     protected override void OnReceive(object message)
     {
         // Any other message serves only to create this timer.
-        if (message is Tick) _orders[_rotation++ % _orders.Length](_partition);
+        if (message is Tick) _tasks[_rotation++ % _tasks.Length](_partition);
     }
 
     private sealed class Tick : ILocalMessage

@@ -45,7 +45,7 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
     private bool IsMember =>
         _cluster.SelfMember.Status is not (MemberStatus.Removed or MemberStatus.Down or MemberStatus.Exiting);
 
-    private bool IsLeftToHost => !_cluster.Settings.SeedNodes.IsEmpty || !_node.JoinsByItself;
+    private bool HostFormsCluster => !_cluster.Settings.SeedNodes.IsEmpty || !_node.JoinsByItself;
 
     /// <param name="node">The node's shared state.</param>
     /// <param name="now">The monotonic time of the node's start.</param>
@@ -57,7 +57,7 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        if (IsLeftToHost) return;
+        if (HostFormsCluster) return;
         if (_cluster.DowningProvider is EmbeddedDowning { UsesSplitBrainResolver: true })
             _log.Warning(
                 "This node forms the Akka cluster, and the split-brain resolver will terminate actor systems that are cut "
@@ -97,7 +97,7 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
 
     private void OnAsked(NodeProtocol.BootstrapRequest ask)
     {
-        if (IsMember || IsLeftToHost) _vote.OnMember();
+        if (IsMember || HostFormsCluster) _vote.OnMember();
         var answer = _vote.OnAsked(ask.From, Now);
         _hasPromised |= answer == BootstrapReply.Granted;
         Sender.Tell(new NodeProtocol.BootstrapResponse(_node.Self.Id, ask.Round, answer));
@@ -116,10 +116,10 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
     {
         switch (effect)
         {
-            case BootstrapEffect.Ask ask:
+            case BootstrapEffect.RequestVote ask:
                 _node.Peers.Link(ask.To).Tell(new NodeProtocol.BootstrapRequest(_node.Self.Id, ask.Round), Self);
                 break;
-            case BootstrapEffect.Found:
+            case BootstrapEffect.FormCluster:
                 _log.Info("Most nodes are in no Akka cluster yet. This node forms it, and the others join");
                 _cluster.Join(_cluster.SelfAddress);
                 break;

@@ -10,7 +10,7 @@ namespace KvStore.Node.Membership;
 /// </summary>
 internal sealed class CurrentDescriptions
 {
-    private volatile ImmutableDictionary<NodeId, NodeDescription> _heard = ImmutableDictionary<NodeId, NodeDescription>.Empty;
+    private volatile ImmutableDictionary<NodeId, NodeDescription> _gossiped = ImmutableDictionary<NodeId, NodeDescription>.Empty;
     private volatile NodeDescription _own = NodeDescription.None;
 
     /// <summary>This node's description, which is sent with its next heartbeat.</summary>
@@ -21,7 +21,7 @@ internal sealed class CurrentDescriptions
     }
 
     /// <summary>Returns a node's description, or null if none has been received.</summary>
-    public NodeDescription? Of(NodeId node) => _heard.GetValueOrDefault(node);
+    public NodeDescription? Of(NodeId node) => _gossiped.GetValueOrDefault(node);
 
-    internal void Publish(ImmutableDictionary<NodeId, NodeDescription> heard) => _heard = heard;
+    internal void Publish(ImmutableDictionary<NodeId, NodeDescription> gossiped) => _gossiped = gossiped;
 }

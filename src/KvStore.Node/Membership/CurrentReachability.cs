@@ -9,11 +9,11 @@ namespace KvStore.Node.Membership;
 /// </summary>
 public sealed class CurrentReachability
 {
-    private volatile Reachability _opinion = Reachability.All;
+    private volatile Reachability _current = Reachability.All;
 
-    public Reachability Opinion => _opinion;
+    public Reachability Opinion => _current;
 
-    public bool IsReachable(NodeId node) => _opinion.IsReachable(node);
+    public bool IsReachable(NodeId node) => _current.IsReachable(node);
 
-    internal void Publish(Reachability opinion) => _opinion = opinion;
+    internal void Publish(Reachability opinion) => _current = opinion;
 }

@@ -142,7 +142,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     /// <summary>
     /// Published on the event stream when a node gossips from HOST:PORT with a higher start number than any seen before.
     /// </summary>
-    public sealed record PeerStarted(NodeId Node, uint Start, string Place) : ILocalMessage;
+    public sealed record PeerStarted(NodeId Node, uint Start, string HostAndPort) : ILocalMessage;
 
     /// <summary>Sent by a link when it has connected to its peer.</summary>
     public sealed record Connected(NodeId Peer) : ILocalMessage;

@@ -12,7 +12,7 @@ internal interface IRingRoutes
     IActorRef RingOf(NodeId node);
 
     /// <summary>The ring owner at HOST:PORT, for a node whose id is not yet known.</summary>
-    IActorRef RingAt(string place);
+    IActorRef RingAt(string address);
 
     /// <summary>Returns the recipient of replica requests for a member, including this node.</summary>
     IActorRef ReplicasOf(NodeId node);

@@ -27,6 +27,6 @@ internal sealed class MemberView(RingOwnerContext context, RingLog rings)
     /// </summary>
     public int HighestOf(NodeId node) =>
         node == Self ? context.Highest
-        : IsLive(node) && context.Descriptions.Of(node) is { } heard
-        ? Math.Min(heard.Level, context.HandshakeVersionOf(node)) : 0;
+        : IsLive(node) && context.Descriptions.Of(node) is { } description
+        ? Math.Min(description.Level, context.HandshakeVersionOf(node)) : 0;
 }

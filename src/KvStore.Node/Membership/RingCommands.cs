@@ -69,9 +69,9 @@ internal static class RingCommands
     }
 
     /// <param name="Outcome">The outcome of the command.</param>
-    /// <param name="Words">A message for the operator, usually empty on success.</param>
+    /// <param name="Message">A message for the operator, usually empty on success.</param>
     /// <param name="Epoch">The ring's epoch, as known to this node.</param>
-    public sealed record Answered(Outcome Outcome, string Words, RingEpoch Epoch) : ILocalMessage;
+    public sealed record Answered(Outcome Outcome, string Message, RingEpoch Epoch) : ILocalMessage;
 
     public enum Outcome
     {
@@ -94,9 +94,9 @@ internal static class RingCommands
     public sealed record AwaitEpoch(NodeId Node, RingEpoch AtLeast) : ILocalMessage;
 
     /// <summary>Resends the pending requests of a ring change, if this node directs one. There is no reply.</summary>
-    public sealed class LookAfterMoves : ILocalMessage
+    public sealed class AdvanceMoves : ILocalMessage
     {
-        public static readonly LookAfterMoves Instance = new();
+        public static readonly AdvanceMoves Instance = new();
     }
 
     /// <summary>Reports that gossip has shown a ring newer than this node's.</summary>

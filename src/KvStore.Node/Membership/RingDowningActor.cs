@@ -15,7 +15,7 @@ internal sealed class RingDowningActor : ReceiveActor
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Cluster _cluster;
     private readonly FormerAddresses _former;
-    private readonly HashSet<Address> _silent = [];
+    private readonly HashSet<Address> _unreachable = [];
 
     public RingDowningActor(Cluster cluster, FormerAddresses former)
     {
@@ -23,20 +23,20 @@ internal sealed class RingDowningActor : ReceiveActor
         Receive<CurrentRing.RingChanged>(changed =>
         {
             _former.OnRing(changed.Ring);
-            Look();
+            DownFormerMembers();
         });
         Receive<GossipActor.PeerStarted>(started =>
         {
-            _former.OnStarted(started.Node, started.Start, started.Place);
-            Look();
+            _former.OnStarted(started.Node, started.Start, started.HostAndPort);
+            DownFormerMembers();
         });
-        Receive<ClusterEvent.UnreachableMember>(silent =>
+        Receive<ClusterEvent.UnreachableMember>(unreachable =>
         {
-            _silent.Add(silent.Member.Address);
-            Look();
+            _unreachable.Add(unreachable.Member.Address);
+            DownFormerMembers();
         });
-        Receive<ClusterEvent.ReachableMember>(back => { _silent.Remove(back.Member.Address); });
-        Receive<ClusterEvent.MemberRemoved>(removed => { _silent.Remove(removed.Member.Address); });
+        Receive<ClusterEvent.ReachableMember>(back => { _unreachable.Remove(back.Member.Address); });
+        Receive<ClusterEvent.MemberRemoved>(removed => { _unreachable.Remove(removed.Member.Address); });
         Receive<ClusterEvent.IClusterDomainEvent>(_ => { });
     }
 
@@ -54,9 +54,9 @@ internal sealed class RingDowningActor : ReceiveActor
         _cluster.Unsubscribe(Self);
     }
 
-    private void Look()
+    private void DownFormerMembers()
     {
-        foreach (var address in _silent.Where(address => _former.IsFormer($"{address.Host}:{address.Port}")))
+        foreach (var address in _unreachable.Where(address => _former.IsFormer($"{address.Host}:{address.Port}")))
         {
             _log.Info("{Address} is not in the ring any more and does not answer. It was removed from the Akka cluster", address);
             _cluster.Down(address);

@@ -38,7 +38,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
     private readonly RingCommandHandler _commands;
     private Ring? _recovered;
     private RingRecord.Voted? _vote;
-    private ulong _draws;
+    private ulong _randomCounter;
     private int _sinceSnapshot;
     private bool _isWriting;
     private bool _abstains;
@@ -107,7 +107,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Command<RingProposals.GiveUp>(_ => _proposals.OnTimeout());
         Command<NodeProtocol.EpochReached>(reached => _confirmations.OnReached(reached.From, reached.Epoch));
         Command<EpochConfirmations.TimedOut>(late => _confirmations.End(late.Epoch));
-        Command<RingCommands.LookAfterMoves>(_ => _automatic.AdvanceMoves());
+        Command<RingCommands.AdvanceMoves>(_ => _automatic.AdvanceMoves());
         Command<ReplicaProtocol.ReplicaFenced>(_automatic.OnFenced);
         Command<ReplicaProtocol.ReplicaFilled>(_automatic.OnFilled);
         Command<ReplicaProtocol.ReplicaRefused>(_ => { }); // retried at the next tick
@@ -123,9 +123,9 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
 
     private void OnRecovered()
     {
-        if ((Beyond(_recovered) ?? Beyond(_vote?.Vote.Value)) is { } beyond)
+        if ((IfUnsupported(_recovered) ?? IfUnsupported(_vote?.Vote.Value)) is { } unsupported)
         {
-            Outgrow(beyond);
+            PublishUnsupportedVersion(unsupported);
             return;
         }
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _context.TickInterval, _context.TickInterval);
@@ -135,7 +135,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
     }
 
     /// <summary>Returns a stored ring if its cluster version is too high for this node; otherwise null.</summary>
-    private Ring? Beyond(Ring? written) => written?.Level > _context.Highest ? written : null;
+    private Ring? IfUnsupported(Ring? written) => written?.Level > _context.Highest ? written : null;
 
     /// <summary>
     /// Starts from the configured ring, because the disk has none. Unless the cluster is new, the disk was lost together with
@@ -143,10 +143,10 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
     /// </summary>
     private void BeginWith(Ring first)
     {
-        RingRecord[] records = _context.Founds
+        RingRecord[] records = _context.IsFounder
             ? [new RingRecord.Decided(first)]
             : [new RingRecord.Abstains(), new RingRecord.Decided(first)];
-        _abstains = !_context.Founds;
+        _abstains = !_context.IsFounder;
         PersistAll(records, record =>
         {
             if (record is RingRecord.Decided) Begin(first);
@@ -232,7 +232,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
                 if (_rings.Current is not null) Exclude(excluded.Ring);
                 break;
             case RingLogEffect.Outgrown outgrown:
-                Outgrow(outgrown.Ring);
+                PublishUnsupportedVersion(outgrown.Ring);
                 break;
             case RingLogEffect.StartTimer timer:
                 Timers.StartSingleTimer(nameof(RoundTimer), new RoundTimer(timer.Number), timer.Delay);
@@ -266,7 +266,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         SaveSnapshot(decided);
     }
 
-    private void Outgrow(Ring ring) => Context.System.EventStream.Publish(new CurrentRing.Outgrown(ring, _context.Highest));
+    private void PublishUnsupportedVersion(Ring ring) => Context.System.EventStream.Publish(new CurrentRing.Outgrown(ring, _context.Highest));
 
     private static void Exclude(Ring ring) => Context.System.EventStream.Publish(new CurrentRing.Excluded(ring));
 
@@ -279,7 +279,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Span<byte> bytes = stackalloc byte[NodeId.Size + sizeof(uint) + sizeof(ulong)];
         Me.Write(bytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[NodeId.Size..], _context.Start);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[(NodeId.Size + sizeof(uint))..], ++_draws);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[(NodeId.Size + sizeof(uint))..], ++_randomCounter);
         return StableHash.Of(bytes);
     }
 

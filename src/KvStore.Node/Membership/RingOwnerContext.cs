@@ -25,7 +25,7 @@ internal sealed record RingOwnerContext(
     /// Whether the cluster is new. If it is not, a founder with no ring on disk has lost its votes: it serves requests but never
     /// votes again.
     /// </summary>
-    public bool Founds { get; init; }
+    public bool IsFounder { get; init; }
 
     /// <summary>The members that a joining node contacts, as HOST:PORT.</summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];

@@ -69,7 +69,7 @@ internal sealed class RingProposals(
 
     public void OnSettled(RingLogEffect.ProposalSettled settled)
     {
-        var isDecided = settled.Fate == ProposalOutcome.Decided;
+        var isDecided = settled.Outcome == ProposalOutcome.Decided;
         // The ring that settled this proposal may already have led to the next proposal of a move.
         if (!rings.IsProposing)
         {
@@ -79,10 +79,10 @@ internal sealed class RingProposals(
         }
         if (_operator is not var (requester, command, competesWithMoves)) return;
         _operator = null;
-        _repeats = settled.Fate == ProposalOutcome.Superseded && competesWithMoves && _repeats < MaxRepeats ? _repeats + 1 : 0;
+        _repeats = settled.Outcome == ProposalOutcome.Superseded && competesWithMoves && _repeats < MaxRepeats ? _repeats + 1 : 0;
         if (_repeats > 0) self.Tell(command, requester);
         else if (isDecided && command is RingCommands.ChangeBucket) confirmations.Begin(requester, settled.Proposed);
-        else requester.Tell(settled.Fate switch
+        else requester.Tell(settled.Outcome switch
         {
             ProposalOutcome.Decided => new RingCommands.Answered(RingCommands.Outcome.Done, "", settled.Proposed.Epoch),
             ProposalOutcome.Superseded =>

@@ -78,8 +78,8 @@ internal sealed class EngineJournal : AsyncWriteJournal
 
     protected override bool ReceivePluginInternal(object message)
     {
-        if (message is not EngineWrites.Again) return base.ReceivePluginInternal(message);
-        _writes.GoOn();
+        if (message is not EngineWrites.Retry) return base.ReceivePluginInternal(message);
+        _writes.SubmitWaiting();
         return true;
     }
 

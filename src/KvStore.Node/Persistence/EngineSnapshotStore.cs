@@ -63,12 +63,12 @@ internal sealed class EngineSnapshotStore : SnapshotStore
 
     protected override bool ReceivePluginInternal(object message)
     {
-        if (message is not EngineWrites.Again) return base.ReceivePluginInternal(message);
-        _writes.GoOn();
+        if (message is not EngineWrites.Retry) return base.ReceivePluginInternal(message);
+        _writes.SubmitWaiting();
         return true;
     }
 
-    private Task Delete(string persistenceId, Func<SnapshotMetadata, bool> goes)
+    private Task Delete(string persistenceId, Func<SnapshotMetadata, bool> shouldDelete)
     {
         var batch = new WriteBatch();
         using (var snapshots = All(persistenceId))
@@ -76,7 +76,7 @@ internal sealed class EngineSnapshotStore : SnapshotStore
             for (snapshots.SeekToFirst(); snapshots.Valid; snapshots.Next())
             {
                 var record = PersistedRecord.Read(_system, snapshots.Value.ToArray());
-                if (goes(MetadataOf(persistenceId, PersistenceKeys.SequenceNrOf(snapshots.Key), record)))
+                if (shouldDelete(MetadataOf(persistenceId, PersistenceKeys.SequenceNrOf(snapshots.Key), record)))
                     batch.Delete(snapshots.Key);
             }
         }

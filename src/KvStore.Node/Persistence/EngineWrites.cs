@@ -6,7 +6,7 @@ namespace KvStore.Node.Persistence;
 
 /// <summary>
 /// Submits an actor's synced writes to the engine without blocking. Writes that the engine cannot accept yet are queued in order
-/// and retried. Owned by one actor, which must handle <see cref="Again"/>. The returned tasks may complete on an engine thread.
+/// and retried. Owned by one actor, which must handle <see cref="Retry"/>. The returned tasks may complete on an engine thread.
 /// </summary>
 internal sealed class EngineWrites(LsmStore store, IScheduler scheduler, IActorRef owner)
 {
@@ -23,12 +23,12 @@ internal sealed class EngineWrites(LsmStore store, IScheduler scheduler, IActorR
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _waiting.Enqueue((batch, done));
-        if (_waiting.Count == 1) GoOn();
+        if (_waiting.Count == 1) SubmitWaiting();
         return done.Task;
     }
 
     /// <summary>Submits the queued writes.</summary>
-    public void GoOn()
+    public void SubmitWaiting()
     {
         while (_waiting.TryPeek(out var next))
         {
@@ -49,7 +49,7 @@ internal sealed class EngineWrites(LsmStore store, IScheduler scheduler, IActorR
             {
                 var pause = result.Status == WriteStatus.DiskFull ? DiskFullPause
                     : result.RetryAfter > ShortestPause ? result.RetryAfter : ShortestPause;
-                scheduler.ScheduleTellOnce(pause, owner, Again.Instance, owner);
+                scheduler.ScheduleTellOnce(pause, owner, Retry.Instance, owner);
                 return;
             }
             _waiting.Dequeue();
@@ -62,9 +62,9 @@ internal sealed class EngineWrites(LsmStore store, IScheduler scheduler, IActorR
         else done.SetResult();
     }
 
-    /// <summary>To the owning actor, which must call <see cref="GoOn"/>.</summary>
-    public sealed class Again : ILocalMessage
+    /// <summary>To the owning actor, which must call <see cref="SubmitWaiting"/>.</summary>
+    public sealed class Retry : ILocalMessage
     {
-        public static readonly Again Instance = new();
+        public static readonly Retry Instance = new();
     }
 }

@@ -54,7 +54,7 @@ internal sealed partial class AcceptorActor
         else
         {
             _registers.OnFence(ring.Epoch);
-            _counts.Forget();
+            _counts.Invalidate();
             var (begin, end) = DataKeys.RegistersOf(_partition);
             BeginHousekeeping([new StorageProtocol.DataWrite(begin, Value: null, end)], ring.Epoch);
         }
@@ -64,7 +64,7 @@ internal sealed partial class AcceptorActor
     {
         _housekeeping = new Housekeeping(++_lastTag, Sender, dropsAt);
         _context.Storage.Tell(
-            new StorageProtocol.Commit(new StorageProtocol.Claim(Self, _life, _generation, _lastTag), writes, Synced: true));
+            new StorageProtocol.Commit(new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), writes, Synced: true));
     }
 
     private void EndHousekeeping(Housekeeping housekeeping)

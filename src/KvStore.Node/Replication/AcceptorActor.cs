@@ -27,7 +27,7 @@ namespace KvStore.Node.Replication;
 /// (4) The acceptor does not vote on a key that it cannot read.
 /// (5) Votes from before the key's bucket was created or emptied are ignored. No vote is cast for an epoch before that, or for
 /// one newer than this node's ring.
-/// (6) At most <see cref="MaxQuestions"/> messages are held, and at most <see cref="MaxPendingPerKey"/> for one key. Further
+/// (6) At most <see cref="MaxQueries"/> messages are held, and at most <see cref="MaxPendingPerKey"/> for one key. Further
 /// messages, and all messages while storage is stalled, are rejected as busy. A vote request that has waited for a round timeout
 /// is rejected if one with a higher ballot is queued behind it.
 /// </summary>
@@ -39,7 +39,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
     /// </summary>
     public const int MaxPendingPerKey = 256;
 
-    public const int MaxQuestions = 4096;
+    public const int MaxQueries = 4096;
 
     /// <summary>The time that a vote request may wait before a higher ballot displaces it.</summary>
     private static readonly TimeSpan Round = new RegisterOptions().RoundTimeout;
@@ -49,13 +49,13 @@ internal sealed partial class AcceptorActor : ReceiveActor
     private readonly PartitionId _partition;
     private readonly IActorRef _replica;
     private readonly PartitionCounts _counts;
-    private readonly Dictionary<BucketKey, Queue<Question>> _inFlight = [];
+    private readonly Dictionary<BucketKey, Queue<Request>> _inFlight = [];
     private readonly Dictionary<long, (BucketKey Key, IWireMessage Answer, long SweepAt)> _storing = [];
     private readonly List<(ReplicaProtocol.FenceReplica Fence, IActorRef Requester)> _fences = [];
     private int _questions;
     private RingEpoch _servedAt;
     private RegisterReplica? _registers;
-    private long _life;
+    private long _writerId;
     private long _generation;
     private long _lastTag;
 
@@ -65,17 +65,17 @@ internal sealed partial class AcceptorActor : ReceiveActor
         _counts = new PartitionCounts(context, partition, Self, NodeClock.Get(Context.System), DataKeys.RegisterCounts(partition),
             record =>
                 context.Storage.Tell(
-                    new StorageProtocol.Commit(new StorageProtocol.Claim(Self, _life, _generation, 0), [record], Synced: false)));
-        Receive<ReplicaProtocol.PrepareRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
-        Receive<ReplicaProtocol.AcceptRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
-        Receive<ReplicaProtocol.ReadRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
-        Receive<ReplicaProtocol.ForgetRegister>(m => OnQuestion(m.Key, new Question(m, m.Epoch, Sender, Now)));
+                    new StorageProtocol.Commit(new StorageProtocol.WriteTicket(Self, _writerId, _generation, 0), [record], Synced: false)));
+        Receive<ReplicaProtocol.PrepareRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
+        Receive<ReplicaProtocol.AcceptRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
+        Receive<ReplicaProtocol.ReadRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
+        Receive<ReplicaProtocol.ForgetRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.RaiseFloor>(OnRaiseFloor);
         Receive<ReplicaProtocol.DropRegisters>(OnDrop);
         Receive<ReplicaProtocol.FenceReplica>(OnFence);
-        Receive<StorageProtocol.ReplicaOpened>(OnOpened, m => m.Life == _life);
-        Receive<StorageProtocol.RecordRead>(OnRead, m => m.Life == _life);
-        Receive<StorageProtocol.Committed>(m => OnCommitted(m.Tag), m => m.Life == _life);
+        Receive<StorageProtocol.ReplicaOpened>(OnOpened, m => m.WriterId == _writerId);
+        Receive<StorageProtocol.RecordRead>(OnRead, m => m.WriterId == _writerId);
+        Receive<StorageProtocol.Committed>(m => OnCommitted(m.Tag), m => m.WriterId == _writerId);
         Receive<StorageProtocol.StorageRestarted>(_ => Open());
         Receive<ReplicaActor.FollowRing>(_ => DeleteGone());
         Receive<ReplicaActor.CloseReplica>(_ => OnClose());
@@ -90,19 +90,19 @@ internal sealed partial class AcceptorActor : ReceiveActor
     protected override void PreStart() => Open();
 
     /// <summary>
-    /// Resets the acceptor and reloads its metadata under a new life number, which identifies the storage replies that are still
+    /// Resets the acceptor and reloads its metadata under a new writer id, which identifies the storage replies that are still
     /// valid. Pending requests get no reply. The storage actor completes earlier writes before it reloads.
     /// </summary>
     private void Open()
     {
-        _life = _context.Disk.NextLife();
+        _writerId = _context.Disk.NextLife();
         _registers = null;
         _inFlight.Clear();
         _questions = 0;
         _storing.Clear();
         _housekeeping = null;
         _counts.OnOpening();
-        _context.Storage.Tell(new StorageProtocol.OpenReplica(Self, _life, _partition, DataKeys.RegisterCounts(_partition)));
+        _context.Storage.Tell(new StorageProtocol.OpenReplica(Self, _writerId, _partition, DataKeys.RegisterCounts(_partition)));
     }
 
     private void OnOpened(StorageProtocol.ReplicaOpened opened)
@@ -118,7 +118,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         PassFencesOn();
     }
 
-    private void OnQuestion(BucketKey key, Question question)
+    private void OnQuestion(BucketKey key, Request question)
     {
         if (_registers is null || question.Epoch > _context.Ring.Epoch)
         {
@@ -127,7 +127,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         }
         if (IsOfGoneBucket(key, question, _context.Ring)) return;
         var waiting = _inFlight.GetValueOrDefault(key);
-        if (_context.Disk.IsBehind || IsDropping || _questions >= MaxQuestions || waiting?.Count >= MaxPendingPerKey)
+        if (_context.Disk.IsBehind || IsDropping || _questions >= MaxQueries || waiting?.Count >= MaxPendingPerKey)
         {
             StorageMetrics.CountBusy();
             Refuse(question, Refusal.Busy);
@@ -144,7 +144,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
             waiting.Enqueue(question);
             return;
         }
-        _inFlight.Add(key, new Queue<Question>([question]));
+        _inFlight.Add(key, new Queue<Request>([question]));
         Read(key);
     }
 
@@ -153,7 +153,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         var record = DataKeys.Register(_partition, key);
         var lookup = _context.Disk.TryReadRecord(record, mayWait: false, out var bytes);
         if (lookup == RecordLookup.NeedsDisk)
-            _context.Storage.Tell(new StorageProtocol.ReadRecord(Self, _life, _partition, key, record));
+            _context.Storage.Tell(new StorageProtocol.ReadRecord(Self, _writerId, _partition, key, record));
         else Handle(key, bytes, lookup == RecordLookup.Done);
     }
 
@@ -174,7 +174,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         if (!isReadable || RegisterRecords.StateOf(bytes) is not { } stored || NeedsLostFloor(stored))
         {
             _log.Error("In {Partition}, the strong key {Key} cannot be read. This node does not vote on it", _partition, key);
-            _counts.Forget();
+            _counts.Invalidate();
             Refuse(question, Refusal.Unreadable);
             Next(key);
             return;
@@ -201,11 +201,11 @@ internal sealed partial class AcceptorActor : ReceiveActor
             ? Forgetting(key)
             : [new(DataKeys.Register(_partition, key), WireCodec.EncodeRegister(next))];
         _context.Storage.Tell(
-            new StorageProtocol.Commit(new StorageProtocol.Claim(Self, _life, _generation, _lastTag), write, Synced: true));
+            new StorageProtocol.Commit(new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), write, Synced: true));
     }
 
     /// <summary>Rejects the request and returns true if it predates the creation or emptying of the current bucket.</summary>
-    private bool IsOfGoneBucket(BucketKey key, Question question, Ring ring)
+    private bool IsOfGoneBucket(BucketKey key, Request question, Ring ring)
     {
         if (ring.Buckets.Admits(key.Bucket, question.Epoch)) return false;
         question.Requester.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, Refusal.StaleEpoch, ring.Epoch));
@@ -235,10 +235,10 @@ internal sealed partial class AcceptorActor : ReceiveActor
     /// Whether the oldest request has waited for a round timeout and a higher ballot is queued. Age alone is not enough: on a
     /// slow disk, the proposer may still be waiting.
     /// </summary>
-    private static bool IsSuperseded(Queue<Question> waiting) =>
+    private static bool IsSuperseded(Queue<Request> waiting) =>
         waiting.TryPeek(out var oldest) && Now - oldest.At >= Round && waiting.Any(later => later.Ballot > oldest.Ballot);
 
-    private Question Leave(Queue<Question> waiting)
+    private Request Leave(Queue<Request> waiting)
     {
         _questions--;
         var question = waiting.Dequeue();
@@ -281,23 +281,23 @@ internal sealed partial class AcceptorActor : ReceiveActor
         var ring = _context.Ring;
         var gone = ring.Buckets.GoneSince(_servedAt);
         _servedAt = ring.Epoch;
-        if (gone is not null) _counts.Forget(gone);
+        if (gone is not null) _counts.Invalidate(gone);
         if (_registers is null || gone is null || gone.AllButThese) return;
         var dropped = gone.Names.Except(ring.Buckets.Definitions.Select(kept => kept.Name));
         foreach (var bucket in dropped.Where(name => _inFlight.Keys.All(key => key.Bucket != name)))
         {
             var (begin, end) = DataKeys.RegistersOf(_partition, bucket);
             _context.Storage.Tell(new StorageProtocol.Commit(
-                new StorageProtocol.Claim(Self, _life, _generation, 0), [new StorageProtocol.DataWrite(begin, Value: null, end)],
+                new StorageProtocol.WriteTicket(Self, _writerId, _generation, 0), [new StorageProtocol.DataWrite(begin, Value: null, end)],
                 Synced: false));
         }
     }
 
-    private void Refuse(Question question, Refusal refusal) => question.Requester.Tell(
+    private void Refuse(Request question, Refusal refusal) => question.Requester.Tell(
         new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, _registers?.Fence ?? RingEpoch.None));
 
     /// <summary>A request to an acceptor, with its sender and arrival time.</summary>
-    private sealed record Question(IWireMessage Message, RingEpoch Epoch, IActorRef Requester, TimeSpan At)
+    private sealed record Request(IWireMessage Message, RingEpoch Epoch, IActorRef Requester, TimeSpan At)
     {
         /// <summary>Null unless it requests a vote.</summary>
         public Ballot? Ballot =>

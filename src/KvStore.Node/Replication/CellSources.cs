@@ -16,28 +16,28 @@ namespace KvStore.Node.Replication;
 /// </summary>
 internal sealed class CellSources(IReplicaHost host, LsmStore store)
 {
-    private const int MaxKept = 32 * ReplicaFetches.AtOnce;
+    private const int MaxSnapshots = 32 * ReplicaFetches.MaxConcurrent;
 
     /// <summary>
     /// The idle time after which a snapshot is released. A snapshot prevents the engine from discarding overwritten data.
     /// </summary>
-    private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>The open snapshots, with the most recently used last.</summary>
-    private readonly List<Source> _kept = [];
+    private readonly List<Source> _snapshots = [];
 
     public IWireMessage Answer(ReplicaProtocol.AskCells ask)
     {
         try
         {
             // A first request carries the hash of an absent key, and must not match a snapshot in which the key was absent.
-            var source = (ask.Hash == 0 ? null : _kept.Find(kept => kept.State.Hash == ask.Hash && kept.Key == ask.Key))
+            var source = (ask.Hash == 0 ? null : _snapshots.Find(kept => kept.State.Hash == ask.Hash && kept.Key == ask.Key))
                 ?? Open(ask.Key);
-            _kept.Remove(source);
-            _kept.Add(source with { AskedAt = host.Now.Now });
+            _snapshots.Remove(source);
+            _snapshots.Add(source with { LastUsedAt = host.Now.Now });
             Sweep();
             var cells = source.State.Cells.On(new StoredPages(store, host.Self, host.Partition, source.Snapshot), ask.Key);
-            return new ReplicaProtocol.CellsReply(source.State, cells.IsLarge ? CellSource.Answer(cells, ask.Questions) : []);
+            return new ReplicaProtocol.CellsReply(source.State, cells.IsLarge ? CellSource.Answer(cells, ask.Queries) : []);
         }
         catch (Exception e) when (e is CellsException or StorageException)
         {
@@ -52,24 +52,24 @@ internal sealed class CellSources(IReplicaHost host, LsmStore store)
     private Source Open(BucketKey key)
     {
         // Adds the snapshot before reading it, so that it is released if the read fails.
-        _kept.Add(new Source(key, store.Snapshot(), SiblingSet.Empty, host.Now.Now));
-        if (SiblingSetCodec.TryRead(store.Get(DataKeys.State(host.Partition, key), _kept[^1].Snapshot), out var state))
-            _kept[^1] = _kept[^1] with { State = state };
-        return _kept[^1];
+        _snapshots.Add(new Source(key, store.Snapshot(), SiblingSet.Empty, host.Now.Now));
+        if (SiblingSetCodec.TryRead(store.Get(DataKeys.State(host.Partition, key), _snapshots[^1].Snapshot), out var state))
+            _snapshots[^1] = _snapshots[^1] with { State = state };
+        return _snapshots[^1];
     }
 
     private void Sweep()
     {
-        var (now, surplus) = (host.Now.Now, _kept.Count > MaxKept ? _kept[0] : null);
-        Release(kept => now - kept.AskedAt >= KeptFor || kept == surplus);
-        if (_kept.Count > 0) host.StartTimer(this, KeptFor, Sweep);
+        var (now, surplus) = (host.Now.Now, _snapshots.Count > MaxSnapshots ? _snapshots[0] : null);
+        Release(kept => now - kept.LastUsedAt >= IdleTimeout || kept == surplus);
+        if (_snapshots.Count > 0) host.StartTimer(this, IdleTimeout, Sweep);
     }
 
     private void Release(Predicate<Source> which)
     {
-        foreach (var source in _kept.FindAll(which)) source.Snapshot.Dispose();
-        _kept.RemoveAll(which);
+        foreach (var source in _snapshots.FindAll(which)) source.Snapshot.Dispose();
+        _snapshots.RemoveAll(which);
     }
 
-    private sealed record Source(BucketKey Key, StoreSnapshot Snapshot, SiblingSet State, TimeSpan AskedAt);
+    private sealed record Source(BucketKey Key, StoreSnapshot Snapshot, SiblingSet State, TimeSpan LastUsedAt);
 }

@@ -69,33 +69,33 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         Receive<ReplicaProtocol.StoreReplica>(OnStore);
         Receive<ReplicaProtocol.ReadReplica>(OnRead);
         Receive<ReplicaProtocol.ListReplica>(OnList);
-        Receive<StorageProtocol.Logged>(m => OnLogged(m.Tag), m => m.Life == _disk.Life);
-        Receive<StorageProtocol.Committed>(m => OnCommitted(m.Tag), m => m.Life == _disk.Life);
-        Receive<StorageProtocol.Loaded>(OnLoaded, m => m.Life == _disk.Life);
-        Receive<StorageProtocol.Scanned>(OnScanned, m => m.Life == _disk.Life);
-        Receive<StorageProtocol.ReplicaOpened>(OnOpened, m => m.Life == _disk.Life);
+        Receive<StorageProtocol.Logged>(m => OnLogged(m.Tag), m => m.WriterId == _disk.WriterId);
+        Receive<StorageProtocol.Committed>(m => OnCommitted(m.Tag), m => m.WriterId == _disk.WriterId);
+        Receive<StorageProtocol.Loaded>(OnLoaded, m => m.WriterId == _disk.WriterId);
+        Receive<StorageProtocol.Scanned>(OnScanned, m => m.WriterId == _disk.WriterId);
+        Receive<StorageProtocol.ReplicaOpened>(OnOpened, m => m.WriterId == _disk.WriterId);
         Receive<StorageProtocol.StorageRestarted>(_ => Open());
         Receive<CloseReplica>(_ => OnClose());
         Receive<FollowRing>(_ => WhenOpen(ApplyRing));
         Receive<ReplicaProtocol.CountReplica>(OnCount);
         Receive<CountMessage>(_counts.Handle);
-        Receive<ReplicaProtocol.AskCells>(OnAskedCells);
+        Receive<ReplicaProtocol.AskCells>(OnCellsRequest);
         Receive<ReplicaProtocol.FenceReplica>(OnFence);
         Receive<HandoffMessages.PrepareSource>(OnPrepareSource);
         Receive<HandoffMessages.StoreStreamed>(OnStoreStreamed);
-        Receive<HandoffMessages.NoteFilled>(OnNoteFilled);
+        Receive<HandoffMessages.MarkFilled>(OnMarkFilled);
         Receive<ReplicaExchanges.Start>(OnStartExchange);
         Receive<ReplicaProtocol.ExchangeStep>(step => WhenOpen(() => _exchanges.OnStep(step)));
         Receive<ReplicaReaping.Start>(OnStartReaping);
-        Receive<ReplicaProtocol.AskReap>(ask => WhenOpen(() => _reaping.OnAsked(ask, Sender)));
+        Receive<ReplicaProtocol.AskReap>(ask => WhenOpen(() => _reaping.OnProposed(ask, Sender)));
         Receive<ReplicaProtocol.CommitReap>(commit => WhenOpen(() => _reaping.OnCommitted(commit)));
         Receive<DropCopy>(drop => WhenOpen(() => _retirement.Drop(drop, Sender)));
-        Receive<ReplicaProtocol.AskSeen>(ask => WhenOpen(() => _retirement.OnAskedSeen(ask, Sender)));
+        Receive<ReplicaProtocol.AskSeen>(ask => WhenOpen(() => _retirement.OnSeenRequest(ask, Sender)));
         Receive<ReplicaProtocol.AdoptOrigins>(adopt => WhenOpen(() => _retirement.OnAdopt(adopt, Sender)));
         Receive<Tagged>(reply => WhenOpen(() => _fetches.OnAnswer(reply)), reply => reply.Tag < 0);
         Receive<Tagged>(_host.OnReply);
-        Receive<StorageProtocol.Listed>(_host.OnListed, m => m.Life == _disk.Life);
-        Receive<StorageProtocol.DueListed>(_host.OnDueListed, m => m.Life == _disk.Life);
+        Receive<StorageProtocol.Listed>(_host.OnListed, m => m.WriterId == _disk.WriterId);
+        Receive<StorageProtocol.DueListed>(_host.OnDueListed, m => m.WriterId == _disk.WriterId);
         Receive<ReplicaHost.Due>(due => WhenOpen(due.Action));
         Receive<AntiEntropyActor.ReportIfIncomplete>(_ => WhenOpen(_reporter.RepeatIncomplete));
     }
@@ -186,13 +186,13 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     private void OnRead(ReplicaProtocol.ReadReplica m)
     {
         if (!Admits(m, isWrite: false)) return;
-        if (m.Repeats.IsEmpty && Replica.IsReadAlone(m.Epoch, m.Key) && _disk.TryRead(m.Key) is { } held)
+        if (m.Repeats.IsEmpty && Replica.CanReadDirectly(m.Epoch, m.Key) && _disk.TryRead(m.Key) is { } held)
         {
-            Sender.Tell(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.AnswerOf(held)));
+            Sender.Tell(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.ReadReplyOf(held)));
             return;
         }
         var call = _calls.Add(Sender);
-        if (!m.Repeats.IsEmpty && !Replica.Answers.RecentConflicts.Contains(m.Key, Now.Now)) _calls.AddRepeats(call, m.Repeats);
+        if (!m.Repeats.IsEmpty && !Replica.CachedReplies.RecentConflicts.Contains(m.Key, Now.Now)) _calls.AddRepeats(call, m.Repeats);
         Replica.OnRead(call, m.Epoch, m.Key, Now, Effects);
         Perform();
     }
@@ -223,7 +223,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         else _counts.Handle(new CountMessage.Asked(m, Sender));
     }
 
-    private void OnAskedCells(ReplicaProtocol.AskCells ask)
+    private void OnCellsRequest(ReplicaProtocol.AskCells ask)
     {
         var requester = Sender;
         if (!_lifecycle.IsOpen) Refuse(Refusal.NotReady);
@@ -261,12 +261,12 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         Perform();
     }
 
-    private void OnNoteFilled(HandoffMessages.NoteFilled m)
+    private void OnMarkFilled(HandoffMessages.MarkFilled m)
     {
         if (!_lifecycle.IsOpen || Replica.Fence < m.Epoch || Replica.Role != ReplicaRole.Primary) return;
         var isFilled = Replica.OnFilled(m.Seen, _context.Ring.StreamsSuffice(_partition, _context.Self), Effects);
         Perform();
-        if (isFilled) Sender.Tell(new HandoffMessages.FilledNoted(m.Epoch));
+        if (isFilled) Sender.Tell(new HandoffMessages.MarkedFilled(m.Epoch));
     }
 
     private void OnStartExchange(ReplicaExchanges.Start start)
@@ -439,7 +439,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         if (_lifecycle.IsOpen || Replica.PendingCalls > 0) return;
         if (_lifecycle.TakeDeletion() is { } gone)
         {
-            _counts.Forget(gone);
+            _counts.Invalidate(gone);
             _disk.DeleteBuckets(gone);
         }
         else if (_lifecycle.IsClosing && !_lifecycle.IsDeleting && _disk.ClosingTag == 0)

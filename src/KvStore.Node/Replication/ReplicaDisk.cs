@@ -15,10 +15,10 @@ namespace KvStore.Node.Replication;
 
 /// <summary>
 /// Translates a replica's disk effects into messages to the storage actor: it builds the records, and matches replies to
-/// requests. Owned by one <see cref="ReplicaActor"/>. A life is the period from one <c>Open</c> to the next.
-/// <para>Invariants: (1) within a life, messages are sent in the order of the effects; (2) a restart of either actor starts a new
-/// life, which ignores replies to the previous one; (3) a synced metadata write (an incarnation, a lease of dot counters or
-/// a fence) either becomes durable or is written again in the next life.</para>
+/// requests. Owned by one <see cref="ReplicaActor"/>. A session is the period from one <c>Open</c> to the next.
+/// <para>Invariants: (1) within a session, messages are sent in the order of the effects; (2) a restart of either actor starts a
+/// new session, which ignores replies to the previous one; (3) a synced metadata write (an incarnation, a lease of dot counters
+/// or a fence) either becomes durable or is written again in the next session.</para>
 /// </summary>
 internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition, IActorRef self)
 {
@@ -34,8 +34,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     private long _lastTag;
     private bool _isMissed;
 
-    /// <summary>The number of the current life. Every request carries it, and every reply returns it.</summary>
-    public long Life { get; private set; }
+    /// <summary>The id of the current session. Every request carries it, and every reply returns it.</summary>
+    public long WriterId { get; private set; }
 
     /// <summary>Identifies the storage actor's instance that last opened the replica; changes when it restarts.</summary>
     public long Generation { get; set; }
@@ -65,12 +65,12 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         return stoppedCleanly ? tree : new HashTree(HashTree.DepthFor(tree.Keys), isComplete: false);
     }
 
-    /// <summary>Starts a new life. The storage actor first completes all earlier requests.</summary>
+    /// <summary>Starts a new session. The storage actor first completes all earlier requests.</summary>
     public void Open()
     {
-        Life = context.Disk.NextLife();
+        WriterId = context.Disk.NextLife();
         _scans.Clear();
-        context.Storage.Tell(new StorageProtocol.OpenReplica(self, Life, partition, DataKeys.StateCounts(partition)));
+        context.Storage.Tell(new StorageProtocol.OpenReplica(self, WriterId, partition, DataKeys.StateCounts(partition)));
     }
 
     /// <summary>
@@ -91,7 +91,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         var key = DataKeys.State(partition, name);
         (var isMissed, _isMissed, result) = (_isMissed, false, default);
         if (!isMissed && context.Disk.TryLoad(key, out result)) return true;
-        context.Storage.Tell(new StorageProtocol.Load(self, Life, partition, name, key));
+        context.Storage.Tell(new StorageProtocol.Load(self, WriterId, partition, name, key));
         return false;
     }
 
@@ -174,7 +174,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         return effect;
     }
 
-    /// <summary>Removes and returns the metadata writes that were not confirmed as durable in the previous life.</summary>
+    /// <summary>Removes and returns the metadata writes that were not confirmed as durable in the previous session.</summary>
     public IReadOnlyList<ReplicaEffect> TakeUnsynced()
     {
         var unsynced = _unsynced.Values.ToArray();
@@ -188,7 +188,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     {
         var tag = --_lastTag;
         _scans.Add(tag, tree);
-        context.Storage.Tell(new StorageProtocol.Scan(self, Life, tag, partition, incarnation));
+        context.Storage.Tell(new StorageProtocol.Scan(self, WriterId, tag, partition, incarnation));
         return tag;
     }
 
@@ -254,5 +254,5 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     private void Send(long tag, StorageProtocol.DataWrite[] writes, bool synced, bool wantsLogged = false) =>
         context.Storage.Tell(
-            new StorageProtocol.Commit(new StorageProtocol.Claim(self, Life, Generation, tag, wantsLogged), writes, synced));
+            new StorageProtocol.Commit(new StorageProtocol.WriteTicket(self, WriterId, Generation, tag, wantsLogged), writes, synced));
 }

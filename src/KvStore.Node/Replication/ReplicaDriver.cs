@@ -157,7 +157,7 @@ internal sealed class ReplicaDriver(
                 break;
             case ReplicaEffect.Answered read:
                 if (calls.TryCallBack(read.Call, effect)) break;
-                var cached = calls.CachedReplies(read.Call, Replica.Answers);
+                var cached = calls.CachedReplies(read.Call, Replica.CachedReplies);
                 calls.Reply(read.Call, new ReplicaProtocol.ReplicaRead(context.Self, read.Answer) { Answers = cached });
                 break;
             case ReplicaEffect.Refused refused:
@@ -165,7 +165,7 @@ internal sealed class ReplicaDriver(
                 calls.Reply(refused.Call, new ReplicaProtocol.ReplicaRefused(context.Self, refused.Refusal, refused.Fence));
                 break;
             case ReplicaEffect.Damaged damaged:
-                counts.Forget();
+                counts.Invalidate();
                 StorageMetrics.CountDamage();
                 log.Error(
                     "The key {Key} in {Partition} cannot be read. The copies on other nodes replace it", damaged.Key, partition);

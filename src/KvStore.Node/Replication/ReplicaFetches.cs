@@ -18,13 +18,13 @@ namespace KvStore.Node.Replication;
 internal sealed class ReplicaFetches(
     IReplicaHost host, ReplicaContext context, IActorRef self, Action<BucketKey, PageBatch, Action> write)
 {
-    public const int AtOnce = 8;
+    public const int MaxConcurrent = 8;
 
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(3);
 
     private readonly List<CellFetch> _running = [];
     private readonly Queue<CellFetch> _waiting = [];
-    private readonly Dictionary<long, (CellFetch Fetch, TimeSpan Until)> _asked = [];
+    private readonly Dictionary<long, (CellFetch Fetch, TimeSpan Until)> _pending = [];
 
     public void Begin(CellFetch fetch)
     {
@@ -35,9 +35,9 @@ internal sealed class ReplicaFetches(
 
     public void OnAnswer(Tagged answer)
     {
-        if (!_asked.Remove(answer.Tag, out var asked)) return;
-        if (answer.Answer is ReplicaProtocol.CellsReply cells) Step(asked.Fetch, cells);
-        else Fail(asked.Fetch);
+        if (!_pending.Remove(answer.Tag, out var pending)) return;
+        if (answer.Answer is ReplicaProtocol.CellsReply cells) Step(pending.Fetch, cells);
+        else Fail(pending.Fetch);
         RunMore();
     }
 
@@ -53,12 +53,12 @@ internal sealed class ReplicaFetches(
     {
         _running.Clear();
         _waiting.Clear();
-        _asked.Clear();
+        _pending.Clear();
     }
 
     private void RunMore()
     {
-        while (_running.Count < AtOnce && _waiting.TryDequeue(out var fetch))
+        while (_running.Count < MaxConcurrent && _waiting.TryDequeue(out var fetch))
         {
             _running.Add(fetch);
             Step(fetch);
@@ -72,10 +72,10 @@ internal sealed class ReplicaFetches(
             if (answer is null || fetch.OnAnswer(answer.State, answer.Pieces)) Perform(fetch, fetch.Next());
             else Fail(fetch);
         }
-        catch (CellsException unread)
+        catch (CellsException failure)
         {
             Fail(fetch);
-            if (unread.Problem == CellsProblem.Damaged) host.Effects.Add(new ReplicaEffect.PageLost(fetch.Key));
+            if (failure.Problem == CellsProblem.Damaged) host.Effects.Add(new ReplicaEffect.PageLost(fetch.Key));
         }
     }
 
@@ -83,14 +83,14 @@ internal sealed class ReplicaFetches(
     {
         switch (step)
         {
-            case FetchStep.Ask ask when ask.Holder != host.Self:
+            case FetchStep.Query ask when ask.Holder != host.Self:
                 var tag = -context.Disk.NextLife();
-                _asked.Add(tag, (fetch, host.Now.Now + Timeout));
+                _pending.Add(tag, (fetch, host.Now.Now + Timeout));
                 context.Peers.Link(ask.Holder).Tell(
-                    new ReplicaProtocol.AskCells(host.Partition, fetch.Key, ask.Hash, ask.Questions), new TaggedRef(self, tag));
+                    new ReplicaProtocol.AskCells(host.Partition, fetch.Key, ask.Hash, ask.Queries), new TaggedRef(self, tag));
                 break;
-            case FetchStep.Write aside when !context.Disk.IsFull:
-                write(fetch.Key, aside.Pages, () =>
+            case FetchStep.Write staged when !context.Disk.IsFull:
+                write(fetch.Key, staged.Pages, () =>
                 {
                     if (_running.Contains(fetch)) Step(fetch);
                     RunMore();
@@ -115,9 +115,9 @@ internal sealed class ReplicaFetches(
 
     private void OnTick()
     {
-        foreach (var (tag, asked) in _asked)
+        foreach (var (tag, pending) in _pending)
         {
-            if (asked.Until <= host.Now.Now && _asked.Remove(tag)) Fail(asked.Fetch);
+            if (pending.Until <= host.Now.Now && _pending.Remove(tag)) Fail(pending.Fetch);
         }
         RunMore();
         foreach (var fetch in _running.Concat(_waiting)) host.Replica.OnFetchSlow(fetch, host.Now, host.Effects);

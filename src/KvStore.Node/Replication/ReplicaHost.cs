@@ -30,10 +30,10 @@ internal sealed class ReplicaHost(
 {
     private readonly Dictionary<long, Action<IReadOnlyList<KeyHash>>> _listings = [];
     private readonly Dictionary<long, Action<StorageProtocol.DueListed>> _dueListings = [];
-    private readonly Dictionary<long, Action<object>> _asked = [];
+    private readonly Dictionary<long, Action<object>> _pendingRequests = [];
     private readonly Dictionary<long, Action> _whenStored = [];
     private long _lastListing;
-    private long _lastAsked;
+    private long _lastRequestTag;
 
     public NodeId Self => context.Self;
 
@@ -53,16 +53,16 @@ internal sealed class ReplicaHost(
 
     public CallId Call(Action<ReplicaEffect> done) => calls.Add(done);
 
-    public void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>> done)
+    public void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done)
     {
         _listings.Add(++_lastListing, done);
-        context.Storage.Tell(new StorageProtocol.ListStates(actor.Self, disk.Life, _lastListing, partition, wanted));
+        context.Storage.Tell(new StorageProtocol.ListStates(actor.Self, disk.WriterId, _lastListing, partition, filter));
     }
 
     public void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done)
     {
         _dueListings.Add(++_lastListing, done);
-        context.Storage.Tell(new StorageProtocol.ListDue(actor.Self, disk.Life, _lastListing, partition, dueBy, from));
+        context.Storage.Tell(new StorageProtocol.ListDue(actor.Self, disk.WriterId, _lastListing, partition, dueBy, from));
     }
 
     public void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null)
@@ -87,11 +87,11 @@ internal sealed class ReplicaHost(
 
     public void Ask(NodeId node, IWireMessage message, Action<object> done)
     {
-        _asked.Add(++_lastAsked, done);
-        context.Peers.Link(node).Tell(message, new TaggedRef(actor.Self, _lastAsked));
+        _pendingRequests.Add(++_lastRequestTag, done);
+        context.Peers.Link(node).Tell(message, new TaggedRef(actor.Self, _lastRequestTag));
     }
 
-    public void ForgetAsked() => _asked.Clear();
+    public void ClearPendingRequests() => _pendingRequests.Clear();
 
     public bool IsLinked(NodeId node) => context.Peers.IsLinked(node);
 
@@ -137,7 +137,7 @@ internal sealed class ReplicaHost(
 
     public void OnReply(Tagged reply)
     {
-        if (_asked.Remove(reply.Tag, out var done)) actor.WhenOpen(() => done(reply.Answer));
+        if (_pendingRequests.Remove(reply.Tag, out var done)) actor.WhenOpen(() => done(reply.Answer));
     }
 
     /// <summary>The services of the replica actor.</summary>

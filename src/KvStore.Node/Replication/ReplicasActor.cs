@@ -33,8 +33,8 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     private readonly HashSet<PartitionId> _awaited = [];
     private readonly HashSet<IActorRef> _closing = [];
     private RingEpoch _servedAt;
-    private IActorRef? _waitsForReady;
-    private IActorRef? _waitsForClosed;
+    private IActorRef? _readyRequester;
+    private IActorRef? _closeRequester;
     private bool _isClean = true;
 
     public ReplicasActor(ReplicaContext context)
@@ -49,19 +49,19 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         }
         // The most frequent messages are matched first.
         Receive<ReplicaProtocol.ReadReplica>(
-            read => ReplicaOf(read.Partition).Forward(read), read => IsOfRing(read) && !IsAhead(read));
+            read => ReplicaOf(read.Partition).Forward(read), read => HasValidPartition(read) && !IsAhead(read));
         Receive<ReplicaProtocol.StoreReplica>(
-            store => ReplicaOf(store.Partition).Forward(store), store => IsOfRing(store) && !IsAhead(store));
+            store => ReplicaOf(store.Partition).Forward(store), store => HasValidPartition(store) && !IsAhead(store));
         Receive<ReplicaActor.MintReplica>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaActor.RunBatch>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaProtocol.IReplicaRequest>(Hold, IsAhead);
         Receive<CurrentRing.RingChanged>(changed => OnRing(changed.Ring));
-        Receive<TooLong>(_ => ReleaseHeld());
+        Receive<HoldTimedOut>(_ => ReleaseHeld());
         Receive<ReplicaProtocol.FenceReplica>(_ => { }, IsTooEarly);
-        Receive<ReplicaProtocol.IReplicaRequest>(request => TargetOf(request).Forward(request), IsOfRing);
+        Receive<ReplicaProtocol.IReplicaRequest>(request => TargetOf(request).Forward(request), HasValidPartition);
         Receive<HandoffMessages.PrepareSource>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<HandoffMessages.StoreStreamed>(request => ReplicaOf(request.Partition).Forward(request));
-        Receive<HandoffMessages.NoteFilled>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<HandoffMessages.MarkFilled>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaActor.DropCopy>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaReaping.Start>(request => ReplicaOf(request.Partition).Forward(request));
@@ -73,8 +73,8 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<ReplicaActor.ReplicaReady>(OnReady);
         Receive<GetReady>(_ =>
         {
-            _waitsForReady = Sender;
-            SayReady();
+            _readyRequester = Sender;
+            ReplyIfReady();
         });
         Receive<StorageProtocol.StorageRestarted>(restarted =>
         {
@@ -83,7 +83,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<CloseReplicas>(_ => OnClose());
         Receive<ReplicaActor.ReplicaClosed>(_ => { _closing.Remove(Sender); });
         Receive<Terminated>(OnTerminated);
-        Receive<TooLate>(_ => ReportClosed(isClean: false));
+        Receive<CloseTimedOut>(_ => ReportClosed(isClean: false));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -110,7 +110,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     /// Returns true if the request should be held: its sender has a newer ring, which will reach this node soon.
     /// </summary>
     private bool IsAhead(ReplicaProtocol.IReplicaRequest request) =>
-        IsOfRing(request) && EpochOf(request) > _context.Ring.Epoch && _held.Count < MaxHeld;
+        HasValidPartition(request) && EpochOf(request) > _context.Ring.Epoch && _held.Count < MaxHeld;
 
     /// <summary>
     /// Returns true for a fence whose ring has not arrived, so that this node's role in it is unknown. The fence is held, and the
@@ -125,7 +125,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     /// </summary>
     private void Hold(ReplicaProtocol.IReplicaRequest request)
     {
-        if (_held.Count == 0) Timers.StartSingleTimer(TooLong.Instance, TooLong.Instance, HoldingTimeout);
+        if (_held.Count == 0) Timers.StartSingleTimer(HoldTimedOut.Instance, HoldTimedOut.Instance, HoldingTimeout);
         _held.Enqueue((request, Sender, Now));
     }
 
@@ -135,7 +135,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     private void ReleaseHeld()
     {
         var now = Now; // read once, so that the timer below never gets a negative delay
-        Timers.Cancel(TooLong.Instance);
+        Timers.Cancel(HoldTimedOut.Instance);
         for (var count = _held.Count; count > 0; count--)
         {
             var held = _held.Dequeue();
@@ -143,7 +143,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
             else if (!IsTooEarly(held.Request)) TargetOf(held.Request).Tell(held.Request, held.Requester);
         }
         if (_held.TryPeek(out var next))
-            Timers.StartSingleTimer(TooLong.Instance, TooLong.Instance, next.Since + HoldingTimeout - now);
+            Timers.StartSingleTimer(HoldTimedOut.Instance, HoldTimedOut.Instance, next.Since + HoldingTimeout - now);
     }
 
     /// <summary>
@@ -189,32 +189,32 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         _acceptors[partition.Value] ??= Context.ActorOf(
             AcceptorActor.Props(_context, partition, ReplicaOf(partition)), $"a-{partition.Value}");
 
-    private bool IsOfRing(ReplicaProtocol.IReplicaRequest request) => request.Partition.Value < _replicas.Length;
+    private bool HasValidPartition(ReplicaProtocol.IReplicaRequest request) => request.Partition.Value < _replicas.Length;
 
     /// <summary>Ignores the request during shutdown, because an acceptor that was created then would never be closed.</summary>
     private void OnCountOfStrong(CountMessage.Asked asked)
     {
-        if (_waitsForClosed is null) AcceptorOf(asked.Question.Partition).Tell(asked);
+        if (_closeRequester is null) AcceptorOf(asked.Request.Partition).Tell(asked);
     }
 
     private void OnReady(ReplicaActor.ReplicaReady ready)
     {
         _awaited.Remove(ready.Partition);
-        SayReady();
+        ReplyIfReady();
     }
 
-    private void SayReady()
+    private void ReplyIfReady()
     {
         if (_awaited.Count > 0) return;
-        _waitsForReady?.Tell(Ready.Instance);
-        _waitsForReady = null;
+        _readyRequester?.Tell(Ready.Instance);
+        _readyRequester = null;
     }
 
     private void OnClose()
     {
-        if (_waitsForClosed is not null) return;
-        _waitsForClosed = Sender;
-        Timers.StartSingleTimer(TooLate.Instance, TooLate.Instance, ClosingTimeout);
+        if (_closeRequester is not null) return;
+        _closeRequester = Sender;
+        Timers.StartSingleTimer(CloseTimedOut.Instance, CloseTimedOut.Instance, ClosingTimeout);
         foreach (var replica in Context.GetChildren())
         {
             _closing.Add(replica);
@@ -235,8 +235,8 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
 
     private void ReportClosed(bool isClean)
     {
-        _waitsForClosed?.Tell(new ReplicasClosed(isClean));
-        _waitsForClosed = null;
+        _closeRequester?.Tell(new ReplicasClosed(isClean));
+        _closeRequester = null;
         Timers.CancelAll();
     }
 
@@ -262,13 +262,13 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     /// <param name="IsClean">Whether every replica finished its work and saved its state.</param>
     public sealed record ReplicasClosed(bool IsClean) : ILocalMessage;
 
-    private sealed class TooLong : ILocalMessage
+    private sealed class HoldTimedOut : ILocalMessage
     {
-        public static readonly TooLong Instance = new();
+        public static readonly HoldTimedOut Instance = new();
     }
 
-    private sealed class TooLate : ILocalMessage
+    private sealed class CloseTimedOut : ILocalMessage
     {
-        public static readonly TooLate Instance = new();
+        public static readonly CloseTimedOut Instance = new();
     }
 }

@@ -71,10 +71,10 @@ internal static class EnvironmentSettings
     {
         var path = PathOf(variable);
         var dot = path.LastIndexOf('.');
-        if (int.TryParse(path[(dot + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var place))
+        if (int.TryParse(path[(dot + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var index))
         {
             if (!lists.TryGetValue(path[..dot], out var list)) lists[path[..dot]] = list = [];
-            list[place] = (variable, value);
+            list[index] = (variable, value);
         }
         else single.Add(new SettingOverride(path, value.StartsWith('[') ? List(value) : Quoted(value), Origin(variable)));
     }
@@ -83,7 +83,7 @@ internal static class EnvironmentSettings
     /// Converts a comma-separated list, with optional brackets and quotes, to HOCON. Full addresses are reduced to HOST:PORT.
     /// </summary>
     private static string Seeds(string value) =>
-        $"[{string.Join(", ", Items(value).Select(place => Quoted(place[(place.LastIndexOf('@') + 1)..].TrimEnd('/'))))}]";
+        $"[{string.Join(", ", Items(value).Select(index => Quoted(index[(index.LastIndexOf('@') + 1)..].TrimEnd('/'))))}]";
 
     /// <summary>
     /// Converts a list to HOCON. A shell strips the quotes that addresses need, so if there are none, each item is quoted.

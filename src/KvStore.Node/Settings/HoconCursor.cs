@@ -55,10 +55,10 @@ internal sealed class HoconCursor(string text, string? name)
         return text[_index++];
     }
 
-    public string TakeWhile(Func<bool> goesOn)
+    public string TakeWhile(Func<bool> predicate)
     {
         var start = _index;
-        while (!AtEnd && goesOn()) Take();
+        while (!AtEnd && predicate()) Take();
         return text[start.._index];
     }
 

@@ -47,7 +47,7 @@ internal static class HealingEndpoints
         delivered = status.Delivered,
         given_up = status.GivenUp,
         taking_rate = status.TakingRate,
-        owners = status.Owners.Select(primary => new { node_id = primary.Primary.ToString(), hints = primary.Hints }),
+        owners = status.ByPrimary.Select(primary => new { node_id = primary.Primary.ToString(), hints = primary.Hints }),
     });
 
     private static IResult Shown(AntiEntropyStatus status) => Results.Json(new

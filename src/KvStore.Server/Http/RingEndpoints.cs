@@ -144,7 +144,7 @@ internal static class RingEndpoints
         {
             schema = 1,
             outcome = answer.Outcome.ToString().ToLowerInvariant(),
-            message = answer.Words,
+            message = answer.Message,
             epoch = answer.Epoch.ToString(),
         };
         return Results.Json(body, statusCode: answer.Outcome switch

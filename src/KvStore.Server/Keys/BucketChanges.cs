@@ -19,8 +19,8 @@ internal sealed class BucketChanges(IActorRef ringOwner)
             return answer.Outcome switch
             {
                 RingCommands.Outcome.Done => null,
-                RingCommands.Outcome.Refused => Problem.Wrong(answer.Words),
-                _ => new Problem("UNKNOWN", answer.Words),
+                RingCommands.Outcome.Refused => Problem.Wrong(answer.Message),
+                _ => new Problem("UNKNOWN", answer.Message),
             };
         }
         catch (AskTimeoutException)

@@ -89,7 +89,7 @@ internal static class Problems
     private static Problem Common(IWireMessage answer) => answer switch
     {
         ClientProtocol.Busy => Busy,
-        ClientProtocol.BadRequest { IsWrongType: true } wrong => Problem.NoValue(wrong.Met?.Type),
+        ClientProtocol.BadRequest { IsWrongType: true } wrong => Problem.NoValue(wrong.Mismatch?.Type),
         ClientProtocol.BadRequest bad => OfRefusal(bad),
         _ => throw new UnreachableException($"{answer.GetType().Name} is not a reply to a listener's request."),
     };
@@ -129,7 +129,7 @@ internal static class Problems
         CommandFailure.StaleRing => "the ring has just changed",
         CommandFailure.Unreachable => "the node that was to run the command can't be reached",
         CommandFailure.OverBudget =>
-            $"an atomic operation can read at most {CommandBatch.MaxRead} bytes of values and write {CommandBatch.MaxWritten}",
+            $"an atomic operation can read at most {CommandBatch.MaxRead} bytes of values and write {CommandBatch.MaxWrittenBytes}",
         CommandFailure.Forgotten => "the connection broke while the command was in flight, and no node has a record of it",
         _ => throw new UnreachableException(),
     };

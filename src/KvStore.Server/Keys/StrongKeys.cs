@@ -13,7 +13,7 @@ internal sealed class StrongKeys(KeyValueGateway gateway) : IKeySpace
         await gateway.Ask(gateway.Register(key, new RegisterCommand.Get()), cancelled) switch
         {
             ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Done done } => KeyValue.Of(done.Value),
-            ClientProtocol.BadRequest { Met: { } met } =>
+            ClientProtocol.BadRequest { Mismatch: { } met } =>
                 new KeyValue(Exists: true, default, met.ExpiresAt, met.Version) { Type = met.Type },
             var answer => Problems.OfRegister(answer)!,
         };

@@ -12,7 +12,7 @@ namespace KvStore.Storage.Commits;
 internal sealed class DiskSpace(StoreContext context)
 {
     private const long NeededToOpen = 1 << 20;
-    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ResetScan = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
     private volatile bool _full;
 
@@ -56,7 +56,7 @@ internal sealed class DiskSpace(StoreContext context)
             DropReserve();
         }
 
-        context.Scheduler.After(LookAgain, JobLane.Flush, Look);
+        context.Scheduler.After(ResetScan, JobLane.Flush, Look);
     }
 
     private void Look()
@@ -81,7 +81,7 @@ internal sealed class DiskSpace(StoreContext context)
 
         Regained?.Invoke();
         if (_full)
-            context.Scheduler.After(LookAgain, JobLane.Flush, Look);
+            context.Scheduler.After(ResetScan, JobLane.Flush, Look);
     }
 
     private void MakeReserve()

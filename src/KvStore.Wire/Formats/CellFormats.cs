@@ -19,12 +19,12 @@ internal static class CellFormats
                 writer.Partition(message.Partition);
                 writer.Key(message.Key);
                 writer.Number(message.Hash);
-                writer.List(message.Questions, WriteQuestion);
+                writer.List(message.Queries, WriteQuery);
             },
             static (ref WireReader reader) =>
                 new(
                     reader.Partition(), reader.Key(), reader.Number(),
-                    reader.List(CellSource.MaxQuestions, ShortestRange, ReadQuestion))),
+                    reader.List(CellSource.MaxQueries, ShortestRange, ReadQuery))),
         new MessageFormat<ReplicaProtocol.CellsReply>(
             107,
             static (writer, message) =>
@@ -50,13 +50,13 @@ internal static class CellFormats
         (ObjectType)reader.Choice((byte)ObjectType.SortedSet, (byte)ObjectType.Hash), reader.Bytes(WireLimits.MaxValue),
         reader.Bytes(WireLimits.MaxValue));
 
-    private static void WriteQuestion(WireWriter writer, CellRangeQuery question)
+    private static void WriteQuery(WireWriter writer, CellRangeQuery query)
     {
-        WriteRange(writer, question.Range);
-        writer.Number((ulong)question.Held);
+        WriteRange(writer, query.Range);
+        writer.Number((ulong)query.Held);
     }
 
-    private static CellRangeQuery ReadQuestion(ref WireReader reader) =>
+    private static CellRangeQuery ReadQuery(ref WireReader reader) =>
         new(ReadRange(ref reader), (long)reader.Number(long.MaxValue));
 
     private static void WritePiece(WireWriter writer, CellRangeContent piece)
@@ -67,7 +67,7 @@ internal static class CellFormats
     }
 
     private static ImmutableArray<CellRangeContent> ReadPieces(ref WireReader source, VersionVector clock) =>
-        source.List(CellSource.MaxQuestions * CellSource.Fanout, ShortestRange, (ref WireReader reader) =>
+        source.List(CellSource.MaxQueries * CellSource.Fanout, ShortestRange, (ref WireReader reader) =>
         {
             var (range, sum, bytes) = (ReadRange(ref reader), reader.Number(), reader.Bytes(WireLimits.MaxState));
             if (bytes.IsEmpty) return new CellRangeContent(range, sum, Cells: null);

@@ -51,7 +51,7 @@ internal static class CommandFormats
                 writer.Node(message.From);
                 writer.Node(message.For);
                 writer.Number(message.Number);
-                writer.List(message.Away, static (target, node) => target.Node(node));
+                writer.List(message.Unreachable, static (target, node) => target.Node(node));
             },
             static (ref WireReader reader) => new(
                 reader.Epoch(), reader.Partition(), reader.Node(), reader.Node(), reader.Number(),

@@ -30,7 +30,7 @@ internal static class GossipFields
                 writer.Byte(2);
                 writer.Cluster(exchange.Cluster);
                 writer.List(exchange.Newer, static (target, beat) => target.Enclosed(beat, Heartbeat));
-                writer.List(exchange.Wanted, static (target, node) => target.Node(node));
+                writer.List(exchange.Requested, static (target, node) => target.Node(node));
                 break;
             case GossipMessage.Rest rest:
                 writer.Byte(3);

@@ -19,7 +19,7 @@ internal static class NodeFormats
                 writer.Number(message.DataSet);
                 writer.Number(message.Start);
                 writer.Number(message.Process);
-                writer.Count(message.Level);
+                writer.Count(message.MaxClusterVersion);
                 writer.Number(message.Features);
                 writer.Text(message.Runtime);
             },
@@ -35,7 +35,7 @@ internal static class NodeFormats
                 writer.Number(message.DataSet);
                 writer.Number(message.Start);
                 writer.Number(message.Process);
-                writer.Count(message.Level);
+                writer.Count(message.MaxClusterVersion);
                 writer.Number(message.Features);
             },
             static (ref WireReader reader) => new(
@@ -48,7 +48,7 @@ internal static class NodeFormats
                 writer.Cluster(message.Cluster);
                 writer.Node(message.Node);
                 writer.Number(message.Process);
-                writer.Flag(message.IsForGood);
+                writer.Flag(message.IsPermanent);
                 writer.Text(message.Reason);
             },
             static (ref WireReader reader) =>

@@ -121,7 +121,7 @@ internal static class RegisterFields
         reader.Reply(static (ref WireReader source) => source.Enclosed(RingFields.Ring));
 
     /// <summary>Writes a trailing field, which earlier releases do not send.</summary>
-    public static void Met(this WireWriter writer, TypeMismatch? met)
+    public static void Mismatch(this WireWriter writer, TypeMismatch? met)
     {
         writer.Byte((byte)(met?.Type ?? ObjectType.Bytes));
         if (met is null)
@@ -131,7 +131,7 @@ internal static class RegisterFields
     }
 
     /// <summary>Returns null for a type added by a later release; only the message's text then describes it.</summary>
-    public static TypeMismatch? Met(this ref WireReader reader) =>
+    public static TypeMismatch? Mismatch(this ref WireReader reader) =>
         reader.HasMore && (ObjectType)reader.Byte() is var type && ObjectTypes.WithCells.Contains(type)
         ? new TypeMismatch(type, reader.Number(), (long)reader.Number(long.MaxValue))
         : null;

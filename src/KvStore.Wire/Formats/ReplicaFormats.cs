@@ -158,7 +158,7 @@ internal static class ReplicaFormats
             {
                 writer.Node(message.Node);
                 writer.Partition(message.Partition);
-                writer.Incarnation(message.Under);
+                writer.Incarnation(message.PrimaryIncarnation);
                 writer.Vector(message.Seen);
             },
             static (ref WireReader reader) => new(reader.Node(), reader.Partition(), reader.Incarnation(), reader.Vector())),
@@ -167,7 +167,7 @@ internal static class ReplicaFormats
             static (writer, message) =>
             {
                 Write(writer, message.Epoch, message.Partition);
-                writer.Incarnation(message.Under);
+                writer.Incarnation(message.PrimaryIncarnation);
                 writer.Vector(message.Origins);
             },
             static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Incarnation(), reader.Vector())),

@@ -30,7 +30,7 @@ internal static class LinkTrips
         {
             using var peer = RoundTripPeer.Start("link", $"127.0.0.1:{RemoteSystem.AddressOf(system).Port}");
             var link = LinkTo(system, own: 1, other: 2, peer.Endpoint, replicas: null);
-            var question = Question(plan.Payload);
+            var question = Request(plan.Payload);
             while (link.Ask<IWireMessage>(question, Timeout).GetAwaiter().GetResult() is ReplicaProtocol.ReplicaRefused)
                 Thread.Yield();
             var counter = new Counter();
@@ -79,7 +79,7 @@ internal static class LinkTrips
         SiblingSet.Empty.Update(
             VersionVector.Empty, Sibling.OfValue(new Dot(Incarnation.Of(new NodeId(1, 1), 1, 1), 1), new byte[length]));
 
-    private static ReplicaProtocol.StoreReplica Question(int length) =>
+    private static ReplicaProtocol.StoreReplica Request(int length) =>
         new(
             Epoch, new PartitionId(7), new BucketKey(BucketName.Default, Key.Of("key")), Value(length), null,
             TimeSpan.FromSeconds(5));

@@ -65,7 +65,7 @@ internal static class ExchangeCost
         void Do(Action<List<ExchangeEffect>> told) => Carry(
             told, ours, message => todo.Enqueue(() => Answer(message)),
             (list, then) => session.OnListed(list, then), (states, then) => session.OnRead(states, then),
-            (held, then) => session.OnMerged(held, then), session.OnSecondLook);
+            (held, then) => session.OnMerged(held, then), session.OnRecheck);
 
         void Answer(ExchangeMessage message)
         {

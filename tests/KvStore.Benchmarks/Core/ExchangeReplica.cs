@@ -40,7 +40,7 @@ internal sealed class ExchangeReplica
         var wanted = list.Leaves.ToHashSet();
         return
         [
-            .. _keys.Where(entry => wanted.Contains(HashTree.PlaceOf(entry.Token, list.Level)))
+            .. _keys.Where(entry => wanted.Contains(HashTree.IndexOf(entry.Token, list.Level)))
                 .Select(entry => new KeyHash(KeyOf(entry.Number), StateOf(entry.Number).Hash))
                 .Where(entry => list.Range.Contains(entry.Key))
                 .OrderBy(entry => entry.Key)

@@ -88,7 +88,7 @@ internal sealed class ExchangePairRun
                     break;
                 case ExchangeEffect.StartRecheck:
                     beforeSecondLook?.Invoke();
-                    Ask(session.OnSecondLook);
+                    Ask(session.OnRecheck);
                     break;
                 case ExchangeEffect.RaiseWatermarks:
                     WatermarksRaised = true;
@@ -196,7 +196,7 @@ internal sealed class ExchangePairRun
             return
             [
                 .. behind.TakeWhile(key => !list.Range.IsBeyond(key))
-                    .Where(key => list.Range.Contains(key) && leaves.Contains(HashTree.PlaceOf(Token.Of(key), list.Level)))
+                    .Where(key => list.Range.Contains(key) && leaves.Contains(HashTree.IndexOf(Token.Of(key), list.Level)))
                     .Take(list.Most)
                     .Select(key => new KeyHash(key, _states[key].Hash)),
             ];

@@ -78,8 +78,8 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
         session.OnMessage(sums, effects);
         session.OnMessage(sums, effects);
         Assert.Single(effects.OfType<ExchangeEffect.StartRecheck>());
-        session.OnSecondLook(effects);
-        session.OnSecondLook(effects);
+        session.OnRecheck(effects);
+        session.OnRecheck(effects);
         Assert.Equal(2, effects.OfType<ExchangeEffect.Send>().Count(send => send.Message is ExchangeMessage.GetSums));
     }
 
@@ -220,7 +220,7 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
         session.Start(effects);
         session.OnMessage(new ExchangeMessage.Opened(1, 5, seenClaim) { Step = 1 }, effects);
         session.OnMessage(new ExchangeMessage.Sums(0, [0], sums) { Step = 2 }, effects);
-        session.OnSecondLook(effects);
+        session.OnRecheck(effects);
         session.OnMessage(new ExchangeMessage.Sums(0, [0], sums) { Step = 3 }, effects);
     }
 

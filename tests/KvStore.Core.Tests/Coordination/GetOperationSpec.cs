@@ -67,7 +67,7 @@ public sealed class GetOperationSpec
     public void A_strict_read_asks_no_fallback_and_counts_no_replica_that_is_not_filled()
     {
         var get = Started(Quorum.Create(3, 2, 2, sloppy: false), Without(C));
-        Assert.Equal([A, B], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Assert.Equal([A, B], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         get.OnAnswer(A, Found(New), _effects);
         get.OnAnswer(B, ReadReply.Found(Old, provisional: true), _effects);
         Assert.Equal(GetResult.QuorumImpossible, Assert.Single(Replies()).Result);
@@ -102,8 +102,8 @@ public sealed class GetOperationSpec
     [Fact]
     public void Asked_R_at_first_a_slow_one_is_helped_by_one_more()
     {
-        var get = Started(Quorum.Default, options: Plain with { AskFirst = 2, HedgeAfter = TimeSpan.FromMilliseconds(20) });
-        Assert.Equal([A, B], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        var get = Started(Quorum.Default, options: Plain with { InitialFanout = 2, HedgeAfter = TimeSpan.FromMilliseconds(20) });
+        Assert.Equal([A, B], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         get.OnAnswer(A, Found(New), _effects);
         get.OnHedge(_effects);
         get.OnAnswer(C, Found(New), _effects);
@@ -115,19 +115,19 @@ public sealed class GetOperationSpec
     {
         var options = Plain with
         {
-            AskFirst = 1,
+            InitialFanout = 1,
             HedgeAfter = TimeSpan.FromMilliseconds(20),
             ReplaceAfter = TimeSpan.FromMilliseconds(100),
         };
         var get = Started(Quorum.Create(3, 1, 3), options: options);
         _effects.Clear();
         get.OnHedge(_effects);
-        Assert.Equal([B, C], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Assert.Equal([B, C], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         Assert.Equal(TimeSpan.FromMilliseconds(80), Assert.Single(_effects.OfType<GetEffect.StartHedgeTimer>()).After);
 
         _effects.Clear();
         get.OnHedge(_effects);
-        Assert.Equal([D, E], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Assert.Equal([D, E], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         get.OnAnswer(D, Found(New), _effects);
         Assert.Equal(GetResult.Done, Assert.Single(Replies()).Result);
     }
@@ -137,12 +137,12 @@ public sealed class GetOperationSpec
     {
         var options = Plain with
         {
-            AskFirst = 2,
+            InitialFanout = 2,
             HedgeAfter = TimeSpan.FromMilliseconds(20),
             ReplaceAfter = TimeSpan.FromMilliseconds(100),
         };
         var get = Started(Quorum.Default, Without(A, B), options);
-        Assert.Equal([C, D], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Assert.Equal([C, D], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         get.OnAnswer(C, Found(New), _effects);
         get.OnHedge(_effects);
         get.OnAnswer(E, Found(New), _effects);
@@ -152,31 +152,31 @@ public sealed class GetOperationSpec
     [Fact]
     public void The_nearest_primary_is_among_the_few_that_are_asked()
     {
-        Started(Quorum.Default, options: Plain with { AskFirst = 2, Nearest = C });
-        Assert.Equal([C, A], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Started(Quorum.Default, options: Plain with { InitialFanout = 2, Nearest = C });
+        Assert.Equal([C, A], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         _effects.Clear();
-        Started(Quorum.Default, options: Plain with { AskFirst = 2, Nearest = D });
-        Assert.Equal([A, B], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Started(Quorum.Default, options: Plain with { InitialFanout = 2, Nearest = D });
+        Assert.Equal([A, B], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
     }
 
     [Fact]
     public void Where_the_few_agree_nobody_else_is_asked()
     {
-        var get = Started(Quorum.Default, options: Plain with { AskFirst = 2 });
+        var get = Started(Quorum.Default, options: Plain with { InitialFanout = 2 });
         get.OnAnswer(A, Found(New), _effects);
         get.OnAnswer(B, Found(New), _effects);
-        Assert.Equal([A, B], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Assert.Equal([A, B], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         Assert.IsType<GetEffect.Finish>(_effects[^1]);
     }
 
     [Fact]
     public void Where_two_differ_the_others_are_asked_after_the_answer_and_all_that_are_behind_are_repaired()
     {
-        var get = Started(Quorum.Default, options: Plain with { AskFirst = 2 });
+        var get = Started(Quorum.Default, options: Plain with { InitialFanout = 2 });
         get.OnAnswer(A, Found(Old), _effects);
         get.OnAnswer(B, Found(New), _effects);
         Assert.True(Assert.Single(Replies()).State.StateEquals(New));
-        Assert.Equal([A, B, C], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Assert.Equal([A, B, C], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         get.OnAnswer(C, ReadReply.NotFound, _effects);
         Assert.Equal([A, C], _effects.OfType<GetEffect.Repair>().Select(repair => repair.Node));
         Assert.IsType<GetEffect.Finish>(_effects[^1]);
@@ -185,7 +185,7 @@ public sealed class GetOperationSpec
     [Fact]
     public void Whoever_is_known_to_be_behind_is_repaired_even_if_another_never_answers()
     {
-        var get = Started(Quorum.Default, options: Plain with { AskFirst = 2 });
+        var get = Started(Quorum.Default, options: Plain with { InitialFanout = 2 });
         get.OnAnswer(A, Found(Old), _effects);
         get.OnAnswer(B, Found(New), _effects);
         get.OnTimeout(_effects);
@@ -196,7 +196,7 @@ public sealed class GetOperationSpec
     [Fact]
     public void An_answer_that_does_not_count_has_the_others_asked()
     {
-        var get = Started(Quorum.Create(3, 2, 2, sloppy: false), options: Plain with { AskFirst = 2 });
+        var get = Started(Quorum.Create(3, 2, 2, sloppy: false), options: Plain with { InitialFanout = 2 });
         get.OnAnswer(A, Found(New), _effects);
         get.OnAnswer(B, ReadReply.Found(Old, provisional: true), _effects);
         Assert.Empty(Replies());
@@ -207,8 +207,8 @@ public sealed class GetOperationSpec
     [Fact]
     public void A_monotonic_read_asks_as_many_as_have_to_hold_what_it_shows()
     {
-        Started(Quorum.Create(3, 1, 3), options: Plain with { AskFirst = 1, Monotonic = true });
-        Assert.Equal([A, B, C], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Started(Quorum.Create(3, 1, 3), options: Plain with { InitialFanout = 1, Monotonic = true });
+        Assert.Equal([A, B, C], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
     }
 
     [Fact]
@@ -235,7 +235,7 @@ public sealed class GetOperationSpec
         Assert.Single(_effects.OfType<GetEffect.RefreshRing>());
         _effects.Clear();
         get.OnPlan(Moving(3, MovePhase.WriteBothReadNew), _effects);
-        Assert.Equal([A, B, D], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Assert.Equal([A, B, D], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
     }
 
     [Fact]
@@ -271,7 +271,7 @@ public sealed class GetOperationSpec
         get.OnAnswer(C, Found(Old), _effects);
         _effects.Clear();
         get.OnPlan(Moving(3, MovePhase.WriteBothReadNew), _effects);
-        Assert.Equal([A, B, D], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
+        Assert.Equal([A, B, D], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         get.OnAnswer(A, Found(New), _effects);
         get.OnAnswer(B, Found(New), _effects);
         Assert.Empty(Replies());

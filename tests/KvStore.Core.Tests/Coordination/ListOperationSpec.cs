@@ -25,7 +25,7 @@ public sealed class ListOperationSpec
     public void A_key_is_agreed_on_when_all_that_answered_have_it()
     {
         var list = Started();
-        Assert.Equal([A, B, C], _effects.OfType<ListEffect.Ask>().Select(ask => ask.Node));
+        Assert.Equal([A, B, C], _effects.OfType<ListEffect.SendList>().Select(ask => ask.Node));
         list.OnPage(A, Page(Keys[0], Keys[1]), _effects);
         list.OnPage(B, Page(Keys[1], Keys[2]), _effects);
         Assert.Empty(Replies());
@@ -82,7 +82,7 @@ public sealed class ListOperationSpec
 
         list.OnPlan(newer, _effects);
         Assert.Equal(
-            newer.Primaries.Select(primary => new ListEffect.Ask(primary, newer.Epoch)), _effects.OfType<ListEffect.Ask>());
+            newer.Primaries.Select(primary => new ListEffect.SendList(primary, newer.Epoch)), _effects.OfType<ListEffect.SendList>());
         foreach (var primary in newer.Primaries) list.OnPage(primary, Page(Keys[1]), _effects);
         Assert.Equal(new ListedKey(Keys[1], true), Assert.Single(Assert.Single(Replies()).Keys));
     }

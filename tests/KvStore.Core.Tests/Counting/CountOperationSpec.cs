@@ -47,7 +47,7 @@ public sealed class CountOperationSpec
     public void An_estimate_says_whether_a_read_would_have_had_enough_answers(string envelope, bool isOfQuorums)
     {
         Started(envelope, w: 2, isEstimate: true);
-        Assert.Equal(isOfQuorums, _effects.OfType<CountEffect.Reply>().Single().IsOfQuorums);
+        Assert.Equal(isOfQuorums, _effects.OfType<CountEffect.Reply>().Single().HasQuorums);
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class CountOperationSpec
     {
         var count = Started("2??", w: 2);
         count.OnTimeout(_effects);
-        Assert.Equal(3 * CountOperation.SideBySide, _effects.Count);
+        Assert.Equal(3 * CountOperation.MaxConcurrentPolls, _effects.Count);
         count.OnTimeout(_effects);
         count.OnTimeout(_effects);
         Replied(null);
@@ -85,7 +85,7 @@ public sealed class CountOperationSpec
     {
         while (_done < _effects.Count)
         {
-            if (_effects[_done++] is not CountEffect.Ask ask) continue;
+            if (_effects[_done++] is not CountEffect.SendCount ask) continue;
             var said = envelope[Array.IndexOf(Owners, ask.Node)];
             Assert.NotEqual('-', said);
             if (said != '?')

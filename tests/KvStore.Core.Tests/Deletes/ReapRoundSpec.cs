@@ -46,7 +46,7 @@ public sealed class ReapRoundSpec
     {
         var round = new ReapRound(RingEpoch.First, [B, C], [new KeyHash(SomeKey, 1), new KeyHash(Other, 2)]);
         round.Start(_effects);
-        Assert.Equal([B, C], _effects.OfType<ReapEffect.Ask>().Select(ask => ask.Node));
+        Assert.Equal([B, C], _effects.OfType<ReapEffect.Propose>().Select(ask => ask.Node));
         return round;
     }
 }

@@ -33,7 +33,7 @@ public sealed class ReapScheduleSpec
         schedule.OnEnded(One, Now, 0.5);
         schedule.OnEnded(Two, Now, 0.5);
         Assert.Null(schedule.TakeDue(Now + Interval - TimeSpan.FromSeconds(1)));
-        schedule.Hasten(Two, Now);
+        schedule.Expedite(Two, Now);
         Assert.Equal(Two, schedule.TakeDue(Now));
         Assert.Equal(One, schedule.TakeDue(Now + Interval));
     }
@@ -56,7 +56,7 @@ public sealed class ReapScheduleSpec
         Assert.Equal(One, schedule.TakeDue(Now));
         schedule.OnPartitions([Two], Now, () => 0.5);
         schedule.OnEnded(One, Now, 0.5);
-        schedule.Hasten(One, Now);
+        schedule.Expedite(One, Now);
         Assert.Equal(Two, schedule.TakeDue(Now));
     }
 

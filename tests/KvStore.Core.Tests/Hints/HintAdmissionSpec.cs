@@ -29,10 +29,10 @@ public sealed class HintAdmissionSpec
     public void Room_grows_while_the_node_is_well_and_halves_when_it_is_not()
     {
         var admission = new HintAdmission(new HintAdmissionOptions());
-        admission.OnHealth(isWell: true);
+        admission.OnHealth(isHealthy: true);
         Assert.Equal(3L << 19, admission.Rate);
         for (var second = 0; second < 10; second++)
-            admission.OnHealth(isWell: false);
+            admission.OnHealth(isHealthy: false);
         Assert.Equal(128L << 10, admission.Rate);
     }
 

@@ -165,7 +165,7 @@ public sealed class HintTableSpec
         var stranger = Ring.Members.First(member => !List.IsPrimary(member.Id)).Id;
         Keep("a", primary: stranger);
         _book.OnTick(TimeSpan.Zero, Ring, _ => true, _effects);
-        Assert.Equal(Primary, Assert.IsType<HintEffect.Ask>(Assert.Single(_effects)).To);
+        Assert.Equal(Primary, Assert.IsType<HintEffect.RequestQuota>(Assert.Single(_effects)).To);
     }
 
     [Fact]
@@ -185,7 +185,7 @@ public sealed class HintTableSpec
         Keep("old", bytes: 200);
         Keep("new", bytes: 30);
         _book.OnTick(TimeSpan.Zero, Ring, _ => true, _effects);
-        Assert.Equal(new HintEffect.Ask(Primary, 2, 230, First: 200), Assert.Single(_effects));
+        Assert.Equal(new HintEffect.RequestQuota(Primary, 2, 230, First: 200), Assert.Single(_effects));
     }
 
     [Fact]
@@ -200,7 +200,7 @@ public sealed class HintTableSpec
         Assert.Equal(["a", "c"], _effects.OfType<HintEffect.Deliver>().Select(deliver => deliver.Hint.Key.Key.ToString()));
         _effects.Clear();
         _book.OnTick(TimeSpan.Zero, Ring, _ => true, _effects);
-        Assert.Equal(new HintEffect.Ask(Primary, 1, 200, First: 200), Assert.Single(_effects));
+        Assert.Equal(new HintEffect.RequestQuota(Primary, 1, 200, First: 200), Assert.Single(_effects));
     }
 
     [Fact]
@@ -214,7 +214,7 @@ public sealed class HintTableSpec
         }
 
         book.OnTick(TimeSpan.Zero, Ring, _ => true, _effects);
-        Assert.Equal(new HintEffect.Ask(Primary, 2, 20, First: 10), Assert.Single(_effects));
+        Assert.Equal(new HintEffect.RequestQuota(Primary, 2, 20, First: 10), Assert.Single(_effects));
         book.OnGranted(Primary, 2, 20, Ring, _ => true, _effects);
         var first = _effects.OfType<HintEffect.Deliver>().First();
         _effects.Clear();
@@ -223,7 +223,7 @@ public sealed class HintTableSpec
         book.OnDelivered(first.Hint, first.Generation, _effects);
         _effects.Clear();
         book.OnTick(TimeSpan.Zero, Ring, _ => true, _effects);
-        Assert.Equal(new HintEffect.Ask(Primary, 1, 10, First: 10), Assert.Single(_effects));
+        Assert.Equal(new HintEffect.RequestQuota(Primary, 1, 10, First: 10), Assert.Single(_effects));
     }
 
     private bool Keep(string key, int bytes = 10, bool counts = true, NodeId primary = default) => _book.TryKeep(
@@ -234,7 +234,7 @@ public sealed class HintTableSpec
     {
         _effects.Clear();
         _book.OnTick(TimeSpan.Zero, Ring, _ => true, _effects);
-        Assert.Equal(to, Assert.IsType<HintEffect.Ask>(Assert.Single(_effects)).To);
+        Assert.Equal(to, Assert.IsType<HintEffect.RequestQuota>(Assert.Single(_effects)).To);
         _book.OnGranted(to, 10, 1_000, Ring, _ => true, _effects);
         return Assert.IsType<HintEffect.Deliver>(_effects[^1]);
     }

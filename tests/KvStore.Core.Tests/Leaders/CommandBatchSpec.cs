@@ -35,7 +35,7 @@ public sealed class CommandBatchSpec
     public void What_other_primaries_hold_is_merged_before_the_commands_run()
     {
         var elsewhere = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Dot(B, 1), new byte[] { 41 }));
-        var batch = new CommandBatch([new(SomeKey) { Readings = [elsewhere] }], Bucket, Calls(1));
+        var batch = new CommandBatch([new(SomeKey) { PeerStates = [elsewhere] }], Bucket, Calls(1));
         Run(Ready(A), batch);
         Assert.Equal(42, batch.Calls[0].Answer.Span[0]);
         Assert.Single(Minted().Siblings.ToArray());
@@ -54,7 +54,7 @@ public sealed class CommandBatchSpec
         Carry(next);
         var again = Run(next, [new BatchCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
         Assert.Equal((RequestResult.Done, 1), (again.Calls[0].Result, again.Calls[0].Answer.Span[0]));
-        Assert.True(again.HasRecalled);
+        Assert.True(again.HasCachedReplies);
         Assert.Equal(2, Run(next, Calls(8)).Calls[0].Answer.Span[0]);
     }
 
@@ -94,7 +94,7 @@ public sealed class CommandBatchSpec
     {
         var batch = new CommandBatch(
             [new(SomeKey)], Bucket, [new BatchCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
-        batch.Keys[0].Heard.Add(new CachedReply(new RequestId(1, 7), new byte[] { 9 }));
+        batch.Keys[0].PeerReplies.Add(new CachedReply(new RequestId(1, 7), new byte[] { 9 }));
         Run(Ready(A), batch);
         Assert.Equal((RequestResult.Done, 9), (batch.Calls[0].Result, batch.Calls[0].Answer.Span[0]));
     }

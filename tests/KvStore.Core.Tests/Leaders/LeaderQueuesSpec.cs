@@ -51,16 +51,16 @@ public sealed class LeaderQueuesSpec
                 batches.Remove(ended);
                 queues.End(ended, now + TimeSpan.FromSeconds(2));
             }
-            queues.Forget(term: 1, now);
+            queues.EvictIdle(generation: 1, now);
             if (random.Next(3) == 0) queues.RefuseLate(now, effects);
-            while (random.Next(4) > 0 && queues.Next(term: 1, now, effects) is { } batch)
+            while (random.Next(4) > 0 && queues.Next(generation: 1, now, effects) is { } batch)
             {
                 batches.Add(batch);
                 Assert.Distinct(batches.SelectMany(each => each.Keys, (_, key) => key.Name));
                 foreach (var call in batch.Calls)
                 {
                     Assert.True(open.Remove(call, out var named));
-                    Assert.Equal(named, call.Places.Select(place => batch.Keys[place].Name));
+                    Assert.Equal(named, call.KeyIndexes.Select(place => batch.Keys[place].Name));
                     Assert.True(
                         !checksOrder || named.All(key => last.GetValueOrDefault(key) < call.Request.Sequence),
                         $"seed {seed}");
@@ -69,7 +69,7 @@ public sealed class LeaderQueuesSpec
             }
         }
         Assert.All(effects.Cast<LeaderEffect.Refuse>(), late => Assert.True(open.Remove(late.Call)));
-        queues.Forget(term: 2, TimeSpan.MaxValue);
+        queues.EvictIdle(generation: 2, TimeSpan.MaxValue);
         Assert.True(open.Count > 0 || queues.Count == 0, $"seed {seed}: keys that nobody wants are remembered");
         return open.Count;
     }

@@ -61,7 +61,7 @@ public sealed class LeaderSpec
         var (leader, effects, began) = (new Leader(A), new List<LeaderEffect>(), TimeSpan.FromSeconds(10));
         var view = new LeaderView(Settled(), 1, AllReachable, began);
         leader.OnCall([SomeKey], Bucket, Call(1), view, effects);
-        foreach (var ask in effects.OfType<LeaderEffect.Ask>().ToList())
+        foreach (var ask in effects.OfType<LeaderEffect.RequestYield>().ToList())
             leader.OnYielded(ask.Node, ask.For, ask.Number, view, effects);
         Assert.True(Assert.Single(effects.OfType<LeaderEffect.Begin>()).Reads);
         leader.OnBatchEnded(effects.OfType<LeaderEffect.Begin>().Single().Batch, isDone: true, readAt: began, view, effects);
@@ -72,7 +72,7 @@ public sealed class LeaderSpec
             effect switch
             {
                 LeaderEffect.Begin { Reads: false } => "begin",
-                LeaderEffect.Ask => "ask",
+                LeaderEffect.RequestYield => "ask",
                 _ => $"{effect}",
             })));
     }
@@ -92,7 +92,7 @@ public sealed class LeaderSpec
 
         view = view with { ReachabilityVersion = 2, IsReachable = Without(A, C) };
         leader.OnCall([SomeKey], Bucket, Call(1), view, effects);
-        Assert.Equal(A, Assert.Single(effects.OfType<LeaderEffect.Ask>()).Node);
+        Assert.Equal(A, Assert.Single(effects.OfType<LeaderEffect.RequestYield>()).Node);
         Assert.Empty(effects.OfType<LeaderEffect.Begin>());
         leader.OnTick(view with { Now = view.Now + Leader.Freshness }, effects);
         Assert.Single(effects.OfType<LeaderEffect.Begin>());
@@ -109,7 +109,7 @@ public sealed class LeaderSpec
         var view = new LeaderView(Settled(), 1, AllReachable, TimeSpan.FromSeconds(10));
         leader.OnAsked(B, B, 1, [A], view, effects);
         Assert.Empty(effects.OfType<LeaderEffect.Yield>());
-        var ask = Assert.Single(effects.OfType<LeaderEffect.Ask>());
+        var ask = Assert.Single(effects.OfType<LeaderEffect.RequestYield>());
         Assert.Equal((A, B), (ask.Node, ask.For));
         leader.OnYielded(A, B, ask.Number, view, effects);
         Assert.Equal(new LeaderEffect.Yield(B, B, 1), effects[^1]);
@@ -141,11 +141,11 @@ public sealed class LeaderSpec
         var (leader, effects) = (new Leader(A), new List<LeaderEffect>());
         var view = new LeaderView(Settled(), 1, AllReachable, TimeSpan.FromSeconds(10));
         leader.OnCall([SomeKey], Bucket, Call(1), view, effects);
-        leader.OnYielded(C, A, effects.OfType<LeaderEffect.Ask>().Single(ask => ask.Node == C).Number, view, effects);
+        leader.OnYielded(C, A, effects.OfType<LeaderEffect.RequestYield>().Single(ask => ask.Node == C).Number, view, effects);
         effects.Clear();
-        leader.OnNotYielded(B, isAway: true, view with { IsReachable = Without(B) }, effects);
-        var again = Assert.Single(effects.OfType<LeaderEffect.Ask>());
-        Assert.Equal((C, B), (again.Node, Assert.Single(again.Away)));
+        leader.OnYieldFailed(B, isUnreachable: true, view with { IsReachable = Without(B) }, effects);
+        var again = Assert.Single(effects.OfType<LeaderEffect.RequestYield>());
+        Assert.Equal((C, B), (again.Node, Assert.Single(again.Unreachable)));
         Assert.Empty(effects.OfType<LeaderEffect.Begin>());
     }
 

@@ -27,8 +27,8 @@ internal sealed class LeaderWorld
     private readonly Dictionary<NodeId, Leader> _leaders = [];
     private readonly Dictionary<NodeId, ulong> _opinions = [];
     private readonly Dictionary<
-        (NodeId From, NodeId To), Queue<(bool IsAsk, NodeId For, ulong Number, ImmutableArray<NodeId> Away)>> _lines = [];
-    private readonly Queue<(NodeId Requester, NodeId Away)> _refusals = new();
+        (NodeId From, NodeId To), Queue<(bool IsAsk, NodeId For, ulong Number, ImmutableArray<NodeId> Unreachable)>> _lines = [];
+    private readonly Queue<(NodeId Requester, NodeId Unreachable)> _refusals = new();
     private readonly List<(NodeId Leader, CommandBatch Batch)> _batches = [];
     private readonly List<LeaderEffect> _effects = [];
     private TimeSpan _now = TimeSpan.FromSeconds(10);
@@ -93,7 +93,7 @@ internal sealed class LeaderWorld
     {
         if (_refusals.TryDequeue(out var refusal))
         {
-            _leaders[refusal.Requester].OnNotYielded(refusal.Away, isAway: true, ViewOf(refusal.Requester), _effects);
+            _leaders[refusal.Requester].OnYieldFailed(refusal.Unreachable, isUnreachable: true, ViewOf(refusal.Requester), _effects);
             Perform(refusal.Requester);
             return;
         }
@@ -130,8 +130,8 @@ internal sealed class LeaderWorld
         {
             switch (effect)
             {
-                case LeaderEffect.Ask ask:
-                    Send(node, ask.Node, (true, ask.For, ask.Number, ask.Away));
+                case LeaderEffect.RequestYield ask:
+                    Send(node, ask.Node, (true, ask.For, ask.Number, ask.Unreachable));
                     break;
                 case LeaderEffect.Yield yield:
                     Send(node, yield.Node, (false, yield.For, yield.Number, []));
@@ -147,7 +147,7 @@ internal sealed class LeaderWorld
         _effects.Clear();
     }
 
-    private void Send(NodeId from, NodeId to, (bool IsAsk, NodeId For, ulong Number, ImmutableArray<NodeId> Away) message)
+    private void Send(NodeId from, NodeId to, (bool IsAsk, NodeId For, ulong Number, ImmutableArray<NodeId> Unreachable) message)
     {
         if (!_lines.TryGetValue((from, to), out var line)) _lines.Add((from, to), line = new());
         if (IsOpen(from, to)) line.Enqueue(message);

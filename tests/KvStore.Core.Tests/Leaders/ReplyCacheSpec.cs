@@ -24,7 +24,7 @@ public sealed class ReplyCacheSpec
     public void A_fast_session_that_settles_does_not_push_out_the_answer_of_a_slow_one()
     {
         Remember(session: 2, 1, at: 0);
-        for (var number = 1UL; number <= 3UL * ReplyCache.MaxAnswers; number++)
+        for (var number = 1UL; number <= 3UL * ReplyCache.MaxReplies; number++)
         {
             _memory.Settle(session: 1, upTo: number - 1);
             Remember(session: 1, number, at: 1);
@@ -36,19 +36,19 @@ public sealed class ReplyCacheSpec
     [Fact]
     public void There_are_never_more_than_its_bounds_say_and_the_oldest_go_first()
     {
-        for (var number = 1UL; number <= 3UL * ReplyCache.MaxAnswers; number++)
+        for (var number = 1UL; number <= 3UL * ReplyCache.MaxReplies; number++)
         {
             Remember(session: number % 7, number, at: number / 1000.0);
-            Assert.True(_memory.Count <= ReplyCache.MaxAnswers);
+            Assert.True(_memory.Count <= ReplyCache.MaxReplies);
         }
         Assert.False(_memory.TryFind(new RequestId(1, 1), out _));
-        Assert.True(_memory.TryFind(new RequestId(3UL * ReplyCache.MaxAnswers % 7, 3UL * ReplyCache.MaxAnswers), out _));
+        Assert.True(_memory.TryFind(new RequestId(3UL * ReplyCache.MaxReplies % 7, 3UL * ReplyCache.MaxReplies), out _));
     }
 
     [Fact]
     public void Of_a_large_answer_only_that_it_was_done_is_kept()
     {
-        _memory.Remember([new CachedReply(new RequestId(1, 1), new byte[ReplyCache.MaxOfOne + 1])], TimeSpan.Zero);
+        _memory.Remember([new CachedReply(new RequestId(1, 1), new byte[ReplyCache.MaxReplyBytes + 1])], TimeSpan.Zero);
         Assert.True(_memory.TryFind(new RequestId(1, 1), out var answer));
         Assert.True(answer.IsEmpty);
     }

@@ -178,7 +178,7 @@ internal sealed class LinkWorld
                     Send((peer, now, effects) => peer.OnWelcome(welcome, world.Level, now, effects));
                     break;
                 case LinkEffect<long>.Refuse refuse:
-                    Send((peer, _, effects) => peer.OnUnwelcome(refuse.Process, refuse.IsForGood, refuse.Reason, effects));
+                    Send((peer, _, effects) => peer.OnHelloRejected(refuse.Process, refuse.IsPermanent, refuse.Reason, effects));
                     break;
                 case LinkEffect<long>.Rejected:
                     IsTurnedAway = true;
@@ -196,17 +196,17 @@ internal sealed class LinkWorld
                     world.Traffic = (world.Traffic.Batches + 1, world.Traffic.Items + send.Batch.Items.Length);
                     Send((peer, now, effects) => peer.OnBatch(send.Batch, now, effects));
                     break;
-                case LinkEffect<long>.StartGather gather:
-                    world.After(gather.After, () => DoIf(link, (l, now, effects) => l.OnGathered(now, effects)));
+                case LinkEffect<long>.StartLingerTimer gather:
+                    world.After(gather.After, () => DoIf(link, (l, now, effects) => l.OnLingerElapsed(now, effects)));
                     break;
                 case LinkEffect<long>.SendSoon:
-                    world.After(TimeSpan.Zero, () => DoIf(link, (l, now, effects) => l.OnSoon(now, effects)));
+                    world.After(TimeSpan.Zero, () => DoIf(link, (l, now, effects) => l.OnFlush(now, effects)));
                     break;
                 case LinkEffect<long>.Deliver deliver:
                     Hear(link, deliver);
                     break;
                 case LinkEffect<long>.Overload overload:
-                    Do((l, _, effects) => l.Answer(overload.Question, Array.Empty<byte>(), must: true, effects));
+                    Do((l, _, effects) => l.Answer(overload.Request, Array.Empty<byte>(), must: true, effects));
                     break;
                 case LinkEffect<long>.Answered answered:
                     var number = answered.Body.IsEmpty ? -1 : BinaryPrimitives.ReadInt64LittleEndian(answered.Body.Span);
@@ -238,7 +238,7 @@ internal sealed class LinkWorld
                 return;
             var answer = deliver.Body[..8].ToArray();
             world.After(world.Latency, () => DoIf(
-                link, (l, _, effects) => l.Answer(deliver.Question, answer, must: false, effects)));
+                link, (l, _, effects) => l.Answer(deliver.Request, answer, must: false, effects)));
         }
 
         private void DoIf(PeerLink<long> link, Action<PeerLink<long>, TimeSpan, List<LinkEffect<long>>> step)

@@ -24,7 +24,7 @@ public sealed class RouteSelectorSpec
     public void Remoting_is_a_route_only_for_a_peer_that_takes_no_connections_and_is_tried_again_after_each_loss()
     {
         _routes.TryConnect();
-        Assert.True(_routes.OnTakesNone());
+        Assert.True(_routes.OnDirectUnsupported());
         Assert.Equal([Remoting], _routes.Up);
         Assert.False(_routes.HasConnection);
         Assert.True(_routes.OnLost(Remoting));
@@ -36,14 +36,14 @@ public sealed class RouteSelectorSpec
     public void Connections_that_both_sides_have_connected_at_one_time_both_work_and_the_link_speaks_by_the_one_that_answers()
     {
         _routes.TryConnect();
-        _routes.OnCalled("theirs");
+        _routes.OnAccepted("theirs");
         _routes.OnHandshake("theirs");
         _routes.OnConnected("ours");
         Assert.Equal(["theirs", "ours"], _routes.Up);
         Assert.True(_routes.Counts("ours"));
         _routes.OnOpened("ours");
         Assert.False(_routes.Counts("theirs"));
-        _routes.OnHeard("theirs");
+        _routes.OnReceived("theirs");
         Assert.True(_routes.OnLost("theirs"));
         Assert.Equal("ours", _routes.Active);
     }
@@ -52,7 +52,7 @@ public sealed class RouteSelectorSpec
     public void A_connection_that_neither_side_has_spoken_by_is_no_loss()
     {
         Open("a line");
-        _routes.OnCalled("another");
+        _routes.OnAccepted("another");
         _routes.OnHandshake("another");
         Assert.False(_routes.OnLost("another"));
         Assert.True(_routes.OnLost("a line"));
@@ -62,10 +62,10 @@ public sealed class RouteSelectorSpec
     public void A_connection_attempt_that_comes_to_nothing_does_no_harm_where_the_peer_has_called_meanwhile()
     {
         _routes.TryConnect();
-        _routes.OnCalled("theirs");
+        _routes.OnAccepted("theirs");
         _routes.OnHandshake("theirs");
         Assert.False(_routes.OnUnreachable());
-        Assert.False(_routes.OnTakesNone());
+        Assert.False(_routes.OnDirectUnsupported());
         Assert.Equal(["theirs"], _routes.Up);
     }
 
@@ -73,9 +73,9 @@ public sealed class RouteSelectorSpec
     public void A_peer_that_calls_after_all_takes_remotings_place_but_not_in_the_middle_of_an_open_link()
     {
         _routes.TryConnect();
-        _routes.OnTakesNone();
+        _routes.OnDirectUnsupported();
         _routes.OnOpened(Remoting);
-        _routes.OnCalled("theirs");
+        _routes.OnAccepted("theirs");
         _routes.OnHandshake("theirs");
         Assert.Equal(Remoting, _routes.Active);
         Assert.True(_routes.OnLost(Remoting));
@@ -84,8 +84,8 @@ public sealed class RouteSelectorSpec
 
         _routes.OnLost("theirs");
         _routes.TryConnect();
-        _routes.OnTakesNone();
-        _routes.OnCalled("again");
+        _routes.OnDirectUnsupported();
+        _routes.OnAccepted("again");
         _routes.OnHandshake("again");
         Assert.Equal(["again"], _routes.Up);
     }
@@ -94,7 +94,7 @@ public sealed class RouteSelectorSpec
     public void A_node_that_calls_in_the_peers_name_and_is_not_welcome_is_not_greeted_and_its_answers_do_not_count()
     {
         Open("a line");
-        _routes.OnCalled("an impostor");
+        _routes.OnAccepted("an impostor");
         Assert.Equal(["a line"], _routes.Up);
         _routes.OnClosed();
         Assert.False(_routes.Counts("an impostor"));
@@ -104,11 +104,11 @@ public sealed class RouteSelectorSpec
     public void Of_many_who_call_the_oldest_has_to_go_and_never_the_route_in_use()
     {
         Open("a line");
-        var cut = Enumerable.Range(1, 20).Select(caller => _routes.OnCalled($"{caller}") ?? "nobody").ToList();
+        var cut = Enumerable.Range(1, 20).Select(caller => _routes.OnAccepted($"{caller}") ?? "nobody").ToList();
         Assert.Equal(["nobody", "nobody", "nobody", .. Enumerable.Range(1, 17).Select(caller => $"{caller}")], cut);
         for (var caller = 18; caller <= 100; caller++)
         {
-            _routes.OnCalled($"{caller}");
+            _routes.OnAccepted($"{caller}");
             _routes.OnHandshake($"{caller}");
         }
         Assert.InRange(_routes.Up.Count, 1, 4);
@@ -119,7 +119,7 @@ public sealed class RouteSelectorSpec
     public void Hanging_up_gives_up_every_route_and_the_next_handshake_connects()
     {
         Open("a line");
-        _routes.OnCalled("a caller");
+        _routes.OnAccepted("a caller");
         Assert.Equal(["a line", "a caller"], _routes.Disconnect());
         Assert.False(_routes.OnLost("a line"));
         Assert.True(_routes.TryConnect());

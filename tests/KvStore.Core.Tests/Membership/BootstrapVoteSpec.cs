@@ -8,7 +8,7 @@ namespace KvStore.Core.Tests.Membership;
 public sealed class BootstrapVoteSpec
 {
     private static readonly TimeSpan Started = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Later = Started + BootstrapVote.Promise;
+    private static readonly TimeSpan Later = Started + BootstrapVote.PromiseDuration;
     private static readonly Ring Three = Rings.Of(3, 64);
     private static readonly Ring Five = Rings.Of(5, 64);
     private static readonly NodeId[] Ids = [.. Three.Members.Select(member => member.Id)];
@@ -19,12 +19,12 @@ public sealed class BootstrapVoteSpec
     {
         var lowest = new BootstrapVote(Ids[0], Started, isFirstStart: false);
         lowest.OnTick(Later, Three, _ => true, _effects);
-        var round = Assert.IsType<BootstrapEffect.Ask>(_effects[0]).Round;
-        Assert.Equal([Ids[1], Ids[2]], _effects.Cast<BootstrapEffect.Ask>().Select(ask => ask.To));
+        var round = Assert.IsType<BootstrapEffect.RequestVote>(_effects[0]).Round;
+        Assert.Equal([Ids[1], Ids[2]], _effects.Cast<BootstrapEffect.RequestVote>().Select(ask => ask.To));
 
         lowest.OnAnswered(Ids[2], round, BootstrapReply.Granted, Later, Three, _effects);
 
-        Assert.Equal(BootstrapEffect.Found.Instance, _effects[^1]);
+        Assert.Equal(BootstrapEffect.FormCluster.Instance, _effects[^1]);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class BootstrapVoteSpec
         lowest.OnAnswered(Ids[1], round: 1, answer, Later, Three, _effects);
 
         Assert.Equal(BootstrapReply.IsMember, answer);
-        Assert.DoesNotContain(BootstrapEffect.Found.Instance, _effects);
+        Assert.DoesNotContain(BootstrapEffect.FormCluster.Instance, _effects);
     }
 
     [Fact]
@@ -59,8 +59,8 @@ public sealed class BootstrapVoteSpec
         var voter = new BootstrapVote(Ids[2], Started, isFirstStart: false);
         Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[0], Started));
         Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Later));
-        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[1], Later + BootstrapVote.Promise / 2));
-        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[1], Later + BootstrapVote.Promise));
+        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[1], Later + BootstrapVote.PromiseDuration / 2));
+        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[1], Later + BootstrapVote.PromiseDuration));
     }
 
     [Fact]
@@ -83,9 +83,9 @@ public sealed class BootstrapVoteSpec
         _effects.Clear();
 
         lowest.OnTick(Started + BootstrapVote.Window / 2, Five, _ => true, _effects);
-        Assert.Equal([five[1], five[2], five[4]], _effects.Cast<BootstrapEffect.Ask>().Select(ask => ask.To));
+        Assert.Equal([five[1], five[2], five[4]], _effects.Cast<BootstrapEffect.RequestVote>().Select(ask => ask.To));
         lowest.OnAnswered(five[2], round: 1, BootstrapReply.Granted, Started + BootstrapVote.Window / 2, Five, _effects);
-        Assert.Equal(BootstrapEffect.Found.Instance, _effects[^1]);
+        Assert.Equal(BootstrapEffect.FormCluster.Instance, _effects[^1]);
     }
 
     /// <summary>Two candidates that cannot see each other hold one vote each. Neither may hold its vote forever.</summary>
@@ -94,9 +94,9 @@ public sealed class BootstrapVoteSpec
     {
         var voter = new BootstrapVote(Ids[2], Started, isFirstStart: true);
         Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Started));
-        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Started + BootstrapVote.Promise - BootstrapVote.Window));
-        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[0], Started + BootstrapVote.Promise - BootstrapVote.Window / 2));
-        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[1], Started + BootstrapVote.Promise));
+        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Started + BootstrapVote.PromiseDuration - BootstrapVote.Window));
+        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[0], Started + BootstrapVote.PromiseDuration - BootstrapVote.Window / 2));
+        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[1], Started + BootstrapVote.PromiseDuration));
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class BootstrapVoteSpec
 
         lowest.OnAnswered(Ids[1], round: 1, BootstrapReply.Granted, Later + BootstrapVote.Window, Three, _effects);
 
-        Assert.DoesNotContain(BootstrapEffect.Found.Instance, _effects);
+        Assert.DoesNotContain(BootstrapEffect.FormCluster.Instance, _effects);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class BootstrapVoteSpec
     {
         var ring = Rings.Of(1, 64, replicas: 1);
         new BootstrapVote(ring.Members[0].Id, Started, isFirstStart: false).OnTick(Started, ring, _ => true, _effects);
-        Assert.Equal([BootstrapEffect.Found.Instance], _effects);
+        Assert.Equal([BootstrapEffect.FormCluster.Instance], _effects);
     }
 
     /// <summary>For any connectivity and reply delays, two nodes never both form a cluster while promises hold.</summary>
@@ -166,12 +166,12 @@ public sealed class BootstrapVoteSpec
         {
             var effects = new List<BootstrapEffect>();
             call(effects);
-            found += effects.OfType<BootstrapEffect.Found>().Count();
-            foreach (var ask in effects.OfType<BootstrapEffect.Ask>().Where(_ => random.Next(4) > 0))
+            found += effects.OfType<BootstrapEffect.FormCluster>().Count();
+            foreach (var ask in effects.OfType<BootstrapEffect.RequestVote>().Where(_ => random.Next(4) > 0))
                 Send(() => Answer(self, ask));
         }
 
-        void Answer(NodeId self, BootstrapEffect.Ask ask)
+        void Answer(NodeId self, BootstrapEffect.RequestVote ask)
         {
             var answer = nodes[ask.To].OnAsked(self, now);
             Send(() => Do(self, list => nodes[self].OnAnswered(ask.To, ask.Round, answer, now, ring, list)));

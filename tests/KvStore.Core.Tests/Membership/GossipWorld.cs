@@ -90,7 +90,7 @@ internal sealed class GossipWorld
         {
             GossipMessage.Offer offer => (messages + 1, heartbeats, digests + offer.Digests.Length),
             GossipMessage.Exchange exchange =>
-                (messages + 1, heartbeats + exchange.Newer.Length, digests + exchange.Wanted.Length),
+                (messages + 1, heartbeats + exchange.Newer.Length, digests + exchange.Requested.Length),
             GossipMessage.Rest rest => (messages + 1, heartbeats + rest.Newer.Length, digests),
             _ => Traffic,
         };

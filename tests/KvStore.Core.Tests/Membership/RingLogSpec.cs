@@ -92,7 +92,7 @@ public sealed class RingLogSpec
             }
         }
 
-        Assert.Equal(ProposalOutcome.Decided, Assert.Single(_effects.OfType<RingLogEffect.ProposalSettled>()).Fate);
+        Assert.Equal(ProposalOutcome.Decided, Assert.Single(_effects.OfType<RingLogEffect.ProposalSettled>()).Outcome);
         Assert.Equal(2 * 3, votes.OfType<RingLogEffect.PersistVote>().Count());
     }
 
@@ -112,7 +112,7 @@ public sealed class RingLogSpec
             Assert.True(log.Propose(mine, effects));
             log.OnMessage(Rings.Node(2), new RingLogMessage.Learned(learned), 0, effects);
             Assert.False(log.IsProposing);
-            return Assert.Single(effects.OfType<RingLogEffect.ProposalSettled>()).Fate;
+            return Assert.Single(effects.OfType<RingLogEffect.ProposalSettled>()).Outcome;
         }
 
         static Ring With(Ring before, string address) => new(

@@ -134,9 +134,9 @@ internal sealed class RingLogWorld
                 break;
             case RingLogEffect.ProposalSettled settled:
                 _inFlight.Remove(node, out var proposal);
-                if (settled.Fate == ProposalOutcome.Decided)
+                if (settled.Outcome == ProposalOutcome.Decided)
                     _settled.Add(proposal! with { Returned = _now });
-                else if (settled.Fate == ProposalOutcome.Unknown)
+                else if (settled.Outcome == ProposalOutcome.Unknown)
                     _settled.Add(proposal!);
                 break;
             case RingLogEffect.StartTimer timer:

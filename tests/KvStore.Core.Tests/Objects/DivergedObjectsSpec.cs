@@ -189,10 +189,10 @@ public sealed class DivergedObjectsSpec
     public void The_answers_of_increments_that_did_not_know_of_each_other_are_not_given_again() => InBothForms((_, a, b) =>
     {
         b.Merge(a.Run(IncrBy(1)));
-        Assert.False(b.Replica.Answers.RecentConflicts.Contains(Nodes.SomeKey, b.Now.Now));
+        Assert.False(b.Replica.CachedReplies.RecentConflicts.Contains(Nodes.SomeKey, b.Now.Now));
         b.Run(IncrBy(1));
         b.Merge(a.Run(IncrBy(1)));
-        Assert.True(b.Replica.Answers.RecentConflicts.Contains(Nodes.SomeKey, b.Now.Now));
+        Assert.True(b.Replica.CachedReplies.RecentConflicts.Contains(Nodes.SomeKey, b.Now.Now));
     });
 
     [Fact]
@@ -215,7 +215,7 @@ public sealed class DivergedObjectsSpec
         read.Start(effects);
         for (var i = 0; i < effects.Count; i++)
         {
-            if (effects[i] is GetEffect.Ask ask)
+            if (effects[i] is GetEffect.SendRead ask)
                 read.OnAnswer(ask.Node, ReadReply.Found(primaries.Named(ask.Node).State, provisional: false), effects);
             if (effects[i] is not GetEffect.Repair repair) continue;
             primaries.Named(repair.Node).Merge(repair.Set);

@@ -12,9 +12,9 @@ public sealed class LostObjectSpec
     public void A_command_whose_change_went_with_it_is_not_answered_as_done()
     {
         var request = _leader.Batch(HSet("f", "1")).Calls[0].Request;
-        Assert.True(_leader.Replica.Answers.TryFind(request, out _));
+        Assert.True(_leader.Replica.CachedReplies.TryFind(request, out _));
         Lose();
-        Assert.False(_leader.Replica.Answers.TryFind(request, out _));
+        Assert.False(_leader.Replica.CachedReplies.TryFind(request, out _));
     }
 
     [Fact]

@@ -177,17 +177,17 @@ internal sealed class TestReplica : IPageStore
                 Write(write.Pages);
                 continue;
             }
-            if (step is not FetchStep.Ask ask) Replica.OnFetched(fetch, Now, Effects);
+            if (step is not FetchStep.Query ask) Replica.OnFetched(fetch, Now, Effects);
             else if (Ask(fetch, ask)) continue;
             else Replica.OnFetchFailed(fetch, Now, Effects);
             return;
         }
     }
 
-    private bool Ask(CellFetch fetch, FetchStep.Ask ask)
+    private bool Ask(CellFetch fetch, FetchStep.Query ask)
     {
         var holder = _all.Named(ask.Holder);
-        var pieces = holder.State.Cells.IsLarge ? CellSource.Answer(holder.Cells, ask.Questions) : [];
+        var pieces = holder.State.Cells.IsLarge ? CellSource.Answer(holder.Cells, ask.Queries) : [];
         Fetched += pieces.Sum(piece => 1 + (piece.Cells?.Length ?? 0));
         return fetch.OnAnswer(holder.State, pieces);
     }

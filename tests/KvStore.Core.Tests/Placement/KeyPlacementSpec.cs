@@ -74,7 +74,7 @@ public sealed class KeyPlacementSpec
         var walk = new List<KeyPage>();
         for (ScanPosition? next = ScanPosition.Start; next is { } from && walk.Count <= pages; next = walk[^1].Next)
         {
-            var page = new KeyPageBuilder(from, wanted: 10);
+            var page = new KeyPageBuilder(from, pageSize: 10);
             foreach (var (key, token) in keys.Where(entry => page.Wants(entry.Token)))
                 page.Add(key, token);
             walk.Add(page.Build());

@@ -112,7 +112,7 @@ public sealed class MultiKeyBatchSpec
 
     private void Move(int from, int to)
     {
-        var call = new BatchCall(new RequestId(1, (ulong)++_calls), new Transfer(), TimeSpan.MaxValue) { Places = [0, 1] };
+        var call = new BatchCall(new RequestId(1, (ulong)++_calls), new Transfer(), TimeSpan.MaxValue) { KeyIndexes = [0, 1] };
         _replica.OnBatch(
             new CallId(_calls), Epoch, new CommandBatch([new(KeyOf(from)), new(KeyOf(to))], BucketDefinition.Default(3), [call]),
             Now, _effects);

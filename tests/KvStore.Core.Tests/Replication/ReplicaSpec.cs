@@ -68,12 +68,12 @@ public sealed class ReplicaSpec
     public void A_read_is_alone_unless_its_key_has_something_in_flight_or_its_ring_is_another()
     {
         var replica = Ready();
-        Assert.True(replica.IsReadAlone(Epoch, SomeKey));
-        Assert.False(replica.IsReadAlone(new RingEpoch(1, 2), SomeKey));
-        Assert.Equal(ReadReply.NotFound, replica.AnswerOf(SiblingSet.Empty));
+        Assert.True(replica.CanReadDirectly(Epoch, SomeKey));
+        Assert.False(replica.CanReadDirectly(new RingEpoch(1, 2), SomeKey));
+        Assert.Equal(ReadReply.NotFound, replica.ReadReplyOf(SiblingSet.Empty));
         Coordinate(replica, new WriteRequest());
-        Assert.False(replica.IsReadAlone(Epoch, SomeKey));
-        Assert.True(replica.IsReadAlone(Epoch, SomeKey with { Key = Key.Of("other") }));
+        Assert.False(replica.CanReadDirectly(Epoch, SomeKey));
+        Assert.True(replica.CanReadDirectly(Epoch, SomeKey with { Key = Key.Of("other") }));
     }
 
     [Fact]

@@ -64,7 +64,7 @@ internal sealed class SimAntiEntropy(SimNode node)
         {
             switch (effect)
             {
-                case ReapEffect.Ask ask:
+                case ReapEffect.Propose ask:
                     node.Ask<IReadOnlyCollection<BucketKey>>(
                         ask.Node,
                         (to, answer) => AnswerReap(to, ask, answer),
@@ -80,7 +80,7 @@ internal sealed class SimAntiEntropy(SimNode node)
         }
     }
 
-    private static void AnswerReap(SimNode to, ReapEffect.Ask ask, Action<IReadOnlyCollection<BucketKey>> answer)
+    private static void AnswerReap(SimNode to, ReapEffect.Propose ask, Action<IReadOnlyCollection<BucketKey>> answer)
     {
         var agreed = new List<BucketKey>();
         var waiting = ask.Keys.Count;
@@ -114,7 +114,7 @@ internal sealed class SimAntiEntropy(SimNode node)
         void Run(Action<List<ExchangeEffect>> told) => Perform(told, new Side(
             peer,
             message => node.World.Send(node.Id, peer, to => to.OnExchange(node.Id, number, message, Back)),
-            session.OnListed, session.OnRead, session.OnMerged, session.OnSecondLook, completed));
+            session.OnListed, session.OnRead, session.OnMerged, session.OnRecheck, completed));
         var life = node.Life;
         void Back(ExchangeMessage answer)
         {
@@ -162,7 +162,7 @@ internal sealed class SimAntiEntropy(SimNode node)
                 side.Send(send.Message);
                 break;
             case ExchangeEffect.StartRecheck look:
-                node.Later(look.After, () => Perform(side.OnSecondLook, side));
+                node.Later(look.After, () => Perform(side.OnRecheck, side));
                 break;
             case ExchangeEffect.ListKeys list:
                 node.ReportDamage();
@@ -191,7 +191,7 @@ internal sealed class SimAntiEntropy(SimNode node)
     [
         .. node.Disk.States
             .Where(entry =>
-                list.Leaves.Contains(HashTree.PlaceOf(Token.Of(entry.Key), list.Level)) && !node.Disk.Damaged.Contains(entry.Key))
+                list.Leaves.Contains(HashTree.IndexOf(Token.Of(entry.Key), list.Level)) && !node.Disk.Damaged.Contains(entry.Key))
             .Where(entry => list.Range.Contains(entry.Key))
             .OrderBy(entry => entry.Key)
             .Take(list.Most)
@@ -230,6 +230,6 @@ internal sealed class SimAntiEntropy(SimNode node)
         Action<IReadOnlyList<KeyHash>, List<ExchangeEffect>> OnListed,
         Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnRead,
         Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnMerged,
-        Action<List<ExchangeEffect>> OnSecondLook,
+        Action<List<ExchangeEffect>> OnRecheck,
         Action? Completed);
 }

@@ -74,7 +74,7 @@ internal sealed class SimHints
     }
 
     /// <summary>Handles another node's request for a hint quota.</summary>
-    public (int Hints, long Bytes) Grant(NodeId from, HintEffect.Ask ask) =>
+    public (int Hints, long Bytes) Grant(NodeId from, HintEffect.RequestQuota ask) =>
         _admission.OnAsk(from, ask.Hints, ask.Bytes, ask.First, _node.World.Now);
 
     private bool CanReach(NodeId primary) => _node.World.CanReach(_node.Id, primary);
@@ -97,7 +97,7 @@ internal sealed class SimHints
         _node.World.Trace(_node.Id, () => $"hint: {effect}");
         switch (effect)
         {
-            case HintEffect.Ask ask:
+            case HintEffect.RequestQuota ask:
                 _node.Ask<(int Hints, long Bytes)>(
                     ask.To,
                     (there, answer) => answer(there.GrantHints(_node.Id, ask)),

@@ -109,7 +109,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
 
     public void DeliverHints() => IfUp(() => _hints.Tick());
 
-    public (int Hints, long Bytes) GrantHints(NodeId from, HintEffect.Ask ask) => _hints.Grant(from, ask);
+    public (int Hints, long Bytes) GrantHints(NodeId from, HintEffect.RequestQuota ask) => _hints.Grant(from, ask);
 
     public void ExchangeWith(NodeId peer, Action completed) => _antiEntropy.ExchangeWith(peer, completed);
 
@@ -151,9 +151,9 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     public void OnHandoff(HandoffMessage message) => _handoff.OnMessage(message);
 
     /// <summary>Replies, if possible, to a fallback that wants to hand over the dots that it minted.</summary>
-    public void AskSeen(RingEpoch epoch, Action<(Incarnation Under, VersionVector Seen)> answer)
+    public void AskSeen(RingEpoch epoch, Action<(Incarnation PrimaryIncarnation, VersionVector Seen)> answer)
     {
-        if (Replica!.OnAskedSeen(epoch, _effects) is { } seen)
+        if (Replica!.OnSeenRequest(epoch, _effects) is { } seen)
             answer(seen);
         Perform();
     }

@@ -111,7 +111,7 @@ internal sealed class SimGet(SimNode node, BucketKey key, Quorum quorum, bool mo
             Deadline = TimeSpan.FromSeconds(5),
             Monotonic = monotonic,
             Nearest = node.World.Random.Next(2) == 0 ? node.Id : null,
-            AskFirst = node.World.Random.Next(3) == 0 ? 2 : int.MaxValue,
+            InitialFanout = node.World.Random.Next(3) == 0 ? 2 : int.MaxValue,
             HedgeAfter = TimeSpan.FromMilliseconds(200),
             ReplaceAfter = TimeSpan.FromSeconds(1),
         };
@@ -123,7 +123,7 @@ internal sealed class SimGet(SimNode node, BucketKey key, Quorum quorum, bool mo
     {
         switch (effect)
         {
-            case GetEffect.Ask ask:
+            case GetEffect.SendRead ask:
                 node.Ask<ReplicaEffect>(
                     ask.Node, (to, answer) => to.Read(ask.Epoch, key, answer), answered => OnReplica(ask.Node, answered));
                 break;

@@ -60,11 +60,11 @@ internal sealed class SimRetirement(SimNode node)
         node.World.Trace(node.Id, () => $"retire: {effect}");
         switch (effect)
         {
-            case RetireEffect.Ask ask:
-                node.Ask<(Incarnation Under, VersionVector Seen)>(
+            case RetireEffect.RequestSeen ask:
+                node.Ask<(Incarnation PrimaryIncarnation, VersionVector Seen)>(
                     ask.Primary,
                     (there, answer) => there.AskSeen(ask.Epoch, answer),
-                    there => Run(round, then => round.OnSeen(there.Under, there.Seen, then)));
+                    there => Run(round, then => round.OnSeen(there.PrimaryIncarnation, there.Seen, then)));
                 break;
             case RetireEffect.ListKeys:
                 var keys = node.Disk.States.Where(entry => round.Needs(entry.Value)).Select(entry => entry.Key).ToArray();

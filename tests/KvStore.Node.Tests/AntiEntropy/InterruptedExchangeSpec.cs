@@ -39,7 +39,7 @@ public sealed class InterruptedExchangeSpec(ITestOutputHelper output) : TestKit(
         replicas.Tell(new ReplicaActor.MintReplica(RingEpoch.First, Partition, key, null!, FallbackFor: null));
 
         var ended = ExpectMsg<ReplicaExchanges.Ended>(Soon);
-        Assert.Equal((new ExchangePair(Partition, peer), true, ExchangeEnd.Failed), (ended.Pair, ended.WasOurs, ended.Outcome));
+        Assert.Equal((new ExchangePair(Partition, peer), true, ExchangeEnd.Failed), (ended.Pair, ended.WasInitiator, ended.Outcome));
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class InterruptedExchangeSpec(ITestOutputHelper output) : TestKit(
 
         public void Ask(NodeId node, IWireMessage message, Action<object> done) => throw new NotSupportedException();
 
-        public void ForgetAsked() => throw new NotSupportedException();
+        public void ClearPendingRequests() => throw new NotSupportedException();
 
         public bool IsLinked(NodeId node) => false;
 

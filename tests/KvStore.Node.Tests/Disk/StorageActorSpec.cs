@@ -65,7 +65,7 @@ public sealed class StorageActorSpec : TestKit
     public void A_scan_sees_what_its_writer_sent_before_it_and_nothing_sent_after()
     {
         Commit(TestActor, 1, "apple", 7);
-        _storage.Tell(new StorageProtocol.Scan(TestActor, Life: 1, Tag: -1, Partition, Tenure));
+        _storage.Tell(new StorageProtocol.Scan(TestActor, WriterId: 1, Tag: -1, Partition, Tenure));
         Commit(TestActor, 2, "pear", 9);
         Assert.Equal(1, ExpectMsg<StorageProtocol.Logged>().Tag);
         _engine.RunAll();
@@ -98,7 +98,7 @@ public sealed class StorageActorSpec : TestKit
     {
         var other = CreateTestProbe();
         Commit(TestActor, 1, "apple", 1);
-        _storage.Tell(new StorageProtocol.Settle(TestActor, Life: 1));
+        _storage.Tell(new StorageProtocol.Settle(TestActor, WriterId: 1));
         Commit(TestActor, 2, "pear", 2);
         ExpectMsg<StorageProtocol.Logged>();
         Commit(other.Ref, 3, "plum", 3);
@@ -125,8 +125,8 @@ public sealed class StorageActorSpec : TestKit
     {
         var last = new PeerStartRecord(3, 5, 7);
         _storage.Tell(
-            new StorageProtocol.Keep(new StorageProtocol.DataWrite(DataKeys.PeerStart(new NodeId(1, 2)), last.ToBytes())));
-        _storage.Tell(new StorageProtocol.Settle(TestActor, Life: 1));
+            new StorageProtocol.WriteRecord(new StorageProtocol.DataWrite(DataKeys.PeerStart(new NodeId(1, 2)), last.ToBytes())));
+        _storage.Tell(new StorageProtocol.Settle(TestActor, WriterId: 1));
         AwaitCondition(() =>
         {
             _engine.RunAll();
@@ -145,7 +145,7 @@ public sealed class StorageActorSpec : TestKit
         var good = new StorageProtocol.DataWrite(KeyOf("pear"), BytesOf(2));
         var impossible = new StorageProtocol.DataWrite([], BytesOf(2));
         _storage.Tell(new StorageProtocol.Commit(
-            new StorageProtocol.Claim(TestActor, 1, _generation, 2), [good, impossible], Synced: false));
+            new StorageProtocol.WriteTicket(TestActor, 1, _generation, 2), [good, impossible], Synced: false));
         AwaitCondition(() =>
         {
             _engine.RunAll();
@@ -168,7 +168,7 @@ public sealed class StorageActorSpec : TestKit
     {
         _files.CapacityBytes = 0;
         var large = new StorageProtocol.DataWrite(KeyOf("fruit"), new byte[2 << 20]);
-        var claim = new StorageProtocol.Claim(TestActor, 1, _generation, 1, WantsLogged: true);
+        var claim = new StorageProtocol.WriteTicket(TestActor, 1, _generation, 1, WantsLogged: true);
         for (var i = 0; i < 2; i++) _storage.Tell(new StorageProtocol.Commit(claim, [large], Synced: false));
         AwaitCondition(() => _disk.IsBehind);
         _files.CapacityBytes = long.MaxValue;
@@ -183,7 +183,7 @@ public sealed class StorageActorSpec : TestKit
 
     private long Settled()
     {
-        _storage.Tell(new StorageProtocol.Settle(TestActor, Life: 1));
+        _storage.Tell(new StorageProtocol.Settle(TestActor, WriterId: 1));
         return ExpectMsg<StorageProtocol.Settled>().Generation;
     }
 
@@ -191,13 +191,13 @@ public sealed class StorageActorSpec : TestKit
     {
         var range = new KeyRange(after is null ? null : NameOf(after), through is null ? null : NameOf(through));
         var wanted = ListingFilter.Of(new ExchangeEffect.ListKeys(0, [0], range, most));
-        _storage.Tell(new StorageProtocol.ListStates(TestActor, Life: 1, Tag: 9, Partition, wanted));
+        _storage.Tell(new StorageProtocol.ListStates(TestActor, WriterId: 1, Tag: 9, Partition, wanted));
         return [.. FishForMessage<StorageProtocol.Listed>(_ => true).Entries.Select(entry => entry.Key.Key.ToString())];
     }
 
     private void Commit(IActorRef writer, long tag, string key, ulong counter, long? generation = null)
     {
-        var claim = new StorageProtocol.Claim(writer, Life: 1, generation ?? _generation, tag, WantsLogged: true);
+        var claim = new StorageProtocol.WriteTicket(writer, WriterId: 1, generation ?? _generation, tag, WantsLogged: true);
         _storage.Tell(
             new StorageProtocol.Commit(claim, [new StorageProtocol.DataWrite(KeyOf(key), BytesOf(counter))], Synced: false));
     }

@@ -12,7 +12,7 @@ public sealed class PeerConnectionSpec
         var (connected, called) = (new MuteConnection(), new MuteConnection());
         var routes = new RouteSelector<IActorRef>(ActorRefs.Nobody);
         routes.OnConnected(connected);
-        routes.OnCalled(called);
+        routes.OnAccepted(called);
         routes.OnLost(connected);
         routes.OnHandshake(called);
         Assert.Same(called, Assert.Single(routes.Up));

@@ -17,7 +17,7 @@ public sealed class RemotingNetworkSpec : TestKit
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
-    private static readonly NodeProtocol.IdentityRequest Question = new(new ClusterId(1, 1), new NodeId(1, 1));
+    private static readonly NodeProtocol.IdentityRequest Request = new(new ClusterId(1, 1), new NodeId(1, 1));
 
     private readonly Address _address;
     private readonly IActorRef _route;
@@ -58,7 +58,7 @@ public sealed class RemotingNetworkSpec : TestKit
         FishForMessage<DisassociatedEvent>(lost => lost.RemoteAddress.Equals(_address), Soon);
         AwaitAssert(() =>
         {
-            _route.Tell(Question);
+            _route.Tell(Request);
             FishForMessage<AssociationErrorEvent>(failed => failed.RemoteAddress.Equals(_address), TimeSpan.FromSeconds(1));
         }, Soon, Pace);
     }
@@ -73,7 +73,7 @@ public sealed class RemotingNetworkSpec : TestKit
 
         AwaitAssert(() =>
         {
-            new RemotingNetwork(_peer).At(AddressOf(Sys), "/user/kv").Tell(Question);
+            new RemotingNetwork(_peer).At(AddressOf(Sys), "/user/kv").Tell(Request);
             Assert.Equal(AddressOf(Sys), ExpectMsg<ThisActorSystemQuarantinedEvent>(TimeSpan.FromSeconds(1)).RemoteAddress);
         }, Soon, Pace);
     }
@@ -85,8 +85,8 @@ public sealed class RemotingNetworkSpec : TestKit
         AwaitPassage();
         Sys.EventStream.Subscribe(TestActor, typeof(DisassociatedEvent));
         _route.Tell(new NodeProtocol.HintQuotaRequest(new NodeId(1, 1), Hints: 2, Bytes: 100, First: 101));
-        _route.Tell(Question);
-        Assert.Equal(Question, ExpectMsg<object>(Soon));
+        _route.Tell(Request);
+        Assert.Equal(Request, ExpectMsg<object>(Soon));
     }
 
     protected override void AfterAll()
@@ -98,8 +98,8 @@ public sealed class RemotingNetworkSpec : TestKit
     /// <summary>Resends until the message arrives, because messages are lost while there is no connection.</summary>
     private void AwaitPassage() => AwaitAssert(() =>
     {
-        _route.Tell(Question);
-        ExpectMsg(Question, TimeSpan.FromSeconds(1));
+        _route.Tell(Request);
+        ExpectMsg(Request, TimeSpan.FromSeconds(1));
     }, Soon, Pace);
 
     /// <summary>Starts a peer in this process whose actor forwards every message to the test.</summary>

@@ -32,6 +32,6 @@ public sealed class PartitionTimerSpec : TestKit
         var minute = TimeSpan.FromSeconds(60);
 
         Assert.Equal([15, 30, 45, 60],
-            Enumerable.Range(0, 4).Select(p => PartitionTimer.FirstOrderAfter(new PartitionId(p), 4, minute).TotalSeconds));
+            Enumerable.Range(0, 4).Select(p => PartitionTimer.InitialDelay(new PartitionId(p), 4, minute).TotalSeconds));
     }
 }

@@ -61,7 +61,7 @@ public sealed class RingOwnerSpec
         var answer = await owners[1].Ask(NewBucket("b"));
 
         Assert.Equal((RingCommands.Outcome.Unknown, owners.First.Epoch), (answer.Outcome, answer.Epoch));
-        Assert.Contains("a change needs a majority. It may still be made.", answer.Words, StringComparison.Ordinal);
+        Assert.Contains("a change needs a majority. It may still be made.", answer.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class RingOwnerSpec
             new NodeProtocol.RingLogEnvelope(RingOwners.Id(2), new RingLogMessage.Learned(later)), ActorRefs.NoSender);
 
         Assert.Equal((RingCommands.Outcome.Unknown, later.Epoch), ((await answer).Outcome, (await answer).Epoch));
-        Assert.Contains("may have been", (await answer).Words, StringComparison.Ordinal);
+        Assert.Contains("may have been", (await answer).Message, StringComparison.Ordinal);
 
         static Ring After(Ring ring, RingCommands.ChangeBucket change)
         {
@@ -155,7 +155,7 @@ public sealed class RingOwnerSpec
         owners.Cut(3);
 
         for (var times = 0; times < 2; times++)
-            Assert.Equal("", (await owners[1].Ask(new RingCommands.StageReplace(RingOwners.Id(3), RingOwners.Id(4)))).Words);
+            Assert.Equal("", (await owners[1].Ask(new RingCommands.StageReplace(RingOwners.Id(3), RingOwners.Id(4)))).Message);
         Assert.Equal("", (await owners[1].Plan()).Refusal);
         Assert.Equal(RingCommands.Outcome.Done, (await owners[1].Ask(new RingCommands.Commit(AcceptRisk: false))).Outcome);
 
@@ -188,7 +188,7 @@ public sealed class RingOwnerSpec
         var answer = await owners[2].Ask(new RingCommands.Stage(new RingChange.Leave(RingOwners.Id(leaver))));
 
         Assert.Equal(words.Length == 0 ? RingCommands.Outcome.Done : RingCommands.Outcome.Refused, answer.Outcome);
-        Assert.Contains(words, answer.Words, StringComparison.Ordinal);
+        Assert.Contains(words, answer.Message, StringComparison.Ordinal);
     }
 
     [Fact]

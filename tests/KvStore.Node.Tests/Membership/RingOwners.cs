@@ -122,7 +122,7 @@ internal sealed class RingOwners : IDisposable
                 // Otherwise a lone ring owner would raise the cluster version at an arbitrary time, between the epochs that a
                 // test counts.
                 Highest = ClusterVersion.First,
-                Founds = !all._lost.Contains(self.Id),
+                IsFounder = !all._lost.Contains(self.Id),
                 Seeds = first is null ? [PlaceOf(Id(1))] : [],
                 TickInterval = TimeSpan.FromMilliseconds(30),
                 ProposalTimeout = TimeSpan.FromSeconds(1),

@@ -46,9 +46,9 @@ public sealed class AcceptorSpec : TestKit
             Peers = new Peers("kv", settings.Id),
         };
         _requester = CreateTestProbe();
-        IgnoreMessages(message => message is Recounts.Wanted);
+        IgnoreMessages(message => message is Recounts.Request);
         _acceptor = Sys.ActorOf(AcceptorActor.Props(context, Partition, TestActor));
-        _life = ExpectMsg<StorageProtocol.OpenReplica>().Life;
+        _life = ExpectMsg<StorageProtocol.OpenReplica>().WriterId;
         _acceptor.Tell(new StorageProtocol.ReplicaOpened(_life, Generation: 1, Meta: null, Tree: null));
     }
 
@@ -60,7 +60,7 @@ public sealed class AcceptorSpec : TestKit
         Prepare("hot");
         Assert.Equal(Refusal.Busy, _requester.ExpectMsg<ReplicaProtocol.ReplicaRefused>().Refusal);
 
-        for (var i = AcceptorActor.MaxPendingPerKey; i < AcceptorActor.MaxQuestions; i++) Prepare($"k{i}");
+        for (var i = AcceptorActor.MaxPendingPerKey; i < AcceptorActor.MaxQueries; i++) Prepare($"k{i}");
         Prepare("one more");
         Assert.Equal(Refusal.Busy, _requester.ExpectMsg<ReplicaProtocol.ReplicaRefused>().Refusal);
     }
@@ -80,18 +80,18 @@ public sealed class AcceptorSpec : TestKit
     public void What_its_proposer_has_given_up_is_refused_and_changes_nothing()
     {
         Prepare("k");
-        var first = ExpectMsg<StorageProtocol.Commit>().Claim;
+        var first = ExpectMsg<StorageProtocol.Commit>().Ticket;
         Prepare("k");
         Prepare("k");
         Prepare("other");
-        var other = ExpectMsg<StorageProtocol.Commit>().Claim;
+        var other = ExpectMsg<StorageProtocol.Commit>().Ticket;
         ((TestClock)Sys.Scheduler).Advance(Round);
         Prepare("k");
 
         _acceptor.Tell(new StorageProtocol.Committed(_life, first.Tag));
         Assert.IsType<AcceptorReply<RegisterValue>.Promised>(_requester.ExpectMsg<ReplicaProtocol.RegisterAnswered>().Reply);
         for (var i = 0; i < 2; i++) Assert.Equal(Refusal.Expired, _requester.ExpectMsg<ReplicaProtocol.ReplicaRefused>().Refusal);
-        Assert.Equal(other.Tag + 1, ExpectMsg<StorageProtocol.Commit>().Claim.Tag);
+        Assert.Equal(other.Tag + 1, ExpectMsg<StorageProtocol.Commit>().Ticket.Tag);
         ExpectNoMsg(TimeSpan.Zero);
     }
 
@@ -99,14 +99,14 @@ public sealed class AcceptorSpec : TestKit
     public void An_accept_that_waited_for_a_slow_sync_is_still_done()
     {
         Prepare("k");
-        var first = ExpectMsg<StorageProtocol.Commit>().Claim;
+        var first = ExpectMsg<StorageProtocol.Commit>().Ticket;
         Accept("k", round: 1);
         Prepare("other");
-        var other = ExpectMsg<StorageProtocol.Commit>().Claim;
+        var other = ExpectMsg<StorageProtocol.Commit>().Ticket;
         ((TestClock)Sys.Scheduler).Advance(2 * Round);
 
         _acceptor.Tell(new StorageProtocol.Committed(_life, first.Tag));
-        Assert.Equal(other.Tag + 1, ExpectMsg<StorageProtocol.Commit>().Claim.Tag);
+        Assert.Equal(other.Tag + 1, ExpectMsg<StorageProtocol.Commit>().Ticket.Tag);
     }
 
     /// <summary>A flush removes the promise, so an earlier request must not be mistaken for a later one.</summary>
@@ -114,7 +114,7 @@ public sealed class AcceptorSpec : TestKit
     public void What_waited_while_its_bucket_was_emptied_is_refused()
     {
         Prepare("k");
-        var first = ExpectMsg<StorageProtocol.Commit>().Claim;
+        var first = ExpectMsg<StorageProtocol.Commit>().Ticket;
         Accept("k", round: 1);
         // A later request is answered, which shows that the Accept is queued.
         Prepare("other");
@@ -134,7 +134,7 @@ public sealed class AcceptorSpec : TestKit
     public void A_fence_waits_for_what_is_older_and_for_nothing_else()
     {
         Prepare("old");
-        var old = ExpectMsg<StorageProtocol.Commit>().Claim;
+        var old = ExpectMsg<StorageProtocol.Commit>().Ticket;
         Prepare("old");
         var next = NextRing();
         Fence(next);

@@ -66,9 +66,9 @@ public sealed class LimitsDocumentSpec
         ("concurrent requests on a node",
             $"{Number(Default("limits.requests-in-flight"))} (`kv-store.limits.requests-in-flight`)", "`BUSY`"),
         ("command replies that a node keeps for retries, per partition",
-            $"{Number(ReplyCache.MaxAnswers)}, {Bytes(ReplyCache.MaxBytes)} "
+            $"{Number(ReplyCache.MaxReplies)}, {Bytes(ReplyCache.MaxBytes)} "
             + $"and {ReplyCache.KeepFor.TotalMinutes} minutes. "
-            + $"For a reply over {Bytes(ReplyCache.MaxOfOne)}, only the fact that the command ran",
+            + $"For a reply over {Bytes(ReplyCache.MaxReplyBytes)}, only the fact that the command ran",
             "a retried command returns `UNKNOWN`"),
         ("duration of a request",
             $"{ConfigurationFiles.Reference.GetTimeSpan("kv-store.timeouts.request").TotalSeconds} s "
@@ -128,7 +128,7 @@ public sealed class LimitsDocumentSpec
         ("commands of a transaction", Number(RespTransaction.MaxCommands), Error),
         ("total size of its commands, and of its replies", $"{Bytes(CommandLimits.MaxTogether)} each", Error),
         ("values that its keys hold", Bytes(CommandBatch.MaxRead), Error),
-        ("keys and values that it writes", Bytes(CommandBatch.MaxWritten), Error),
+        ("keys and values that it writes", Bytes(CommandBatch.MaxWrittenBytes), Error),
         ("intermediate values that its commands produce, such as by `APPEND`", Bytes(Transaction.MaxPut), Error),
     ]);
 

@@ -45,7 +45,7 @@ internal sealed class ConnectAttempt(
             var answering = network.Connections.Named(called, name);
             (_caller, var end) = network.Connections.Open(from, link, called, answering ?? ActorRefs.Nobody);
             if (answering is null) end.End();
-            else answering.Tell(new ConnectionEvent.Called(end), ActorRefs.NoSender);
+            else answering.Tell(new ConnectionEvent.Accepted(end), ActorRefs.NoSender);
             if (_isDone || from.IsDead) _caller.End();
             else if (!network.IsHalfOpen()) Tell(new ConnectionEvent.Connected(_caller));
         }
