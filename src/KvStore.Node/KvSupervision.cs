@@ -22,7 +22,8 @@ internal static class KvSupervision
         IsBrokenInvariant(failure) || IsLostDisk(failure) ? Directive.Escalate : Directive.Stop);
 
     /// <summary>Returns whether a failure is a bug: a violated invariant, or an actor that cannot be created.</summary>
-    public static bool IsInvariantFailure(Exception failure) => failure is InvariantViolationException or ActorInitializationException;
+    public static bool IsInvariantFailure(Exception failure) =>
+        failure is InvariantViolationException or ActorInitializationException;
 
     /// <summary>
     /// Returns whether the store has failed. After a failed sync, only a restart can determine what is on disk.

@@ -15,7 +15,7 @@ internal static class NodeReports
         NodeContext node, NodeSupervisorActor.Started parts, IActorRef gossip, TimeSpan running)
     {
         var timeout = node.Settings.Timeouts.Request;
-        var heard = await gossip.Ask<ImmutableArray<Heard>>(GossipActor.GetHeartbeats.Instance, timeout);
+        var heartbeats = await gossip.Ask<ImmutableArray<HeartbeatStatus>>(GossipActor.GetHeartbeats.Instance, timeout);
         var status = await parts.RingOwner.Ask<RingCommands.RingStatus>(RingCommands.GetStatus.Instance, timeout);
         var hints = await parts.Hints.Ask<HintStatus>(HintActor.GetStatus.Instance, timeout);
         var compared = await parts.AntiEntropy.Ask<AntiEntropyStatus>(AntiEntropyActor.GetStatus.Instance, timeout);
@@ -26,7 +26,7 @@ internal static class NodeReports
         return new Reported(new Report(
             node.Start.Number, (long)running.TotalMilliseconds, ring.Epoch, status.Staged.Length, RequestCounters.Times.Read(),
             DiskOf(node), healing, [.. ring.Members.Select(member => member.Id).Where(member => !node.IsReachable(member))],
-            heard));
+            heartbeats));
     }
 
     private static DiskFigures DiskOf(NodeContext node)

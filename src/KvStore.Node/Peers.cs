@@ -56,7 +56,8 @@ internal sealed class Peers(string systemName, NodeId self)
     public string Protocol { get; init; } = "akka.tcp";
 
     /// <summary>Returns the highest cluster version that the connected peer supports, or 0 if it is not connected.</summary>
-    internal int ClusterVersionOf(NodeId node) => _open.TryGetValue(node, out var address) && address.IsOpen ? address.MaxClusterVersion : 0;
+    internal int ClusterVersionOf(NodeId node) =>
+        _open.TryGetValue(node, out var address) && address.IsOpen ? address.MaxClusterVersion : 0;
 
     /// <summary>Returns the address of a ring member.</summary>
     internal PeerAddress AddressOf(RingMember member) => new(member.Id, At(member.Address));

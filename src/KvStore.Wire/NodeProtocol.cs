@@ -23,16 +23,20 @@ internal static class NodeProtocol
     /// <param name="DataSet">A random id generated when the sender's data was created.</param>
     /// <param name="Start">The sender's durable start number.</param>
     /// <param name="Process">A random id generated at that start.</param>
-    /// <param name="MaxClusterVersion">The highest cluster version that the sender supports (<see cref="ClusterVersion"/>).</param>
+    /// <param name="MaxClusterVersion">
+    /// The highest cluster version that the sender supports (<see cref="ClusterVersion"/>).
+    /// </param>
     /// <param name="Features">The features that it supports beyond that version, one bit each.</param>
     /// <param name="Runtime">Always <see cref="NodeProtocol.Runtime"/>.</param>
     public sealed record Hello(
-        ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int MaxClusterVersion, ulong Features, string Runtime)
+        ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int MaxClusterVersion, ulong Features,
+        string Runtime)
         : IWireMessage;
 
     /// <summary>Accepts a <see cref="Hello"/>, and carries the same fields for the replying node.</summary>
     public sealed record Welcome(
-        ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int MaxClusterVersion, ulong Features) : IWireMessage;
+        ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int MaxClusterVersion, ulong Features)
+        : IWireMessage;
 
     /// <summary>Rejects a <see cref="Hello"/>.</summary>
     /// <param name="Cluster">The cluster of the replying node.</param>

@@ -169,14 +169,16 @@ internal static class ReplicaProtocol
     /// <summary>
     /// The primary is complete, assigns dots under this incarnation, and is guaranteed to have seen this vector.
     /// </summary>
-    public sealed record SeenReply(NodeId Node, PartitionId Partition, Incarnation PrimaryIncarnation, VersionVector Seen) : IWireMessage;
+    public sealed record SeenReply(NodeId Node, PartitionId Partition, Incarnation PrimaryIncarnation, VersionVector Seen)
+        : IWireMessage;
 
     /// <summary>
     /// States that the primary holds every write that a fallback originated up to these counters, provided its incarnation is
     /// unchanged. The primary vouches for those writes from then on. The reply is <see cref="OriginsAdopted"/> or
     /// <see cref="ReplicaRefused"/>.
     /// </summary>
-    public sealed record AdoptOrigins(RingEpoch Epoch, PartitionId Partition, Incarnation PrimaryIncarnation, VersionVector Origins)
+    public sealed record AdoptOrigins(
+        RingEpoch Epoch, PartitionId Partition, Incarnation PrimaryIncarnation, VersionVector Origins)
         : IReplicaRequest;
 
     /// <summary>The primary has adopted the origins and stored that fact.</summary>

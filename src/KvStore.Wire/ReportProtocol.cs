@@ -25,7 +25,7 @@ internal static class ReportProtocol
     /// <param name="Heartbeats">The last heartbeat that it has received from each member, itself included.</param>
     public sealed record Report(
         uint Start, long Milliseconds, RingEpoch Epoch, int Staged, RequestFigures Requests, DiskFigures Disk,
-        HealingFigures Healing, ImmutableArray<NodeId> Unreachable, ImmutableArray<Heard> Heartbeats);
+        HealingFigures Healing, ImmutableArray<NodeId> Unreachable, ImmutableArray<HeartbeatStatus> Heartbeats);
 
     /// <param name="Failed">The requests that were refused for overload, were not done, or have an unknown outcome.</param>
     /// <param name="Times">A latency histogram. Index i counts the requests that took 2^(i/2) to 2^((i+1)/2)
@@ -46,5 +46,5 @@ internal static class ReportProtocol
     public sealed record HintsFor(NodeId Node, long Count);
 
     /// <summary>A node's last heartbeat count, and its suspicion in hundredths of phi.</summary>
-    public sealed record Heard(NodeId Node, ulong Count, long Suspicion);
+    public sealed record HeartbeatStatus(NodeId Node, ulong Count, long Suspicion);
 }

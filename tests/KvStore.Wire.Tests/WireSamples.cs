@@ -165,8 +165,10 @@ internal static class WireSamples
             Request, (RequestResult)1, PutReason.Refused, Refusal.TooLarge, new OperationTally(0, 0, 0, 0, 1), null)),
         ("addressed", new ClientProtocol.Addressed(Cluster, Data)),
         ("other-cluster", new ClientProtocol.OtherCluster(Request, Cluster)),
-        ("met-object",
-            new ClientProtocol.BadRequest(Request, "The key holds a set.") { Mismatch = new TypeMismatch(ObjectType.Set, 12, 5000) }),
+        ("met-object", new ClientProtocol.BadRequest(Request, "The key holds a set.")
+        {
+            Mismatch = new TypeMismatch(ObjectType.Set, 12, 5000),
+        }),
         ("bad-request", new ClientProtocol.BadRequest(Request, "The causal context is damaged.")),
         ("busy", new ClientProtocol.Busy(Request)),
         ("list-keys", new ClientProtocol.ListKeys(Request, Key.Bucket, new ScanPosition(5), 500, Budget)),

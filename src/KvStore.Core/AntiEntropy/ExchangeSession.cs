@@ -229,7 +229,8 @@ internal sealed class ExchangeSession
     /// </summary>
     private void CompareKeys(ExchangeMessage.Listed theirs, List<ExchangeEffect> effects)
     {
-        if (_listed is null || _remainingRange is not { } range || theirs.Missing.Any(index => index < 0 || index >= _listed.Count)
+        if (_listed is null || _remainingRange is not { } range
+            || theirs.Missing.Any(index => index < 0 || index >= _listed.Count)
             || (theirs.Through is { } last && !range.Contains(last)))
         {
             End(ExchangeEnd.Failed, effects);

@@ -50,7 +50,9 @@ internal readonly record struct LargeMerge(SiblingSet Held, SiblingSet Arriving,
         foreach (var theirs in Arriving.Cells.All(type))
         {
             var isNew = theirs.Earlier is null && !OurKnownWrites.Covers(theirs.Write.Dot);
-            if ((isNew ? theirs : Cell.Merge(Held.Cells.Find(type, theirs.Name.Span), OurKnownWrites, theirs, TheirKnownWrites)) is { } cell)
+            if ((isNew
+                ? theirs
+                : Cell.Merge(Held.Cells.Find(type, theirs.Name.Span), OurKnownWrites, theirs, TheirKnownWrites)) is { } cell)
                 kept.Add(cell);
         }
         return [.. kept];

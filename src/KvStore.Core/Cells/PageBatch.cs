@@ -63,7 +63,8 @@ internal sealed class PageBatch
     private CellMap Write(CellMap cells, NodeId holder, long spareBelow)
     {
         var layout = cells.Layout ?? new PageLayout(holder, [], PageLayout.First);
-        var (roots, kept, unused, replaced) = (new CellNode[CellMap.Trees], new HashSet<long>(), new List<long>(), layout.Replaced);
+        var (roots, kept, unused, replaced) =
+            (new CellNode[CellMap.Trees], new HashSet<long>(), new List<long>(), layout.Replaced);
         for (var i = 0; i < roots.Length; i++) CollectKept(roots[i] = CellTree.Fit(cells.RootAt(i)), kept);
         foreach (var root in layout.Roots) CollectUnused(root, kept, cells.Pages!, unused);
         if (spareBelow == PageLayout.First)

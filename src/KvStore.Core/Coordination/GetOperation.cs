@@ -287,7 +287,8 @@ internal sealed class GetOperation
 
     private bool IsQuorumMet(int primariesOutstanding) =>
         PrimariesAnswered() >= _needed.PR
-        && (PrimariesAnswered() + FallbacksWithData() >= _needed.R || (_quorum.Sloppy && IsSloppyQuorumMet(primariesOutstanding)));
+        && (PrimariesAnswered() + FallbacksWithData() >= _needed.R
+            || (_quorum.Sloppy && IsSloppyQuorumMet(primariesOutstanding)));
 
     /// <summary>
     /// Whether R is met with empty fallback replies, which count only if no primary is pending and at least one has replied.
@@ -344,7 +345,8 @@ internal sealed class GetOperation
         return false;
     }
 
-    private bool IsReplicatedTo(ImmutableArray<NodeId> primaries) => _upToDate.Count(primaries.Contains) >= CopiesNeeded(primaries);
+    private bool IsReplicatedTo(ImmutableArray<NodeId> primaries) =>
+        _upToDate.Count(primaries.Contains) >= CopiesNeeded(primaries);
 
     /// <summary>Repairs the primaries of a moving partition that serve no reads now, but recently did or soon will.</summary>
     private void RepairUnasked(List<GetEffect> effects)

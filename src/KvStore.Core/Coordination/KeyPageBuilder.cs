@@ -5,7 +5,7 @@ namespace KvStore.Core.Coordination;
 
 /// <summary>
 /// Builds one page of a scan from unordered keys, keeping those with the lowest tokens. Not thread-safe.
-/// <para>Each page costs a read of its partition, and one slot may hold millions of keys. A page therefore covers a full stretch
+/// <para>Each page costs a read of its partition, and one slot may hold millions of keys. A page therefore covers a full segment
 /// (1/32 of a slot), however few keys were requested, so that a crowded slot is read a few dozen times instead of once per ten
 /// keys.</para>
 /// Invariants: (1) a page never splits a position; (2) it has at most <see cref="MaxBytes"/>, unless a single position is larger.

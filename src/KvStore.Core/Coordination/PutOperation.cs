@@ -242,7 +242,8 @@ internal sealed class PutOperation
     private bool CanStart()
     {
         var fallbacks = _quorum.Sloppy ? _plan.Fallbacks.Count(CanReach) : 0;
-        return MeetsQuorum(static (put, slot) => put.CanReach(slot.Primary), static quorum => Math.Max(quorum.W, quorum.DW), fallbacks)
+        return MeetsQuorum(
+            static (put, slot) => put.CanReach(slot.Primary), static quorum => Math.Max(quorum.W, quorum.DW), fallbacks)
             && MeetsQuorum(static (put, slot) => put.CanReach(slot.Primary), static quorum => quorum.PW);
     }
 
@@ -376,7 +377,8 @@ internal sealed class PutOperation
         _awaitedEpoch > _plan.Epoch
         || (MeetsQuorum(static (put, slot) => put.MayBeFilled(slot), static quorum => quorum.W)
             && MeetsQuorum(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending, static quorum => quorum.PW)
-            && MeetsQuorum(static (put, slot) => slot.Durable || (put.MayBeFilled(slot) && slot.Pending), static quorum => quorum.DW));
+            && MeetsQuorum(
+                static (put, slot) => slot.Durable || (put.MayBeFilled(slot) && slot.Pending), static quorum => quorum.DW));
 
     /// <summary>
     /// Whether a slot counts toward W. A write without a sloppy quorum counts only primaries, although a fallback coordinator

@@ -26,7 +26,8 @@ internal abstract record RetireEffect
     /// <summary>
     /// Request that the primary add these origins to its seen claim (Replica.TryAdopt), then call OnAdopted or OnFailed.
     /// </summary>
-    public sealed record Adopt(NodeId Primary, RingEpoch Epoch, Incarnation PrimaryIncarnation, VersionVector Origins) : RetireEffect;
+    public sealed record Adopt(NodeId Primary, RingEpoch Epoch, Incarnation PrimaryIncarnation, VersionVector Origins)
+        : RetireEffect;
 
     /// <summary>Record that a primary's seen claim now includes these origins (Replica.OnRetired).</summary>
     public sealed record Retired(VersionVector Origins) : RetireEffect;

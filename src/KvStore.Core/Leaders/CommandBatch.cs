@@ -124,7 +124,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             var expiresAt = !changed.Exists ? 0
                 : changed.Restored is null ? Bucket.ExpiryOf(changed.ExpiresAt, time.WallMilliseconds)
                 : changed.ExpiresAt;
-            key.Content = changed with { ExpiresAt = expiresAt, Stamp = key.Content.Stamp + 1, Mark = changed.MarkAfter(key.Content) };
+            key.Content =
+                changed with { ExpiresAt = expiresAt, Stamp = key.Content.Stamp + 1, Mark = changed.MarkAfter(key.Content) };
             key.IsChanged = true;
         }
         (call.Result, call.Answer) = (RequestResult.Done, answer);
@@ -151,8 +152,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     }
 
     /// <summary>
-    /// Counts a command's changes toward <see cref="MaxWrittenBytes"/>. If they do not fit, fails the command and returns false. The
-    /// sender then retries it, unless the command exceeds the limit on its own.
+    /// Counts a command's changes toward <see cref="MaxWrittenBytes"/>. If they do not fit, fails the command and returns false.
+    /// The sender then retries it, unless the command exceeds the limit on its own.
     /// </summary>
     private bool TryReserveBytes(BatchCall call)
     {
@@ -168,7 +169,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         if (fits) _writtenBytes += own - replaced;
         else
             (call.Result, call.Failure) =
-                (RequestResult.NotDone, own - replaced > MaxWrittenBytes ? CommandFailure.OverBudget : CommandFailure.Unreachable);
+                (RequestResult.NotDone,
+                    own - replaced > MaxWrittenBytes ? CommandFailure.OverBudget : CommandFailure.Unreachable);
         return fits;
     }
 

@@ -167,7 +167,8 @@ internal sealed class Leader(NodeId self)
             return;
         }
         (_isAcquiring, _lastKnownLeader, _isLastLeaderUnreachable) = (false, self, false);
-        for (; _queues.Next(_generation, view.Now, effects) is { } batch; _runningBatches++) effects.Add(new LeaderEffect.Begin(batch));
+        for (; _queues.Next(_generation, view.Now, effects) is { } batch; _runningBatches++)
+            effects.Add(new LeaderEffect.Begin(batch));
     }
 
     /// <summary>Discards the received yields, and requires new quorum reads, if another leader may have acted since.</summary>
@@ -245,7 +246,8 @@ internal sealed class Leader(NodeId self)
     /// <summary>
     /// Whether all nodes that this one can reach, but the prospective leader cannot, have yielded. Asks those that have not.
     /// </summary>
-    private bool IsHandoverConfirmed(ImmutableArray<NodeId> unreachable, NodeId @for, in LeaderView view, List<LeaderEffect> effects)
+    private bool IsHandoverConfirmed(
+        ImmutableArray<NodeId> unreachable, NodeId @for, in LeaderView view, List<LeaderEffect> effects)
     {
         var isConfirmed = true;
         foreach (var node in unreachable)
@@ -311,5 +313,6 @@ internal sealed class Leader(NodeId self)
         return unreachable;
     }
 
-    private readonly record struct Requester(NodeId By, NodeId For, ulong Number, ImmutableArray<NodeId> Unreachable, TimeSpan At);
+    private readonly record struct Requester(
+        NodeId By, NodeId For, ulong Number, ImmutableArray<NodeId> Unreachable, TimeSpan At);
 }

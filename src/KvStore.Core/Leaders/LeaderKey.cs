@@ -48,7 +48,8 @@ internal sealed class WaitingCall(BatchCall call, BucketDefinition bucket, Leade
     /// <summary>Whether the call is first in the queue of each of its keys.</summary>
     public bool IsFirst()
     {
-        while (_headOfQueues < keys.Length && !keys[_headOfQueues].IsInBatch && keys[_headOfQueues].Waiting.Peek() == this) _headOfQueues++;
+        while (_headOfQueues < keys.Length && !keys[_headOfQueues].IsInBatch && keys[_headOfQueues].Waiting.Peek() == this)
+            _headOfQueues++;
         return _headOfQueues == keys.Length;
     }
 

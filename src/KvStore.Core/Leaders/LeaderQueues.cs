@@ -46,7 +46,8 @@ internal sealed class LeaderQueues
         while (_ready.TryDequeue(out var key))
         {
             key.IsReady = false;
-            if (NextRunnable(key, now, effects) is { } first) return Begin(first.Bucket, FormBatch(first, now, effects), generation, now);
+            if (NextRunnable(key, now, effects) is { } first)
+                return Begin(first.Bucket, FormBatch(first, now, effects), generation, now);
         }
         return null;
     }

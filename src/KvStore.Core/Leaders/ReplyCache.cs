@@ -35,7 +35,8 @@ internal sealed class ReplyCache
     public ForkedKeys RecentConflicts { get; } = new();
 
     /// <summary>Returns the reply as it is cached: empty if it is too long.</summary>
-    public static ReadOnlyMemory<byte> Cacheable(ReadOnlyMemory<byte> answer) => answer.Length <= MaxReplyBytes ? answer : default;
+    public static ReadOnlyMemory<byte> Cacheable(ReadOnlyMemory<byte> answer) =>
+        answer.Length <= MaxReplyBytes ? answer : default;
 
     public bool TryFind(RequestId request, out ReadOnlyMemory<byte> answer)
     {

@@ -29,8 +29,8 @@ internal sealed class InboundStream<TAsk>(LinkOptions options)
     public int Unanswered => _unanswered.Count;
 
     /// <summary>
-    /// Processes a batch. Adds the deliverable messages to <paramref name="accepted"/>, with deadlines converted to the local clock,
-    /// and returns the number of expired messages.
+    /// Processes a batch. Adds the deliverable messages to <paramref name="accepted"/>, with deadlines converted to the local
+    /// clock, and returns the number of expired messages.
     /// </summary>
     public int OnBatch(LinkBatch batch, TimeSpan now, List<LinkItem> accepted, List<LinkEffect<TAsk>> effects)
     {

@@ -17,7 +17,8 @@ internal abstract record LinkEffect<TAsk>
     public sealed record Welcome : LinkEffect<TAsk>;
 
     /// <summary>
-    /// Reject a process's hello, with the reason. <c>IsPermanent</c> means that the process and its data are permanently excluded.
+    /// Reject a process's hello, with the reason. <c>IsPermanent</c> means that the process and its data are
+    /// permanently excluded.
     /// </summary>
     public sealed record Refuse(ulong Process, bool IsPermanent, string Reason) : LinkEffect<TAsk>;
 
@@ -36,8 +37,8 @@ internal abstract record LinkEffect<TAsk>
     public sealed record StartLingerTimer(TimeSpan After) : LinkEffect<TAsk>;
 
     /// <summary>
-    /// Call OnFlush after the driver has processed its pending input. The resulting messages then share one batch, and a reply can
-    /// carry the acknowledgment.
+    /// Call OnFlush after the driver has processed its pending input. The resulting messages then share one batch, and a reply
+    /// can carry the acknowledgment.
     /// </summary>
     public sealed record SendSoon : LinkEffect<TAsk>
     {

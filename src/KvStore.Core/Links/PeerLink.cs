@@ -255,8 +255,8 @@ internal sealed class PeerLink<TAsk>(
             return $"node {self.Node} is in cluster {self.Cluster}, node {other.Node} in {other.Cluster}: "
                 + "two clusters never merge";
         if (other.MaxClusterVersion < clusterVersion)
-            return $"the cluster version is {clusterVersion}, and node {other.Node} supports version {other.MaxClusterVersion} at most: "
-                + "it runs an older release. Update it";
+            return $"the cluster version is {clusterVersion}, and node {other.Node} supports version {other.MaxClusterVersion} "
+                + "at most: it runs an older release. Update it";
         var admission = _starts.Admit(other.Node, other.DataSet, other.Start, other.Process);
         isPermanent = admission != PeerAdmission.Admitted;
         return admission switch

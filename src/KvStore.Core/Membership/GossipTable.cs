@@ -197,7 +197,8 @@ internal sealed class GossipTable
 
         foreach (var digest in offer.Digests)
         {
-            if (_peers.TryGetValue(digest.Node, out var peer) && (peer.LastHeartbeat is null || digest.IsNewerThan(peer.LastHeartbeat.Digest)))
+            if (_peers.TryGetValue(digest.Node, out var peer)
+                && (peer.LastHeartbeat is null || digest.IsNewerThan(peer.LastHeartbeat.Digest)))
                 wanted.Add(digest.Node);
         }
 

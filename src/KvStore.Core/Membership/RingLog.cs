@@ -247,7 +247,8 @@ internal sealed class RingLog
 
     private void Decide(Ring ring, List<RingLogEffect> effects)
     {
-        var recipients = Current!.Members.Concat(ring.Members).Select(member => member.Id).Distinct().Where(node => node != _self);
+        var recipients = Current!.Members.Concat(ring.Members).Select(member => member.Id).Distinct()
+            .Where(node => node != _self);
         Learn(ring, effects);
         foreach (var node in recipients)
             effects.Add(new RingLogEffect.Send(node, new RingLogMessage.Learned(ring)));

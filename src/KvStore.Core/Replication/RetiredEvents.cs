@@ -44,7 +44,8 @@ internal sealed class RetiredEvents(ReplicaState state)
     /// </summary>
     public bool TryAdopt(RingEpoch epoch, Incarnation primaryIncarnation, VersionVector origins, List<ReplicaEffect> effects)
     {
-        var canAdopt = epoch == state.Fence.Epoch && state.Meta.IsCompletePrimary && state.Incarnation.Current == primaryIncarnation;
+        var canAdopt = epoch == state.Fence.Epoch && state.Meta.IsCompletePrimary
+            && state.Incarnation.Current == primaryIncarnation;
         if (canAdopt)
             state.AdoptOrigins(origins, effects);
         return canAdopt;

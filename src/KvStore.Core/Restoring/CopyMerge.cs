@@ -110,7 +110,8 @@ internal sealed class CopyMerge(
         foreach (var (copy, state) in sides)
         {
             var known = IsCompletePrimary(copy) ? state.Context.Join(SeenBy(copy)) : state.Context;
-            var (ourKnownWrites, theirKnownWrites) = (new KnownWrites(clock, SeenEvents.None), new KnownWrites(known, SeenEvents.None));
+            var (ourKnownWrites, theirKnownWrites) =
+                (new KnownWrites(clock, SeenEvents.None), new KnownWrites(known, SeenEvents.None));
             cells = Cell.Pair(cells, copy.ReadCells(name, state.Cells, type))
                 .Select(pair => Cell.Merge(pair.Ours, ourKnownWrites, pair.Theirs, theirKnownWrites)).OfType<Cell>();
             clock = clock.Join(known);

@@ -77,7 +77,8 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
             }
             // The values of an earlier attempt are rewritten, because they may have reached fewer than W primaries.
             var outcome = OutcomeOf(hasOwn: found[i].Exists && !(found[i].Stored is { } stored && key.IsAllOf(stored)));
-            if (outcome != RestoreOutcome.Kept) changed[i] = new KeyContent(true, latest.Bytes, latest.ExpiresAt) { Restored = key };
+            if (outcome != RestoreOutcome.Kept)
+                changed[i] = new KeyContent(true, latest.Bytes, latest.ExpiresAt) { Restored = key };
             outcomes[i] = (byte)outcome;
         }
         return outcomes;

@@ -26,7 +26,8 @@ internal sealed record RestoredPart(Members Members, ulong Source, bool IsFirst 
 
     internal bool IsSourceOf(RequestId mark) => mark.Session == (Source | 1);
 
-    internal bool IsOfRun(RequestId mark, uint run) => mark == Mark(run, isComplete: true) || mark == Mark(run, isComplete: false);
+    internal bool IsOfRun(RequestId mark, uint run) =>
+        mark == Mark(run, isComplete: true) || mark == Mark(run, isComplete: false);
 
     /// <summary>
     /// Returns the mark after this part. A part that is repeated after the last one leaves the object complete.

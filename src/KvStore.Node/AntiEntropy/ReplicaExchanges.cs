@@ -142,7 +142,8 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
         if (side.IsInitiator) _initiated.Remove(side.Session);
         else _responding.Remove((side.Peer, side.Session));
         host.Publish(
-            new Ended(new ExchangePair(host.Partition, side.Peer), side.IsInitiator, end.Outcome, end.KeysSent, end.KeysReceived));
+            new Ended(
+                new ExchangePair(host.Partition, side.Peer), side.IsInitiator, end.Outcome, end.KeysSent, end.KeysReceived));
     }
 
     private void Send(NodeId to, ulong session, ExchangeMessage message) =>
@@ -187,7 +188,8 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     /// <summary>Published on the event stream when an exchange has ended on this node.</summary>
     /// <param name="Pair">The partition and the peer.</param>
     /// <param name="WasInitiator">Whether this node started it.</param>
-    public sealed record Ended(ExchangePair Pair, bool WasInitiator, ExchangeEnd Outcome, long Sent, long Received) : ILocalMessage;
+    public sealed record Ended(ExchangePair Pair, bool WasInitiator, ExchangeEnd Outcome, long Sent, long Received)
+        : ILocalMessage;
 
     /// <summary>
     /// Published on the event stream when a local replica may lack data, and must compare with every other primary.

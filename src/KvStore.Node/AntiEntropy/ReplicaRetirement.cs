@@ -138,7 +138,8 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
                 PushNext(round);
                 break;
             case RetireEffect.Adopt adopt:
-                var message = new ReplicaProtocol.AdoptOrigins(adopt.Epoch, host.Partition, adopt.PrimaryIncarnation, adopt.Origins);
+                var message = new ReplicaProtocol.AdoptOrigins(
+                    adopt.Epoch, host.Partition, adopt.PrimaryIncarnation, adopt.Origins);
                 Ask(round, adopt.Primary, message, (answer, followUps) =>
                 {
                     if (answer is ReplicaProtocol.OriginsAdopted) round.OnAdopted(followUps);

@@ -36,5 +36,6 @@ internal sealed class PartitionClock(NodeClock clock, CurrentRing current, Peers
     }
 
     /// <summary>A release before 0.3.0 never sends its clock.</summary>
-    private bool WillReport(NodeId peer) => peers.IsLinked(peer) ? peers.ClusterVersionOf(peer) >= ClusterVersion.V4 : peers.IsLinkUsable(peer);
+    private bool WillReport(NodeId peer) =>
+        peers.IsLinked(peer) ? peers.ClusterVersionOf(peer) >= ClusterVersion.V4 : peers.IsLinkUsable(peer);
 }

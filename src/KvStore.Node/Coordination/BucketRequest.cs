@@ -17,7 +17,8 @@ internal sealed class BucketRequest : ReceiveActor
     {
         Receive<RingCommands.Answered>(answer =>
         {
-            client.Tell(new ClientProtocol.BucketChanged(request.Request, OutcomeOf(answer.Outcome), answer.Message, answer.Epoch));
+            client.Tell(
+                new ClientProtocol.BucketChanged(request.Request, OutcomeOf(answer.Outcome), answer.Message, answer.Epoch));
             Context.Stop(Self);
         });
         Receive<ReceiveTimeout>(_ => Context.Stop(Self)); // the client times out and reports an unknown outcome

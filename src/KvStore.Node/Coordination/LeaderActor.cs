@@ -173,7 +173,8 @@ internal sealed class LeaderActor : UntypedActor
                 break;
             case LeaderEffect.RequestYield ask:
                 _context.Peers.Link(ask.Node).Tell(
-                    new ReplicaProtocol.LeadershipRequest(_plan.Epoch, _partition, _context.Self, ask.For, ask.Number, ask.Unreachable));
+                    new ReplicaProtocol.LeadershipRequest(
+                        _plan.Epoch, _partition, _context.Self, ask.For, ask.Number, ask.Unreachable));
                 break;
             case LeaderEffect.Yield yield:
                 if (_requesters.Remove((yield.Node, yield.For), out var requester))

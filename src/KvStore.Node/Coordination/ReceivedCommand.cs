@@ -35,7 +35,9 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     }
 
     /// <summary>Runs the command and returns its encoded reply.</summary>
-    /// <param name="values">The value of each of <see cref="Keys"/>. On return, the new value, or null if it is unchanged.</param>
+    /// <param name="values">
+    /// The value of each of <see cref="Keys"/>. On return, the new value, or null if it is unchanged.
+    /// </param>
     /// <param name="at">The command's other inputs, such as the time.</param>
     public ReadOnlyMemory<byte> Run(Span<KeyValue?> values, CommandContext at)
     {

@@ -73,7 +73,8 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
         switch (effect)
         {
             case CountEffect.SendCount ask:
-                var countRequest = new ReplicaProtocol.CountReplica(ask.Epoch, ask.Partition, _request.Bucket, _request.IsEstimate);
+                var countRequest = new ReplicaProtocol.CountReplica(
+                    ask.Epoch, ask.Partition, _request.Bucket, _request.IsEstimate);
                 _context.ReplicasOf(ask.Node).Tell(countRequest, new TaggedRef(Self, ask.Poll));
                 break;
             case CountEffect.Reply reply:

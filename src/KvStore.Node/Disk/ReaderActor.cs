@@ -62,7 +62,8 @@ internal sealed class ReaderActor : ReceiveActor
         byte[]? counts = null;
         if (request.Counts is { } key && _disk.TryReadRecord(key, mayWait: true, out counts) != RecordLookup.Done) counts = [];
         request.ReplyTo.Tell(
-            new StorageProtocol.ReplicaOpened(request.WriterId, open.Generation, meta, Read(DataKeys.Tree(request.Partition)), counts)
+            new StorageProtocol.ReplicaOpened(
+                request.WriterId, open.Generation, meta, Read(DataKeys.Tree(request.Partition)), counts)
             {
                 Floor = RegisterRecords.FloorOf(_disk, request.Partition),
                 StagedPageDeletes = [.. StagedPages.LeftIn(_disk.Store, request.Partition)

@@ -145,7 +145,8 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     /// Completes a batch, on an engine thread or inline if the batch has nothing to wait for. Writers are notified directly, and
     /// this actor is woken only if it has work to do.
     /// </summary>
-    private static void End(IActorRef self, Progress progress, List<StorageProtocol.WriteTicket> tickets, WriteCompletion completion)
+    private static void End(
+        IActorRef self, Progress progress, List<StorageProtocol.WriteTicket> tickets, WriteCompletion completion)
     {
         if (completion.IsDone)
             foreach (var ticket in tickets) ticket.ReplyTo.Tell(new StorageProtocol.Committed(ticket.WriterId, ticket.Tag));

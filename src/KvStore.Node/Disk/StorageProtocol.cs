@@ -25,7 +25,8 @@ internal static class StorageProtocol
     /// <summary>Identifies a writer and its request, so that replies can be matched.</summary>
     /// <param name="ReplyTo">Receives the replies; <c>ActorRefs.Nobody</c> if none are needed.</param>
     /// <param name="WantsLogged">Whether the writer needs <see cref="Logged"/>.</param>
-    public readonly record struct WriteTicket(IActorRef ReplyTo, long WriterId, long Generation, long Tag, bool WantsLogged = false);
+    public readonly record struct WriteTicket(
+        IActorRef ReplyTo, long WriterId, long Generation, long Tag, bool WantsLogged = false);
 
     /// <summary>
     /// Writes the records atomically, after all earlier writes. The replies are <see cref="Logged"/>, if it was requested and the
@@ -47,7 +48,8 @@ internal static class StorageProtocol
     public sealed record Committed(long WriterId, long Tag) : ILocalMessage;
 
     /// <summary>Reads the state of a key from disk. The reply is <see cref="Loaded"/>.</summary>
-    public sealed record Load(IActorRef ReplyTo, long WriterId, PartitionId Partition, BucketKey Name, byte[] Key) : ILocalMessage;
+    public sealed record Load(IActorRef ReplyTo, long WriterId, PartitionId Partition, BucketKey Name, byte[] Key)
+        : ILocalMessage;
 
     public sealed record Loaded(long WriterId, BucketKey Name, LoadResult Result) : ILocalMessage;
 
@@ -64,7 +66,8 @@ internal static class StorageProtocol
     /// The reply is <see cref="ReplicaOpened"/>.
     /// </summary>
     /// <param name="Counts">The key of the saved counts to load, or null.</param>
-    public sealed record OpenReplica(IActorRef ReplyTo, long WriterId, PartitionId Partition, byte[]? Counts = null) : ILocalMessage;
+    public sealed record OpenReplica(IActorRef ReplyTo, long WriterId, PartitionId Partition, byte[]? Counts = null)
+        : ILocalMessage;
 
     /// <param name="Meta">Null if the metadata is absent or unreadable.</param>
     /// <param name="Tree">The hash tree that the last clean stop saved, or null.</param>
@@ -83,7 +86,8 @@ internal static class StorageProtocol
     /// Reads all states of a partition, after the sender's earlier writes. The replies are <see cref="Scanned"/> messages.
     /// </summary>
     /// <param name="Tenure">An incarnation whose highest counter the scan reports.</param>
-    public sealed record Scan(IActorRef ReplyTo, long WriterId, long Tag, PartitionId Partition, Incarnation? Tenure) : ILocalMessage;
+    public sealed record Scan(IActorRef ReplyTo, long WriterId, long Tag, PartitionId Partition, Incarnation? Tenure)
+        : ILocalMessage;
 
     /// <summary>One part of a scan.</summary>
     /// <param name="Entries">The tokens and hashes of the states.</param>
@@ -93,8 +97,8 @@ internal static class StorageProtocol
     /// <param name="IsLast">Whether this is the last part.</param>
     /// <param name="Highest">In the last part, the incarnation's highest counter in any clock, or 0 if there is none.</param>
     public sealed record Scanned(
-        long WriterId, long Tag, IReadOnlyList<(ulong Token, ulong Hash)> Entries, IReadOnlyList<BucketKey> Unreadable, bool HasHoles,
-        bool IsLast, ulong Highest) : ILocalMessage;
+        long WriterId, long Tag, IReadOnlyList<(ulong Token, ulong Hash)> Entries, IReadOnlyList<BucketKey> Unreadable,
+        bool HasHoles, bool IsLast, ulong Highest) : ILocalMessage;
 
     /// <summary>
     /// Lists the matching keys of a partition, with the hashes of their states. The reply is <see cref="Listed"/>.
@@ -107,7 +111,8 @@ internal static class StorageProtocol
     /// <param name="HasHoles">Whether parts of the partition could not be read, so that not even their key names are
     /// known.</param>
     public sealed record Listed(
-        long WriterId, long Tag, IReadOnlyList<KeyHash> Entries, IReadOnlyList<BucketKey> Unreadable, bool HasHoles) : ILocalMessage;
+        long WriterId, long Tag, IReadOnlyList<KeyHash> Entries, IReadOnlyList<BucketKey> Unreadable, bool HasHoles)
+        : ILocalMessage;
 
     /// <summary>Lists a page of a partition's due index. The reply is <see cref="DueListed"/>.</summary>
     /// <param name="DueBy">Lists the entries that are due at this time. Null scans the states instead, and lists the entries that

@@ -34,8 +34,8 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
 
     public Address Self => _provider.DefaultAddress;
 
-    public void Introduce(ClusterId cluster, NodeId node, bool keepsGuests) => SocketTransport.Of(system)?.Introduce(
-        cluster.IsNone ? null : new SystemIdentity(cluster.ToString(), node.ToString()), keepsGuests ? _listeners : null);
+    public void Introduce(ClusterId cluster, NodeId node, bool restrictsNonMembers) => SocketTransport.Of(system)?.Introduce(
+        cluster.IsNone ? null : new SystemIdentity(cluster.ToString(), node.ToString()), restrictsNonMembers ? _listeners : null);
 
     public void Admit(Address address) => SocketTransport.Of(system)?.Admit(address);
 
@@ -51,12 +51,13 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
         else link.Tell(ConnectionEvent.Unsupported.Instance, ActorRefs.NoSender);
     }
 
-    public void Answer(string name, IActorRef link) => SocketTransport.Of(system)?.Connections.Answer(name, _bufferBytes, connection =>
-    {
-        var accepted = new SocketConnection(connection, link, _log);
-        link.Tell(new ConnectionEvent.Accepted(accepted), ActorRefs.NoSender);
-        _ = accepted.Read();
-    });
+    public void Answer(string name, IActorRef link) =>
+        SocketTransport.Of(system)?.Connections.Answer(name, _bufferBytes, connection =>
+        {
+            var accepted = new SocketConnection(connection, link, _log);
+            link.Tell(new ConnectionEvent.Accepted(accepted), ActorRefs.NoSender);
+            _ = accepted.Read();
+        });
 
     public void Leave(string name) => SocketTransport.Of(system)?.Connections.Leave(name);
 

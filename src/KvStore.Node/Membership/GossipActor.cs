@@ -53,7 +53,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
             _clocks.Compare(_table.Reachability);
         }));
         Receive<GossipProtocol.Gossip>(OnGossip);
-        Receive<GetHeartbeats>(_ => Sender.Tell(_table.Heartbeats.Select(Heard).ToImmutableArray()));
+        Receive<GetHeartbeats>(_ => Sender.Tell(_table.Heartbeats.Select(StatusOf).ToImmutableArray()));
         Receive<Connected>(m => Do(() =>
         {
             _table.OnConnected(m.Peer, Now, _effects);
@@ -83,7 +83,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
     /// <summary>Phi is unbounded, and values far above the threshold add no information, so it is clamped.</summary>
-    private ReportProtocol.Heard Heard(Heartbeat beat) =>
+    private ReportProtocol.HeartbeatStatus StatusOf(Heartbeat beat) =>
         new(beat.Node, beat.Count, (long)(100 * Math.Clamp(_table.Phi(beat.Node, Now), 0, 99)));
 
     private void OnGossip(GossipProtocol.Gossip gossip)
@@ -150,7 +150,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     /// <summary>Sent by a link when its connection broke or cannot be established.</summary>
     public sealed record ConnectionLost(NodeId Peer) : ILocalMessage;
 
-    /// <summary>Requests an array of <see cref="ReportProtocol.Heard"/>.</summary>
+    /// <summary>Requests an array of <see cref="ReportProtocol.HeartbeatStatus"/>.</summary>
     public sealed class GetHeartbeats : ILocalMessage
     {
         public static readonly GetHeartbeats Instance = new();

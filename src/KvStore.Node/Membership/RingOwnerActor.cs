@@ -266,7 +266,8 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         SaveSnapshot(decided);
     }
 
-    private void PublishUnsupportedVersion(Ring ring) => Context.System.EventStream.Publish(new CurrentRing.Outgrown(ring, _context.Highest));
+    private void PublishUnsupportedVersion(Ring ring) =>
+        Context.System.EventStream.Publish(new CurrentRing.Outgrown(ring, _context.Highest));
 
     private static void Exclude(Ring ring) => Context.System.EventStream.Publish(new CurrentRing.Excluded(ring));
 

@@ -64,7 +64,8 @@ internal sealed partial class AcceptorActor
     {
         _housekeeping = new Housekeeping(++_lastTag, Sender, dropsAt);
         _context.Storage.Tell(
-            new StorageProtocol.Commit(new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), writes, Synced: true));
+            new StorageProtocol.Commit(
+                new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), writes, Synced: true));
     }
 
     private void EndHousekeeping(Housekeeping housekeeping)

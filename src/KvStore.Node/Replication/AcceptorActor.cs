@@ -65,7 +65,8 @@ internal sealed partial class AcceptorActor : ReceiveActor
         _counts = new PartitionCounts(context, partition, Self, NodeClock.Get(Context.System), DataKeys.RegisterCounts(partition),
             record =>
                 context.Storage.Tell(
-                    new StorageProtocol.Commit(new StorageProtocol.WriteTicket(Self, _writerId, _generation, 0), [record], Synced: false)));
+                    new StorageProtocol.Commit(
+                        new StorageProtocol.WriteTicket(Self, _writerId, _generation, 0), [record], Synced: false)));
         Receive<ReplicaProtocol.PrepareRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.AcceptRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.ReadRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
@@ -201,7 +202,8 @@ internal sealed partial class AcceptorActor : ReceiveActor
             ? Forgetting(key)
             : [new(DataKeys.Register(_partition, key), WireCodec.EncodeRegister(next))];
         _context.Storage.Tell(
-            new StorageProtocol.Commit(new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), write, Synced: true));
+            new StorageProtocol.Commit(
+                new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), write, Synced: true));
     }
 
     /// <summary>Rejects the request and returns true if it predates the creation or emptying of the current bucket.</summary>
@@ -288,8 +290,8 @@ internal sealed partial class AcceptorActor : ReceiveActor
         {
             var (begin, end) = DataKeys.RegistersOf(_partition, bucket);
             _context.Storage.Tell(new StorageProtocol.Commit(
-                new StorageProtocol.WriteTicket(Self, _writerId, _generation, 0), [new StorageProtocol.DataWrite(begin, Value: null, end)],
-                Synced: false));
+                new StorageProtocol.WriteTicket(Self, _writerId, _generation, 0),
+                [new StorageProtocol.DataWrite(begin, Value: null, end)], Synced: false));
         }
     }
 

@@ -192,7 +192,8 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
             return;
         }
         var call = _calls.Add(Sender);
-        if (!m.Repeats.IsEmpty && !Replica.CachedReplies.RecentConflicts.Contains(m.Key, Now.Now)) _calls.AddRepeats(call, m.Repeats);
+        if (!m.Repeats.IsEmpty && !Replica.CachedReplies.RecentConflicts.Contains(m.Key, Now.Now))
+            _calls.AddRepeats(call, m.Repeats);
         Replica.OnRead(call, m.Epoch, m.Key, Now, Effects);
         Perform();
     }

@@ -254,5 +254,6 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     private void Send(long tag, StorageProtocol.DataWrite[] writes, bool synced, bool wantsLogged = false) =>
         context.Storage.Tell(
-            new StorageProtocol.Commit(new StorageProtocol.WriteTicket(self, WriterId, Generation, tag, wantsLogged), writes, synced));
+            new StorageProtocol.Commit(
+                new StorageProtocol.WriteTicket(self, WriterId, Generation, tag, wantsLogged), writes, synced));
 }

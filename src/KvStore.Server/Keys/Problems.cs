@@ -129,7 +129,8 @@ internal static class Problems
         CommandFailure.StaleRing => "the ring has just changed",
         CommandFailure.Unreachable => "the node that was to run the command can't be reached",
         CommandFailure.OverBudget =>
-            $"an atomic operation can read at most {CommandBatch.MaxRead} bytes of values and write {CommandBatch.MaxWrittenBytes}",
+            $"an atomic operation can read at most {CommandBatch.MaxRead} bytes of values and write "
+            + $"{CommandBatch.MaxWrittenBytes}",
         CommandFailure.Forgotten => "the connection broke while the command was in flight, and no node has a record of it",
         _ => throw new UnreachableException(),
     };

@@ -21,7 +21,8 @@ internal static class ReplyFields
         ? reader.List(Leader.MaxBatchCommands, SmallestAnswer, static (ref WireReader source) => source.Answer())
         : [];
 
-    private static CachedReply Answer(this ref WireReader reader) => new(reader.Request(), reader.Bytes(ReplyCache.MaxReplyBytes));
+    private static CachedReply Answer(this ref WireReader reader) =>
+        new(reader.Request(), reader.Bytes(ReplyCache.MaxReplyBytes));
 
     public static void LaterRequests(this WireWriter writer, ImmutableArray<RequestId> requests) =>
         writer.List(requests, static (target, request) => target.Request(request));

@@ -59,7 +59,7 @@ internal static class ReportFormats
             Sum(ref reader), Sum(ref reader), Sum(ref reader)),
         reader.List(Ring.MaxMembers, NodeId.Size, static (ref WireReader reader) => reader.Node()),
         reader.List(Ring.MaxMembers + 1, NodeId.Size, static (ref WireReader reader) =>
-            new Heard(reader.Node(), reader.Number(), Sum(ref reader))));
+            new HeartbeatStatus(reader.Node(), reader.Number(), Sum(ref reader))));
 
     private static void Sums(WireWriter writer, params ReadOnlySpan<long> sums)
     {

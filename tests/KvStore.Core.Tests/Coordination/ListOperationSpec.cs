@@ -82,7 +82,8 @@ public sealed class ListOperationSpec
 
         list.OnPlan(newer, _effects);
         Assert.Equal(
-            newer.Primaries.Select(primary => new ListEffect.SendList(primary, newer.Epoch)), _effects.OfType<ListEffect.SendList>());
+            newer.Primaries.Select(primary => new ListEffect.SendList(primary, newer.Epoch)),
+            _effects.OfType<ListEffect.SendList>());
         foreach (var primary in newer.Primaries) list.OnPage(primary, Page(Keys[1]), _effects);
         Assert.Equal(new ListedKey(Keys[1], true), Assert.Single(Assert.Single(Replies()).Keys));
     }

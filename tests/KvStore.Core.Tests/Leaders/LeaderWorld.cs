@@ -93,7 +93,8 @@ internal sealed class LeaderWorld
     {
         if (_refusals.TryDequeue(out var refusal))
         {
-            _leaders[refusal.Requester].OnYieldFailed(refusal.Unreachable, isUnreachable: true, ViewOf(refusal.Requester), _effects);
+            _leaders[refusal.Requester].OnYieldFailed(
+                refusal.Unreachable, isUnreachable: true, ViewOf(refusal.Requester), _effects);
             Perform(refusal.Requester);
             return;
         }

@@ -235,7 +235,8 @@ public sealed class PeerLinkSpec
     public void A_process_takes_no_heed_of_what_is_said_to_another_of_its_node()
     {
         var world = Started();
-        world.Left.Do((link, _, effects) => link.OnHelloRejected(process: 1, isPermanent: true, "of an earlier process", effects));
+        world.Left.Do(
+            (link, _, effects) => link.OnHelloRejected(process: 1, isPermanent: true, "of an earlier process", effects));
         Assert.True(world.Left.Link.IsOpen);
         Assert.False(world.Left.IsTurnedAway);
     }

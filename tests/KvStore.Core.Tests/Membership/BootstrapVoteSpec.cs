@@ -94,8 +94,10 @@ public sealed class BootstrapVoteSpec
     {
         var voter = new BootstrapVote(Ids[2], Started, isFirstStart: true);
         Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Started));
-        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Started + BootstrapVote.PromiseDuration - BootstrapVote.Window));
-        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[0], Started + BootstrapVote.PromiseDuration - BootstrapVote.Window / 2));
+        Assert.Equal(
+            BootstrapReply.Granted, voter.OnAsked(Ids[0], Started + BootstrapVote.PromiseDuration - BootstrapVote.Window));
+        Assert.Equal(
+            BootstrapReply.Refused, voter.OnAsked(Ids[0], Started + BootstrapVote.PromiseDuration - BootstrapVote.Window / 2));
         Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[1], Started + BootstrapVote.PromiseDuration));
     }
 

@@ -161,7 +161,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     /// <summary>Adopts the dots that a fallback minted. Returns true when that is durable.</summary>
     public bool TryAdopt(RetireEffect.Adopt adopt)
     {
-        var adopted = Replica!.TryAdopt(adopt.Epoch, adopt.Owners, adopt.Origins, _effects);
+        var adopted = Replica!.TryAdopt(adopt.Epoch, adopt.PrimaryIncarnation, adopt.Origins, _effects);
         Perform();
         SyncNow();
         return adopted;

@@ -39,7 +39,8 @@ public sealed class InterruptedExchangeSpec(ITestOutputHelper output) : TestKit(
         replicas.Tell(new ReplicaActor.MintReplica(RingEpoch.First, Partition, key, null!, FallbackFor: null));
 
         var ended = ExpectMsg<ReplicaExchanges.Ended>(Soon);
-        Assert.Equal((new ExchangePair(Partition, peer), true, ExchangeEnd.Failed), (ended.Pair, ended.WasInitiator, ended.Outcome));
+        Assert.Equal(
+            (new ExchangePair(Partition, peer), true, ExchangeEnd.Failed), (ended.Pair, ended.WasInitiator, ended.Outcome));
     }
 
     [Fact]

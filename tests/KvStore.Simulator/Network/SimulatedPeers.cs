@@ -13,7 +13,7 @@ internal sealed class SimulatedPeers(SimulatedNetwork network, SimulatedProcess 
     public Address Self { get; } = new("akka.tcp", process.System!.Name, process.Machine.Host, port);
 
     /// <summary>The simulation has only one cluster and no outside peers.</summary>
-    public void Introduce(ClusterId cluster, NodeId node, bool keepsGuests)
+    public void Introduce(ClusterId cluster, NodeId node, bool restrictsNonMembers)
     {
     }
 
