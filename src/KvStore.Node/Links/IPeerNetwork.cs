@@ -14,7 +14,7 @@ internal interface IPeerNetwork
     /// </summary>
     /// <param name="cluster">The cluster id, or none if the node has not joined a cluster.</param>
     /// <param name="node">This node's id.</param>
-    /// <param name="restrictsNonMembers">Whether systems that are not nodes are restricted to the node's client-facing actors.</param>
+    /// <param name="restrictsNonMembers">Whether systems that are not nodes may reach only the client-facing actors.</param>
     void Introduce(ClusterId cluster, NodeId node, bool restrictsNonMembers);
 
     /// <summary>Trusts the system at an address, whose handshake has shown that it is a node of this cluster.</summary>
