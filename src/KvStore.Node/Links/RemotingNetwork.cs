@@ -20,7 +20,7 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
     /// <summary>
     /// The send buffer limit. A link limits its own in-flight bytes; this is a backstop for when it has reset its count.
     /// </summary>
-    private readonly int _room = (int)Math.Min(2 * (options ?? new LinkOptions()).MaxBytes, 1 << 30);
+    private readonly int _bufferBytes = (int)Math.Min(2 * (options ?? new LinkOptions()).MaxBytes, 1 << 30);
 
     /// <summary>
     /// The paths that non-members may reach: the receptionist and the coordinator; the links and the ring owner, where a node on
@@ -34,8 +34,8 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
 
     public Address Self => _provider.DefaultAddress;
 
-    public void Introduce(ClusterId cluster, NodeId node, bool keepsGuests) => SocketTransport.Of(system)?.Introduce(
-        cluster.IsNone ? null : new SystemIdentity(cluster.ToString(), node.ToString()), keepsGuests ? _listeners : null);
+    public void Introduce(ClusterId cluster, NodeId node, bool restrictsNonMembers) => SocketTransport.Of(system)?.Introduce(
+        cluster.IsNone ? null : new SystemIdentity(cluster.ToString(), node.ToString()), restrictsNonMembers ? _listeners : null);
 
     public void Admit(Address address) => SocketTransport.Of(system)?.Admit(address);
 
@@ -51,12 +51,13 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
         else link.Tell(ConnectionEvent.Unsupported.Instance, ActorRefs.NoSender);
     }
 
-    public void Answer(string name, IActorRef link) => SocketTransport.Of(system)?.Connections.Answer(name, _room, connection =>
-    {
-        var called = new SocketConnection(connection, link, _log);
-        link.Tell(new ConnectionEvent.Called(called), ActorRefs.NoSender);
-        _ = called.Read();
-    });
+    public void Answer(string name, IActorRef link) =>
+        SocketTransport.Of(system)?.Connections.Answer(name, _bufferBytes, connection =>
+        {
+            var accepted = new SocketConnection(connection, link, _log);
+            link.Tell(new ConnectionEvent.Accepted(accepted), ActorRefs.NoSender);
+            _ = accepted.Read();
+        });
 
     public void Leave(string name) => SocketTransport.Of(system)?.Connections.Leave(name);
 
@@ -64,7 +65,7 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
 
     private async Task OpenConnection(Connector connections, Address address, string name, IActorRef link)
     {
-        var answer = await connections.OpenConnection(address, name, _room);
+        var answer = await connections.OpenConnection(address, name, _bufferBytes);
         if (answer.DirectConnection is { } connection)
         {
             var connected = new SocketConnection(connection, link, _log);

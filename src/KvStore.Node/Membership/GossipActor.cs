@@ -53,7 +53,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
             _clocks.Compare(_table.Reachability);
         }));
         Receive<GossipProtocol.Gossip>(OnGossip);
-        Receive<GetHeartbeats>(_ => Sender.Tell(_table.Heartbeats.Select(Heard).ToImmutableArray()));
+        Receive<GetHeartbeats>(_ => Sender.Tell(_table.Heartbeats.Select(StatusOf).ToImmutableArray()));
         Receive<Connected>(m => Do(() =>
         {
             _table.OnConnected(m.Peer, Now, _effects);
@@ -83,7 +83,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
     /// <summary>Phi is unbounded, and values far above the threshold add no information, so it is clamped.</summary>
-    private ReportProtocol.Heard Heard(Heartbeat beat) =>
+    private ReportProtocol.HeartbeatStatus StatusOf(Heartbeat beat) =>
         new(beat.Node, beat.Count, (long)(100 * Math.Clamp(_table.Phi(beat.Node, Now), 0, 99)));
 
     private void OnGossip(GossipProtocol.Gossip gossip)
@@ -142,7 +142,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     /// <summary>
     /// Published on the event stream when a node gossips from HOST:PORT with a higher start number than any seen before.
     /// </summary>
-    public sealed record PeerStarted(NodeId Node, uint Start, string Place) : ILocalMessage;
+    public sealed record PeerStarted(NodeId Node, uint Start, string HostAndPort) : ILocalMessage;
 
     /// <summary>Sent by a link when it has connected to its peer.</summary>
     public sealed record Connected(NodeId Peer) : ILocalMessage;
@@ -150,7 +150,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     /// <summary>Sent by a link when its connection broke or cannot be established.</summary>
     public sealed record ConnectionLost(NodeId Peer) : ILocalMessage;
 
-    /// <summary>Requests an array of <see cref="ReportProtocol.Heard"/>.</summary>
+    /// <summary>Requests an array of <see cref="ReportProtocol.HeartbeatStatus"/>.</summary>
     public sealed class GetHeartbeats : ILocalMessage
     {
         public static readonly GetHeartbeats Instance = new();
