@@ -1,5 +1,3 @@
-using KvStore.Core.Identity;
-
 namespace KvStore.Core.Registers;
 
 /// <summary>
@@ -29,15 +27,14 @@ internal abstract record RegisterCommand : IRegisterFunction
     /// <summary>Sets the key, or deletes it for null, if it matches the expectation.</summary>
     public sealed record CompareAndSet(RegisterExpectation Expected, ReadOnlyMemory<byte>? Data) : RegisterCommand;
 
-    /// <summary>
-    /// Writes the current value back, so that a majority of the new acceptors holds it before they serve alone. Nodes use it
-    /// while a partition moves; clients cannot send it.
-    /// </summary>
-    public sealed record Reaffirm : RegisterCommand;
-
     bool IRegisterFunction.IsRead => this is Get;
 
-    ulong IRegisterFunction.EarliestVersion => EarliestVersion ?? ulong.MaxValue;
+    ulong IRegisterFunction.EarliestVersion => this switch
+    {
+        Get => ulong.MaxValue,
+        CompareAndSet { Expected: RegisterExpectation.HasVersion found } => unchecked(found.Version + 1),
+        _ => 1,
+    };
 
     /// <summary>The data that the command writes; null for none.</summary>
     internal ReadOnlyMemory<byte>? Leaves => this switch
@@ -45,24 +42,6 @@ internal abstract record RegisterCommand : IRegisterFunction
         Put put => put.Data,
         CompareAndSet set => set.Data,
         _ => default(ReadOnlyMemory<byte>?),
-    };
-
-    /// <summary>The lowest version that any attempt can have produced; null if the command produces none.</summary>
-    internal ulong? EarliestVersion => this switch
-    {
-        Get or Reaffirm => null,
-        CompareAndSet { Expected: RegisterExpectation.HasVersion found } => unchecked(found.Version + 1),
-        _ => 1,
-    };
-
-    /// <summary>The value after the command, or the same one when it changes nothing.</summary>
-    internal RegisterValue Apply(RegisterValue current, RequestId request) => this switch
-    {
-        _ when current.HasApplied(request, out _) => current,
-        Put put => current.With(put.Data, request),
-        Delete => current.Data is null ? current : current.With(null, request),
-        CompareAndSet set when set.Expected.Matches(current) => current.With(set.Data, request),
-        _ => current,
     };
 
     RegisterDecision IRegisterFunction.Decide(in RegisterContent content, RegisterContext at)

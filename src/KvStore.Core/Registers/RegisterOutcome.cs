@@ -1,6 +1,6 @@
 namespace KvStore.Core.Registers;
 
-/// <summary>The outcome of an operation on a strong key. Each operation has exactly one.</summary>
+/// <summary>The reply to a <see cref="RegisterCommand"/>, as the client protocol carries it.</summary>
 internal abstract record RegisterOutcome
 {
     private RegisterOutcome()

@@ -53,4 +53,12 @@ internal sealed record RegisterResult(RequestResult Status, RegisterFailure? Fai
     public static RegisterResult NotDone(RegisterFailure reason) => new(RequestResult.NotDone, reason, Answer: null);
 
     public static RegisterResult Unknown(RegisterFailure reason) => new(RequestResult.Unknown, reason, Answer: null);
+
+    /// <summary>Returns the client's reply to a <see cref="RegisterCommand"/> that met no <see cref="TypeMismatch"/>.</summary>
+    public RegisterOutcome ToOutcome() => Failure switch
+    {
+        { } reason when Status == RequestResult.NotDone => new RegisterOutcome.NotDone(reason),
+        { } reason => new RegisterOutcome.Unknown(reason),
+        null => (RegisterOutcome)Answer!,
+    };
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
 namespace KvStore.Core.Registers;
@@ -45,31 +44,4 @@ internal sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, 
 
     /// <summary>Returns the value of a key that was never written or was purged.</summary>
     public static RegisterValue Blank(ulong floor) => floor == 0 ? Absent : Absent with { Floor = floor };
-
-    /// <summary>The value after one more change.</summary>
-    public RegisterValue With(ReadOnlyMemory<byte>? data, RequestId request)
-    {
-        Invariant.Check(IsPlain);
-        var recent = Recent.Length < MaxRecent ? Recent : Recent.RemoveAt(0);
-        return new RegisterValue(data, Version + 1, recent.Add(new RecentRequest(request, Version + 1)));
-    }
-
-    /// <summary>The value as it was right after one of the recent changes, which left <paramref name="data"/>.</summary>
-    public RegisterValue AsOf(ulong version, ReadOnlyMemory<byte>? data) =>
-        version == Version ? this : new RegisterValue(data, version, Recent.RemoveAll(entry => entry.Version > version));
-
-    /// <summary>Whether the request made one of the recent changes.</summary>
-    public bool HasApplied(RequestId request, out ulong version)
-    {
-        foreach (var entry in Recent)
-        {
-            if (entry.Id != request)
-                continue;
-            version = entry.Version;
-            return true;
-        }
-
-        version = 0;
-        return false;
-    }
 }

@@ -76,13 +76,7 @@ public sealed class RequestCounters
 
     internal static void OnWritten(RequestResult result, TimeSpan took) => OnReplied("put", LabelOf(result), took);
 
-    internal static void OnRegister(RegisterOutcome outcome, TimeSpan took) => OnReplied("register", outcome switch
-    {
-        RegisterOutcome.Done => "done",
-        RegisterOutcome.Mismatch => "mismatch",
-        RegisterOutcome.NotDone => "not_done",
-        _ => "unknown",
-    }, took);
+    internal static void OnRewrite(RequestResult result, TimeSpan took) => OnReplied("register", LabelOf(result), took);
 
     internal static void OnRegister(RegisterResult result, TimeSpan took) =>
         OnReplied("register", result.Answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result.Status), took);

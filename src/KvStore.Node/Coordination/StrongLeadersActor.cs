@@ -249,19 +249,12 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         {
             requester.Client.Tell(result.Answer is TypeMismatch met
                 ? ClientProtocol.BadRequest.WrongType(request.Id, met.Type) with { Met = met }
-                : new ClientProtocol.RegisterDone(request.Id, OutcomeOf(result)));
+                : new ClientProtocol.RegisterDone(request.Id, result.ToOutcome()));
             return;
         }
         requester.Client.Tell(
             new ClientProtocol.CommandDone(request.Id, result.Status, FailureOf(result.Failure), (byte[]?)result.Answer));
     }
-
-    private static RegisterOutcome OutcomeOf(RegisterResult result) => result switch
-    {
-        { Failure: { } reason, Status: RequestResult.NotDone } => new RegisterOutcome.NotDone(reason),
-        { Failure: { } reason } => new RegisterOutcome.Unknown(reason),
-        _ => (RegisterOutcome)result.Answer!,
-    };
 
     private static CommandFailure FailureOf(RegisterFailure? reason) => reason switch
     {

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Node.Coordination;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
 using KvStore.Wire;
@@ -28,10 +29,10 @@ internal sealed record HandoffContext(
     }
 
     /// <summary>
-    /// Creates the props of an actor that coordinates one operation on a strong key with the given preference list. The actor
-    /// sends <see cref="ClientProtocol.RegisterDone"/> to the given reference and stops.
+    /// Creates the props of an actor that rewrites one strong key with the given preference list. The actor
+    /// sends <see cref="RegisterRewriteActor.RewriteDone"/> to the given reference and stops.
     /// </summary>
-    public required Func<PreferenceList, ClientProtocol.DoRegister, IActorRef, Props> OperationOn { get; init; }
+    public required Func<PreferenceList, RegisterRewriteActor.Rewrite, IActorRef, Props> OperationOn { get; init; }
 
     public HandoffOptions Options { get; init; } = new() { Timeout = TimeSpan.FromSeconds(3) };
 

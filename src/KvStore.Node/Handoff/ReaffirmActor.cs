@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
@@ -51,7 +52,7 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
         Receive<ReplicaProtocol.ReaffirmKeys>(_ => OnAsked());
         Receive<ReplicaProtocol.ReplicaFenced>(_ => OnFenced());
         Receive<ReplicaProtocol.ReplicaRefused>(_ => { }); // retried on the move coordinator's next request
-        Receive<ClientProtocol.RegisterDone>(OnDone);
+        Receive<RegisterRewriteActor.RewriteDone>(OnDone);
         Receive<ReplicaProtocol.AcceptorsDone>(done => OnFloorTaken(done.Node));
         Receive<FloorAgain>(_ => HandFloorOn());
         Receive<Again>(again => OnAgain(again.Request));
@@ -127,13 +128,13 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
         if (ring.Buckets.Find(key.Bucket) is not { IsStrong: true } bucket) return;
         var request = new RequestId(0, ++_requests);
         _inFlight.Add(request, key);
-        var operation = new ClientProtocol.DoRegister(request, key, new RegisterCommand.Reaffirm(), Budget);
+        var operation = new RegisterRewriteActor.Rewrite(request, key, Budget);
         Context.ActorOf(_context.OperationOn(ring.PreferenceList(_partition, bucket.Quorum.N), operation, Self));
     }
 
-    private void OnDone(ClientProtocol.RegisterDone done)
+    private void OnDone(RegisterRewriteActor.RewriteDone done)
     {
-        if (done.Outcome is not RegisterOutcome.Done)
+        if (done.Result != RequestResult.Done)
         {
             // The key keeps its slot until the retry.
             Timers.StartSingleTimer(done.Request, new Again(done.Request), Pause);

@@ -26,7 +26,7 @@ internal sealed class LeaderNode(RegisterWorld world, NodeId self, long skew)
     }
 
     /// <summary>Runs a client's function. The client receives the result unless this node crashes first.</summary>
-    public void Run(RequestId id, IRegisterFunction function, bool isRepeat, ulong settled, Action<RegisterResult> onResult)
+    public void Run(RequestId id, IRegisterFunction function, bool isRepeat, ulong? settled, Action<RegisterResult> onResult)
     {
         _leader ??= new RegisterLeader(_ballots, new RegisterOptions());
         var request = new RegisterRequest(id, function, _now + TimeSpan.FromSeconds(5))

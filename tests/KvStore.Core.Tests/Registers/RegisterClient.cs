@@ -7,9 +7,9 @@ namespace KvStore.Core.Tests.Registers;
 
 /// <summary>
 /// A client of a <see cref="RegisterWorld"/> that runs one operation at a time, and retries with the same request id if the
-/// outcome is unknown.
+/// outcome is unknown. It sends <see cref="RegisterCommand"/>s, and does not report which replies it has received.
 /// </summary>
-internal sealed class RegisterClient(RegisterWorld world, NodeId origin, int operations) : IWorldClient
+internal sealed class RegisterClient(RegisterWorld world, LeaderNode leader, int operations) : IWorldClient
 {
     private static long _values;
     private int _left = operations;
@@ -64,10 +64,7 @@ internal sealed class RegisterClient(RegisterWorld world, NodeId origin, int ope
     private void Try()
     {
         var attempt = ++_tries;
-        var operation = world.Operation(origin, _command, _request, _mayBeApplied);
-        var effects = new List<RegisterEffect>();
-        operation.Start(TimeSpan.Zero, effects);
-        world.Perform(origin, operation, effects, outcome => OnReply(outcome, attempt));
+        leader.Run(_request, _command, _mayBeApplied, settled: null, result => OnReply(result.ToOutcome(), attempt));
     }
 
     private void OnReply(RegisterOutcome outcome, int attempt)

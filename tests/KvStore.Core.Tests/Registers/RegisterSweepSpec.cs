@@ -31,7 +31,7 @@ public sealed class RegisterSweepSpec
     {
         var (dated, isForgotten) = Sweep(Written.With(null, new RequestId(1, 2)), Now);
         Assert.Equal((2ul, Now + Window, false), (dated.Version, RegisterSweep.DueAt(dated), isForgotten));
-        Assert.True(dated.HasApplied(new RequestId(1, 2), out _));
+        Assert.Contains(dated.Recent, recent => recent.Id == new RequestId(1, 2));
     }
 
     [Fact]

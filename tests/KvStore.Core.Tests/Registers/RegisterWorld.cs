@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Coordination;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -35,7 +36,7 @@ internal sealed class RegisterWorld
     private ulong _requests;
 
     /// <param name="seed">The seed that picks each next event.</param>
-    /// <param name="clients">Creates the clients; null for three that run their own operations.</param>
+    /// <param name="clients">Creates the clients; null for three that each use a different leader.</param>
     public RegisterWorld(int seed, Func<RegisterWorld, IEnumerable<IWorldClient>>? clients = null)
     {
         _random = new Random(seed);
@@ -53,7 +54,7 @@ internal sealed class RegisterWorld
 
         _clients.AddRange(
             clients?.Invoke(this)
-            ?? Enumerable.Range(0, 3).Select(client => new RegisterClient(this, Rings.Node(2 + client), 7)));
+            ?? Enumerable.Range(2, 3).Select(node => new RegisterClient(this, new LeaderNode(this, Rings.Node(node), 0), 7)));
     }
 
     public List<RegisterCall> History { get; } = [];
@@ -91,13 +92,6 @@ internal sealed class RegisterWorld
         foreach (var client in _clients)
             client.GiveUp();
     }
-
-    public RegisterOperation Operation(NodeId at, RegisterCommand command, RequestId request, bool isRepeat = false) => new(
-        _known[at].PreferenceList(_partition, 3), command, request, TimeSpan.FromSeconds(5), _ballots[at],
-        new RegisterOptions())
-    {
-        IsRepeat = isRepeat,
-    };
 
     public RequestId NewRequest() => new(7, ++_requests);
 
@@ -145,31 +139,31 @@ internal sealed class RegisterWorld
             _bag.Add(deliver);
     }
 
-    /// <summary>Carries out an operation's effects until its reply, which goes to <paramref name="onReply"/>.</summary>
-    public void Perform(NodeId at, RegisterOperation operation, List<RegisterEffect> effects, Action<RegisterOutcome> onReply)
+    /// <summary>Carries out a rewrite's effects until its reply, which goes to <paramref name="onReply"/>.</summary>
+    private void Perform(NodeId at, RegisterRewrite operation, List<RegisterRewriteEffect> effects, Action<RequestResult> onReply)
     {
         foreach (var effect in effects)
         {
             switch (effect)
             {
-                case RegisterEffect.SendPrepare prepare:
+                case RegisterRewriteEffect.SendPrepare prepare:
                     ToAcceptor(at, prepare.To, prepare.Ballot, null, operation, onReply);
                     break;
-                case RegisterEffect.SendAccept accept:
+                case RegisterRewriteEffect.SendAccept accept:
                     ToAcceptor(at, accept.To, accept.Ballot, accept.Value, operation, onReply);
                     break;
-                case RegisterEffect.StartTimer timer when timer.Number != 0 || _random.Next(12) == 0:
+                case RegisterRewriteEffect.StartTimer timer when timer.Number != 0 || _random.Next(12) == 0:
                     _timers.Add(() => Call(at, operation, onReply, list => operation.OnTimer(timer.Number, list)));
                     break;
-                case RegisterEffect.RefreshRing:
+                case RegisterRewriteEffect.RefreshRing:
                     Later(() =>
                     {
                         Learn(at);
                         Call(at, operation, onReply, list => operation.OnPlan(_known[at].PreferenceList(_partition, 3), list));
                     });
                     break;
-                case RegisterEffect.Reply reply:
-                    onReply(reply.Outcome);
+                case RegisterRewriteEffect.Reply reply:
+                    onReply(reply.Result);
                     break;
             }
         }
@@ -195,7 +189,7 @@ internal sealed class RegisterWorld
     }
 
     private void ToAcceptor(
-        NodeId at, NodeId to, Ballot ballot, RegisterValue? value, RegisterOperation operation, Action<RegisterOutcome> onReply)
+        NodeId at, NodeId to, Ballot ballot, RegisterValue? value, RegisterRewrite operation, Action<RequestResult> onReply)
     {
         var epoch = _known[at].Epoch;
         Send(() =>
@@ -219,9 +213,9 @@ internal sealed class RegisterWorld
     }
 
     private void Call(
-        NodeId at, RegisterOperation operation, Action<RegisterOutcome> onReply, Action<List<RegisterEffect>> call)
+        NodeId at, RegisterRewrite operation, Action<RequestResult> onReply, Action<List<RegisterRewriteEffect>> call)
     {
-        var effects = new List<RegisterEffect>();
+        var effects = new List<RegisterRewriteEffect>();
         call(effects);
         Perform(at, operation, effects, onReply);
     }
@@ -287,13 +281,14 @@ internal sealed class RegisterWorld
         Learn(ask.Primary);
         foreach (var primary in ListAt(ask.Primary).NewPrimaries.Where((_, place) => place != Time % 3))
             _replicas[primary].OnFloor(_replicas[ask.Primary].Floor);
-        var operation = Operation(ask.Primary, new RegisterCommand.Reaffirm(), RequestId.None);
+        var operation = new RegisterRewrite(
+            ListAt(ask.Primary), TimeSpan.FromSeconds(5), _ballots[ask.Primary], new RegisterOptions());
         Call(ask.Primary, operation, OnEnd, list => operation.Start(TimeSpan.Zero, list));
 
-        void OnEnd(RegisterOutcome outcome)
+        void OnEnd(RequestResult result)
         {
             _reaffirming.Remove(ask.Primary);
-            if (outcome is RegisterOutcome.Done)
+            if (result == RequestResult.Done)
                 Send(() => Direct(list => _moveCoordinator.OnReaffirmed(ask.Primary, ask.Partition, ask.Epoch, _ => true, list)));
             else
                 Later(() => Reaffirm(ask));

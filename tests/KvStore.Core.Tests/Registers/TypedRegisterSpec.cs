@@ -76,7 +76,7 @@ public sealed class TypedRegisterSpec
     [InlineData(Wall + 1, ObjectType.Bytes)]
     public void An_object_that_is_written_back_keeps_its_type_until_its_time_is_over(long wall, ObjectType type)
     {
-        var batch = new RegisterBatch(new RegisterCommand.Reaffirm().Apply(Hash, new RequestId(1, 1)), wall);
+        var batch = new RegisterBatch(Hash, wall);
         batch.Touch();
         var after = batch.End();
         Assert.Equal(type, after.Type);

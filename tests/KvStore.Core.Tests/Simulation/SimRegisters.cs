@@ -1,34 +1,49 @@
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
+using Reply = KvStore.Core.Registers.AcceptorReply<KvStore.Core.Registers.RegisterValue>;
+using State = KvStore.Core.Registers.AcceptorState<KvStore.Core.Registers.RegisterValue>;
 
 namespace KvStore.Core.Tests.Simulation;
 
 /// <summary>
-/// A node's part in the strong key: its acceptor, which stores its state before it replies, and the operations that it proposes.
+/// A node's part in the strong key: its acceptor, which stores its state before it replies, its leader, which runs the clients'
+/// commands, and the rewrite during a move.
 /// </summary>
-internal sealed class SimRegisters(SimNode node, RingEpoch fence)
+internal sealed class SimRegisters
 {
-    private readonly RegisterReplica _acceptor = new(fence);
-    private readonly BallotSource _ballots = new(node.Id, node.Disk.Starts);
+    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(50);
+
+    private readonly SimNode _node;
+    private readonly RegisterReplica _acceptor;
+    private readonly BallotSource _ballots;
+    private readonly RegisterLeader _leader;
+    private long _latestMessage;
+    private bool _isTicking;
     private bool _isReaffirming;
+
+    public SimRegisters(SimNode node, RingEpoch fence)
+    {
+        (_node, _acceptor, _ballots) = (node, new RegisterReplica(fence), new BallotSource(node.Id, node.Disk.Starts));
+        _leader = new RegisterLeader(_ballots, new RegisterOptions());
+    }
+
+    private delegate (Reply? Reply, State Next) AcceptorCall(RegisterReplica acceptor, State stored);
 
     public void OnFence(RingEpoch epoch) => _acceptor.OnFence(epoch);
 
-    /// <summary>Proposes one operation from this node.</summary>
-    public void Propose(RegisterCommand command, RequestId request, Action<RegisterOutcome> reply, bool isRepeat = false)
+    /// <summary>Runs a command with this node as the leader.</summary>
+    public void Propose(RegisterCommand command, RequestId id, Action<RegisterOutcome> reply, bool isRepeat)
     {
-        var operation = new RegisterOperation(
-            node.List, command, request, node.World.Now + TimeSpan.FromSeconds(5), _ballots, new RegisterOptions())
-        {
-            IsRepeat = isRepeat,
-        };
-        Carry(operation, effects => operation.Start(node.World.Now, effects), reply);
+        var request = new RegisterRequest(id, command, _node.World.Now + Budget) { IsRepeat = isRepeat, Tag = reply };
+        Lead(effects => _leader.Add(request, _node.List, Time(), effects));
     }
 
     /// <summary>Writes the local state, if any, back to a majority of the old primaries and of the new ones.</summary>
     public void Reaffirm(Action done)
     {
-        if (node.Disk.Register == AcceptorState<RegisterValue>.Empty)
+        if (_node.Disk.Register == State.Empty)
         {
             done();
             return;
@@ -37,75 +52,132 @@ internal sealed class SimRegisters(SimNode node, RingEpoch fence)
         if (_isReaffirming)
             return;
         _isReaffirming = true;
-        Propose(new RegisterCommand.Reaffirm(), RequestId.None, outcome =>
-        {
-            _isReaffirming = false;
-            if (outcome is RegisterOutcome.Done)
-                done();
-        });
+        var rewrite = new RegisterRewrite(_node.List, _node.World.Now + Budget, _ballots, new RegisterOptions());
+        Rewrite(rewrite, effects => rewrite.Start(_node.World.Now, effects), done);
     }
 
+    private static AcceptorCall Prepare(Ballot ballot) =>
+        (acceptor, stored) => (acceptor.OnPrepare(ballot.Epoch, ballot, stored, out var next), next);
+
+    private static AcceptorCall Accept(Ballot ballot, RegisterValue value, Ballot following = default) =>
+        (acceptor, stored) => (acceptor.OnAccept(ballot.Epoch, ballot, value, stored, out var next, following), next);
+
+    private ulong NextRandom() => (ulong)_node.World.Random.NextInt64();
+
+    private LeaderTime Time() => new(_node.World.Now, (long)_node.World.Now.TotalMilliseconds, NextRandom());
+
     /// <summary>Handles a proposer's message. Replies with null if its epoch is stale.</summary>
-    private void OnMessage(Ballot ballot, RegisterValue? value, Action<AcceptorReply<RegisterValue>?> answer)
+    private void OnMessage(RingEpoch epoch, AcceptorCall call, Action<Reply?> answer)
     {
-        node.CatchUp(ballot.Epoch);
-        var stored = node.Disk.Register;
-        var reply = value is null
-            ? _acceptor.OnPrepare(ballot.Epoch, ballot, stored, out var next)
-            : _acceptor.OnAccept(ballot.Epoch, ballot, value, stored, out next);
-        node.World.Trace(node.Id, () => $"register {ballot} {(value is null ? "prepare" : "accept")}: {reply}");
-        node.Disk.SaveRegister(next);
-        node.Later(node.World.Milliseconds(1, 10), () =>
+        _node.CatchUp(epoch);
+        var (reply, next) = call(_acceptor, _node.Disk.Register);
+        _node.World.Trace(_node.Id, () => $"register in {epoch}: {reply}");
+        _node.Disk.SaveRegister(next);
+        _node.Later(_node.World.Milliseconds(1, 10), () =>
         {
-            node.SyncNow();
+            _node.SyncNow();
             answer(reply);
         });
     }
 
-    private void Carry(RegisterOperation operation, Action<List<RegisterEffect>> told, Action<RegisterOutcome> reply)
+    private void Ask(NodeId to, RingEpoch epoch, AcceptorCall call, Action<Reply?> onReply) =>
+        _node.Ask(to, (there, answer) => there.Registers.OnMessage(epoch, call, answer), onReply);
+
+    private void Lead(Action<List<RegisterLeaderEffect>> step)
     {
-        var effects = new List<RegisterEffect>();
-        told(effects);
+        var effects = new List<RegisterLeaderEffect>();
+        step(effects);
+        effects.ForEach(Perform);
+        if (_leader.IsIdle || _isTicking)
+            return;
+        _isTicking = true;
+        _node.Later(TickEvery, () =>
+        {
+            _isTicking = false;
+            Lead(then => _leader.OnTick(Time(), then));
+        });
+    }
+
+    private void Perform(RegisterLeaderEffect effect)
+    {
+        switch (effect)
+        {
+            case RegisterLeaderEffect.Prepare prepare:
+                AskAll(prepare.To, Prepare(prepare.Ballot), prepare.IsRepeat);
+                break;
+            case RegisterLeaderEffect.Accept accept:
+                AskAll(accept.To, Accept(accept.Ballot, accept.Value, accept.Next), accept.IsRepeat);
+                break;
+            case RegisterLeaderEffect.Read read:
+                var epoch = _leader.List.Epoch;
+                AskAll(read.To, (acceptor, stored) => (acceptor.OnRead(epoch, read.Known, stored), stored), read.IsMore);
+                break;
+            case RegisterLeaderEffect.RefreshRing:
+                _node.Later(TimeSpan.FromMilliseconds(1), () =>
+                {
+                    _node.LearnRing();
+                    Lead(then => _leader.OnPlan(_node.List, isEmptied: false, Time(), then));
+                });
+                break;
+            case RegisterLeaderEffect.Reply reply:
+                ((Action<RegisterOutcome>)reply.Request.Tag!)(reply.Result.ToOutcome());
+                break;
+        }
+    }
+
+    /// <summary>Sends the leader's message. Only replies to its latest message are delivered.</summary>
+    private void AskAll(IEnumerable<NodeId> voters, AcceptorCall call, bool isRepeat)
+    {
+        var message = isRepeat ? _latestMessage : ++_latestMessage;
+        foreach (var voter in voters)
+        {
+            Ask(voter, _leader.List.Epoch, call, reply =>
+            {
+                if (message != _latestMessage)
+                    return;
+                if (reply is null)
+                    Lead(then => _leader.OnStaleRing(voter, _node.World.Ring.Current.Epoch, then));
+                else
+                    Lead(then => _leader.OnReply(voter, reply, Time(), then));
+            });
+        }
+    }
+
+    private void Rewrite(RegisterRewrite rewrite, Action<List<RegisterRewriteEffect>> step, Action done)
+    {
+        var effects = new List<RegisterRewriteEffect>();
+        step(effects);
         foreach (var effect in effects)
         {
             switch (effect)
             {
-                case RegisterEffect.SendPrepare prepare:
-                    Ask(operation, prepare.To, prepare.Ballot, null, reply);
+                case RegisterRewriteEffect.SendPrepare prepare:
+                    Ask(prepare.To, prepare.Ballot.Epoch, Prepare(prepare.Ballot), reply => OnReply(prepare.To, reply));
                     break;
-                case RegisterEffect.SendAccept accept:
-                    Ask(operation, accept.To, accept.Ballot, accept.Value, reply);
+                case RegisterRewriteEffect.SendAccept accept:
+                    Ask(accept.To, accept.Ballot.Epoch, Accept(accept.Ballot, accept.Value), reply => OnReply(accept.To, reply));
                     break;
-                case RegisterEffect.StartTimer timer:
-                    node.Later(timer.Delay, () => Carry(operation, then => operation.OnTimer(timer.Number, then), reply));
+                case RegisterRewriteEffect.StartTimer timer:
+                    _node.Later(timer.Delay, () => Rewrite(rewrite, then => rewrite.OnTimer(timer.Number, then), done));
                     break;
-                case RegisterEffect.RefreshRing:
-                    node.LearnRing();
-                    Carry(operation, then => operation.OnPlan(node.List, then), reply);
+                case RegisterRewriteEffect.RefreshRing:
+                    _node.LearnRing();
+                    Rewrite(rewrite, then => rewrite.OnPlan(_node.List, then), done);
                     break;
-                case RegisterEffect.Reply answer:
-                    reply(answer.Outcome);
+                case RegisterRewriteEffect.Reply ended:
+                    _isReaffirming = false;
+                    if (ended.Result == RequestResult.Done)
+                        done();
                     break;
             }
         }
-    }
 
-    private void Ask(
-        RegisterOperation operation, NodeId to, Ballot ballot, RegisterValue? value, Action<RegisterOutcome> reply) =>
-        node.Ask<AcceptorReply<RegisterValue>?>(
-            to,
-            (there, answer) => there.Registers.OnMessage(ballot, value, answer),
-            answered =>
-            {
-                Carry(
-                    operation,
-                    then =>
-                    {
-                        if (answered is null)
-                            operation.OnStaleRing(to, node.World.Ring.Current.Epoch, then);
-                        else
-                            operation.OnReply(to, answered, (ulong)node.World.Random.NextInt64(), then);
-                    },
-                    reply);
-            });
+        void OnReply(NodeId from, Reply? reply)
+        {
+            if (reply is null)
+                Rewrite(rewrite, then => rewrite.OnStaleRing(from, _node.World.Ring.Current.Epoch, then), done);
+            else
+                Rewrite(rewrite, then => rewrite.OnReply(from, reply, NextRandom(), then), done);
+        }
+    }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
@@ -15,7 +14,7 @@ using Xunit.Abstractions;
 namespace KvStore.Node.Tests.Coordination;
 
 /// <summary>
-/// Tests one operation on a strong key in isolation. The test plays the acceptor, the ring owner and the requester.
+/// Tests the rewrite of a strong key in isolation. The test plays the acceptor, the ring owner and the requester.
 /// </summary>
 public sealed class RegisterRewriteActorSpec : TestKit
 {
@@ -46,7 +45,8 @@ public sealed class RegisterRewriteActorSpec : TestKit
     [Fact]
     public void A_rejection_by_a_newer_ballot_has_the_ring_fetched_and_a_round_of_it_begun()
     {
-        var operation = Begin();
+        var operation = Start();
+        ExpectMsg<ReplicaProtocol.PrepareRegister>();
         var quorum = Quorum.OfMajorities(1, sloppy: false);
         var next = RingAfter(new BucketChange.Create(BucketName.Create("another"), BucketPolicy.LastWriterWins, quorum));
         Reject(operation, next.Epoch);
@@ -55,52 +55,19 @@ public sealed class RegisterRewriteActorSpec : TestKit
     }
 
     [Fact]
-    public void What_was_proposed_before_the_bucket_was_emptied_is_unknown()
+    public void The_requester_is_told_when_a_majority_holds_the_value()
     {
-        var operation = Begin();
-        var emptied = RingAfter(new BucketChange.Empty(BucketName.Default));
-        Reject(operation, emptied.Epoch);
-        operation.Tell(new CurrentRing.RingChanged(emptied));
-        Assert.Equal(
-            new RegisterOutcome.Unknown(RegisterFailure.TooManyChangesSince), ExpectMsg<ClientProtocol.RegisterDone>().Outcome);
-    }
-
-    [Fact]
-    public void A_repetition_that_the_register_may_have_forgotten_is_unknown()
-    {
-        var operation = Start(isRepeat: true);
-        var full = Enumerable.Range(2, RegisterValue.MaxRecent)
-            .Select(i => new RecentRequest(new RequestId(9, (ulong)i), (ulong)i)).ToImmutableArray();
-        Promise(operation, new RegisterValue(new byte[] { 1 }, RegisterValue.MaxRecent + 1, full));
-        Assert.Equal(
-            new RegisterOutcome.Unknown(RegisterFailure.TooManyChangesSince), ExpectMsg<ClientProtocol.RegisterDone>().Outcome);
-    }
-
-    /// <summary>Returns an operation that has proposed its change and received no reply.</summary>
-    private IActorRef Begin()
-    {
-        var operation = Start(isRepeat: false);
-        Promise(operation, value: null);
-        ExpectMsg<ReplicaProtocol.AcceptRegister>();
-        return operation;
-    }
-
-    private IActorRef Start(bool isRepeat)
-    {
-        var put = new ClientProtocol.DoRegister(
-            new RequestId(1, 1), Origin, new RegisterCommand.Put(new byte[] { 7 }), TimeSpan.FromSeconds(30))
-        {
-            IsRepeat = isRepeat,
-        };
-        return Sys.ActorOf(RegisterRewriteActor.Props(_context, _ring.PreferenceList(Origin, 1), put, TestActor));
-    }
-
-    private void Promise(IActorRef operation, RegisterValue? value)
-    {
+        var operation = Start();
         var ballot = ExpectMsg<ReplicaProtocol.PrepareRegister>().Ballot;
-        var accepted = value is null ? Ballot.None : new Ballot(_ring.Epoch, 1, new NodeId(1, 1), 1);
         operation.Tell(new ReplicaProtocol.RegisterAnswered(
-            _self, Origin, new AcceptorReply<RegisterValue>.Promised(ballot, accepted, value)));
+            _self, Origin, new AcceptorReply<RegisterValue>.Promised(ballot, Ballot.None, null)));
+        Assert.Equal(RequestResult.Done, ExpectMsg<RegisterRewriteActor.RewriteDone>().Result);
+    }
+
+    private IActorRef Start()
+    {
+        var rewrite = new RegisterRewriteActor.Rewrite(new RequestId(1, 1), Origin, TimeSpan.FromSeconds(30));
+        return Sys.ActorOf(RegisterRewriteActor.Props(_context, _ring.PreferenceList(Origin, 1), rewrite, TestActor));
     }
 
     /// <summary>

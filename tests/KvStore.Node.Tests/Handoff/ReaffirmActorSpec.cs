@@ -6,6 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Data;
+using KvStore.Node.Coordination;
 using KvStore.Node.Disk;
 using KvStore.Node.Handoff;
 using KvStore.Node.Membership;
@@ -58,9 +59,9 @@ public sealed class ReaffirmActorSpec : TestKit
         var operations = new[] { ExpectMsg<Begun>(), ExpectMsg<Begun>() };
         Assert.Equal(["door", "gate"], operations.Select(begun => begun.Request.Key.Key.ToString()).Order());
         Assert.All(operations, begun => Assert.Equal(2, begun.Plan.WriteTargets.Count()));
-        Answer(operations[0], Done);
+        Answer(operations[0], RequestResult.Done);
         ExpectNoMsg(TimeSpan.FromMilliseconds(100));
-        Answer(operations[1], Done);
+        Answer(operations[1], RequestResult.Done);
 
         Assert.Equal(Epoch, ExpectMsg<ReplicaProtocol.KeysReaffirmed>().Epoch);
         actor.Tell(new ReplicaProtocol.ReaffirmKeys(Epoch, _partition));
@@ -74,8 +75,8 @@ public sealed class ReaffirmActorSpec : TestKit
         Ask().Tell(new ReplicaProtocol.ReplicaFenced(_self, _partition, Epoch));
         ExpectMsg<ReplicaProtocol.FenceReplica>();
 
-        Answer(ExpectMsg<Begun>(), new RegisterOutcome.Unknown(RegisterFailure.NoMajority));
-        Answer(ExpectMsg<Begun>(), Done);
+        Answer(ExpectMsg<Begun>(), RequestResult.NotDone);
+        Answer(ExpectMsg<Begun>(), RequestResult.Done);
 
         ExpectMsg<ReplicaProtocol.KeysReaffirmed>();
     }
@@ -88,8 +89,6 @@ public sealed class ReaffirmActorSpec : TestKit
         ExpectMsg<ReplicaProtocol.FenceReplica>();
         ExpectMsg<ReplicaProtocol.KeysReaffirmed>();
     }
-
-    private static RegisterOutcome.Done Done => new(RegisterValue.Absent, 0);
 
     private RingEpoch Epoch => _current.Value!.Epoch;
 
@@ -113,10 +112,10 @@ public sealed class ReaffirmActorSpec : TestKit
         return actor;
     }
 
-    private static void Answer(Begun begun, RegisterOutcome outcome) =>
-        begun.Requester.Tell(new ClientProtocol.RegisterDone(begun.Request.Request, outcome), ActorRefs.NoSender);
+    private static void Answer(Begun begun, RequestResult result) =>
+        begun.Requester.Tell(new RegisterRewriteActor.RewriteDone(begun.Request.Request, result), ActorRefs.NoSender);
 
-    private sealed record Begun(PreferenceList Plan, ClientProtocol.DoRegister Request, IActorRef Requester);
+    private sealed record Begun(PreferenceList Plan, RegisterRewriteActor.Rewrite Request, IActorRef Requester);
 
     private sealed class Operation : ReceiveActor
     {
