@@ -131,7 +131,7 @@ internal static class ClientProtocol
         public bool IsWrongType => Text.StartsWith(WrongTypeMark, StringComparison.Ordinal);
 
         /// <summary>The object that the key holds, if the request was for a string in a strong bucket.</summary>
-        public TypeMismatch? Met { get; init; }
+        public TypeMismatch? Mismatch { get; init; }
 
         /// <summary>Creates the error for a value request on a key that holds an object. The type is null if unknown.</summary>
         public static BadRequest WrongType(RequestId request, ObjectType? type) =>

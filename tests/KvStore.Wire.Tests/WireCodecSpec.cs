@@ -174,7 +174,7 @@ public sealed class WireCodecSpec
         ClientProtocol.ListKeys list => list with { Only = null },
         ReplicaProtocol.ListReplica list => list with { Only = null },
         ReplicaProtocol.ReplicaCounted counted => counted with { Vacant = default },
-        ClientProtocol.BadRequest bad => bad with { Met = null },
+        ClientProtocol.BadRequest bad => bad with { Mismatch = null },
         ClientProtocol.DoRegister request => request with { Command = request.Command with { ExpiresAt = 0 } },
         _ => null,
     };

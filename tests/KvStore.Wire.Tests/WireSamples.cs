@@ -42,7 +42,7 @@ internal static class WireSamples
         Data, 12, [new RecentRequest(Request, 11) { Answer = Data }, new RecentRequest(new RequestId(5, 9), 12)])
     {
         ExpiresAt = 1_700_000_000_000,
-        Memory = new RegisterRequestHistory(1_600_000_000_000, 3, 4, [new RequestId(Request.Session, 6)]),
+        History = new RegisterRequestHistory(1_600_000_000_000, 3, 4, [new RequestId(Request.Session, 6)]),
     };
 
     private static readonly Ring Settled = RingPlanner.Create(
@@ -165,8 +165,10 @@ internal static class WireSamples
             Request, (RequestResult)1, PutReason.Refused, Refusal.TooLarge, new OperationTally(0, 0, 0, 0, 1), null)),
         ("addressed", new ClientProtocol.Addressed(Cluster, Data)),
         ("other-cluster", new ClientProtocol.OtherCluster(Request, Cluster)),
-        ("met-object",
-            new ClientProtocol.BadRequest(Request, "The key holds a set.") { Met = new TypeMismatch(ObjectType.Set, 12, 5000) }),
+        ("met-object", new ClientProtocol.BadRequest(Request, "The key holds a set.")
+        {
+            Mismatch = new TypeMismatch(ObjectType.Set, 12, 5000),
+        }),
         ("bad-request", new ClientProtocol.BadRequest(Request, "The causal context is damaged.")),
         ("busy", new ClientProtocol.Busy(Request)),
         ("list-keys", new ClientProtocol.ListKeys(Request, Key.Bucket, new ScanPosition(5), 500, Budget)),
@@ -209,8 +211,8 @@ internal static class WireSamples
         ("acceptors-done", new ReplicaProtocol.AcceptorsDone(A, Partition)),
         ("accepted-next",
             new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Accepted(Low) { Next = High })),
-        ("holds", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Holds(High, Remembering))),
-        ("holds-known", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Holds(High, null))),
+        ("holds", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.ReadReply(High, Remembering))),
+        ("holds-known", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.ReadReply(High, null))),
         ("do-put-expiring", new ClientProtocol.DoRegister(
             Request, Key, new RegisterCommand.Put(Data) { ExpiresAt = 1_700_000_000_000 }, Budget)),
         ("promised", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Promised(High, Low, Value))),

@@ -34,7 +34,7 @@ internal static class StrongResults
         {
             Status = StrongStatus.WrongType,
             Attempts = attempts,
-            Problem = ObjectTypes.NoValue(wrong.Met?.Type),
+            Problem = ObjectTypes.NoValue(wrong.Mismatch?.Type),
         },
         var answer => new StrongResult
         {

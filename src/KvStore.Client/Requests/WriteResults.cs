@@ -28,7 +28,7 @@ internal static class WriteResults
             {
                 Status = WriteStatus.WrongType,
                 Attempts = attempts,
-                Problem = ObjectTypes.NoValue(wrong.Met?.Type),
+                Problem = ObjectTypes.NoValue(wrong.Mismatch?.Type),
             };
         var why = Why(last?.Answer);
         return new WriteResult

@@ -20,7 +20,7 @@ internal abstract record AcceptorReply<TValue>(Ballot Ballot)
     }
 
     /// <summary>The reply to a read, which promises nothing. The value is omitted if the requester already has it.</summary>
-    public sealed record Holds(Ballot AcceptedAt, TValue? Value) : AcceptorReply<TValue>(Ballot.None);
+    public sealed record ReadReply(Ballot AcceptedAt, TValue? Value) : AcceptorReply<TValue>(Ballot.None);
 
     /// <summary>A higher ballot was promised.</summary>
     public sealed record Rejected(Ballot Ballot, Ballot Highest) : AcceptorReply<TValue>(Ballot);

@@ -54,7 +54,7 @@ internal sealed record AcceptorState<TValue>(Ballot Promised, Ballot Accepted, T
 
     /// <summary>Returns the accepted ballot and value. Omits the value if the requester knows that ballot.</summary>
     public AcceptorReply<TValue> OnRead(Ballot known) =>
-        new AcceptorReply<TValue>.Holds(Accepted, Accepted == known ? null : Value);
+        new AcceptorReply<TValue>.ReadReply(Accepted, Accepted == known ? null : Value);
 
     /// <summary>
     /// Returns the part of the state that belongs to a bucket created or flushed in this epoch. Ballots of earlier epochs belong

@@ -32,7 +32,7 @@ internal sealed class Electorate
     public bool IsMajority(IReadOnlySet<NodeId> nodes) => HasMajority(_old, nodes) && HasMajority(_new, nodes);
 
     /// <summary>Whether a majority is impossible once these nodes have refused.</summary>
-    public bool IsLostTo(IReadOnlySet<NodeId> refusing) => IsBlocked(_old, refusing) || IsBlocked(_new, refusing);
+    public bool IsBlockedBy(IReadOnlySet<NodeId> refusing) => IsBlocked(_old, refusing) || IsBlocked(_new, refusing);
 
     private static bool HasMajority(ImmutableArray<NodeId> set, IReadOnlySet<NodeId> nodes) =>
         set.Count(nodes.Contains) >= set.Length / 2 + 1;

@@ -16,10 +16,10 @@ internal interface IRegisterFunction
     ulong EarliestVersion { get; }
 
     /// <summary>Computes the change and the reply. The content has not expired.</summary>
-    RegisterDecision Decide(in RegisterContent content, RegisterContext at);
+    RegisterDecision Decide(in RegisterContent content, RegisterContext context);
 
     /// <summary>Returns the reply for a request that an earlier attempt has already applied.</summary>
-    object Recall(RecentRequest made);
+    object ReplyToRetry(RecentRequest recorded);
 }
 
 /// <summary>A register's content, without its request history.</summary>
@@ -54,12 +54,12 @@ internal readonly record struct RegisterContext(long Wall, ulong Random, Majorit
 /// <param name="Data">The new bytes; null for absent.</param>
 /// <param name="ExpiresAt">The new expiry; 0 for never.</param>
 /// <param name="Answer">The reply to the requester.</param>
-/// <param name="Kept">The encoded reply, kept for retries.</param>
+/// <param name="EncodedReply">The encoded reply, kept for retries.</param>
 internal readonly record struct RegisterDecision(
-    bool Changes, ReadOnlyMemory<byte>? Data, long ExpiresAt, object Answer, ReadOnlyMemory<byte> Kept = default)
+    bool Changes, ReadOnlyMemory<byte>? Data, long ExpiresAt, object Answer, ReadOnlyMemory<byte> EncodedReply = default)
 {
     /// <summary>The version that the change gets if it is higher than the next one.</summary>
-    public ulong LeastVersion { get; init; }
+    public ulong MinVersion { get; init; }
 
     /// <summary>The type of <see cref="Data"/>.</summary>
     public ObjectType Type { get; init; }
@@ -68,5 +68,6 @@ internal readonly record struct RegisterDecision(
     public PackedMembers? Packed { get; init; }
 
     /// <summary>Returns a decision that only replies.</summary>
-    public static RegisterDecision Only(object answer, ReadOnlyMemory<byte> kept = default) => new(false, null, 0, answer, kept);
+    public static RegisterDecision NoChange(object answer, ReadOnlyMemory<byte> encodedReply = default) =>
+        new(false, null, 0, answer, encodedReply);
 }

@@ -107,7 +107,7 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
                 Highest = rejected.Highest > Highest ? rejected.Highest : Highest;
                 _rejections.Add(from);
                 _isRejected = true;
-                if (IsOverdue || electorate.IsLostTo(_rejections))
+                if (IsOverdue || electorate.IsBlockedBy(_rejections))
                     Stage = RoundStage.Lost;
                 break;
         }
@@ -135,7 +135,7 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
         if (Stage is not (RoundStage.Preparing or RoundStage.Accepting) || !Missing.Contains(from))
             return;
         _rejections.Add(from);
-        if (electorate.IsLostTo(_rejections))
+        if (electorate.IsBlockedBy(_rejections))
             Stage = RoundStage.Lost;
     }
 

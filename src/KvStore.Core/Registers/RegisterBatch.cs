@@ -17,7 +17,7 @@ internal sealed class RegisterBatch
     private readonly long _wall;
     private readonly MajorityTime _majority;
     private readonly bool _keepsHistory;
-    private readonly List<RecentRequest> _made = [];
+    private readonly List<RecentRequest> _recorded = [];
     private readonly List<RequestId> _settled;
     private RegisterContent _content;
     private bool _historyChanged;
@@ -25,16 +25,16 @@ internal sealed class RegisterBatch
     public RegisterBatch(RegisterValue before, long wall, MajorityTime majority = default)
     {
         (_before, _wall, _majority) = (before, wall, majority);
-        var reached = majority.ExpiryTime(wall);
+        var expiryTime = majority.ExpiryTime(wall);
         _content = new RegisterContent(before.Data, before.ExpiresAt, before.Version, before.Floor)
         {
             Packed = PackedMembers.Of(before.Type, before.Data),
         };
-        if (before.ExpiresAt != 0 && before.ExpiresAt <= reached)
+        if (before.ExpiresAt != 0 && before.ExpiresAt <= expiryTime)
             _content = new RegisterContent(null, 0, before.Version + 1);
-        _keepsHistory = before.Memory is not { } memory
-            || reached - memory.ChangedAt < RegisterRequestHistory.Window.TotalMilliseconds;
-        _settled = before.Memory is { } known && _keepsHistory ? [.. known.Settled] : [];
+        _keepsHistory = before.History is not { } history
+            || expiryTime - history.ChangedAt < RegisterRequestHistory.Window.TotalMilliseconds;
+        _settled = before.History is { } previous && _keepsHistory ? [.. previous.Settled] : [];
     }
 
     /// <summary>Whether the register's value or history has changed.</summary>
@@ -53,13 +53,13 @@ internal sealed class RegisterBatch
     {
         if (!request.Function.IsRead)
         {
-            if (TryRecall(request.Id, out var made))
+            if (TryFindInHistory(request.Id, out var recorded))
             {
-                request.Result = RegisterResult.Done(request.Function.Recall(made));
-                return made.Version;
+                request.Result = RegisterResult.Done(request.Function.ReplyToRetry(recorded));
+                return recorded.Version;
             }
 
-            if (IsSettled(request) || request.MayHaveRun && request.EarliestVersion <= ForgottenFor(request))
+            if (IsSettled(request) || request.MayHaveRun && request.EarliestVersion <= EvictedVersionFor(request))
             {
                 request.Result = RegisterResult.Unknown(RegisterFailure.TooManyChangesSince);
                 return 0;
@@ -71,17 +71,17 @@ internal sealed class RegisterBatch
         if (!decision.Changes)
         {
             if (request is { IsRepeat: true, Settled: not null, Function.IsRead: false })
-                Note(request, decision);
+                Record(request, decision);
             return 0;
         }
 
         var packed = decision.Packed ?? PackedMembers.Of(decision.Type, decision.Data);
         var expiresAt = packed is null && decision.Data is null ? 0 : decision.ExpiresAt;
-        _content = new RegisterContent(decision.Data, expiresAt, Math.Max(_content.NextVersion, decision.LeastVersion))
+        _content = new RegisterContent(decision.Data, expiresAt, Math.Max(_content.NextVersion, decision.MinVersion))
         {
             Packed = packed,
         };
-        Note(request, decision);
+        Record(request, decision);
         return _content.Version;
     }
 
@@ -93,28 +93,29 @@ internal sealed class RegisterBatch
     {
         if (!IsChanged)
             return _before;
-        var (recent, forgotten, lost) = Remembered();
+        var (recent, evicted, evictedUnsettled) = TrimHistory();
         return new RegisterValue(_content.Data, _content.Version, recent)
         {
             ExpiresAt = _content.ExpiresAt,
             Type = _content.Type,
             Floor = _content.Floor,
-            Memory = new RegisterRequestHistory(Math.Max(_wall, _before.Memory?.ChangedAt ?? 0), forgotten, lost, [.. _settled]),
+            History = new RegisterRequestHistory(
+                Math.Max(_wall, _before.History?.ChangedAt ?? 0), evicted, evictedUnsettled, [.. _settled]),
         };
     }
 
-    private void Note(RegisterRequest request, in RegisterDecision decision)
+    private void Record(RegisterRequest request, in RegisterDecision decision)
     {
         _historyChanged = true;
-        _made.Add(new RecentRequest(request.Id, _content.Version)
+        _recorded.Add(new RecentRequest(request.Id, _content.Version)
         {
-            Answer = decision.Kept.Length <= RegisterRequestHistory.MaxAnswer ? decision.Kept : default,
+            Answer = decision.EncodedReply.Length <= RegisterRequestHistory.MaxReplyBytes ? decision.EncodedReply : default,
         });
         if (request.Settled is { } settled)
             Settle(new RequestId(request.Id.Session, settled));
     }
 
-    private bool TryRecall(RequestId id, out RecentRequest found)
+    private bool TryFindInHistory(RequestId id, out RecentRequest found)
     {
         found = default;
         foreach (var entry in _before.Recent)
@@ -123,7 +124,7 @@ internal sealed class RegisterBatch
                 found = entry;
         }
 
-        foreach (var entry in _made)
+        foreach (var entry in _recorded)
         {
             if (entry.Id == id)
                 found = entry;
@@ -146,87 +147,86 @@ internal sealed class RegisterBatch
         return false;
     }
 
-    private ulong ForgottenFor(RegisterRequest request) => (_before.Memory, request.Settled) switch
+    private ulong EvictedVersionFor(RegisterRequest request) => (_before.History, request.Settled) switch
     {
         (null, null) => EvictedVersionWithoutHistory,
         (null, _) => 0,
-        ({ } memory, null) => memory.Forgotten,
-        ({ } memory, _) => memory.Lost,
+        ({ } history, null) => history.EvictedVersion,
+        ({ } history, _) => history.EvictedUnsettledVersion,
     };
 
     private void Settle(RequestId sender)
     {
-        var at = _settled.FindIndex(known => known.Session == sender.Session);
-        if (at >= 0)
+        var index = _settled.FindIndex(previous => previous.Session == sender.Session);
+        if (index >= 0)
         {
-            if (_settled[at].Sequence > sender.Sequence)
-                sender = _settled[at];
-            _settled.RemoveAt(at);
+            if (_settled[index].Sequence > sender.Sequence)
+                sender = _settled[index];
+            _settled.RemoveAt(index);
         }
 
         _settled.Add(sender);
     }
 
     /// <summary>
-    /// Trims the request history. For senders that report which replies they have received, it keeps the requests whose replies
-    /// are unconfirmed, up to a limit; Lost is the highest version of one that was dropped anyway. For all other senders it keeps
-    /// the latest requests; Forgotten is the highest version of one that was dropped.
+    /// Trims the request history. For senders that report which replies they have received, it keeps the unsettled requests, up
+    /// to a limit. For all other senders it keeps the latest requests. Also returns the highest evicted version of each kind.
     /// </summary>
-    private (ImmutableArray<RecentRequest> Recent, ulong Forgotten, ulong Lost) Remembered()
+    private (ImmutableArray<RecentRequest> Recent, ulong Evicted, ulong EvictedUnsettled) TrimHistory()
     {
-        var (forgotten, lost) = _before.Memory is { } memory
-            ? (memory.Forgotten, memory.Lost)
+        var (evicted, evictedUnsettled) = _before.History is { } history
+            ? (history.EvictedVersion, history.EvictedUnsettledVersion)
             : (EvictedVersionWithoutHistory, 0ul);
         while (_settled.Count > RegisterRequestHistory.MaxSenders)
         {
             _settled.RemoveAt(0);
-            lost = _before.Version;
+            evictedUnsettled = _before.Version;
         }
 
         var settled = new Dictionary<ulong, ulong>(_settled.Count);
         foreach (var sender in _settled)
             settled[sender.Session] = sender.Sequence;
 
-        var recent = ImmutableArray.CreateBuilder<RecentRequest>(_made.Count + 16);
-        var (awaited, others, bytes) = (0, 0, 0);
-        for (var i = _before.Recent.Length + _made.Count - 1; i >= 0; i--)
+        var recent = ImmutableArray.CreateBuilder<RecentRequest>(_recorded.Count + 16);
+        var (unsettled, uncounted, bytes) = (0, 0, 0);
+        for (var i = _before.Recent.Length + _recorded.Count - 1; i >= 0; i--)
         {
             var isNew = i >= _before.Recent.Length;
-            var entry = isNew ? _made[i - _before.Recent.Length] : _before.Recent[i];
+            var entry = isNew ? _recorded[i - _before.Recent.Length] : _before.Recent[i];
             if (!_keepsHistory && !isNew)
             {
-                if (!_before.Memory!.ReportsReceivedReplies(entry.Id.Session))
-                    forgotten = Math.Max(forgotten, entry.Version);
+                if (!_before.History!.ReportsReceivedReplies(entry.Id.Session))
+                    evicted = Math.Max(evicted, entry.Version);
                 continue;
             }
 
-            if (settled.TryGetValue(entry.Id.Session, out var upTo))
+            if (settled.TryGetValue(entry.Id.Session, out var settledUpTo))
             {
-                if (entry.Id.Sequence <= upTo)
+                if (entry.Id.Sequence <= settledUpTo)
                     continue;
-                if (awaited == RegisterRequestHistory.MaxAwaited)
+                if (unsettled == RegisterRequestHistory.MaxUnsettled)
                 {
-                    lost = Math.Max(lost, entry.Version);
+                    evictedUnsettled = Math.Max(evictedUnsettled, entry.Version);
                     continue;
                 }
 
-                awaited++;
+                unsettled++;
             }
-            else if (others == RegisterValue.MaxRecent)
+            else if (uncounted == RegisterValue.MaxRecent)
             {
-                forgotten = Math.Max(forgotten, entry.Version);
+                evicted = Math.Max(evicted, entry.Version);
                 continue;
             }
             else
             {
-                others++;
+                uncounted++;
             }
 
             bytes += entry.Answer.Length;
-            recent.Add(bytes <= RegisterRequestHistory.MaxAnswers ? entry : entry with { Answer = default });
+            recent.Add(bytes <= RegisterRequestHistory.MaxTotalReplyBytes ? entry : entry with { Answer = default });
         }
 
         recent.Reverse();
-        return (recent.DrainToImmutable(), forgotten, lost);
+        return (recent.DrainToImmutable(), evicted, evictedUnsettled);
     }
 }

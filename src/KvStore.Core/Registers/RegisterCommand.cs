@@ -37,30 +37,30 @@ internal abstract record RegisterCommand : IRegisterFunction
     };
 
     /// <summary>The data that the command writes; null for none.</summary>
-    internal ReadOnlyMemory<byte>? Leaves => this switch
+    internal ReadOnlyMemory<byte>? NewData => this switch
     {
         Put put => put.Data,
         CompareAndSet set => set.Data,
         _ => default(ReadOnlyMemory<byte>?),
     };
 
-    RegisterDecision IRegisterFunction.Decide(in RegisterContent content, RegisterContext at)
+    RegisterDecision IRegisterFunction.Decide(in RegisterContent content, RegisterContext context)
     {
         if (content.Packed is not null)
-            return RegisterDecision.Only(new TypeMismatch(content.Type, content.Version, content.ExpiresAt));
+            return RegisterDecision.NoChange(new TypeMismatch(content.Type, content.Version, content.ExpiresAt));
         var found = new RegisterValue(content.Data, content.Version, []);
         return this switch
         {
             Put put => Changed(put.Data, content),
             Delete when content.Data is not null => Changed(null, content),
             CompareAndSet set when set.Expected.Matches(found) => Changed(set.Data, content),
-            CompareAndSet => RegisterDecision.Only(new RegisterOutcome.Mismatch(found)),
-            _ => RegisterDecision.Only(new RegisterOutcome.Done(found, found.Version)),
+            CompareAndSet => RegisterDecision.NoChange(new RegisterOutcome.Mismatch(found)),
+            _ => RegisterDecision.NoChange(new RegisterOutcome.Done(found, found.Version)),
         };
     }
 
-    object IRegisterFunction.Recall(RecentRequest made) =>
-        new RegisterOutcome.Done(new RegisterValue(Leaves, made.Version, []), made.Version);
+    object IRegisterFunction.ReplyToRetry(RecentRequest recorded) =>
+        new RegisterOutcome.Done(new RegisterValue(NewData, recorded.Version, []), recorded.Version);
 
     private RegisterDecision Changed(ReadOnlyMemory<byte>? data, in RegisterContent before) =>
         new(true, data, ExpiresAt, new RegisterOutcome.Done(new RegisterValue(data, before.NextVersion, []), before.NextVersion));

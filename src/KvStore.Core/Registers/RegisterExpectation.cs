@@ -16,7 +16,7 @@ internal abstract record RegisterExpectation
         public override bool Matches(RegisterValue value) => value.Data is null;
     }
 
-    /// <summary>The version that an earlier answer named.</summary>
+    /// <summary>The key has this version, which an earlier reply reported.</summary>
     public sealed record HasVersion(ulong Version) : RegisterExpectation
     {
         public override bool Matches(RegisterValue value) => value.Version == Version;

@@ -21,29 +21,29 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// <summary>The maximum number of requests in one round.</summary>
     public const int MaxBatchCommands = 128;
 
-    /// <summary>2^64 divided by the golden ratio. Its multiples are evenly spread.</summary>
-    private const ulong Spread = 0x9E37_79B9_7F4A_7C15;
+    /// <summary>2^64 divided by the golden ratio. It derives a different random number for each request of a batch.</summary>
+    private const ulong GoldenGamma = 0x9E37_79B9_7F4A_7C15;
 
     private readonly Queue<RegisterRequest> _waiting = new();
     private readonly List<RegisterRequest> _batch = [];
     private readonly RoundBackoff _backoff = new(options);
     private PreferenceList _list = null!;
-    private Electorate _voting = null!;
+    private Electorate _electorate = null!;
     private PaxosRound<RegisterValue>? _round;
     private RegisterRead? _reading;
     private ImmutableArray<NodeId> _unasked = [];
     private RegisterValue _proposed = RegisterValue.Absent;
-    private Ballot _knownAt;
-    private RegisterValue? _known;
-    private Ballot _next;
-    private Ballot _highest;
-    private ulong _floor;
-    private TimeSpan _due = TimeSpan.MaxValue;
+    private Ballot _cachedBallot;
+    private RegisterValue? _cachedValue;
+    private Ballot _promisedBallot;
+    private Ballot _highestBallot;
+    private ulong _versionFloor;
+    private TimeSpan _timeoutAt = TimeSpan.MaxValue;
     private TimeSpan _transferAllowance;
     private bool _hasRival;
-    private bool _isPausing;
-    private bool _isStale;
-    private bool _hasOpenProposal;
+    private bool _isBackingOff;
+    private bool _isRingStale;
+    private bool _hasUndecidedProposal;
 
     /// <summary>The driver's current view of reachability. No new round begins while a majority is unreachable.</summary>
     public Func<NodeId, bool> IsReachable { get; init; } = static _ => true;
@@ -55,46 +55,46 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     public bool IsIdle => _waiting.Count == 0 && _batch.Count == 0;
 
     /// <summary>The size of the value cached for the next round, in bytes.</summary>
-    public int KnownBytes => _known?.Data?.Length ?? 0;
+    public int CachedValueBytes => _cachedValue?.Data?.Length ?? 0;
 
-    private bool IsInFlight => _round is not null || _reading is not null || _isPausing;
+    private bool IsInFlight => _round is not null || _reading is not null || _isBackingOff;
 
     /// <summary>Queues a request. <paramref name="list"/> is the key's preference list in the current ring.</summary>
-    public void Add(RegisterRequest request, PreferenceList list, in LeaderTime at, List<RegisterLeaderEffect> effects)
+    public void Add(RegisterRequest request, PreferenceList list, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
         if (_list is null || list.Epoch > _list.Epoch && !IsInFlight)
-            Follow(list);
+            UseRing(list);
         _waiting.Enqueue(request);
         if (IsInFlight)
             return;
         (_transferAllowance, _hasRival) = (TimeSpan.Zero, false);
         _backoff.Reset();
-        Begin(at, effects);
+        BeginBatch(time, effects);
     }
 
     /// <summary>
     /// Handles an acceptor's reply to the latest message. Replies to earlier ones are dropped by the driver, or are harmless.
     /// </summary>
-    public void OnReply(NodeId from, AcceptorReply<RegisterValue> reply, in LeaderTime at, List<RegisterLeaderEffect> effects)
+    public void OnReply(NodeId from, AcceptorReply<RegisterValue> reply, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        if (((reply as AcceptorReply<RegisterValue>.Holds)?.Value
-            ?? (reply as AcceptorReply<RegisterValue>.Promised)?.Value) is { } carried)
-            AllowFor(carried);
-        if (reply is AcceptorReply<RegisterValue>.Holds holds)
+        if (((reply as AcceptorReply<RegisterValue>.ReadReply)?.Value
+            ?? (reply as AcceptorReply<RegisterValue>.Promised)?.Value) is { } value)
+            ExtendTimeoutFor(value);
+        if (reply is AcceptorReply<RegisterValue>.ReadReply read)
         {
             if (_reading is not { } reading)
                 return;
-            if (reading.OnReply(from, holds))
-                OnRead(reading, at, effects);
+            if (reading.OnReply(from, read))
+                OnReadAgreed(reading, time, effects);
             else
-                GoOnReading(reading, at, effects);
+                ContinueRead(reading, time, effects);
             return;
         }
 
         if (_round is not { } round || reply.Ballot != round.Ballot)
             return;
         if (reply is AcceptorReply<RegisterValue>.Promised { Value: { } promised })
-            _floor = Math.Max(_floor, promised.Floor);
+            _versionFloor = Math.Max(_versionFloor, promised.Floor);
         var before = round.Stage;
         round.OnReply(from, reply);
         // A ballot from a newer ring outranks all ballots of this ring. An acceptor that promised one sends an ordinary
@@ -105,13 +105,13 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
         switch (round.Stage)
         {
             case RoundStage.Promised:
-                OnPromised(round, at, effects);
+                OnPromised(round, time, effects);
                 break;
             case RoundStage.Chosen:
-                OnChosen(round, at, effects);
+                OnChosen(round, time, effects);
                 break;
             case RoundStage.Lost:
-                OnLost(round, at, effects);
+                OnLost(round, time, effects);
                 break;
         }
     }
@@ -119,27 +119,27 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// <summary>
     /// Handles an acceptor that will not reply to the latest message: it is busy or unreachable, or its record is unreadable.
     /// </summary>
-    public void OnRefused(NodeId from, in LeaderTime at, List<RegisterLeaderEffect> effects)
+    public void OnRefused(NodeId from, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
         if (_reading is { } reading)
         {
             reading.OnRefused(from);
-            GoOnReading(reading, at, effects);
+            ContinueRead(reading, time, effects);
         }
         else if (_round is { Stage: not RoundStage.Lost } round)
         {
             round.OnRefused(from);
             if (round.Stage is RoundStage.Lost)
-                OnLost(round, at, effects);
+                OnLost(round, time, effects);
         }
     }
 
     /// <summary>Requests the newer ring that an acceptor uses. No round can finish without it.</summary>
     public void OnStaleRing(NodeId from, RingEpoch atLeast, List<RegisterLeaderEffect> effects)
     {
-        if (_isStale || IsIdle || atLeast <= _list.Epoch)
+        if (_isRingStale || IsIdle || atLeast <= _list.Epoch)
             return;
-        _isStale = true;
+        _isRingStale = true;
         effects.Add(new RegisterLeaderEffect.RefreshRing(from, atLeast));
     }
 
@@ -147,138 +147,141 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// <param name="newer">The voters in that ring.</param>
     /// <param name="isEmptied">Whether the bucket was recreated or emptied since, which makes the outcome of earlier proposals
     /// unknown.</param>
-    /// <param name="at">The current time.</param>
+    /// <param name="time">The current time.</param>
     /// <param name="effects">Receives the effects.</param>
-    public void OnPlan(PreferenceList newer, bool isEmptied, in LeaderTime at, List<RegisterLeaderEffect> effects)
+    public void OnPlan(PreferenceList newer, bool isEmptied, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
         if (_list is null || newer.Epoch <= _list.Epoch)
             return;
-        Follow(newer);
+        UseRing(newer);
         if (isEmptied)
         {
-            (_knownAt, _known) = (Ballot.None, null);
-            Answer(
+            (_cachedBallot, _cachedValue) = (Ballot.None, null);
+            ReplyWhere(
                 request => request.MayHaveRun ? RegisterResult.Unknown(RegisterFailure.TooManyChangesSince) : null, effects);
         }
 
         if (!IsIdle)
-            Begin(at, effects);
+            BeginBatch(time, effects);
     }
 
     /// <summary>Called periodically while requests are pending. Fails expired requests and resends unanswered messages.</summary>
-    public void OnTick(in LeaderTime at, List<RegisterLeaderEffect> effects)
+    public void OnTick(in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        var now = at.Now;
-        var reason = _isStale ? RegisterFailure.StaleRing : _hasRival ? RegisterFailure.Contention : RegisterFailure.NoMajority;
-        Answer(request => request.Deadline <= now ? Unfinished(request, reason) : null, effects);
+        var now = time.Now;
+        var reason = _isRingStale ? RegisterFailure.StaleRing
+            : _hasRival ? RegisterFailure.Contention
+            : RegisterFailure.NoMajority;
+        ReplyWhere(request => request.Deadline <= now ? FailureOf(request, reason) : null, effects);
         if (IsIdle)
-            Stop();
-        else if (now < _due)
+            ResetRound();
+        else if (now < _timeoutAt)
             return;
         else if (!_unasked.IsEmpty)
-            AskRest(at, effects);
+            ReadFromRemaining(time, effects);
         else if (_reading is { HasMajority: true } reading)
-            EndReading(reading, at, effects);
-        else if (_isPausing || !IsMajorityReachable())
-            Begin(at, effects);
+            AbandonRead(reading, time, effects);
+        else if (_isBackingOff || !IsMajorityReachable())
+            BeginBatch(time, effects);
         else
-            Repeat(at, effects);
+            Resend(time, effects);
     }
 
     /// <summary>Sends the last message again. Replies to the first copy still count: the acceptors may only be slow.</summary>
-    private void Repeat(in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void Resend(in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        // A large value on a slow connection may need more time still.
+        // A large value on a slow connection may need longer than its estimated transfer time.
         if (_transferAllowance < TimeSpan.FromMinutes(1))
             _transferAllowance *= 2;
-        (_due, _hasRival) = (at.Now + options.RoundTimeout + _transferAllowance, false);
+        (_timeoutAt, _hasRival) = (time.Now + options.RoundTimeout + _transferAllowance, false);
         if (_round is not { } round)
         {
-            effects.Add(new RegisterLeaderEffect.Read(_reading!.Missing, _knownAt, IsMore: true));
+            effects.Add(new RegisterLeaderEffect.Read(_reading!.Missing, _cachedBallot, IsContinuation: true));
             return;
         }
 
         round.OnOverdue();
         if (round.Stage is RoundStage.Lost)
-            OnLost(round, at, effects);
+            OnLost(round, time, effects);
         else if (round.Stage is RoundStage.Preparing)
             effects.Add(new RegisterLeaderEffect.Prepare(round.Missing, round.Ballot) { IsRepeat = true });
         else
             effects.Add(new RegisterLeaderEffect.Accept(round.Missing, round.Ballot, _proposed, round.Next) { IsRepeat = true });
     }
 
-    private bool IsMajorityReachable() => !_voting.IsLostTo(_voting.Voters.Where(voter => !IsReachable(voter)).ToHashSet());
+    private bool IsMajorityReachable() =>
+        !_electorate.IsBlockedBy(_electorate.Voters.Where(voter => !IsReachable(voter)).ToHashSet());
 
-    private static RegisterResult Unfinished(RegisterRequest request, RegisterFailure reason) =>
+    private static RegisterResult FailureOf(RegisterRequest request, RegisterFailure reason) =>
         request.MayHaveRun ? RegisterResult.Unknown(reason) : RegisterResult.NotDone(reason);
 
-    private void Follow(PreferenceList list)
+    private void UseRing(PreferenceList list)
     {
         _list = list;
-        _voting = Electorate.Of(list);
-        _isStale = false;
+        _electorate = Electorate.Of(list);
+        _isRingStale = false;
         // The voters may differ between epochs, so a promise from one epoch is not valid in the next.
-        _next = Ballot.None;
-        Stop();
+        _promisedBallot = Ballot.None;
+        ResetRound();
     }
 
-    private void Stop()
+    private void ResetRound()
     {
-        if (_round is not null && _round.Highest > _highest)
-            _highest = _round.Highest;
-        (_round, _reading, _unasked, _isPausing, _due) = (null, null, [], false, TimeSpan.MaxValue);
+        if (_round is not null && _round.Highest > _highestBallot)
+            _highestBallot = _round.Highest;
+        (_round, _reading, _unasked, _isBackingOff, _timeoutAt) = (null, null, [], false, TimeSpan.MaxValue);
     }
 
     /// <summary>Begins or restarts a batch, with the fewest phases possible.</summary>
-    private void Begin(in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void BeginBatch(in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        Stop();
+        ResetRound();
         TakeWaiting();
         // Do not fail early if the ring is stale (its voters may be gone) or a proposal may still be chosen.
-        if (!_isStale && !_hasOpenProposal && !IsMajorityReachable())
+        if (!_isRingStale && !_hasUndecidedProposal && !IsMajorityReachable())
         {
             while (!IsIdle)
             {
-                Answer(request => Unfinished(request, RegisterFailure.NoMajority), effects);
+                ReplyWhere(request => FailureOf(request, RegisterFailure.NoMajority), effects);
                 TakeWaiting();
             }
 
             return;
         }
 
-        _due = at.Now + options.RoundTimeout + _transferAllowance;
-        if (_next.IsNone)
+        _timeoutAt = time.Now + options.RoundTimeout + _transferAllowance;
+        if (_promisedBallot.IsNone)
         {
-            if (!_hasOpenProposal && _batch.TrueForAll(request => request.Function.IsRead))
-                Read(at, effects);
+            if (!_hasUndecidedProposal && _batch.TrueForAll(request => request.Function.IsRead))
+                Read(time, effects);
             else
                 Prepare(effects);
             return;
         }
 
-        if (WaitsForClocks(_known!, at))
+        if (WaitsForClocks(_cachedValue!, time))
             return;
-        var batch = Run(_known!, at, out var isOpen);
-        if (batch.IsChanged || isOpen)
+        var batch = Run(_cachedValue!, time, out var mayHaveRun);
+        if (batch.IsChanged || mayHaveRun)
         {
-            _round = new PaxosRound<RegisterValue>(_next, _voting, _known!, _knownAt);
+            _round = new PaxosRound<RegisterValue>(_promisedBallot, _electorate, _cachedValue!, _cachedBallot);
             Propose(_round, batch, effects);
         }
         else
         {
-            Read(at, effects);
+            Read(time, effects);
         }
     }
 
     /// <summary>Extends the round timeout of this batch to fit its largest value.</summary>
-    private void AllowFor(RegisterValue value)
+    private void ExtendTimeoutFor(RegisterValue value)
     {
-        var more = options.TimeToCarry(value) - _transferAllowance;
+        var more = options.TransferTime(value) - _transferAllowance;
         if (more <= TimeSpan.Zero)
             return;
         _transferAllowance += more;
         if (_round is not null)
-            _due += more;
+            _timeoutAt += more;
     }
 
     private void TakeWaiting()
@@ -289,25 +292,25 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
 
     private void Prepare(List<RegisterLeaderEffect> effects)
     {
-        _round = new PaxosRound<RegisterValue>(ballots.Next(_list.Epoch, _highest), _voting);
-        _next = Ballot.None;
-        effects.Add(new RegisterLeaderEffect.Prepare(_voting.Voters, _round.Ballot));
+        _round = new PaxosRound<RegisterValue>(ballots.Next(_list.Epoch, _highestBallot), _electorate);
+        _promisedBallot = Ballot.None;
+        effects.Add(new RegisterLeaderEffect.Prepare(_electorate.Voters, _round.Ballot));
     }
 
-    private void Read(in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void Read(in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        _reading = new RegisterRead(_voting, _knownAt, _known);
-        var first = PickReadMajority(at.Random);
-        _unasked = [.. _voting.Voters.Except(first)];
+        _reading = new RegisterRead(_electorate, _cachedBallot, _cachedValue);
+        var first = PickReadMajority(time.Random);
+        _unasked = [.. _electorate.Voters.Except(first)];
         if (!_unasked.IsEmpty)
-            _due = at.Now + options.ReadTimeout;
-        effects.Add(new RegisterLeaderEffect.Read(first, _knownAt, IsMore: false));
+            _timeoutAt = time.Now + options.ReadTimeout;
+        effects.Add(new RegisterLeaderEffect.Read(first, _cachedBallot, IsContinuation: false));
     }
 
-    private void AskRest(in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void ReadFromRemaining(in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        effects.Add(new RegisterLeaderEffect.Read(_unasked, _knownAt, IsMore: true));
-        (_unasked, _due) = ([], at.Now + options.RoundTimeout + _transferAllowance);
+        effects.Add(new RegisterLeaderEffect.Read(_unasked, _cachedBallot, IsContinuation: true));
+        (_unasked, _timeoutAt) = ([], time.Now + options.RoundTimeout + _transferAllowance);
     }
 
     /// <summary>
@@ -315,98 +318,98 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// </summary>
     private ImmutableArray<NodeId> PickReadMajority(ulong random)
     {
-        var voters = _voting.Voters;
-        var nearest = ImmutableArray.CreateBuilder<NodeId>();
+        var voters = _electorate.Voters;
+        var chosen = ImmutableArray.CreateBuilder<NodeId>();
         if (voters.Contains(ballots.Node))
-            nearest.Add(ballots.Node);
-        for (var i = 0; i < voters.Length && nearest.Count < voters.Length / 2 + 1; i++)
+            chosen.Add(ballots.Node);
+        for (var i = 0; i < voters.Length && chosen.Count < voters.Length / 2 + 1; i++)
         {
             var voter = voters[(int)((random + (ulong)i) % (ulong)voters.Length)];
             if (voter != ballots.Node && IsReachable(voter))
-                nearest.Add(voter);
+                chosen.Add(voter);
         }
 
-        return _list.IsMoving || nearest.Count < voters.Length / 2 + 1 ? voters : nearest.ToImmutable();
+        return _list.IsMoving || chosen.Count < voters.Length / 2 + 1 ? voters : chosen.ToImmutable();
     }
 
-    private void GoOnReading(RegisterRead reading, in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void ContinueRead(RegisterRead reading, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        if (reading.Heard == _voting.Voters.Length)
+        if (reading.Responses == _electorate.Voters.Length)
         {
-            EndReading(reading, at, effects);
+            AbandonRead(reading, time, effects);
             return;
         }
 
         if (!_unasked.IsEmpty)
         {
-            if (reading.Heard == _voting.Voters.Length - _unasked.Length)
-                AskRest(at, effects);
+            if (reading.Responses == _electorate.Voters.Length - _unasked.Length)
+                ReadFromRemaining(time, effects);
             return;
         }
 
         // The replies disagree. The remaining acceptors may still form a majority if they reply soon.
-        var timeout = at.Now + options.ReadTimeout;
-        if (timeout < _due && reading.HasMajority)
-            _due = timeout;
+        var timeout = time.Now + options.ReadTimeout;
+        if (timeout < _timeoutAt && reading.HasMajority)
+            _timeoutAt = timeout;
     }
 
     /// <summary>Ends a read on which no majority agreed. A full round then decides the value.</summary>
-    private void EndReading(RegisterRead reading, in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void AbandonRead(RegisterRead reading, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        Stop();
-        _due = at.Now + options.RoundTimeout + _transferAllowance;
-        _highest = reading.ValueAt > _highest ? reading.ValueAt : _highest;
+        ResetRound();
+        _timeoutAt = time.Now + options.RoundTimeout + _transferAllowance;
+        _highestBallot = reading.ValueAt > _highestBallot ? reading.ValueAt : _highestBallot;
         if (reading.HasMajority)
             Prepare(effects);
         else
-            Pause(at);
+            BackOff(time);
     }
 
-    private void OnRead(RegisterRead reading, in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void OnReadAgreed(RegisterRead reading, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        Stop();
+        ResetRound();
         // Another proposer has written since, so the next ballot would be rejected.
-        if (reading.ValueAt != _knownAt)
-            _next = Ballot.None;
-        (_knownAt, _known) = (reading.ValueAt, reading.Value);
-        if (WaitsForClocks(reading.Value, at))
+        if (reading.ValueAt != _cachedBallot)
+            _promisedBallot = Ballot.None;
+        (_cachedBallot, _cachedValue) = (reading.ValueAt, reading.Value);
+        if (WaitsForClocks(reading.Value, time))
             return;
-        var batch = Run(reading.Value, at, out _);
+        var batch = Run(reading.Value, time, out _);
         if (batch.IsChanged)
         {
-            _due = at.Now + options.RoundTimeout + _transferAllowance;
-            if (_next.IsNone)
+            _timeoutAt = time.Now + options.RoundTimeout + _transferAllowance;
+            if (_promisedBallot.IsNone)
             {
                 Prepare(effects);
                 return;
             }
 
-            _round = new PaxosRound<RegisterValue>(_next, _voting, _known, _knownAt);
+            _round = new PaxosRound<RegisterValue>(_promisedBallot, _electorate, _cachedValue, _cachedBallot);
             Propose(_round, batch, effects);
             return;
         }
 
-        End(at, effects);
+        CompleteBatch(time, effects);
     }
 
-    private void OnPromised(PaxosRound<RegisterValue> round, in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void OnPromised(PaxosRound<RegisterValue> round, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        var found = round.Value ?? RegisterValue.Blank(_floor);
-        if (WaitsForClocks(found, at))
+        var found = round.Value ?? RegisterValue.Blank(_versionFloor);
+        if (WaitsForClocks(found, time))
             return;
-        var batch = Run(found, at, out var isOpen);
-        if (!batch.IsChanged && !isOpen && !_hasOpenProposal && round.IsUnanimous)
+        var batch = Run(found, time, out var mayHaveRun);
+        if (!batch.IsChanged && !mayHaveRun && !_hasUndecidedProposal && round.IsUnanimous)
         {
-            (_knownAt, _known) = (round.ValueAt, round.Value);
-            Stop();
-            End(at, effects);
+            (_cachedBallot, _cachedValue) = (round.ValueAt, round.Value);
+            ResetRound();
+            CompleteBatch(time, effects);
             return;
         }
 
         if (_waiting.Count > 0)
         {
             TakeWaiting();
-            batch = Run(found, at, out _);
+            batch = Run(found, time, out _);
         }
 
         Propose(round, batch, effects);
@@ -416,28 +419,28 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// Pauses and returns true if the value has expired by this node's clock, but the other primaries' clocks have not been read
     /// yet. The batch restarts after the pause.
     /// </summary>
-    private bool WaitsForClocks(RegisterValue found, in LeaderTime at)
+    private bool WaitsForClocks(RegisterValue found, in LeaderTime time)
     {
-        if (!at.Majority.CannotJudge(found.ExpiresAt, at.Wall))
+        if (!time.Majority.CannotJudge(found.ExpiresAt, time.Wall))
             return false;
-        Stop();
-        Pause(at);
+        ResetRound();
+        BackOff(time);
         return true;
     }
 
     /// <summary>
-    /// Runs all requests of the batch. <paramref name="isOpen"/> is true if one may have been proposed before, so that a round is
-    /// needed even if nothing changes now.
+    /// Runs all requests of the batch. <paramref name="mayHaveRun"/> is true if one may have been proposed before, so that a
+    /// round is needed even if nothing changes now.
     /// </summary>
-    private RegisterBatch Run(RegisterValue found, in LeaderTime at, out bool isOpen)
+    private RegisterBatch Run(RegisterValue found, in LeaderTime time, out bool mayHaveRun)
     {
-        var batch = new RegisterBatch(found, at.Wall, at.Majority);
-        isOpen = false;
+        var batch = new RegisterBatch(found, time.Wall, time.Majority);
+        mayHaveRun = false;
         for (var i = 0; i < _batch.Count; i++)
         {
             var request = _batch[i];
-            request.MadeVersion = batch.Run(request, unchecked(at.Random + (ulong)i * Spread));
-            isOpen |= request.MayHaveRun;
+            request.ResultVersion = batch.Run(request, unchecked(time.Random + (ulong)i * GoldenGamma));
+            mayHaveRun |= request.MayHaveRun;
         }
 
         return batch;
@@ -447,29 +450,29 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     {
         foreach (var request in _batch)
         {
-            if (request.MadeVersion != 0)
-                request.OnProposed(request.MadeVersion);
+            if (request.ResultVersion != 0)
+                request.OnProposed(request.ResultVersion);
         }
 
         _proposed = batch.End();
-        AllowFor(_proposed);
+        ExtendTimeoutFor(_proposed);
         var next = ballots.Next(_list.Epoch, round.Ballot);
         round.BeginAccept(next);
-        (_next, _hasOpenProposal) = (Ballot.None, true);
-        effects.Add(new RegisterLeaderEffect.Accept(_voting.Voters, round.Ballot, _proposed, next));
+        (_promisedBallot, _hasUndecidedProposal) = (Ballot.None, true);
+        effects.Add(new RegisterLeaderEffect.Accept(_electorate.Voters, round.Ballot, _proposed, next));
     }
 
-    private void OnChosen(PaxosRound<RegisterValue> round, in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void OnChosen(PaxosRound<RegisterValue> round, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        (_knownAt, _known) = (round.Ballot, _proposed);
-        _next = round.IsNextPromised ? round.Next : Ballot.None;
-        (_round, _hasOpenProposal) = (null, false);
-        Stop();
-        End(at, effects);
+        (_cachedBallot, _cachedValue) = (round.Ballot, _proposed);
+        _promisedBallot = round.IsNextPromised ? round.Next : Ballot.None;
+        (_round, _hasUndecidedProposal) = (null, false);
+        ResetRound();
+        CompleteBatch(time, effects);
     }
 
     /// <summary>Replies to all requests of the batch, and begins the next batch.</summary>
-    private void End(in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void CompleteBatch(in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
         (_hasRival, _transferAllowance) = (false, TimeSpan.Zero);
         _backoff.Reset();
@@ -477,25 +480,26 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
             effects.Add(new RegisterLeaderEffect.Reply(request, request.Result));
         _batch.Clear();
         if (_waiting.Count > 0)
-            Begin(at, effects);
+            BeginBatch(time, effects);
     }
 
-    private void OnLost(PaxosRound<RegisterValue> round, in LeaderTime at, List<RegisterLeaderEffect> effects)
+    private void OnLost(PaxosRound<RegisterValue> round, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
-        Stop();
-        (_next, _hasRival) = (Ballot.None, round.HasRival);
-        var pause = _backoff.After(round, at.Random);
+        ResetRound();
+        (_promisedBallot, _hasRival) = (Ballot.None, round.HasRival);
+        var pause = _backoff.After(round, time.Random);
         // The higher ballot is probably a former leader's, so the first retry needs no backoff.
-        if (_backoff.Losses == 1 && round.Highest > round.Ballot && !_isStale)
-            Begin(at, effects);
+        if (_backoff.Losses == 1 && round.Highest > round.Ballot && !_isRingStale)
+            BeginBatch(time, effects);
         else
-            (_isPausing, _due) = (true, at.Now + pause);
+            (_isBackingOff, _timeoutAt) = (true, time.Now + pause);
     }
 
-    private void Pause(in LeaderTime at) => (_isPausing, _due) = (true, at.Now + options.Backoff(_backoff.Losses, at.Random));
+    private void BackOff(in LeaderTime time) =>
+        (_isBackingOff, _timeoutAt) = (true, time.Now + options.Backoff(_backoff.Losses, time.Random));
 
     /// <summary>Replies to and removes each request for which the function returns a result.</summary>
-    private void Answer(Func<RegisterRequest, RegisterResult?> answer, List<RegisterLeaderEffect> effects)
+    private void ReplyWhere(Func<RegisterRequest, RegisterResult?> answer, List<RegisterLeaderEffect> effects)
     {
         _batch.RemoveAll(IsAnswered);
         for (var count = _waiting.Count; count > 0; count--)

@@ -26,9 +26,9 @@ internal abstract record RegisterLeaderEffect
 
     /// <summary>
     /// Read the accepted value from these acceptors, which may omit the value of ballot <paramref name="Known"/>. With
-    /// <paramref name="IsMore"/>, replies that are already pending still count.
+    /// <paramref name="IsContinuation"/>, replies that are already pending still count.
     /// </summary>
-    public sealed record Read(ImmutableArray<NodeId> To, Ballot Known, bool IsMore) : RegisterLeaderEffect;
+    public sealed record Read(ImmutableArray<NodeId> To, Ballot Known, bool IsContinuation) : RegisterLeaderEffect;
 
     /// <summary>Get a ring of at least this epoch, which that node has; answer with OnPlan.</summary>
     public sealed record RefreshRing(NodeId From, RingEpoch AtLeast) : RegisterLeaderEffect;

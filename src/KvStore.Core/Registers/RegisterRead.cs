@@ -14,7 +14,7 @@ namespace KvStore.Core.Registers;
 internal sealed class RegisterRead(Electorate electorate, Ballot knownAt, RegisterValue? known)
 {
     private readonly List<(NodeId Node, Ballot At)> _answers = [];
-    private readonly HashSet<NodeId> _silent = [];
+    private readonly HashSet<NodeId> _refused = [];
 
     /// <summary>The ballot of the value that was read.</summary>
     public Ballot ValueAt { get; private set; } = knownAt;
@@ -26,7 +26,7 @@ internal sealed class RegisterRead(Electorate electorate, Ballot knownAt, Regist
     public bool HasMajority => electorate.IsMajority(_answers.Select(answer => answer.Node).ToHashSet());
 
     /// <summary>The number of acceptors that have replied or refused.</summary>
-    public int Heard => _answers.Count + _silent.Count;
+    public int Responses => _answers.Count + _refused.Count;
 
     /// <summary>The acceptors that have not replied with a ballot.</summary>
     public ImmutableArray<NodeId> Missing => [.. electorate.Voters.Except(_answers.Select(answer => answer.Node))];
@@ -35,21 +35,21 @@ internal sealed class RegisterRead(Electorate electorate, Ballot knownAt, Regist
     public void OnRefused(NodeId from)
     {
         if (electorate.Voters.Contains(from) && _answers.TrueForAll(answer => answer.Node != from))
-            _silent.Add(from);
+            _refused.Add(from);
     }
 
     /// <summary>Handles an acceptor's reply.</summary>
     /// <returns>Whether the read is complete.</returns>
-    public bool OnReply(NodeId from, AcceptorReply<RegisterValue>.Holds holds)
+    public bool OnReply(NodeId from, AcceptorReply<RegisterValue>.ReadReply read)
     {
         if (!electorate.Voters.Contains(from) || _answers.Exists(answer => answer.Node == from))
             return false;
-        _silent.Remove(from);
-        _answers.Add((from, holds.AcceptedAt));
-        if (holds.AcceptedAt > ValueAt)
-            (ValueAt, Value) = (holds.AcceptedAt, holds.Value ?? RegisterValue.Absent);
+        _refused.Remove(from);
+        _answers.Add((from, read.AcceptedAt));
+        if (read.AcceptedAt > ValueAt)
+            (ValueAt, Value) = (read.AcceptedAt, read.Value ?? RegisterValue.Absent);
         // The value that the requester knows has since been purged.
-        if (holds.AcceptedAt.IsNone && !ValueAt.IsNone && _answers.TrueForAll(answer => answer.At.IsNone) && HasMajority)
+        if (read.AcceptedAt.IsNone && !ValueAt.IsNone && _answers.TrueForAll(answer => answer.At.IsNone) && HasMajority)
             (ValueAt, Value) = (Ballot.None, RegisterValue.Absent);
         // Only the highest reported ballot counts: if it was chosen, a lower one is stale.
         return electorate.IsMajority(_answers.Where(answer => answer.At == ValueAt).Select(answer => answer.Node).ToHashSet());

@@ -13,7 +13,7 @@ namespace KvStore.Core.Registers;
 /// </summary>
 internal sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = default)
 {
-    private readonly InFlightCalls _inside = new();
+    private readonly InFlightCalls _admitted = new();
 
     /// <summary>Messages of epochs below this are refused.</summary>
     public RingEpoch Fence { get; private set; } = fence;
@@ -28,7 +28,7 @@ internal sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = def
     public void OnFence(RingEpoch epoch) => Fence = epoch > Fence ? epoch : Fence;
 
     /// <summary>Whether no admitted message of an earlier epoch is waiting or being stored.</summary>
-    public bool IsDrainedBelow(RingEpoch epoch) => _inside.IsDrainedBelow(epoch);
+    public bool IsDrainedBelow(RingEpoch epoch) => _admitted.IsDrainedBelow(epoch);
 
     /// <summary>Admits a message for later processing, which must end with <see cref="Leave"/>.</summary>
     /// <returns>False if the epoch is stale; the caller replies with the newer ring.</returns>
@@ -36,12 +36,12 @@ internal sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = def
     {
         if (IsStale(epoch))
             return false;
-        _inside.Enter(epoch);
+        _admitted.Enter(epoch);
         return true;
     }
 
     /// <summary>Records that an admitted message was answered or refused.</summary>
-    public void Leave(RingEpoch epoch) => _inside.Leave(epoch);
+    public void Leave(RingEpoch epoch) => _admitted.Leave(epoch);
 
     /// <summary>Runs phase 1 on a key's stored state. <paramref name="next"/> must be stored before replying.</summary>
     /// <returns>The reply, or null if the epoch is stale; the caller then replies with the newer ring.</returns>
@@ -51,7 +51,7 @@ internal sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = def
         next = stored;
         if (IsStale(epoch))
             return null;
-        var reply = OrFloor(stored).OnPrepare(ballot, out var after);
+        var reply = WithFloorPromise(stored).OnPrepare(ballot, out var after);
         if (reply is not AcceptorReply<RegisterValue>.Promised promised)
             return reply;
         next = after;
@@ -73,7 +73,7 @@ internal sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = def
         next = stored;
         if (IsStale(epoch))
             return null;
-        var reply = OrFloor(stored).OnAccept(ballot, value, out var after, following);
+        var reply = WithFloorPromise(stored).OnAccept(ballot, value, out var after, following);
         if (reply is AcceptorReply<RegisterValue>.Accepted)
             next = after;
         return reply;
@@ -105,7 +105,7 @@ internal sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = def
     public AcceptorReply<RegisterValue>? OnRead(RingEpoch epoch, Ballot known, AcceptorState<RegisterValue> stored) =>
         IsStale(epoch) ? null : stored.OnRead(known);
 
-    private AcceptorState<RegisterValue> OrFloor(AcceptorState<RegisterValue> stored) =>
+    private AcceptorState<RegisterValue> WithFloorPromise(AcceptorState<RegisterValue> stored) =>
         stored.Promised.IsNone && !Floor.Ballot.IsNone ? stored with { Promised = Floor.Ballot } : stored;
 
     private bool IsStale(RingEpoch epoch) => epoch < Fence;

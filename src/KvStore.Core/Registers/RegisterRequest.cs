@@ -30,7 +30,7 @@ internal sealed class RegisterRequest(RequestId id, IRegisterFunction function, 
     internal ulong? ProposedSince { get; private set; }
 
     /// <summary>The version that it produces in the current batch, or produced earlier; 0 if it changes nothing.</summary>
-    internal ulong MadeVersion { get; set; }
+    internal ulong ResultVersion { get; set; }
 
     /// <summary>Its result in the current batch.</summary>
     internal RegisterResult Result { get; set; } = null!;

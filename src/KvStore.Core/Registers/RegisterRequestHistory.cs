@@ -9,22 +9,24 @@ namespace KvStore.Core.Registers;
 /// settled number). Only their requests above that number are kept; a request at or below it is a duplicate.
 /// </summary>
 /// <param name="ChangedAt">The time of the last change, in milliseconds since 1970 (UTC).</param>
-/// <param name="Forgotten">The latest version by a non-counting sender that was dropped from the history.</param>
-/// <param name="Lost">The latest version by a counting sender that was dropped although it may still be retried.</param>
+/// <param name="EvictedVersion">The highest version of an evicted request from a non-counting sender.</param>
+/// <param name="EvictedUnsettledVersion">The highest version of a counting sender's request that was evicted although it
+/// may still be retried.</param>
 /// <param name="Settled">The settled sequence number of each counting sender, most recent writer last.</param>
-internal sealed record RegisterRequestHistory(long ChangedAt, ulong Forgotten, ulong Lost, ImmutableArray<RequestId> Settled)
+internal sealed record RegisterRequestHistory(
+    long ChangedAt, ulong EvictedVersion, ulong EvictedUnsettledVersion, ImmutableArray<RequestId> Settled)
 {
     /// <summary>The maximum number of tracked senders. The least recently active one is evicted.</summary>
     public const int MaxSenders = 64;
 
     /// <summary>The maximum number of unsettled requests, across all senders.</summary>
-    public const int MaxAwaited = 512;
+    public const int MaxUnsettled = 512;
 
     /// <summary>The maximum size of a kept reply. For a longer one, only the request is recorded.</summary>
-    public const int MaxAnswer = 1024;
+    public const int MaxReplyBytes = 1024;
 
     /// <summary>The maximum total size of a register's kept replies, in bytes.</summary>
-    public const int MaxAnswers = 64 * 1024;
+    public const int MaxTotalReplyBytes = 64 * 1024;
 
     /// <summary>No request is repeated after this time: it is many times the longest that a request may take.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(10);

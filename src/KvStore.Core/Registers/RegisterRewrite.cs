@@ -21,11 +21,11 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
     private Electorate? _electorate;
     private PaxosRound<RegisterValue>? _round;
     private RegisterValue _proposed = RegisterValue.Absent;
-    private Ballot _highest;
+    private Ballot _highestBallot;
     private TimeSpan _transferAllowance;
     private int _attempt;
     private ulong _random;
-    private bool _isStale;
+    private bool _isRingStale;
     private bool _replied;
 
     /// <summary>The driver's current view of reachability. No new round begins while a majority is unreachable.</summary>
@@ -49,9 +49,9 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
     /// <summary>An acceptor's answer.</summary>
     public void OnReply(NodeId from, AcceptorReply<RegisterValue> reply, ulong random, List<RegisterRewriteEffect> effects)
     {
-        if (reply is AcceptorReply<RegisterValue>.Promised { Value: { } carried }
-            && options.TimeToCarry(carried) > _transferAllowance)
-            _transferAllowance = options.TimeToCarry(carried);
+        if (reply is AcceptorReply<RegisterValue>.Promised { Value: { } value }
+            && options.TransferTime(value) > _transferAllowance)
+            _transferAllowance = options.TransferTime(value);
         if (_replied || _round is null || reply.Ballot != _round.Ballot)
             return;
         _random = random;
@@ -91,9 +91,9 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
     /// <summary>Requests the newer ring that an acceptor uses. The rewrite cannot finish without it.</summary>
     public void OnStaleRing(NodeId from, RingEpoch atLeast, List<RegisterRewriteEffect> effects)
     {
-        if (_replied || _isStale || atLeast <= _list.Epoch)
+        if (_replied || _isRingStale || atLeast <= _list.Epoch)
             return;
-        _isStale = true;
+        _isRingStale = true;
         effects.Add(new RegisterRewriteEffect.RefreshRing(from, atLeast));
     }
 
@@ -102,7 +102,7 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
     {
         if (_replied || newer.Epoch <= _list.Epoch)
             return;
-        (_list, _electorate, _isStale) = (newer, null, false);
+        (_list, _electorate, _isRingStale) = (newer, null, false);
         BeginRound(effects);
     }
 
@@ -116,13 +116,13 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
         else if (number != _attempt)
             return;
         else if (_round is { } round && IsMajorityReachable())
-            Repeat(round, effects);
+            Resend(round, effects);
         else
             BeginRound(effects);
     }
 
     /// <summary>Sends the last message again. Replies to the first copy still count: the acceptors may only be slow.</summary>
-    private void Repeat(PaxosRound<RegisterValue> round, List<RegisterRewriteEffect> effects)
+    private void Resend(PaxosRound<RegisterValue> round, List<RegisterRewriteEffect> effects)
     {
         round.OnOverdue();
         if (round.Stage is RoundStage.Lost)
@@ -141,20 +141,20 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
         effects.Add(new RegisterRewriteEffect.StartTimer(_attempt, options.RoundTimeout + _transferAllowance));
     }
 
-    private bool IsMajorityReachable() => !Voting.IsLostTo(Voting.Voters.Where(voter => !IsReachable(voter)).ToHashSet());
+    private bool IsMajorityReachable() => !Voting.IsBlockedBy(Voting.Voters.Where(voter => !IsReachable(voter)).ToHashSet());
 
     private void BeginRound(List<RegisterRewriteEffect> effects)
     {
         // Do not fail early if the ring is stale: its voters may be gone permanently.
-        if (!_isStale && !IsMajorityReachable())
+        if (!_isRingStale && !IsMajorityReachable())
         {
             Reply(RequestResult.NotDone, effects);
             return;
         }
 
         _attempt++;
-        _highest = _round?.Highest ?? _highest;
-        _round = new PaxosRound<RegisterValue>(ballots.Next(_list.Epoch, _highest), Voting);
+        _highestBallot = _round?.Highest ?? _highestBallot;
+        _round = new PaxosRound<RegisterValue>(ballots.Next(_list.Epoch, _highestBallot), Voting);
         foreach (var acceptor in Voting.Voters)
             effects.Add(new RegisterRewriteEffect.SendPrepare(acceptor, _round.Ballot));
         effects.Add(new RegisterRewriteEffect.StartTimer(_attempt, options.RoundTimeout + _transferAllowance));
@@ -176,7 +176,7 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
 
     private void OnLost(PaxosRound<RegisterValue> round, ulong random, List<RegisterRewriteEffect> effects)
     {
-        _highest = round.Highest;
+        _highestBallot = round.Highest;
         _round = null;
         effects.Add(new RegisterRewriteEffect.StartTimer(_attempt, _backoff.After(round, random)));
     }

@@ -20,11 +20,11 @@ internal sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
     /// <summary>The maximum number of rounds. A key with more contention is in use.</summary>
     private const int MaxRounds = 3;
 
-    private readonly Electorate _voting = Electorate.Of(list);
+    private readonly Electorate _electorate = Electorate.Of(list);
     private readonly HashSet<NodeId> _accepted = [];
     private PaxosRound<RegisterValue> _round = null!;
     private RegisterValue? _proposed;
-    private ulong _floor;
+    private ulong _versionFloor;
     private int _rounds;
 
     /// <summary>The voters.</summary>
@@ -38,7 +38,7 @@ internal sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
     public static long DueAt(RegisterValue? value) => value switch
     {
         { Data: not null } => value.ExpiresAt == 0 ? Never : value.ExpiresAt,
-        { Memory: { } memory } => memory.ChangedAt + (long)RegisterRequestHistory.Window.TotalMilliseconds,
+        { History: { } history } => history.ChangedAt + (long)RegisterRequestHistory.Window.TotalMilliseconds,
         _ => 0,
     };
 
@@ -46,7 +46,7 @@ internal sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
     public SweepStep Begin(Ballot seen)
     {
         Invariant.Check(!list.IsMoving);
-        (_round, _proposed) = (new PaxosRound<RegisterValue>(ballots.Next(list.Epoch, seen), _voting), null);
+        (_round, _proposed) = (new PaxosRound<RegisterValue>(ballots.Next(list.Epoch, seen), _electorate), null);
         _accepted.Clear();
         _rounds++;
         return new SweepStep.Prepare(_round.Ballot);
@@ -56,7 +56,7 @@ internal sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
     /// <returns>The next message to send, if any.</returns>
     public SweepStep? OnReply(NodeId from, AcceptorReply<RegisterValue> reply, long wall)
     {
-        if (IsEnded || reply.Ballot != _round.Ballot || !_voting.Voters.Contains(from))
+        if (IsEnded || reply.Ballot != _round.Ballot || !_electorate.Voters.Contains(from))
             return null;
         switch (reply)
         {
@@ -64,15 +64,15 @@ internal sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
                 IsEnded = _rounds == MaxRounds || rejected.Highest.Epoch > list.Epoch;
                 return IsEnded ? null : Begin(rejected.Highest);
             case AcceptorReply<RegisterValue>.Promised promised when _proposed is null:
-                _floor = Math.Max(_floor, promised.Value?.Floor ?? 0);
+                _versionFloor = Math.Max(_versionFloor, promised.Value?.Floor ?? 0);
                 _round.OnReply(from, promised);
                 if (_round.Stage != RoundStage.Promised)
                     return null;
-                _proposed = After(_round.Value ?? RegisterValue.Blank(_floor), wall);
+                _proposed = NextValue(_round.Value ?? RegisterValue.Blank(_versionFloor), wall);
                 return new SweepStep.Accept(_round.Ballot, _proposed);
             case AcceptorReply<RegisterValue>.Accepted when _proposed is not null:
                 _accepted.Add(from);
-                IsEnded = _accepted.Count == _voting.Voters.Length;
+                IsEnded = _accepted.Count == _electorate.Voters.Length;
                 return IsEnded && _proposed.IsBlank ? new SweepStep.Forget(_round.Ballot) : null;
             default:
                 return null;
@@ -82,11 +82,11 @@ internal sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
     /// <summary>
     /// Returns the value to propose. One that is not due is written back, because the acceptor that started the sweep was stale.
     /// </summary>
-    private static RegisterValue After(RegisterValue found, long wall)
+    private static RegisterValue NextValue(RegisterValue found, long wall)
     {
         if (found.IsBlank || DueAt(found) > wall)
             return found;
-        if (found is { Data: null, Memory: not null })
+        if (found is { Data: null, History: not null })
             return RegisterValue.Blank(Math.Max(found.Version, found.Floor));
         // The value has expired, or is a tombstone of the first cluster version, which has no age. The retry window starts now.
         var batch = new RegisterBatch(found, wall);

@@ -9,7 +9,7 @@ namespace KvStore.Core.Registers;
 /// </summary>
 /// <param name="Data">The bytes, or null when the key is absent.</param>
 /// <param name="Version">Increases with each change; 0 before the first, and after a purge.</param>
-/// <param name="Recent">The requests that made the latest changes, oldest first. Without a <see cref="Memory"/>, they are the
+/// <param name="Recent">The requests that made the latest changes, oldest first. Without a <see cref="History"/>, they are the
 /// latest <see cref="MaxRecent"/>.</param>
 internal sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, ImmutableArray<RecentRequest> Recent)
 {
@@ -31,16 +31,16 @@ internal sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, 
     /// The summary of earlier requests; null unless a <see cref="RegisterBatch"/> wrote the value. The first cluster version has
     /// no such summary.
     /// </summary>
-    public RegisterRequestHistory? Memory { get; init; }
+    public RegisterRequestHistory? History { get; init; }
 
     /// <summary>While the version is 0: the highest version that the key may have had before it was purged.</summary>
     public ulong Floor { get; init; }
 
-    /// <summary>Whether it carries only a floor.</summary>
-    public bool IsBlank => Data is null && Version == 0 && Memory is null;
+    /// <summary>Whether it is equivalent to no record: it has no data, version or history, and at most a floor.</summary>
+    public bool IsBlank => Data is null && Version == 0 && History is null;
 
-    /// <summary>Whether every release can read it.</summary>
-    public bool IsPlain => ExpiresAt == 0 && Memory is null && Floor == 0 && Type == ObjectType.Bytes;
+    /// <summary>Whether it uses only the fields of the first cluster version, and so has the original encoding.</summary>
+    public bool IsPlain => ExpiresAt == 0 && History is null && Floor == 0 && Type == ObjectType.Bytes;
 
     /// <summary>Returns the value of a key that was never written or was purged.</summary>
     public static RegisterValue Blank(ulong floor) => floor == 0 ? Absent : Absent with { Floor = floor };

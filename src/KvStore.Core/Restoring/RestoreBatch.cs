@@ -93,7 +93,7 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
             return Only(RestoreOutcome.Gone) with
             {
                 Changes = content.Data is null && last >= content.NextVersion,
-                LeastVersion = last,
+                MinVersion = last,
             };
         }
         var (type, bytes) = key.Part is { Members: var members }
@@ -109,11 +109,11 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
             Data = bytes,
             Type = type,
             ExpiresAt = value.ExpiresAt,
-            LeastVersion = key.Version,
+            MinVersion = key.Version,
         };
     }
 
-    object IRegisterFunction.Recall(RecentRequest made) => made.Answer.ToArray();
+    object IRegisterFunction.ReplyToRetry(RecentRequest made) => made.Answer.ToArray();
 
     /// <summary>
     /// Writes one part of an object. The head is written even if no member is new, because an earlier attempt may have reached
@@ -162,6 +162,6 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
     private static RegisterDecision Only(RestoreOutcome outcome)
     {
         byte[] answer = [(byte)outcome];
-        return RegisterDecision.Only(answer, answer);
+        return RegisterDecision.NoChange(answer, answer);
     }
 }

@@ -112,7 +112,8 @@ internal sealed class CoordinatorActor : ReceiveActor
 
     private void OnRegister(ClientProtocol.DoRegister request)
     {
-        if (!Admit(request, asRegister: true, asked: null, out _, out var quorum) || !AdmitValue(request, request.Command.Leaves))
+        if (!Admit(request, asRegister: true, asked: null, out _, out var quorum)
+            || !AdmitValue(request, request.Command.NewData))
             return;
         var plan = PlanOf(request.Key, quorum);
         if (CoordinatorOf(plan, request.ForwardedAtEpoch) is not { } coordinator)

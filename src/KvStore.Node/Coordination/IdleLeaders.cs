@@ -21,14 +21,14 @@ internal sealed class IdleLeaders
     public StrongLeader? Take(BucketKey key)
     {
         if (!_young.Remove(key, out var leader)) return _old.Remove(key, out leader) ? leader : null;
-        _bytes -= leader.RestingBytes;
+        _bytes -= leader.CachedBytes;
         return leader;
     }
 
     public void Add(StrongLeader leader)
     {
         _young.Add(leader.Key, leader);
-        _bytes += leader.RestingBytes = leader.Register.KnownBytes + OverheadBytes;
+        _bytes += leader.CachedBytes = leader.Register.CachedValueBytes + OverheadBytes;
         if (_young.Count < MaxOfHalf && _bytes < MaxBytesOfHalf) return;
         (_old, _young, _bytes) = (_young, [], 0);
     }

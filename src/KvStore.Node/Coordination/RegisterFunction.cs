@@ -18,7 +18,7 @@ internal sealed class RegisterFunction(
 
     private bool NeedsMembers => command.Command is not KeyCommand { Access: not AccessMode.Updates, ReadsMembers: false };
 
-    public RegisterDecision Decide(in RegisterContent content, RegisterContext at)
+    public RegisterDecision Decide(in RegisterContent content, RegisterContext context)
     {
         if (NeedsMembers && content.Packed is { Members: null })
             return Refuse(
@@ -26,14 +26,14 @@ internal sealed class RegisterFunction(
                 + "Restore the key from a backup, or replace it with SET.");
         var before = ToKeyValue(content);
         Span<KeyValue?> key = [before];
-        var context = new CommandContext(at.Wall, at.Random, maxValueBytes, clock)
+        var commandContext = new CommandContext(context.Wall, context.Random, maxValueBytes, clock)
         {
             Level = clusterVersion,
             Cursors = cursors,
-            Majority = at.Majority,
+            Majority = context.Majority,
         };
-        var answer = command.Run(key, context).ToArray();
-        if (key[0] is not { } after) return RegisterDecision.Only(answer, answer);
+        var answer = command.Run(key, commandContext).ToArray();
+        if (key[0] is not { } after) return RegisterDecision.NoChange(answer, answer);
         if (after.Members is not { } members)
             return new RegisterDecision(Changes: true, after.BytesOrNull, after.ExpiresAt, answer, answer);
         // A collection that already exceeds the size limit, because the limit was lowered, may change but not grow.
@@ -50,13 +50,13 @@ internal sealed class RegisterFunction(
         };
     }
 
-    public object Recall(RecentRequest made) => made.Answer.ToArray();
+    public object ReplyToRetry(RecentRequest recorded) => recorded.Answer.ToArray();
 
     private static RegisterDecision Refuse(string why)
     {
         var bytes = new ArrayBufferWriter<byte>();
         ReplyCodec.Write(bytes, new Reply.Error("ERR", why));
-        return RegisterDecision.Only(bytes.WrittenSpan.ToArray(), bytes.WrittenMemory);
+        return RegisterDecision.NoChange(bytes.WrittenSpan.ToArray(), bytes.WrittenMemory);
     }
 
     private KeyValue ToKeyValue(in RegisterContent content) => content.Packed is { } packed

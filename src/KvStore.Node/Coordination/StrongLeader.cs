@@ -14,7 +14,7 @@ internal sealed class StrongLeader(BucketKey key, RegisterLeader register)
     public int Copies { get; set; }
 
     /// <summary>The size in bytes that this entry was charged when it entered the cache of idle leaders.</summary>
-    public int RestingBytes { get; set; }
+    public int CachedBytes { get; set; }
 
     /// <summary>The correlation ID of the latest request to the acceptors. Replies with another ID are ignored.</summary>
     public long Tag { get; set; }

@@ -26,20 +26,20 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     private readonly RequestContext _context;
     private readonly Func<NodeId, bool> _isReachable;
     private readonly Dictionary<BucketKey, StrongLeader> _busy = [];
-    private readonly Dictionary<long, StrongLeader> _requesters = [];
+    private readonly Dictionary<long, StrongLeader> _leadersByTag = [];
     private readonly Dictionary<PartitionId, PartitionClock> _clocks = [];
-    private readonly IdleLeaders _resting = new();
+    private readonly IdleLeaders _idle = new();
     private readonly List<RegisterLeaderEffect> _effects = [];
     private readonly ulong _seed;
-    private ulong _draws;
+    private ulong _randomCount;
     private long _lastTag;
-    private int _taken;
+    private int _pendingRequests;
     private bool _isTicking;
-    private RingEpoch _servedAt;
+    private RingEpoch _ringEpoch;
 
     public StrongLeadersActor(RequestContext context)
     {
-        (_context, _servedAt) = (context, context.Ring.Epoch);
+        (_context, _ringEpoch) = (context, context.Ring.Epoch);
         // Reachability comes from gossip, not from link state, so that a reconnecting link does not fail requests.
         _isReachable = context.Reachability.IsReachable;
         _seed = context.Self.Low ^ (ulong)Now.Ticks;
@@ -56,7 +56,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _context.LeaderCapacity.Leave(_taken);
+        _context.LeaderCapacity.Leave(_pendingRequests);
     }
 
     protected override void OnReceive(object message)
@@ -64,7 +64,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Tagged tagged:
-                if (_requesters.TryGetValue(tagged.Tag, out var requester)) OnAnswer(requester, tagged.Answer);
+                if (_leadersByTag.TryGetValue(tagged.Tag, out var leader)) OnAnswer(leader, tagged.Answer);
                 break;
             case ClientProtocol.RunCommand run:
                 OnRun(run);
@@ -95,9 +95,9 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
             if (ReceivedRestoreBatch.Refusal(batch, run, _context) is { } refusal) Refuse(run, refusal);
             else Add(run, batch);
         }
-        else if (!ReceivedCommand.TryRead(run, Now, out var sent, out var why)) Refuse(run, why);
-        else if (sent.Keys.Length > 1) Refuse(run, "In a strong bucket a command can have only one key. Nothing was done.");
-        else Add(run, new RegisterFunction(sent, _context.MaxValueBytes, () => Now, _context.Ring.Level, _context.Cursors));
+        else if (!ReceivedCommand.TryRead(run, Now, out var command, out var reason)) Refuse(run, reason);
+        else if (command.Keys.Length > 1) Refuse(run, "In a strong bucket a command can have only one key. Nothing was done.");
+        else Add(run, new RegisterFunction(command, _context.MaxValueBytes, () => Now, _context.Ring.Level, _context.Cursors));
     }
 
     private void Add(ClientProtocol.RunCommand run, IRegisterFunction function) =>
@@ -108,30 +108,30 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
             Tag = new Requester(Sender, IsCommand: true, Now),
         });
 
-    private void Refuse(ClientProtocol.RunCommand run, string why)
+    private void Refuse(ClientProtocol.RunCommand run, string reason)
     {
         _context.LeaderCapacity.Leave(1);
-        Sender.Tell(new ClientProtocol.BadRequest(run.Request, why));
+        Sender.Tell(new ClientProtocol.BadRequest(run.Request, reason));
     }
 
     private void Add(BucketKey key, RegisterRequest request)
     {
-        _taken++;
+        _pendingRequests++;
         // Checks against the current ring, because the coordinator may have admitted the request under an earlier one.
         if (_context.Ring.Buckets.Find(key.Bucket) is not { IsStrong: true } bucket)
         {
-            Tell(request, RegisterResult.NotDone(RegisterFailure.StaleRing));
+            Reply(request, RegisterResult.NotDone(RegisterFailure.StaleRing));
             return;
         }
         if (!_busy.TryGetValue(key, out var leader))
         {
-            leader = _resting.Take(key)
+            leader = _idle.Take(key)
                 ?? new StrongLeader(
                     key, new RegisterLeader(_context.Ballots, new RegisterOptions()) { IsReachable = _isReachable });
             _busy.Add(key, leader);
         }
         leader.Copies = bucket.Quorum.N;
-        leader.Register.Add(request, _context.Ring.PreferenceList(key, leader.Copies), At(leader), _effects);
+        leader.Register.Add(request, _context.Ring.PreferenceList(key, leader.Copies), TimeFor(leader), _effects);
         Perform(leader);
         if (_isTicking) return;
         _isTicking = true;
@@ -143,13 +143,13 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         switch (answer)
         {
             case ReplicaProtocol.RegisterAnswered m:
-                leader.Register.OnReply(m.Node, m.Reply, At(leader), _effects);
+                leader.Register.OnReply(m.Node, m.Reply, TimeFor(leader), _effects);
                 break;
             case ReplicaProtocol.ReplicaRefused { Refusal: Refusal.StaleEpoch } m:
                 leader.Register.OnStaleRing(m.Node, m.Epoch, _effects);
                 break;
             case ReplicaProtocol.ReplicaRefused m:
-                leader.Register.OnRefused(m.Node, At(leader), _effects);
+                leader.Register.OnRefused(m.Node, TimeFor(leader), _effects);
                 break;
         }
         Perform(leader);
@@ -160,7 +160,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         _isTicking = false;
         foreach (var leader in _busy.Values.ToList())
         {
-            leader.Register.OnTick(At(leader), _effects);
+            leader.Register.OnTick(TimeFor(leader), _effects);
             Perform(leader);
         }
         if (_busy.Count == 0) return;
@@ -173,15 +173,15 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     /// </summary>
     private void OnRing(Ring ring)
     {
-        if (ring.Epoch <= _servedAt) return;
-        _resting.Clear();
+        if (ring.Epoch <= _ringEpoch) return;
+        _idle.Clear();
         foreach (var leader in _busy.Values.ToList())
         {
-            var isEmptied = !ring.Buckets.Admits(leader.Key.Bucket, _servedAt);
-            leader.Register.OnPlan(ring.PreferenceList(leader.Key, leader.Copies), isEmptied, At(leader), _effects);
+            var isEmptied = !ring.Buckets.Admits(leader.Key.Bucket, _ringEpoch);
+            leader.Register.OnPlan(ring.PreferenceList(leader.Key, leader.Copies), isEmptied, TimeFor(leader), _effects);
             Perform(leader);
         }
-        _servedAt = ring.Epoch;
+        _ringEpoch = ring.Epoch;
     }
 
     private void Perform(StrongLeader leader)
@@ -189,66 +189,67 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         for (var i = 0; i < _effects.Count; i++) Perform(leader, _effects[i]);
         _effects.Clear();
         if (!leader.Register.IsIdle) return;
-        Forget(leader);
-        if (_busy.Remove(leader.Key)) _resting.Add(leader);
+        IgnorePendingReplies(leader);
+        if (_busy.Remove(leader.Key)) _idle.Add(leader);
     }
 
     private void Perform(StrongLeader leader, RegisterLeaderEffect effect)
     {
-        var plan = leader.Register.List;
+        var list = leader.Register.List;
         switch (effect)
         {
             case RegisterLeaderEffect.Prepare prepare:
-                var question = new ReplicaProtocol.PrepareRegister(plan.Epoch, plan.Partition, leader.Key, prepare.Ballot);
-                Ask(leader, prepare.To, question, prepare.IsRepeat);
+                var message = new ReplicaProtocol.PrepareRegister(list.Epoch, list.Partition, leader.Key, prepare.Ballot);
+                SendToAcceptors(leader, prepare.To, message, prepare.IsRepeat);
                 break;
             case RegisterLeaderEffect.Accept accept:
-                Ask(leader, accept.To, new ReplicaProtocol.AcceptRegister(
-                    plan.Epoch, plan.Partition, leader.Key, accept.Ballot, accept.Value)
+                SendToAcceptors(leader, accept.To, new ReplicaProtocol.AcceptRegister(
+                    list.Epoch, list.Partition, leader.Key, accept.Ballot, accept.Value)
                 {
                     Next = accept.Next,
                 }, accept.IsRepeat);
                 break;
             case RegisterLeaderEffect.Read read:
-                Ask(
-                    leader, read.To, new ReplicaProtocol.ReadRegister(plan.Epoch, plan.Partition, leader.Key, read.Known),
-                    read.IsMore);
+                SendToAcceptors(
+                    leader, read.To, new ReplicaProtocol.ReadRegister(list.Epoch, list.Partition, leader.Key, read.Known),
+                    read.IsContinuation);
                 break;
             case RegisterLeaderEffect.RefreshRing refresh:
                 _context.RingOwner.Tell(new RingCommands.AwaitEpoch(refresh.From, refresh.AtLeast));
                 break;
             case RegisterLeaderEffect.Reply reply:
-                Tell(reply.Request, reply.Result);
+                Reply(reply.Request, reply.Result);
                 break;
             default:
                 throw new UnreachableException();
         }
     }
 
-    private void Ask(StrongLeader leader, ImmutableArray<NodeId> voters, IWireMessage question, bool isMore = false)
+    private void SendToAcceptors(
+        StrongLeader leader, ImmutableArray<NodeId> voters, IWireMessage message, bool isContinuation = false)
     {
-        if (!isMore)
+        if (!isContinuation)
         {
-            Forget(leader);
+            IgnorePendingReplies(leader);
             leader.Tag = ++_lastTag;
-            _requesters.Add(leader.Tag, leader);
+            _leadersByTag.Add(leader.Tag, leader);
         }
-        var answers = new TaggedRef(Self, leader.Tag);
-        foreach (var voter in voters) _context.ReplicasOf(voter).Tell(question, answers);
+        var replyTo = new TaggedRef(Self, leader.Tag);
+        foreach (var voter in voters) _context.ReplicasOf(voter).Tell(message, replyTo);
     }
 
-    private void Forget(StrongLeader leader) => _requesters.Remove(leader.Tag);
+    private void IgnorePendingReplies(StrongLeader leader) => _leadersByTag.Remove(leader.Tag);
 
-    private void Tell(RegisterRequest request, RegisterResult result)
+    private void Reply(RegisterRequest request, RegisterResult result)
     {
-        _taken--;
+        _pendingRequests--;
         _context.LeaderCapacity.Leave(1);
         var requester = (Requester)request.Tag!;
         RequestCounters.OnRegister(result, Now - requester.Since);
         if (!requester.IsCommand)
         {
-            requester.Client.Tell(result.Answer is TypeMismatch met
-                ? ClientProtocol.BadRequest.WrongType(request.Id, met.Type) with { Met = met }
+            requester.Client.Tell(result.Answer is TypeMismatch typeMismatch
+                ? ClientProtocol.BadRequest.WrongType(request.Id, typeMismatch.Type) with { Mismatch = typeMismatch }
                 : new ClientProtocol.RegisterDone(request.Id, result.ToOutcome()));
             return;
         }
@@ -269,7 +270,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     /// <summary>
     /// Returns this node's time, the time that a majority of the key's primaries have reached, and a new pseudorandom number.
     /// </summary>
-    private LeaderTime At(StrongLeader leader)
+    private LeaderTime TimeFor(StrongLeader leader)
     {
         var partition = _context.Ring.PartitionOf(leader.Key);
         if (!_clocks.TryGetValue(partition, out var clock))
@@ -277,7 +278,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
                 partition,
                 clock = new PartitionClock(NodeClock.Get(Context.System), _context.Current, _context.Peers, partition));
         var time = clock.Now;
-        var random = unchecked(_seed + ++_draws * 0x9E37_79B9_7F4A_7C15);
+        var random = unchecked(_seed + ++_randomCount * 0x9E37_79B9_7F4A_7C15);
         random = (random ^ random >> 30) * 0xBF58_476D_1CE4_E5B9;
         return new LeaderTime(time.Now, time.WallMilliseconds, random ^ random >> 31, time.Majority);
     }

@@ -27,7 +27,7 @@ namespace KvStore.Node.Handoff;
 /// </summary>
 internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
 {
-    private const int MaxAtOnce = 16;
+    private const int MaxInFlight = 16;
     private const int MaxListed = 512;
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -40,7 +40,7 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
     private readonly Dictionary<RequestId, BucketKey> _inFlight = [];
     private readonly HashSet<NodeId> _haveFloor = [];
     private RegisterFloor _floor;
-    private bool _isFloorHandedOn;
+    private bool _isFloorStored;
     private BucketKey? _after;
     private bool _isFenced;
     private bool _isListed;
@@ -53,8 +53,8 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
         Receive<ReplicaProtocol.ReplicaFenced>(_ => OnFenced());
         Receive<ReplicaProtocol.ReplicaRefused>(_ => { }); // retried on the move coordinator's next request
         Receive<RegisterRewriteActor.RewriteDone>(OnDone);
-        Receive<ReplicaProtocol.AcceptorsDone>(done => OnFloorTaken(done.Node));
-        Receive<FloorAgain>(_ => HandFloorOn());
+        Receive<ReplicaProtocol.AcceptorsDone>(done => OnFloorStored(done.Node));
+        Receive<FloorAgain>(_ => SendFloor());
         Receive<Again>(again => OnAgain(again.Request));
         Receive<CoordinatorActor.RequestEnded>(_ => { });
     }
@@ -64,7 +64,7 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
     private ImmutableArray<NodeId> NewPrimaries =>
         _context.Ring.Value!.PreferenceList(_partition, _context.Ring.Value.Replicas).NewPrimaries;
 
-    private bool IsDone => _isFloorHandedOn && _isListed && _waiting.Count == 0 && _inFlight.Count == 0;
+    private bool IsDone => _isFloorStored && _isListed && _waiting.Count == 0 && _inFlight.Count == 0;
 
     public static Props Props(HandoffContext context, ReplicaProtocol.ReaffirmKeys ask) =>
         LocalProps.Of(() => new ReaffirmActor(context, ask)).WithDispatcher(StorageSettings.ReaderDispatcher);
@@ -90,30 +90,30 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
             Context.Stop(Self);
             return;
         }
-        (_floor, _isFloorHandedOn) = (floor, floor == RegisterFloor.None);
-        HandFloorOn();
-        GoOn();
+        (_floor, _isFloorStored) = (floor, floor == RegisterFloor.None);
+        SendFloor();
+        Continue();
     }
 
-    private void HandFloorOn()
+    private void SendFloor()
     {
-        if (_isFloorHandedOn) return;
+        if (_isFloorStored) return;
         foreach (var primary in NewPrimaries.Except(_haveFloor))
             (primary == _context.Self ? _context.Replicas : _context.NodeOf(primary))
                 .Tell(new ReplicaProtocol.RaiseFloor(_epoch, _partition, _floor));
         Timers.StartSingleTimer(FloorAgain.Instance, FloorAgain.Instance, Pause);
     }
 
-    private void OnFloorTaken(NodeId primary)
+    private void OnFloorStored(NodeId primary)
     {
-        if (_isFloorHandedOn || !_haveFloor.Add(primary)) return;
-        _isFloorHandedOn = Electorate.Of(NewPrimaries).IsMajority(_haveFloor);
+        if (_isFloorStored || !_haveFloor.Add(primary)) return;
+        _isFloorStored = Electorate.Of(NewPrimaries).IsMajority(_haveFloor);
         if (IsDone) Announce();
     }
 
-    private void GoOn()
+    private void Continue()
     {
-        while (_inFlight.Count < MaxAtOnce && (_waiting.Count > 0 || !_isListed))
+        while (_inFlight.Count < MaxInFlight && (_waiting.Count > 0 || !_isListed))
         {
             if (_waiting.Count == 0 && !TryList()) return;
             if (_waiting.TryDequeue(out var key)) Begin(key);
@@ -141,13 +141,13 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
             return;
         }
         _inFlight.Remove(done.Request);
-        GoOn();
+        Continue();
     }
 
     private void OnAgain(RequestId request)
     {
         if (_inFlight.Remove(request, out var key)) _waiting.Enqueue(key);
-        GoOn();
+        Continue();
     }
 
     /// <summary>Queues the next keys, in order. Returns false if they cannot be read.</summary>

@@ -23,13 +23,13 @@ namespace KvStore.Node.Sweeping;
 /// </summary>
 internal sealed class SweeperActor : ReceiveActor, IWithTimers
 {
-    private const string OnlyTimer = "next";
+    private const string TimerKey = "next";
 
     /// <summary>The number of attempts for each page. Acceptors that have just started reject their first requests.</summary>
     private const int MaxTries = 3;
 
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan UntilReady = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PageDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan NotReadyDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -37,7 +37,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
     private readonly RequestContext _requests;
     private readonly Dictionary<BucketKey, RegisterSweep> _sweeps = [];
     private readonly HashSet<NodeId> _mayHoldCopies = [];
-    private readonly Queue<PartitionId> _ahead = new();
+    private readonly Queue<PartitionId> _remaining = new();
     private Ring _ring;
     private PartitionId? _partition;
     private PartitionClock? _clock;
@@ -63,7 +63,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
 
     private TimeSpan Interval => _replicas.Settings.AntiEntropy.ReapInterval;
 
-    private bool MayGoOn => _replicas.Ring.Epoch == _ring.Epoch && !_replicas.Disk.IsBehind
+    private bool CanContinue => _replicas.Ring.Epoch == _ring.Epoch && !_replicas.Disk.IsBehind
         && _ring.Members.All(member => member.Id == _replicas.Self || _requests.Reachability.IsReachable(member.Id));
 
     public static Props Props(ReplicaContext replicas, RequestContext requests) =>
@@ -75,18 +75,18 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
     /// </summary>
     protected override void PreStart()
     {
-        var place = _ring.Members.TakeWhile(member => member.Id != _replicas.Self).Count();
-        Timers.StartSingleTimer(OnlyTimer, Pass.Instance, Interval * (place + 1) / _ring.Members.Length);
+        var index = _ring.Members.TakeWhile(member => member.Id != _replicas.Self).Count();
+        Timers.StartSingleTimer(TimerKey, Pass.Instance, Interval * (index + 1) / _ring.Members.Length);
     }
 
-    protected override void PostStop() => GivePartitionUp();
+    protected override void PostStop() => AbandonPartition();
 
     private void OnPass()
     {
         _ring = _replicas.Ring;
-        _ahead.Clear();
+        _remaining.Clear();
         if (VersionGate.IsOpen(_ring) && !_ring.IsChanging && _ring.Buckets.Definitions.Any(bucket => bucket.IsStrong))
-            foreach (var partition in _ring.PartitionsOf(_replicas.Self, _ring.Replicas)) _ahead.Enqueue(partition);
+            foreach (var partition in _ring.PartitionsOf(_replicas.Self, _ring.Replicas)) _remaining.Enqueue(partition);
         OnStep();
     }
 
@@ -97,17 +97,17 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
         _tag = _replicas.Disk.NextLife();
         // A key that cannot be swept must not block the keys after it.
         if (_tries == MaxTries && _mayHoldCopies.Count == 0) EndPage();
-        else if (_tries == MaxTries) GivePartitionUp();
-        if (!MayGoOn || (_partition ?? TakePartition()) is not { } partition)
+        else if (_tries == MaxTries) AbandonPartition();
+        if (!CanContinue || (_partition ?? TakePartition()) is not { } partition)
         {
-            GivePartitionUp();
-            Timers.StartSingleTimer(OnlyTimer, Pass.Instance, Interval);
+            AbandonPartition();
+            Timers.StartSingleTimer(TimerKey, Pass.Instance, Interval);
             return;
         }
         _tries++;
         // A retry discards the replies to the previous attempt, so it has to allow slow acceptors more time.
-        StepIn(_tries == 1 ? Timeout : Timeout + _requests.Timeouts.Request * (_tries - 1));
-        if (!TryRead(partition)) GivePartitionUp();
+        ScheduleStep(_tries == 1 ? Timeout : Timeout + _requests.Timeouts.Request * (_tries - 1));
+        if (!TryRead(partition)) AbandonPartition();
         else if (_page!.Due.Count == 0) EndPage();
         else if (_mayHoldCopies.Count == 0) BeginSweeps();
         else Ask(_mayHoldCopies, new ReplicaProtocol.DropRegisters(_ring.Epoch, partition));
@@ -115,7 +115,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
 
     private PartitionId? TakePartition()
     {
-        while (_ahead.TryDequeue(out var partition))
+        while (_remaining.TryDequeue(out var partition))
         {
             if (!_replicas.Sweeps.TryTake(partition, Wall)) continue;
             _mayHoldCopies.Clear();
@@ -160,7 +160,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
         switch (answer)
         {
             case ReplicaProtocol.ReplicaRefused { Refusal: Refusal.NotReady }:
-                StepIn(UntilReady);
+                ScheduleStep(NotReadyDelay);
                 break;
             case ReplicaProtocol.AcceptorsDone done:
                 if (_mayHoldCopies.Remove(done.Node) && _mayHoldCopies.Count == 0) BeginSweeps();
@@ -190,19 +190,19 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
     private void EndPage()
     {
         // The pause only slows the search. With a backlog it would cap the rate of removal below that of writes.
-        var pause = _page!.IsFull ? TimeSpan.Zero : Pace;
+        var pause = _page!.IsFull ? TimeSpan.Zero : PageDelay;
         (_from, _page, _tries) = (_page.Next, null, 0);
         if (_from is null) _partition = null;
-        StepIn(pause);
+        ScheduleStep(pause);
     }
 
-    private void GivePartitionUp()
+    private void AbandonPartition()
     {
         if (_partition is { } partition) _replicas.Sweeps.Note(partition, 0);
         (_partition, _from, _page, _tries) = (null, null, null, 0);
     }
 
-    private void StepIn(TimeSpan time) => Timers.StartSingleTimer(OnlyTimer, Step.Instance, time);
+    private void ScheduleStep(TimeSpan time) => Timers.StartSingleTimer(TimerKey, Step.Instance, time);
 
     private sealed class Pass : ILocalMessage
     {

@@ -89,7 +89,7 @@ internal static class Problems
     private static Problem Common(IWireMessage answer) => answer switch
     {
         ClientProtocol.Busy => Busy,
-        ClientProtocol.BadRequest { IsWrongType: true } wrong => Problem.NoValue(wrong.Met?.Type),
+        ClientProtocol.BadRequest { IsWrongType: true } wrong => Problem.NoValue(wrong.Mismatch?.Type),
         ClientProtocol.BadRequest bad => OfRefusal(bad),
         _ => throw new UnreachableException($"{answer.GetType().Name} is not a reply to a listener's request."),
     };

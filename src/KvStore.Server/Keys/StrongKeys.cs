@@ -13,8 +13,8 @@ internal sealed class StrongKeys(KeyValueGateway gateway) : IKeySpace
         await gateway.Ask(gateway.Register(key, new RegisterCommand.Get()), cancelled) switch
         {
             ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Done done } => KeyValue.Of(done.Value),
-            ClientProtocol.BadRequest { Met: { } met } =>
-                new KeyValue(Exists: true, default, met.ExpiresAt, met.Version) { Type = met.Type },
+            ClientProtocol.BadRequest { Mismatch: { } typeMismatch } =>
+                new KeyValue(Exists: true, default, typeMismatch.ExpiresAt, typeMismatch.Version) { Type = typeMismatch.Type },
             var answer => Problems.OfRegister(answer)!,
         };
 

@@ -40,7 +40,7 @@ internal static class StrongCopies
             {
                 ReplicaProtocol.RegisterAnswered
                 {
-                    Reply: AcceptorReply<RegisterValue>.Holds { Value: { Version: > 0 } value } holds,
+                    Reply: AcceptorReply<RegisterValue>.ReadReply { Value: { Version: > 0 } value } holds,
                 } => Copy("found", new
                 {
                     dot = $"version {value.Version}",

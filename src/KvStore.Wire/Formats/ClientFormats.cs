@@ -106,9 +106,9 @@ internal static class ClientFormats
             {
                 writer.Request(message.Request);
                 writer.Text(message.Text);
-                writer.Met(message.Met);
+                writer.Mismatch(message.Mismatch);
             },
-            static (ref WireReader reader) => new(reader.Request(), reader.Text()) { Met = reader.Met() }),
+            static (ref WireReader reader) => new(reader.Request(), reader.Text()) { Mismatch = reader.Mismatch() }),
         new MessageFormat<ClientProtocol.ChangeBucket>(
             43,
             static (writer, message) =>

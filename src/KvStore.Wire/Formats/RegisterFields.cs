@@ -43,7 +43,7 @@ internal static class RegisterFields
             writer.Byte(value.Type == ObjectType.Bytes ? WithMemory : WithType);
             if (value.Type != ObjectType.Bytes)
                 writer.Byte((byte)value.Type);
-            writer.ValueAndMemory(value);
+            writer.ValueAndHistory(value);
             return;
         }
 
@@ -62,7 +62,7 @@ internal static class RegisterFields
         if (kind == WithType)
             return reader.TypedValue();
         if (kind == WithMemory)
-            return reader.ValueAndMemory();
+            return reader.ValueAndHistory();
         ReadOnlyMemory<byte>? data = null;
         if (kind == WithData)
             data = reader.Bytes(WireLimits.MaxValue);
@@ -121,24 +121,24 @@ internal static class RegisterFields
         reader.Reply(static (ref WireReader source) => source.Enclosed(RingFields.Ring));
 
     /// <summary>Writes a trailing field, which earlier releases do not send.</summary>
-    public static void Met(this WireWriter writer, TypeMismatch? met)
+    public static void Mismatch(this WireWriter writer, TypeMismatch? typeMismatch)
     {
-        writer.Byte((byte)(met?.Type ?? ObjectType.Bytes));
-        if (met is null)
+        writer.Byte((byte)(typeMismatch?.Type ?? ObjectType.Bytes));
+        if (typeMismatch is null)
             return;
-        writer.Number(met.Version);
-        writer.Number((ulong)met.ExpiresAt);
+        writer.Number(typeMismatch.Version);
+        writer.Number((ulong)typeMismatch.ExpiresAt);
     }
 
     /// <summary>Returns null for a type added by a later release; only the message's text then describes it.</summary>
-    public static TypeMismatch? Met(this ref WireReader reader) =>
+    public static TypeMismatch? Mismatch(this ref WireReader reader) =>
         reader.HasMore && (ObjectType)reader.Byte() is var type && ObjectTypes.WithCells.Contains(type)
         ? new TypeMismatch(type, reader.Number(), (long)reader.Number(long.MaxValue))
         : null;
 
     private static RegisterValue TypedValue(this ref WireReader reader)
     {
-        var (type, value) = (reader.Choice<ObjectType>(), reader.ValueAndMemory());
+        var (type, value) = (reader.Choice<ObjectType>(), reader.ValueAndHistory());
         return type != ObjectType.Bytes && value.Data is not null
             ? value with { Type = type }
             : throw new WireFormatException("a register's type is damaged");
@@ -166,7 +166,7 @@ internal static class RegisterFields
                 writer.Ballot(rejected.Ballot);
                 writer.Ballot(rejected.Highest);
                 break;
-            case AcceptorReply<TValue>.Holds holds:
+            case AcceptorReply<TValue>.ReadReply holds:
                 writer.Byte(4);
                 writer.Ballot(holds.AcceptedAt);
                 writer.Flag(holds.Value is not null);
@@ -182,6 +182,6 @@ internal static class RegisterFields
             1 => new AcceptorReply<TValue>.Promised(reader.Ballot(), reader.Ballot(), reader.Flag() ? read(ref reader) : null),
             2 => new AcceptorReply<TValue>.Accepted(reader.Ballot()),
             3 => new AcceptorReply<TValue>.Rejected(reader.Ballot(), reader.Ballot()),
-            _ => new AcceptorReply<TValue>.Holds(reader.Ballot(), reader.Flag() ? read(ref reader) : null),
+            _ => new AcceptorReply<TValue>.ReadReply(reader.Ballot(), reader.Flag() ? read(ref reader) : null),
         };
 }

@@ -81,7 +81,7 @@ internal sealed class LeaderNode(RegisterWorld world, NodeId self, long skew)
                 break;
             case RegisterLeaderEffect.Read read:
                 var epoch = world.ListAt(self).Epoch;
-                Ask(read.To, (acceptor, stored) => (acceptor.OnRead(epoch, read.Known, stored), stored), read.IsMore);
+                Ask(read.To, (acceptor, stored) => (acceptor.OnRead(epoch, read.Known, stored), stored), read.IsContinuation);
                 break;
             case RegisterLeaderEffect.RefreshRing:
                 world.Later(() =>
@@ -103,9 +103,9 @@ internal sealed class LeaderNode(RegisterWorld world, NodeId self, long skew)
         Func<
             RegisterReplica, AcceptorState<RegisterValue>,
             (AcceptorReply<RegisterValue>? Reply, AcceptorState<RegisterValue> Next)> question,
-        bool isMore = false)
+        bool isContinuation = false)
     {
-        var asked = isMore ? _asked : ++_asked;
+        var asked = isContinuation ? _asked : ++_asked;
         foreach (var voter in voters)
         {
             world.Ask(voter, question, answer =>

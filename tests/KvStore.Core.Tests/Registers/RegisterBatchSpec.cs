@@ -72,8 +72,8 @@ public sealed class RegisterBatchSpec
     {
         var value = RegisterValue.Absent;
         for (var i = 1ul; i <= 2_000; i++) value = Run(value, Add(session: i % 100, number: i, settled: 0)).Value;
-        Assert.InRange(value.Recent.Length, 1, RegisterRequestHistory.MaxAwaited + RegisterValue.MaxRecent);
-        Assert.Equal(RegisterRequestHistory.MaxSenders, value.Memory!.Settled.Length);
+        Assert.InRange(value.Recent.Length, 1, RegisterRequestHistory.MaxUnsettled + RegisterValue.MaxRecent);
+        Assert.Equal(RegisterRequestHistory.MaxSenders, value.History!.Settled.Length);
         Assert.Equal(
             RegisterFailure.TooManyChangesSince, Run(value, Add(session: 77, number: 1, settled: 0, isRepeat: true)).Answer);
 

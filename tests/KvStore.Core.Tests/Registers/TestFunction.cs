@@ -22,11 +22,11 @@ internal sealed record TestFunction(CallKindOf Kind, long Argument = 0, long Exp
             CallKindOf.Add => Changed(found + Argument),
             CallKindOf.Swap when found == Expected => Changed(Argument),
             CallKindOf.SetIfAbsent when found == 0 => Changed(Argument, Lives == 0 ? 0 : at.Wall + Lives),
-            _ => RegisterDecision.Only((found, false), Kept(found, isChange: false)),
+            _ => RegisterDecision.NoChange((found, false), Kept(found, isChange: false)),
         };
     }
 
-    public object Recall(RecentRequest made) => (NumberOf(made.Answer), made.Answer.Span[^1] != 0);
+    public object ReplyToRetry(RecentRequest made) => (NumberOf(made.Answer), made.Answer.Span[^1] != 0);
 
     private static RegisterDecision Changed(long value, long expiresAt = 0) =>
         new(

@@ -110,7 +110,7 @@ internal sealed class SimRegisters
                 break;
             case RegisterLeaderEffect.Read read:
                 var epoch = _leader.List.Epoch;
-                AskAll(read.To, (acceptor, stored) => (acceptor.OnRead(epoch, read.Known, stored), stored), read.IsMore);
+                AskAll(read.To, (acceptor, stored) => (acceptor.OnRead(epoch, read.Known, stored), stored), read.IsContinuation);
                 break;
             case RegisterLeaderEffect.RefreshRing:
                 _node.Later(TimeSpan.FromMilliseconds(1), () =>
