@@ -94,7 +94,7 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
             return Only(RestoreOutcome.Gone) with
             {
                 Changes = content.Data is null && last >= content.NextVersion,
-                LeastVersion = last,
+                MinVersion = last,
             };
         }
         var (type, bytes) = key.Part is { Members: var members }
@@ -110,11 +110,11 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
             Data = bytes,
             Type = type,
             ExpiresAt = value.ExpiresAt,
-            LeastVersion = key.Version,
+            MinVersion = key.Version,
         };
     }
 
-    object IRegisterFunction.Recall(RecentRequest changed) => changed.Answer.ToArray();
+    object IRegisterFunction.ReplyToRetry(RecentRequest made) => made.Answer.ToArray();
 
     /// <summary>
     /// Writes one part of an object. The head is written even if no member is new, because an earlier attempt may have reached
@@ -163,6 +163,6 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
     private static RegisterDecision Only(RestoreOutcome outcome)
     {
         byte[] answer = [(byte)outcome];
-        return RegisterDecision.Only(answer, answer);
+        return RegisterDecision.NoChange(answer, answer);
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
@@ -26,7 +27,7 @@ namespace KvStore.Node.Handoff;
 /// </summary>
 internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
 {
-    private const int MaxAtOnce = 16;
+    private const int MaxInFlight = 16;
     private const int MaxListed = 512;
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -39,7 +40,7 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
     private readonly Dictionary<RequestId, BucketKey> _inFlight = [];
     private readonly HashSet<NodeId> _haveFloor = [];
     private RegisterFloor _floor;
-    private bool _isFloorHandedOn;
+    private bool _isFloorStored;
     private BucketKey? _after;
     private bool _isFenced;
     private bool _isListed;
@@ -51,9 +52,9 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
         Receive<ReplicaProtocol.ReaffirmKeys>(_ => OnAsked());
         Receive<ReplicaProtocol.ReplicaFenced>(_ => OnFenced());
         Receive<ReplicaProtocol.ReplicaRefused>(_ => { }); // retried on the move coordinator's next request
-        Receive<ClientProtocol.RegisterDone>(OnDone);
-        Receive<ReplicaProtocol.AcceptorsDone>(done => OnFloorTaken(done.Node));
-        Receive<FloorAgain>(_ => HandFloorOn());
+        Receive<RegisterRewriteActor.RewriteDone>(OnDone);
+        Receive<ReplicaProtocol.AcceptorsDone>(done => OnFloorStored(done.Node));
+        Receive<FloorAgain>(_ => SendFloor());
         Receive<Again>(again => OnAgain(again.Request));
         Receive<CoordinatorActor.RequestEnded>(_ => { });
     }
@@ -63,7 +64,7 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
     private ImmutableArray<NodeId> NewPrimaries =>
         _context.Ring.Value!.PreferenceList(_partition, _context.Ring.Value.Replicas).NewPrimaries;
 
-    private bool IsDone => _isFloorHandedOn && _isListed && _waiting.Count == 0 && _inFlight.Count == 0;
+    private bool IsDone => _isFloorStored && _isListed && _waiting.Count == 0 && _inFlight.Count == 0;
 
     public static Props Props(HandoffContext context, ReplicaProtocol.ReaffirmKeys ask) =>
         LocalProps.Of(() => new ReaffirmActor(context, ask)).WithDispatcher(StorageSettings.ReaderDispatcher);
@@ -89,30 +90,30 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
             Context.Stop(Self);
             return;
         }
-        (_floor, _isFloorHandedOn) = (floor, floor == RegisterFloor.None);
-        HandFloorOn();
-        SubmitWaiting();
+        (_floor, _isFloorStored) = (floor, floor == RegisterFloor.None);
+        SendFloor();
+        Continue();
     }
 
-    private void HandFloorOn()
+    private void SendFloor()
     {
-        if (_isFloorHandedOn) return;
+        if (_isFloorStored) return;
         foreach (var primary in NewPrimaries.Except(_haveFloor))
             (primary == _context.Self ? _context.Replicas : _context.NodeOf(primary))
                 .Tell(new ReplicaProtocol.RaiseFloor(_epoch, _partition, _floor));
         Timers.StartSingleTimer(FloorAgain.Instance, FloorAgain.Instance, Pause);
     }
 
-    private void OnFloorTaken(NodeId primary)
+    private void OnFloorStored(NodeId primary)
     {
-        if (_isFloorHandedOn || !_haveFloor.Add(primary)) return;
-        _isFloorHandedOn = Electorate.Of(NewPrimaries).IsMajority(_haveFloor);
+        if (_isFloorStored || !_haveFloor.Add(primary)) return;
+        _isFloorStored = Electorate.Of(NewPrimaries).IsMajority(_haveFloor);
         if (IsDone) Announce();
     }
 
-    private void SubmitWaiting()
+    private void Continue()
     {
-        while (_inFlight.Count < MaxAtOnce && (_waiting.Count > 0 || !_isListed))
+        while (_inFlight.Count < MaxInFlight && (_waiting.Count > 0 || !_isListed))
         {
             if (_waiting.Count == 0 && !TryList()) return;
             if (_waiting.TryDequeue(out var key)) Begin(key);
@@ -127,26 +128,26 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
         if (ring.Buckets.Find(key.Bucket) is not { IsStrong: true } bucket) return;
         var request = new RequestId(0, ++_requests);
         _inFlight.Add(request, key);
-        var operation = new ClientProtocol.DoRegister(request, key, new RegisterCommand.Reaffirm(), Budget);
+        var operation = new RegisterRewriteActor.Rewrite(request, key, Budget);
         Context.ActorOf(_context.OperationOn(ring.PreferenceList(_partition, bucket.Quorum.N), operation, Self));
     }
 
-    private void OnDone(ClientProtocol.RegisterDone done)
+    private void OnDone(RegisterRewriteActor.RewriteDone done)
     {
-        if (done.Outcome is not RegisterOutcome.Done)
+        if (done.Result != RequestResult.Done)
         {
             // The key keeps its slot until the retry.
             Timers.StartSingleTimer(done.Request, new Again(done.Request), Pause);
             return;
         }
         _inFlight.Remove(done.Request);
-        SubmitWaiting();
+        Continue();
     }
 
     private void OnAgain(RequestId request)
     {
         if (_inFlight.Remove(request, out var key)) _waiting.Enqueue(key);
-        SubmitWaiting();
+        Continue();
     }
 
     /// <summary>Queues the next keys, in order. Returns false if they cannot be read.</summary>
