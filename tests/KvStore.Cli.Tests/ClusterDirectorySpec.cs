@@ -10,7 +10,7 @@ public sealed class ClusterDirectorySpec : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void What_cannot_be_written_leaves_what_was_known_of_the_cluster()
+    public void A_failed_write_keeps_the_previous_cluster_description()
     {
         var directory = ClusterDirectory.At(_folder);
         directory.Save(ClusterLayout.New(nodes: 3, portOffset: 0, hasTls: false));

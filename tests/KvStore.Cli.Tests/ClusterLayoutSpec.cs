@@ -9,7 +9,7 @@ public sealed class ClusterLayoutSpec
     private static readonly ClusterLayout Three = ClusterLayout.New(nodes: 3, portOffset: 0, hasTls: false);
 
     [Fact]
-    public void One_that_leaves_is_to_run_until_it_is_gone()
+    public void A_leaving_node_stays_active_until_it_is_removed()
     {
         var leaving = Three.Following(Ring([("valid", 1), ("valid", 2), ("leaving", 3)], removed: []));
         Assert.Equal([1, 2, 3], leaving.Active.Select(node => node.Index));
@@ -18,13 +18,13 @@ public sealed class ClusterLayoutSpec
     }
 
     [Fact]
-    public void One_that_is_given_up_is_not_started_again() =>
+    public void A_removed_node_is_not_started_again() =>
         Assert.Equal(
             [1, 2],
             Three.Following(Ring([("valid", 1), ("valid", 2), ("removing", 3)], removed: [])).Active.Select(node => node.Index));
 
     [Fact]
-    public void One_that_was_let_in_by_any_way_is_a_member()
+    public void A_joining_node_is_admitted_once_the_ring_lists_it()
     {
         var four = Three.WithJoiningNode("127.0.0.1:4053", out var joiningNode);
         Assert.False(joiningNode.IsAdmitted);

@@ -11,7 +11,7 @@ public sealed partial class DocumentedCommandsSpec
     private static readonly string Root = Path.GetFullPath(Path.Combine(Here(), "..", ".."));
 
     [Fact]
-    public void The_documents_show_only_commands_that_there_are()
+    public void The_documents_show_only_commands_that_exist()
     {
         var kv = AllCommands.Create();
         var shown = Pages().SelectMany(page => Shown(page).Select(line => (Page: Path.GetRelativePath(Root, page), Line: line)))

@@ -13,7 +13,7 @@ public sealed class HelpSpec
 
     [Theory]
     [MemberData(nameof(Every))]
-    public void A_command_has_an_example_or_two_and_they_make_sense(string path)
+    public void Each_command_has_one_or_two_valid_examples(string path)
     {
         var command = WithSubcommands(Root).Single(candidate => HelpExamples.PathOf(candidate) == path);
         var examples = HelpExamples.Of(command);

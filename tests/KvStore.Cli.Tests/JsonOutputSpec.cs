@@ -16,7 +16,7 @@ public sealed class JsonOutputSpec
     [InlineData(ExitCode.Usage, "Required argument missing", "put")]
     [InlineData(ExitCode.Usage, "--node must be HOST:PORT", "ring", "--node", "nonsense")]
     [InlineData(ExitCode.Usage, "--nodes must be 1 to 20", "up", "--nodes", "99")]
-    public async Task What_is_not_done_is_said_in_JSON_too(int exitCode, string words, params string[] arguments)
+    public async Task A_failure_is_reported_in_JSON_too(int exitCode, string words, params string[] arguments)
     {
         var (code, output, errors) = await Kv([.. arguments, "--json", "--data", Nowhere]);
 
@@ -29,7 +29,7 @@ public sealed class JsonOutputSpec
     }
 
     [Fact]
-    public async Task Without_it_nothing_is_on_the_standard_output()
+    public async Task Without_the_JSON_flag_a_failure_prints_nothing_on_standard_output()
     {
         var (code, output, errors) = await Kv("status", "--data", Nowhere);
 
@@ -38,7 +38,7 @@ public sealed class JsonOutputSpec
     }
 
     [Fact]
-    public async Task What_verifies_files_answers_in_JSON_a_line_each()
+    public async Task Commands_that_verify_files_print_each_line_as_JSON()
     {
         var (code, output, _) = await Kv("verify", Nowhere, "--json");
 
@@ -49,7 +49,7 @@ public sealed class JsonOutputSpec
     }
 
     [Fact]
-    public async Task A_folder_that_cannot_be_made_is_called_that_and_no_stack_is_shown()
+    public async Task A_folder_that_cannot_be_created_is_reported_without_a_stack_trace()
     {
         var file = Path.GetTempFileName();
         var (code, _, errors) = await Kv("cert", "ca", "--out", Path.Combine(file, "tls"));

@@ -11,7 +11,7 @@ public sealed class RingNamesSpec
     private const string Lost = "6f1d3c5a8e7b4290a1c3e5f708192a3b", JoiningNode = "80f2aa5a8e7b4290a1c3e5f708192a3b";
 
     [Fact]
-    public void Who_has_asked_to_join_is_named_by_the_beginning_of_its_id()
+    public void A_joining_node_can_be_named_by_a_prefix_of_its_id()
     {
         var access = ClusterAccess.Named("127.0.0.1:8080", isTls: false, ClusterDirectory.At(null));
         Assert.Equal(JoiningNode, access.IdOf("80f2", Ring(isReachable: true, replaces: "")));

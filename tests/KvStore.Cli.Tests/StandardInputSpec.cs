@@ -6,7 +6,7 @@ namespace KvStore.Cli;
 public sealed class StandardInputSpec
 {
     [Fact]
-    public async Task All_of_it_is_the_value()
+    public async Task All_of_standard_input_is_the_value()
     {
         var bytes = new byte[8 * 1024 * 1024];
         bytes[^1] = 1;
@@ -15,7 +15,7 @@ public sealed class StandardInputSpec
     }
 
     [Fact]
-    public async Task One_without_end_is_refused_as_soon_as_it_is_too_large()
+    public async Task Endless_input_is_refused_as_soon_as_it_is_too_large()
     {
         await using var endless = File.OpenRead("/dev/zero");
         var refused = await Assert.ThrowsAsync<CliException>(() => DataCommands.Whole(endless, default));

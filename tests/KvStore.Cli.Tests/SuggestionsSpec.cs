@@ -13,18 +13,18 @@ public sealed class SuggestionsSpec
     [InlineData("kv bucket create sessions --policy l", "lww")]
     [InlineData("kv up --no", "--nodes")]
     [InlineData("kv verify .k", "")]
-    public void What_is_begun_is_completed(string line, string completions) =>
+    public void A_prefix_is_completed(string line, string completions) =>
         Assert.Equal(completions, Suggested("[suggest]", line));
 
     [Fact]
-    public void What_stands_behind_the_cursor_does_not_count() =>
+    public void Text_after_the_cursor_is_ignored() =>
         Assert.Equal("stats status", Suggested("[suggest:6]", "kv sta --json"));
 
     [Theory]
     [InlineData("[suggest:99]")]
     [InlineData("[suggest:x]")]
     [InlineData("[suggest:-1]")]
-    public void A_place_outside_the_line_is_its_end(string directive) => Assert.Equal("status", Suggested(directive, "kv statu"));
+    public void A_cursor_past_the_end_is_clamped(string directive) => Assert.Equal("status", Suggested(directive, "kv statu"));
 
     [Fact]
     public void Without_a_line_every_command_is_suggested() =>

@@ -13,7 +13,7 @@ public sealed class UpgradeVerdictSpec
         Held with { Reported = new NodeFacts(new Version(0, 9, 0), ReleaseClusterVersion: 3, "e1") };
 
     [Fact]
-    public void Each_trouble_of_one_node_is_enough_to_stop_no_other()
+    public void Any_problem_on_one_node_means_that_no_node_may_be_stopped()
     {
         (string Kind, NodeFacts Reported)[] troubles =
         [
@@ -33,7 +33,7 @@ public sealed class UpgradeVerdictSpec
     }
 
     [Fact]
-    public void The_next_node_is_named_and_the_last_one_with_a_word_on_the_way_back()
+    public void The_verdict_names_the_next_node_and_warns_about_rollback_before_the_last()
     {
         Assert.Equal("stop node 1, update it, start it, and check again.", Of(3, [Old, Old, Old]).Next);
         Assert.Equal("stop node 3, update it, start it, and check again.", Of(3, [Held, New, Old]).Next);
@@ -44,7 +44,7 @@ public sealed class UpgradeVerdictSpec
     }
 
     [Fact]
-    public void The_way_back_is_open_while_a_node_keeps_the_cluster_version_down()
+    public void Rollback_is_possible_while_a_node_keeps_the_cluster_version_down()
     {
         Assert.All([Old, Held, New with { Reported = null, Silence = "is away" }], last =>
             Assert.True(Of(3, [New, New, last]).CanRollBack));
@@ -65,7 +65,7 @@ public sealed class UpgradeVerdictSpec
     }
 
     [Fact]
-    public void What_was_not_checked_is_said()
+    public void Skipped_checks_are_reported()
     {
         Assert.Contains("release of 3 does not say", Assert.Single(Of(3, [New, New, Old]).Warnings), StringComparison.Ordinal);
         Assert.StartsWith(
@@ -74,7 +74,7 @@ public sealed class UpgradeVerdictSpec
     }
 
     [Fact]
-    public void Two_nodes_are_ready_only_for_who_accepts_the_risk()
+    public void Two_nodes_are_ready_only_if_the_risk_is_accepted()
     {
         Assert.Equal("quorum", Assert.Single(Of(4, [New, New]).Obstacles).Kind);
         Assert.True(Of(4, [New, New], acceptsRisk: true) is { IsReady: true, Warnings.Count: 1 });
@@ -90,7 +90,7 @@ public sealed class UpgradeVerdictSpec
     [InlineData(4, 3, 1, 3, 0, false, false)]
     [InlineData(4, 3, 1, 3, 3, true, false)]
     [InlineData(4, 3, 3, 1, 0, false, false)]
-    public void A_bucket_spares_a_node_if_the_rest_meet_its_numbers(
+    public void A_bucket_tolerates_a_stopped_node_if_the_rest_meet_its_quorums(
         int members, int n, int r, int w, int pw, bool sloppy, bool spares) =>
         Assert.Equal(
             spares, new BucketFacts("b", IsStrong: false, Quorum.Create(n, r, w, pw: pw, sloppy: sloppy)).SparesOneOf(members));
@@ -99,7 +99,7 @@ public sealed class UpgradeVerdictSpec
     [InlineData(3, 3, true)]
     [InlineData(2, 3, false)]
     [InlineData(5, 2, false)]
-    public void A_strong_bucket_spares_a_node_if_a_majority_is_left(int members, int n, bool spares) =>
+    public void A_strong_bucket_tolerates_a_stopped_node_if_a_majority_is_left(int members, int n, bool spares) =>
         Assert.Equal(spares, new BucketFacts("b", IsStrong: true, Quorum.Create(n, 1, 1)).SparesOneOf(members));
 
     private static UpgradeVerdict Of(int clusterVersion, MemberFacts[] members, bool acceptsRisk = false) => new(

@@ -64,7 +64,7 @@ public sealed class CallersSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public void One_line_registers_it_and_a_provider_may_be_disposed_of_with_using()
+    public void One_call_registers_the_client_and_a_provider_may_be_disposed_of_with_using()
     {
         var services = new ServiceCollection().AddSingleton(_ => KvClient.Connect([cluster.ContactPoint(0)], Options));
         KvClient client;
@@ -77,7 +77,7 @@ public sealed class CallersSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public void Its_options_are_read_from_a_programs_settings()
+    public void Client_options_are_read_from_the_application_configuration()
     {
         var settings = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
         {
@@ -96,7 +96,7 @@ public sealed class CallersSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public async Task A_call_that_is_called_off_before_it_begins_sends_nothing()
+    public async Task A_call_that_is_cancelled_before_it_begins_sends_nothing()
     {
         await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], Options);
         using var off = new CancellationTokenSource();
@@ -112,7 +112,7 @@ public sealed class CallersSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public async Task Connecting_is_called_off_while_nobody_answers()
+    public async Task Connecting_can_be_cancelled_while_no_node_answers()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
@@ -137,7 +137,7 @@ public sealed class CallersSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public async Task An_actor_system_without_the_clients_settings_is_told_the_cure()
+    public async Task An_actor_system_without_the_client_settings_gets_an_error_that_names_the_fix()
     {
         using var bare = ActorSystem.Create("bare");
         var problem = await Assert.ThrowsAsync<ArgumentException>(() => KvClient.ConnectAsync(bare, [cluster.ContactPoint(0)]));

@@ -34,7 +34,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_write_that_meets_silence_is_sent_to_another_node_under_the_same_id()
+    public async Task A_write_that_times_out_is_sent_to_another_node_under_the_same_id()
     {
         var (ring, client) = Connected();
         var order = ring.PreferenceList(Rings.SomeKey, 3).Primaries;
@@ -48,7 +48,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_write_that_nobody_answers_is_unknown()
+    public async Task An_unanswered_write_has_an_unknown_outcome()
     {
         var (_, client) = Connected();
 
@@ -70,7 +70,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_strong_change_is_sent_as_a_repetition_once_an_attempt_may_have_made_it()
+    public async Task A_strong_write_is_resent_as_a_repeat_once_an_attempt_may_have_applied_it()
     {
         var (_, client) = Connected();
         var repeats = new ConcurrentQueue<bool>();
@@ -95,7 +95,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_makes_no_sense_is_said_so_at_once()
+    public async Task An_invalid_request_fails_at_once()
     {
         var (_, client) = Connected();
         AllAnswer(
@@ -160,7 +160,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_session_begins_again_where_some_primaries_do_not_answer()
+    public async Task A_session_read_starts_over_when_some_primaries_do_not_answer()
     {
         var (_, client) = Connected();
         var session = new KvSession();
@@ -174,7 +174,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_session_that_cannot_be_met_says_so_and_shows_nothing_old()
+    public async Task A_session_guarantee_that_cannot_be_met_fails_and_returns_no_stale_value()
     {
         var (_, client) = Connected();
         var session = new KvSession();
@@ -200,7 +200,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_write_that_may_not_have_been_done_binds_no_session()
+    public async Task A_write_of_unknown_outcome_is_not_required_by_later_session_reads()
     {
         var (_, client) = Connected();
         var session = new KvSession();
@@ -215,7 +215,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task When_all_primaries_say_that_there_is_nothing_left_a_session_believes_it()
+    public async Task A_session_accepts_that_a_key_is_gone_when_all_primaries_agree()
     {
         var (_, client) = Connected();
         var session = new KvSession();
@@ -244,7 +244,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_request_more_than_it_takes_ends_at_once()
+    public async Task A_request_beyond_the_in_flight_limit_fails_at_once()
     {
         var (_, client) = Connected(Options with { MaxInFlight = 1, AttemptTimeout = TimeSpan.FromSeconds(3) });
         var waiting = Write(client, TimeSpan.FromSeconds(2));
@@ -257,7 +257,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_that_starts_again_uses_no_request_id_twice()
+    public async Task A_restarted_client_never_reuses_a_request_id()
     {
         var (ring, client) = Connected();
         AllAnswer(Stored);
@@ -275,7 +275,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_was_in_flight_when_a_client_starts_again_is_unknown()
+    public async Task Requests_in_flight_when_a_client_restarts_have_an_unknown_outcome()
     {
         var (_, client) = Connected();
         var waiting = Write(client);
@@ -285,7 +285,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_command_that_may_have_run_is_asked_for_as_a_repeat_and_never_called_not_done()
+    public async Task A_command_that_may_have_run_is_resent_as_a_repeat_and_never_reported_as_not_done()
     {
         var (client, asked) =
             (AtVersionOfCommands([.. _nodes.Select(node => node.HostAndPort)]), new ConcurrentQueue<ClientProtocol.RunCommand>());
@@ -306,7 +306,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_command_for_a_node_that_cannot_be_connected_to_has_surely_not_run()
+    public async Task A_command_for_a_node_that_cannot_be_connected_to_is_reported_as_not_done()
     {
         var addresses = _nodes.Select(node => node.HostAndPort).ToArray();
         foreach (var node in _nodes) await node.DisposeAsync();

@@ -10,7 +10,7 @@ namespace KvStore.Client.Tests;
 public sealed class ConfigurationSpec
 {
     [Fact]
-    public void It_changes_only_settings_that_the_manual_lists()
+    public void The_client_configuration_changes_only_settings_that_the_manual_lists()
     {
         var manual = File.ReadAllText(Manual());
         var ofAkka = ClusterClientReceptionist.DefaultConfig().WithFallback(DistributedPubSub.DefaultConfig());

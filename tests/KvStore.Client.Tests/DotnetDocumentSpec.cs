@@ -77,7 +77,7 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     }
 
     [Fact]
-    public async Task A_lock_is_released_by_its_holder_and_by_nobody_else()
+    public async Task A_lock_is_released_only_by_its_holder()
     {
         await using var client = await Connect();
         var locks = await Locks(client);
@@ -109,7 +109,7 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     }
 
     [Fact]
-    public void They_are_the_programs_of_the_manual()
+    public void The_tested_examples_match_the_manual()
     {
         var here = File.ReadAllLines(Here()).Select(line => line.Trim()).ToHashSet();
         var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "docs", "clients", "dotnet.md"));

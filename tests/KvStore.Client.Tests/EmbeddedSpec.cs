@@ -8,7 +8,7 @@ public sealed class EmbeddedSpec
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     [Fact]
-    public async Task A_member_that_the_application_gives_up_changes_nothing_of_who_owns_what()
+    public async Task Downing_a_member_in_the_application_does_not_change_the_ring()
     {
         var program = Path.Combine(AppContext.BaseDirectory, "Embedded.dll");
         var ports = SmallCluster.FreePorts(3).Select(port => $"{port}");

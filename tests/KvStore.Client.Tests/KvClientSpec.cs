@@ -18,7 +18,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     public async Task DisposeAsync() => await _client.DisposeAsync();
 
     [Fact]
-    public async Task It_learns_the_ring_through_any_one_node()
+    public async Task The_client_learns_the_ring_through_any_one_node()
     {
         var ring = await _client.GetRingAsync();
 
@@ -26,7 +26,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     }
 
     [Fact]
-    public async Task What_is_written_is_read_until_it_is_deleted()
+    public async Task A_written_value_can_be_read_until_it_is_deleted()
     {
         Assert.True((await _client.OverwriteAsync("fruit", "apple")).IsDone);
         Assert.Equal("apple", (await _client.GetAsync("fruit")).Text);
@@ -37,7 +37,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     }
 
     [Fact]
-    public async Task The_largest_value_that_every_node_takes_is_written_and_read_whole()
+    public async Task The_largest_allowed_value_is_written_and_read_back()
     {
         await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.WithLongTimeouts with
         {
@@ -79,7 +79,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     }
 
     [Fact]
-    public async Task A_write_goes_on_from_the_one_before_by_its_context()
+    public async Task The_context_that_a_write_returns_serves_the_next_write()
     {
         var first = await _client.PutAsync("chain", "one");
         var second = await _client.PutAsync("chain", "two", first.Context);
@@ -102,7 +102,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     }
 
     [Fact]
-    public async Task The_answer_says_who_stands_for_it_and_the_request_may_name_its_own_numbers()
+    public async Task A_request_may_set_its_own_quorums_and_the_reply_counts_the_acknowledging_primaries()
     {
         var all = new PutOptions { Quorum = Quorum.Create(3, 2, 3, sloppy: false) };
 
@@ -131,7 +131,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     }
 
     [Fact]
-    public async Task Many_keys_are_written_and_read_at_once_each_for_itself()
+    public async Task Many_keys_are_written_and_read_concurrently_and_independently()
     {
         var keys = Enumerable.Range(0, 200).Select(i => Key.Of($"many-{i}")).ToList();
         var written = await _client.OverwriteManyAsync(keys.Select(key => KeyValuePair.Create(key, key.Memory)));
@@ -200,7 +200,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     private static (StrongStatus, string?, ulong) Shown(StrongResult result) => (result.Status, result.Text, result.Version);
 
     [Fact]
-    public async Task Keys_and_values_out_of_bounds_are_mistakes_of_the_caller_and_nothing_is_sent()
+    public async Task Keys_and_values_out_of_bounds_are_argument_errors_and_nothing_is_sent()
     {
         await Assert.ThrowsAsync<ArgumentException>(() => _client.GetAsync(""));
         await Assert.ThrowsAsync<ArgumentException>(() => _client.GetAsync(new string('k', 2049)));
@@ -212,7 +212,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     }
 
     [Fact]
-    public async Task Where_nobody_is_connecting_fails_with_what_to_do()
+    public async Task Connecting_where_no_node_listens_fails_and_says_what_to_do()
     {
         var problem = await Assert.ThrowsAsync<KvConnectException>(() =>
             KvClient.ConnectAsync(["127.0.0.1:1"], new KvClientOptions { ConnectTimeout = TimeSpan.FromMilliseconds(500) }));
@@ -221,7 +221,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     }
 
     [Fact]
-    public async Task The_example_does_what_it_says()
+    public async Task The_example_program_prints_the_expected_output()
     {
         var program = Path.Combine(AppContext.BaseDirectory, "QuickStart.dll");
         using var process = Process.Start(

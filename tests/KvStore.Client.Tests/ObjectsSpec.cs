@@ -51,7 +51,7 @@ public sealed class ObjectsSpec(SmallCluster cluster) : IClassFixture<SmallClust
 
     [Theory]
     [MemberData(nameof(Policies))]
-    public async Task A_list_keeps_its_order_and_gives_each_element_to_one_taker(BucketPolicy policy)
+    public async Task A_list_keeps_its_order_and_gives_each_element_to_one_consumer(BucketPolicy policy)
     {
         var list = _client.List("list", await In(policy));
         await Done(list.PushManyAsync(["b", "x", "c", "x", "d"]));
@@ -121,7 +121,7 @@ public sealed class ObjectsSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public async Task Large_elements_go_and_come_and_too_many_at_once_are_not_sent()
+    public async Task Large_elements_survive_a_round_trip_and_an_oversized_request_is_not_sent()
     {
         var (list, large) = (_client.List("large"), new KvValue(new byte[1 << 20]));
         await Assert.ThrowsAsync<ArgumentException>(() => list.PushManyAsync(Enumerable.Repeat(large, 16)));
@@ -155,7 +155,7 @@ public sealed class ObjectsSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public async Task So_it_is_in_a_strong_bucket()
+    public async Task Calls_for_another_type_fail_in_a_strong_bucket_too_and_a_delete_frees_the_key()
     {
         var strong = _client.Strong(await In(BucketPolicy.Strong));
         await Done(_client.Set("mixed", strong.Name).AddAsync("a"));
@@ -179,7 +179,7 @@ public sealed class ObjectsSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public async Task A_program_that_knows_no_objects_is_refused_at_every_node()
+    public async Task A_client_without_object_support_is_refused_at_every_node()
     {
         await Done(_client.Set("spared").AddAsync("a"));
         for (var node = 0; node < 3; node++)
@@ -193,7 +193,7 @@ public sealed class ObjectsSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public async Task It_reads_a_counter_as_one_string_and_an_ended_object_as_no_key_and_its_conditions_hold()
+    public async Task A_client_without_object_support_reads_a_counter_as_a_string_and_an_emptied_or_expired_object_as_absent()
     {
         await Task.WhenAll(_client.IncrementAsync("counted", 5), _client.IncrementAsync("counted"));
         foreach (var key in (string[])["emptied", "expired"]) await Done(_client.Set(key).AddAsync("a"));

@@ -27,7 +27,7 @@ public sealed class OtherProgramsSpec(SmallCluster cluster) : IClassFixture<Smal
     public Task DisposeAsync() => _program.Terminate();
 
     [Fact]
-    public async Task The_client_works_in_its_actor_system()
+    public async Task The_client_works_in_the_actor_system_of_an_application()
     {
         await using var client = await KvClient.ConnectAsync(_program, [cluster.ContactPoint(1)], SmallCluster.WithLongTimeouts);
         Assert.True((await client.OverwriteAsync("plum", "blue")).IsDone);
@@ -35,7 +35,7 @@ public sealed class OtherProgramsSpec(SmallCluster cluster) : IClassFixture<Smal
     }
 
     [Fact]
-    public async Task The_client_works_where_a_serializer_is_tried_on_every_message_and_on_what_actors_are_made_of()
+    public async Task The_client_works_with_serialization_checks_on_messages_and_props()
     {
         using var strict = ActorSystem.Create("strict",
             ConfigurationFactory.ParseString("akka.actor { serialize-messages = on, serialize-creators = on }")
@@ -47,7 +47,7 @@ public sealed class OtherProgramsSpec(SmallCluster cluster) : IClassFixture<Smal
     }
 
     [Fact]
-    public async Task By_the_cluster_client_a_request_is_done_for_the_cluster_that_it_names_and_for_no_other()
+    public async Task A_cluster_client_request_is_served_only_by_the_cluster_that_it_names()
     {
         var receptionist = ActorPath.Parse($"akka.tcp://kv@{cluster.ContactPoint(0)}/system/receptionist");
         var client = _program.ActorOf(
@@ -63,7 +63,7 @@ public sealed class OtherProgramsSpec(SmallCluster cluster) : IClassFixture<Smal
     }
 
     [Fact]
-    public async Task Past_the_receptionist_it_is_the_same()
+    public async Task A_request_that_bypasses_the_receptionist_must_name_the_right_cluster_too()
     {
         var coordinator = _program.ActorSelection($"akka.tcp://kv@{cluster.ContactPoint(2)}/user/kv/coordinator");
         Assert.Equal(Request, (await coordinator.Ask<ClientProtocol.OtherCluster>(For(new ClusterId(9, 9)), Timeout)).Request);

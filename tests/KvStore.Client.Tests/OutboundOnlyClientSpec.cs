@@ -29,7 +29,7 @@ public sealed class OutboundOnlyClientSpec
     [Theory]
     [InlineData(NodeBehindRouter.Ours)]
     [InlineData(NodeBehindRouter.DotNetty)]
-    public async Task Connections_that_the_router_forgets_are_made_again(string transport)
+    public async Task Connections_that_the_router_drops_are_reopened(string transport)
     {
         await using var node = await NodeBehindRouter.Start(transport);
         await using var client = await KvClient.ConnectAsync([node.ContactPoint], WithLongTimeouts);

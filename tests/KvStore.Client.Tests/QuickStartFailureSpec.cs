@@ -6,7 +6,7 @@ namespace KvStore.Client.Tests;
 public sealed class QuickStartFailureSpec(SmallCluster cluster) : IClassFixture<SmallCluster>
 {
     [Fact]
-    public async Task It_reports_the_problem_and_exits_with_1()
+    public async Task The_quick_start_program_reports_the_problem_and_exits_with_1()
     {
         await using var client = await KvClient.ConnectAsync([cluster.ContactPoint(0)], SmallCluster.WithLongTimeouts);
         Assert.True((await client.Hash("fruit").SetAsync("kind", "plum")).IsDone);

@@ -54,7 +54,7 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
-    public void When_no_attempt_is_left_a_late_reply_still_ends_it()
+    public void When_no_attempt_is_left_a_late_reply_still_ends_the_request()
     {
         var run = Started();
         for (var now = 100; now <= 400; now += 100) run.OnDue(At(now), _effects);
@@ -77,7 +77,7 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
-    public void After_a_refusal_it_pauses_before_it_retries()
+    public void A_refused_request_is_retried_after_a_pause()
     {
         var run = Started();
 
@@ -89,7 +89,7 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
-    public void It_ends_by_its_deadline_whatever_is_in_flight()
+    public void A_request_ends_by_its_deadline_whatever_is_in_flight()
     {
         var run = Started(deadline: 250);
         for (var i = 0; i < 10 && !run.IsFinished; i++) run.OnDue(run.DueAt, _effects);
@@ -130,7 +130,7 @@ public sealed class RequestRunSpec
             words, WriteResults.Of(null, mayBeApplied: true, isRepeatable, attempts: 1).Problem, StringComparison.Ordinal);
 
     [Fact]
-    public void A_value_without_a_context_is_not_safe_to_write_again_and_every_other_write_is()
+    public void A_write_is_safe_to_retry_unless_it_is_a_put_without_a_context()
     {
         WriteCall Call(byte[]? value, WriteMode mode, CausalToken context) =>
             new(Rings.SomeKey, value is null ? default(ReadOnlyMemory<byte>?) : value, PutOptions.Default, At(1))
@@ -229,7 +229,7 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
-    public void Whatever_happens_it_finishes_once_and_never_exceeds_its_attempts()
+    public void Whatever_happens_a_request_finishes_once_and_never_exceeds_its_attempts()
     {
         for (var seed = 1; seed <= 2000; seed++)
         {

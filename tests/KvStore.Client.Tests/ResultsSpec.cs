@@ -34,21 +34,21 @@ public sealed class ResultsSpec : TestKit
     ];
 
     [Fact]
-    public void It_prints_its_status() => Assert.All(All, result =>
+    public void Every_result_prints_its_status() => Assert.All(All, result =>
         Assert.Contains(
             $"{result.GetType().GetProperty("Status")!.GetValue(result)}", result.ToString(), StringComparison.Ordinal));
 
     [Fact]
-    public void It_survives_System_Text_Json() => Survives(result =>
+    public void Every_result_survives_System_Text_Json() => Survives(result =>
         JsonSerializer.Deserialize(
             JsonSerializer.Serialize(result, JsonSerializerOptions.Web), result.GetType(), JsonSerializerOptions.Web)!);
 
     [Fact]
-    public void It_survives_Newtonsoft_Json() => Survives(result =>
+    public void Every_result_survives_Newtonsoft_Json() => Survives(result =>
         Newtonsoft.Json.JsonConvert.DeserializeObject(Newtonsoft.Json.JsonConvert.SerializeObject(result), result.GetType())!);
 
     [Fact]
-    public void It_survives_the_default_serializer_of_Akka() => Survives(result =>
+    public void Every_result_survives_the_default_serializer_of_Akka() => Survives(result =>
     {
         var serializer = Sys.Serialization.FindSerializerFor(result);
         return serializer.FromBinary(serializer.ToBinary(result), result.GetType());

@@ -10,7 +10,7 @@ public sealed class RouteStateSpec
     private TimeSpan _now = TimeSpan.FromHours(1);
 
     [Fact]
-    public void The_first_message_connects_and_the_next_ones_wait_for_that()
+    public void The_first_message_connects_and_the_next_ones_wait_for_the_connection()
     {
         Assert.Equal([RouteStep.OpenConnection, RouteStep.Wait], [Send(), Send()]);
         _route.OnConnection();
@@ -18,7 +18,7 @@ public sealed class RouteStateSpec
     }
 
     [Fact]
-    public void A_client_that_takes_no_connections_is_spoken_with_by_remoting_and_asked_again_later()
+    public void A_client_that_accepts_no_direct_connections_is_reached_by_remoting_and_tried_again_later()
     {
         Send();
         _route.OnTakesNone(_now);
@@ -28,7 +28,7 @@ public sealed class RouteStateSpec
     }
 
     [Fact]
-    public void After_a_connection_attempt_in_vain_messages_are_lost_for_a_moment()
+    public void After_a_failed_connection_attempt_messages_are_dropped_briefly()
     {
         Send();
         _route.OnUnreachable(_now);
@@ -38,7 +38,7 @@ public sealed class RouteStateSpec
     }
 
     [Fact]
-    public void A_connection_that_has_carried_answers_is_connected_to_again_at_once_and_one_that_was_disconnected_is_not()
+    public void A_lost_connection_is_reopened_at_once_only_if_it_has_carried_replies()
     {
         Connect();
         _route.OnLost(_now);
@@ -51,7 +51,7 @@ public sealed class RouteStateSpec
     }
 
     [Fact]
-    public void A_silent_connection_is_asked_whether_it_lives_and_given_up_when_that_has_no_answer_either()
+    public void A_silent_connection_is_probed_and_closed_if_the_probe_gets_no_reply()
     {
         Connect();
         Assert.Equal(RouteStep.ByConnection, Send());
@@ -62,7 +62,7 @@ public sealed class RouteStateSpec
     }
 
     [Fact]
-    public void A_connection_that_answers_or_was_asked_nothing_is_in_no_doubt()
+    public void A_responsive_or_idle_connection_is_not_suspected()
     {
         Connect();
         _route.OnSend(_now, isAnswered: false);

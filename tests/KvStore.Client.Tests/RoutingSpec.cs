@@ -10,7 +10,7 @@ public sealed class RoutingSpec
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public void A_write_begins_at_the_first_primary_and_reads_begin_at_each_in_turn()
+    public void A_write_starts_at_the_first_primary_and_reads_rotate_over_the_primaries()
     {
         var ring = Rings.Of(5);
         var primaries = ring.PreferenceList(Rings.SomeKey, 3).Primaries;
@@ -23,7 +23,7 @@ public sealed class RoutingSpec
     }
 
     [Fact]
-    public void All_nodes_are_in_the_order_once_the_primaries_before_the_others()
+    public void The_routing_order_has_every_node_once_and_the_primaries_first()
     {
         var ring = Rings.Of(5);
 
@@ -34,7 +34,7 @@ public sealed class RoutingSpec
     }
 
     [Fact]
-    public void A_silent_node_comes_last_for_a_while_and_for_longer_each_time()
+    public void A_silent_node_comes_last_for_a_period_that_grows_each_time()
     {
         var ring = Rings.Of(3);
         var health = new NodeHealth();
@@ -52,7 +52,7 @@ public sealed class RoutingSpec
     }
 
     [Fact]
-    public void Attempts_beyond_the_first_are_a_share_of_the_requests_and_a_few_a_second()
+    public void Retries_are_limited_to_a_share_of_the_requests_plus_a_few_per_second()
     {
         var budget = new RetryBudget(share: 0.1);
         Assert.Equal(10, Spend());
@@ -72,7 +72,7 @@ public sealed class RoutingSpec
     }
 
     [Fact]
-    public void What_was_earned_long_ago_is_not_spent_at_once()
+    public void The_retry_budget_does_not_accumulate_without_limit()
     {
         var budget = new RetryBudget(share: 0.1);
         for (var i = 0; i < 1000; i++) budget.OnRequest(TimeSpan.Zero);
@@ -84,7 +84,7 @@ public sealed class RoutingSpec
     }
 
     [Fact]
-    public void Slow_is_slower_than_nineteen_of_twenty()
+    public void The_slow_threshold_is_the_95th_percentile()
     {
         var window = new LatencyWindow();
         var guess = window.Slow;
@@ -113,7 +113,7 @@ public sealed class RoutingSpec
     [InlineData("http://localhost:80")]
     [InlineData("akka.tcp://kv")]
     [InlineData("host:port")]
-    public void What_is_no_contact_point_is_said_to_be_none(string text)
+    public void An_invalid_contact_point_is_refused(string text)
     {
         var mistake = Assert.Throws<ArgumentException>(
             () => ContactPoint.ParseAll([text, "127.0.0.1:1"], "kv", ContactPoint.Plain));
@@ -126,7 +126,7 @@ public sealed class RoutingSpec
     [InlineData(ContactPoint.Tls, "akka.ssl.tcp://a@h:1", "akka.ssl.tcp://a@h:1", null)]
     [InlineData(ContactPoint.Tls, "akka.tcp://a@h:1", null, "needs a connection without TLS, and this client uses TLS")]
     [InlineData(ContactPoint.Plain, "akka.ssl.tcp://a@h:1", null, "needs a KvClientOptions.CertificateFile")]
-    public void A_contact_point_is_reached_as_this_client_speaks(string protocol, string text, string? address, string? error)
+    public void A_contact_point_must_use_the_protocol_of_the_client(string protocol, string text, string? address, string? error)
     {
         Assert.Equal(error is null, ContactPoint.TryParse(text, "kv", protocol, out var parsed, out var said));
         Assert.Equal(address, parsed?.ToString());
@@ -134,7 +134,7 @@ public sealed class RoutingSpec
     }
 
     [Fact]
-    public void No_contact_point_at_all_is_a_mistake_and_so_are_those_of_two_clusters()
+    public void An_empty_list_of_contact_points_and_a_list_from_two_clusters_are_refused()
     {
         Assert.Throws<ArgumentException>(() => ContactPoint.ParseAll([], "kv", ContactPoint.Plain));
         Assert.Throws<ArgumentException>(

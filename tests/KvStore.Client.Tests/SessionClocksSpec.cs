@@ -10,7 +10,7 @@ public sealed class SessionClocksSpec
     private static readonly Incarnation A = Incarnation.Of(Rings.Node(1), 1, 1), B = Incarnation.Of(Rings.Node(2), 1, 1);
 
     [Fact]
-    public void An_answer_has_to_cover_all_that_was_read_and_written()
+    public void A_reply_must_cover_all_that_the_session_read_and_wrote()
     {
         var memory = new SessionClocks(10);
         memory.OnRead(Rings.SomeKey, VersionVector.Of(new Dot(A, 2)));
@@ -22,7 +22,7 @@ public sealed class SessionClocksSpec
     }
 
     [Fact]
-    public void A_key_that_it_knows_nothing_of_is_met_by_anything()
+    public void Any_reply_satisfies_the_session_for_an_unknown_key()
     {
         var memory = new SessionClocks(10);
         memory.OnRead(Rings.SomeKey, VersionVector.Empty);
@@ -32,7 +32,7 @@ public sealed class SessionClocksSpec
     }
 
     [Fact]
-    public void Beyond_its_size_it_forgets_the_keys_used_longest_ago()
+    public void A_full_session_evicts_the_least_recently_used_keys()
     {
         var memory = new SessionClocks(2);
         BucketKey[] keys = [Named("a"), Named("b"), Named("c")];
@@ -49,7 +49,7 @@ public sealed class SessionClocksSpec
     }
 
     [Fact]
-    public void What_is_forgotten_is_asked_for_no_more()
+    public void An_evicted_key_puts_no_requirement_on_replies()
     {
         var memory = new SessionClocks(2);
         memory.OnWritten(Rings.SomeKey, new Dot(A, 1));

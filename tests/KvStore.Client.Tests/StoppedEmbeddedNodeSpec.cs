@@ -21,7 +21,7 @@ public sealed class StoppedEmbeddedNodeSpec() : TestKit(Setup(), "kv")
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task It_stays_a_member_and_offers_clients_nothing()
+    public async Task A_stopped_embedded_node_stays_a_member_and_serves_no_clients()
     {
         var node = await Kv.Get(Sys).Started;
         var (cluster, mediator) = (Cluster.Get(Sys), DistributedPubSub.Get(Sys).Mediator);

@@ -33,7 +33,7 @@ public sealed class UpdatesSpec(SmallCluster cluster) : IClassFixture<SmallClust
     [Theory]
     [InlineData("owners", BucketPolicy.Siblings)]
     [InlineData("last-owners", BucketPolicy.LastWriterWins)]
-    public async Task Of_writes_on_the_same_condition_one_wins_and_goes_on_with_its_context(string bucket, BucketPolicy policy)
+    public async Task Of_writes_on_the_same_condition_one_wins_and_returns_a_usable_context(string bucket, BucketPolicy policy)
     {
         var options = await In(bucket, policy);
         var won = Winner(await AtOnce(16, writer => _client.PutIfAbsentAsync("owner", $"{writer}", options)));
@@ -50,7 +50,7 @@ public sealed class UpdatesSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public async Task A_new_sibling_is_a_change_and_who_has_read_all_replaces_all()
+    public async Task A_new_sibling_fails_a_condition_and_a_context_of_all_siblings_replaces_them_all()
     {
         var first = await _client.PutIfUnchangedAsync("cart", "milk", (await _client.GetAsync("cart")).Context);
         await _client.PutAsync("cart", "tea");
@@ -62,7 +62,7 @@ public sealed class UpdatesSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
-    public async Task A_value_past_its_time_is_absent()
+    public async Task An_expired_value_is_absent()
     {
         Assert.True(
             (await _client.PutIfAbsentAsync("lease", "anna", new PutOptions { ExpiresAt = DateTimeOffset.UnixEpoch })).IsDone);

@@ -18,7 +18,7 @@ public sealed class CodecsSpec
     ];
 
     [Fact]
-    public void A_command_arrives_as_it_was_sent()
+    public void A_command_survives_a_round_trip()
     {
         for (var seed = 0; seed < 2_000; seed++)
         {
@@ -30,11 +30,11 @@ public sealed class CodecsSpec
     }
 
     [Fact]
-    public void A_small_command_takes_two_bytes_more_than_its_words_and_their_lengths() =>
+    public void A_small_command_takes_two_bytes_more_than_its_arguments_and_their_lengths() =>
         Assert.Equal("01-03-53-45-54-02-01-6B-02-76-76", BitConverter.ToString(Written(TestKeys.Read("SET", "k", "vv"))));
 
     [Fact]
-    public void An_answer_arrives_as_it_was_sent()
+    public void A_reply_survives_a_round_trip()
     {
         foreach (var sent in Answers)
         {
@@ -44,7 +44,7 @@ public sealed class CodecsSpec
     }
 
     [Fact]
-    public void Answers_in_answers_have_a_bottom()
+    public void The_nesting_of_replies_is_limited()
     {
         static Reply Nested(int depth) => depth == 0 ? Reply.One : new Reply.List([Nested(depth - 1)]);
         Assert.True(ReplyCodec.TryRead(Written(Nested(CommandLimits.MaxDepth - 1)), out _));

@@ -13,7 +13,7 @@ public sealed class KeyValueSpec
     private static readonly Incarnation Writer = Incarnation.Of(new NodeId(1, 1), 1, 1);
 
     [Fact]
-    public void Of_several_siblings_the_latest_is_there_and_the_others_are_counted()
+    public void The_latest_sibling_is_shown_and_the_others_are_counted()
     {
         var state = StateOf(Version(1, "early", at: 10), Version(2, "late", at: 30), Version(3, "between", at: 20));
         Assert.Equal(("late", 2), Seen(state, ConflictPolicy.Siblings));
@@ -21,7 +21,7 @@ public sealed class KeyValueSpec
     }
 
     [Fact]
-    public void A_sibling_past_its_time_hides_no_other()
+    public void An_expired_sibling_hides_no_other()
     {
         var state = StateOf(Version(1, "stays", at: 10), Version(2, "gone", at: 30, expiresAt: Now));
         Assert.Equal(("stays", 0), Seen(state, ConflictPolicy.Siblings));

@@ -7,25 +7,25 @@ public sealed class LawsSpec
     private const long Now = 1000;
 
     [Fact]
-    public void Equal_circumstances_give_equal_decisions() =>
+    public void Equal_inputs_give_equal_decisions() =>
         ForAll((command, held, _) =>
             Assert.Equal(Shown(command.Run(held, TestKeys.At(Now))), Shown(command.Run(held, TestKeys.At(Now)))));
 
     [Fact]
-    public void What_only_reads_changes_nothing() => ForAll((command, held, _) =>
+    public void A_read_only_command_changes_nothing() => ForAll((command, held, _) =>
     {
         if (command.Access == AccessMode.Reads) Assert.Null(command.Run(held, TestKeys.At(Now)).Change);
     });
 
     [Fact]
-    public void What_only_writes_decides_the_same_whatever_is_there() => ForAll((command, held, _) =>
+    public void A_write_only_command_does_not_depend_on_the_stored_value() => ForAll((command, held, _) =>
     {
         if (command.Access == AccessMode.Writes)
             Assert.Equal(Shown(command.Run(KeyValue.Nothing, TestKeys.At(Now))), Shown(command.Run(held, TestKeys.At(Now))));
     });
 
     [Fact]
-    public void What_is_past_its_time_is_not_there() => ForAll((command, held, _) =>
+    public void An_expired_value_is_treated_as_absent() => ForAll((command, held, _) =>
     {
         if (held.IsPast(Now))
             Assert.Equal(Shown(command.Run(held.Emptied(), TestKeys.At(Now))), Shown(command.Run(held, TestKeys.At(Now))));
@@ -39,7 +39,7 @@ public sealed class LawsSpec
     });
 
     [Fact]
-    public void What_only_writes_leaves_the_same_when_it_is_repeated() => ForAll((command, held, _) =>
+    public void A_write_only_command_is_idempotent() => ForAll((command, held, _) =>
     {
         if (command.Access != AccessMode.Writes || command.Run(held, TestKeys.At(Now)).Change is not { } change) return;
         var once = change.After(held);
@@ -48,14 +48,14 @@ public sealed class LawsSpec
     });
 
     [Fact]
-    public void No_value_is_put_that_is_larger_than_one_may_be() => ForAll((command, held, _) =>
+    public void No_command_stores_a_value_above_the_size_limit() => ForAll((command, held, _) =>
     {
         var decision = command.Run(held, new CommandContext(Now, Random: 0, MaxValueBytes: 3));
         if (decision.Change is Change.Put put) Assert.InRange(put.Value.Length, 0, 3);
     });
 
     [Fact]
-    public void A_key_in_the_place_of_another_is_treated_alike() => ForAll((command, held, invocation) =>
+    public void The_result_of_a_command_does_not_depend_on_the_key_name() => ForAll((command, held, invocation) =>
     {
         var elsewhere = invocation with { Arguments = [TestKeys.Bytes("another"), .. invocation.Arguments.Skip(1)] };
         Assert.True(CommandTable.TryParse(elsewhere, out var same, out _));

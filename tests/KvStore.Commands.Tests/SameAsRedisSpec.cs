@@ -13,7 +13,7 @@ public sealed class SameAsRedisSpec
     private static readonly int Sequences = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 3_000 : 300_000;
 
     [Fact]
-    public async Task Generated_commands_are_answered_alike_and_leave_the_same()
+    public async Task Generated_commands_give_the_same_replies_and_state_as_Redis()
     {
         using var server = await RedisServer.Start();
         using var redis = new RawRedis(server.Port);

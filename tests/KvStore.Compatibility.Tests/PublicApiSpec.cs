@@ -20,7 +20,7 @@ public sealed class PublicApiSpec
     ];
 
     [Fact]
-    public void Whatever_programs_are_shown_is_listed()
+    public void Every_exposed_member_is_in_the_public_API_lists()
     {
         var missing =
             from library in ExposedTypes.From(Beginnings).GroupBy(type => type.Assembly)

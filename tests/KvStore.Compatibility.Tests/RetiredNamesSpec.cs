@@ -18,7 +18,7 @@ public sealed class RetiredNamesSpec : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void A_variable_that_kv_was_given_is_answered_and_the_command_does_its_work()
+    public void A_retired_variable_gets_a_notice_and_the_command_still_runs()
     {
         var ended = Run(Path.Combine(Root(), "kv"), ["--probe"], ("ActorRuntime", "Troupe"), ("PetabridgeCmd", "Troupe"));
         Assert.Equal((0, "Akka\n"), (ended.ExitCode, ended.Output));
@@ -32,7 +32,7 @@ public sealed class RetiredNamesSpec : IDisposable
     }
 
     [Fact]
-    public void A_property_of_a_build_is_answered()
+    public void A_retired_build_property_gets_a_notice()
     {
         var ended = Run(
             "dotnet",
@@ -46,7 +46,7 @@ public sealed class RetiredNamesSpec : IDisposable
 
     /// <summary>The error in the same file ends the start before anything is opened.</summary>
     [Fact]
-    public void A_node_s_settings_for_the_other_library_are_answered_and_are_no_mistake()
+    public void Retired_node_settings_get_a_notice_and_are_not_errors()
     {
         var file = Path.Combine(_directory, "n.conf");
         File.WriteAllText(file, """

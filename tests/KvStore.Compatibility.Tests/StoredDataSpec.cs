@@ -27,7 +27,7 @@ public sealed class StoredDataSpec : IDisposable
 
     [Theory]
     [MemberData(nameof(Nodes))]
-    public void Its_logs_are_recovered_without_damage_and_nothing_is_lost_by_it(string release, int node)
+    public void Logs_of_an_earlier_release_are_recovered_without_damage_or_loss(string release, int node)
     {
         var stored = StoredCluster.Of(release);
         stored.UnpackTo(_directory);

@@ -14,7 +14,7 @@ public sealed class DataKeysSpec
     [InlineData("default", "k")]
     [InlineData("a", "\0\0")]
     [InlineData("z.y-x_9", "fruit")]
-    public void A_name_comes_back_out_of_its_key(string bucket, string key)
+    public void A_name_is_decoded_from_its_engine_key(string bucket, string key)
     {
         var (partition, name) = (new PartitionId(4095), new BucketKey(BucketName.Create(bucket), Key.Of(key)));
         Assert.True(DataKeys.TryReadState(DataKeys.State(partition, name), out var readPartition, out var readName));
@@ -81,7 +81,7 @@ public sealed class DataKeysSpec
     }
 
     [Fact]
-    public void A_key_of_another_area_is_no_state_and_no_hint()
+    public void A_key_of_another_area_is_neither_a_state_nor_a_hint()
     {
         Assert.False(DataKeys.TryReadState(DataKeys.Meta(new(1)), out _, out _));
         Assert.False(DataKeys.TryReadState(DataKeys.Register(new(1), new(BucketName.Default, Key.Of("k"))), out _, out _));
@@ -92,7 +92,7 @@ public sealed class DataKeysSpec
     }
 
     [Fact]
-    public void The_pages_that_a_fetch_has_left_are_those_of_no_other_key()
+    public void The_pages_left_by_a_fetch_belong_to_no_other_key()
     {
         var partition = new PartitionId(3);
         BucketKey[] names =

@@ -13,7 +13,7 @@ public sealed class DataSetDumpSpec : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void Nodes_that_hold_the_same_print_the_same_however_it_came_there_and_one_other_byte_shows()
+    public void Equal_data_dumps_identically_however_it_was_written_and_one_differing_byte_shows()
     {
         Fill("a", reverse: false, flush: true);
         Fill("b", reverse: true, flush: false);
@@ -25,7 +25,7 @@ public sealed class DataSetDumpSpec : IDisposable
     }
 
     [Fact]
-    public void To_look_changes_no_file()
+    public void A_dump_changes_no_file()
     {
         Fill("a", reverse: false, flush: true);
         var before = Files("a");

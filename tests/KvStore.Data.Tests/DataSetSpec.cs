@@ -27,7 +27,7 @@ public sealed class DataSetSpec
     }
 
     [Fact]
-    public void Only_a_clean_stop_makes_the_next_start_unbroken_and_only_that_one()
+    public void Only_the_first_start_after_a_clean_stop_counts_as_clean()
     {
         using (var first = Open()) first.MarkCleanStop();
         using (var second = Open()) Assert.True(second.IsUnbroken);
@@ -36,7 +36,7 @@ public sealed class DataSetSpec
     }
 
     [Fact]
-    public void After_a_power_cut_at_any_moment_no_start_number_comes_twice_and_nothing_is_unbroken()
+    public void After_a_power_cut_no_start_number_is_reused_and_no_start_counts_as_clean()
     {
         for (var seed = 0; seed < 20; seed++)
         {
@@ -87,7 +87,7 @@ public sealed class DataSetSpec
     }
 
     [Fact]
-    public void A_store_that_is_no_nodes_data_is_refused()
+    public void A_store_that_holds_no_node_data_is_refused()
     {
         using (var store = LsmStore.Open(Directory, Options())) store.Put("k"u8, "v"u8).ThrowIfRefused();
         var refused = Assert.Throws<DataSetException>(Open);
@@ -95,7 +95,7 @@ public sealed class DataSetSpec
     }
 
     [Fact]
-    public void What_was_turned_away_is_refused_with_the_reason_and_its_starts_are_not_counted_up()
+    public void The_data_of_a_rejected_node_is_refused_with_the_reason_and_its_start_number_stays()
     {
         using (var first = Open()) first.MarkTurnedAway("node b has seen a later start");
         for (var attempt = 0; attempt < 3; attempt++)
@@ -111,7 +111,7 @@ public sealed class DataSetSpec
     }
 
     [Fact]
-    public void An_empty_directory_that_may_not_be_is_a_lost_one_and_stays_as_it_is()
+    public void An_unexpectedly_empty_directory_is_refused_and_left_unchanged()
     {
         for (var attempt = 0; attempt < 2; attempt++)
         {
@@ -126,14 +126,14 @@ public sealed class DataSetSpec
     }
 
     [Fact]
-    public void Two_cannot_have_one_directory_open()
+    public void A_directory_cannot_be_opened_twice()
     {
         using var first = Open();
         Assert.Throws<StoreLockedException>(Open);
     }
 
     [Fact]
-    public void Peers_starts_are_found_again()
+    public void The_start_numbers_of_peers_survive_reopening()
     {
         using (var first = Open())
             first.Store.Put(DataKeys.PeerStart(Other), new PeerStartRecord(6, 4, 5).ToBytes()).ThrowIfRefused();

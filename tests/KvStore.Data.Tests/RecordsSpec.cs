@@ -21,7 +21,7 @@ public sealed class RecordsSpec
 
     [Theory]
     [MemberData(nameof(Metas))]
-    public void A_replicas_meta_is_read_as_it_was_written_and_not_when_it_is_cut(ReplicaMeta meta)
+    public void A_replicas_meta_is_read_as_it_was_written_and_not_when_it_is_truncated(ReplicaMeta meta)
     {
         var bytes = ReplicaMetaCodec.Write(meta);
         Assert.True(ReplicaMetaCodec.TryRead(bytes, out var read));
@@ -46,7 +46,7 @@ public sealed class RecordsSpec
     }
 
     [Fact]
-    public void What_is_no_record_is_not_read_as_one()
+    public void An_invalid_record_is_refused()
     {
         Assert.False(HintRecord.TryRead([9, 0, 1, 1], out _));
         Assert.False(HintRecord.TryRead([], out _));

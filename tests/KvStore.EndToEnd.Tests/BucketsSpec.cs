@@ -12,7 +12,7 @@ public sealed class BucketsSpec(BucketsSpec.Cluster cluster) : IClassFixture<Buc
     private readonly HttpClient _http = new();
 
     [Fact]
-    public async Task A_bucket_is_there_on_every_node_when_it_is_done_and_its_keys_go_with_it()
+    public async Task A_created_bucket_exists_on_every_node_and_dropping_it_deletes_its_keys()
     {
         Assert.Equal("done", await Ask(HttpMethod.Put, 1, "lent?policy=siblings&r=1&ttl=900"));
         var shown = (await List(2)).Single(bucket => bucket.GetProperty("name").GetString() == "lent");
@@ -34,7 +34,7 @@ public sealed class BucketsSpec(BucketsSpec.Cluster cluster) : IClassFixture<Buc
     }
 
     [Fact]
-    public async Task What_a_killed_node_holds_of_a_dropped_bucket_does_not_come_back_with_it()
+    public async Task A_dropped_bucket_is_not_resurrected_by_a_node_that_was_down()
     {
         Assert.Equal("done", await Ask(HttpMethod.Put, 1, "gone"));
         Assert.Equal("done", await Ask(HttpMethod.Put, 1, "locks?policy=strong"));
@@ -72,7 +72,7 @@ public sealed class BucketsSpec(BucketsSpec.Cluster cluster) : IClassFixture<Buc
     [InlineData("PUT", "Other", "refused", "A bucket name begins with a lower-case letter or a digit. Nothing was changed.")]
     [InlineData("DELETE", "default", "refused", "The default bucket cannot be dropped. Nothing was changed.")]
     [InlineData("DELETE", "nosuch", "refused", "There is no bucket 'nosuch'. Nothing was changed.")]
-    public async Task What_may_not_be_is_refused_with_a_message(string method, string request, string outcome, string words)
+    public async Task An_invalid_change_is_refused_with_a_message(string method, string request, string outcome, string words)
     {
         var before = await List(1);
         using var response = await Send(new HttpMethod(method), 1, request);

@@ -8,7 +8,7 @@ public sealed class CertificatesSpec : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task A_nodes_certificate_leads_to_its_authority_for_both_directions_and_names_its_hosts()
+    public async Task A_node_certificate_chains_to_its_authority_serves_both_directions_and_names_its_hosts()
     {
         await Made("ca");
         await Made("node", "--name", "n1", "--host", "n1.example.org", "--host", "10.0.0.7");
@@ -28,7 +28,7 @@ public sealed class CertificatesSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_clients_certificate_is_no_nodes()
+    public async Task A_client_certificate_is_not_valid_for_a_node()
     {
         await Made("ca");
         await Made("client", "--name", "app");
@@ -39,7 +39,7 @@ public sealed class CertificatesSpec : IDisposable
     }
 
     [Fact]
-    public async Task Keys_are_their_owners_alone_and_nothing_is_overwritten()
+    public async Task Private_keys_are_readable_only_by_their_owner_and_nothing_is_overwritten()
     {
         await Made("ca");
         await Made("node", "--name", "n1", "--host", "localhost");
@@ -54,7 +54,7 @@ public sealed class CertificatesSpec : IDisposable
     }
 
     [Fact]
-    public async Task Without_an_authority_nothing_is_made_and_no_other_is_put_beside_it()
+    public async Task No_certificate_is_made_without_an_authority_and_no_second_authority_is_created()
     {
         var none = await Cert("node", "--name", "n1", "--host", "localhost");
         Assert.Equal(3, none.ExitCode);
@@ -71,7 +71,7 @@ public sealed class CertificatesSpec : IDisposable
     [InlineData("node", "--name", "../n1", "--host", "localhost")]
     [InlineData("node", "--name", "n1", "--host", "two words")]
     [InlineData("node", "--name", "n1")]
-    public async Task What_makes_no_sense_is_refused(params string[] arguments)
+    public async Task Invalid_arguments_are_refused(params string[] arguments)
     {
         Assert.Equal(2, (await Cert(arguments)).ExitCode);
         Assert.Empty(Directory.GetFiles(_folder));

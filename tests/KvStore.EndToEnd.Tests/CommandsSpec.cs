@@ -9,7 +9,7 @@ namespace KvStore.EndToEnd;
 public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
-    public async Task What_is_put_is_got_and_what_is_deleted_is_not_there()
+    public async Task Get_returns_a_put_value_and_not_a_deleted_one()
     {
         Assert.Equal("OK", (await Done("put", "fruit", "apple")).Output);
         Assert.Equal("apple", (await Done("get", "fruit")).Output);
@@ -40,7 +40,7 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task A_key_and_a_value_of_any_bytes_come_through()
+    public async Task A_key_and_a_value_of_any_bytes_survive_a_round_trip()
     {
         await Done("put", "ff00", "via hex", "--hex");
         Assert.Equal("via hex", (await Done("get", "0xff00", "--hex", "--raw")).Output);
@@ -119,7 +119,7 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task A_change_is_staged_shown_and_forgotten_and_nothing_has_moved()
+    public async Task A_change_is_staged_shown_and_discarded_without_moving_data()
     {
         var before = (await Done("ring")).Output;
         Assert.StartsWith("staged: leave 2 (", (await Done("leave", "2")).Output, StringComparison.Ordinal);
@@ -147,7 +147,7 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     [InlineData(2, "--node must be HOST:PORT", "ring", "--node", "nonsense")]
     [InlineData(3, "nothing was done", "ring", "--node", "127.0.0.1:1")]
     [InlineData(2, "Required argument missing", "locate")]
-    public async Task What_cannot_be_done_is_said_with_its_exit_code_and_changes_nothing(
+    public async Task A_failed_command_has_its_exit_code_and_changes_nothing(
         int exitCode, string words, params string[] arguments)
     {
         var ended = await Cluster.Kv(arguments);
@@ -156,7 +156,7 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task A_port_that_is_not_the_HTTP_port_is_called_that()
+    public async Task A_port_that_is_not_the_HTTP_port_is_reported_as_such()
     {
         var ended = await Programs.Kv("ring", "--node", $"127.0.0.1:{Cluster.RespPort(1)}");
         Assert.Equal(3, ended.ExitCode);
@@ -179,7 +179,7 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task A_node_with_mistakes_in_its_settings_lists_them_all_and_does_not_start()
+    public async Task A_node_with_errors_in_its_settings_lists_them_all_and_does_not_start()
     {
         var folder = Directory.CreateTempSubdirectory("kv-test-settings-");
         var file = Path.Combine(folder.FullName, "n.conf");

@@ -24,7 +24,7 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task Lines_from_a_pipe_are_obeyed_until_exit()
+    public async Task Lines_from_a_pipe_are_executed_until_exit()
     {
         var file = Path.GetTempFileName();
         var typed = $"help kv locate\nkv buckets\nkv locate -k fruit > {file}\nexit\nkv nonsense\n";
@@ -52,7 +52,7 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task A_line_that_fails_is_told_and_the_next_one_is_obeyed()
+    public async Task A_failing_line_is_reported_and_the_next_one_is_executed()
     {
         var ended = await Programs.Kv("kv nonsense\ncluster leader\n", ["console", Place(1)]);
         Assert.Equal(1, ended.ExitCode);
@@ -67,7 +67,7 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     [InlineData(1, "'cluster down' needs -a", "cluster", "down")]
     [InlineData(1, "does not identify exactly one node. Nothing was changed", "kv", "leave", "-n", "zzzz")]
     [InlineData(1, "Nothing was changed. Stage a change, then make a plan", "kv", "commit", "--accept-risk")]
-    public async Task What_cannot_be_done_is_said_with_an_exit_code_and_changes_nothing(
+    public async Task A_failed_command_has_an_exit_code_and_changes_nothing(
         int exitCode, string words, params string[] command)
     {
         var ended = await Programs.Kv(["console", Place(1), .. command]);
@@ -76,7 +76,7 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task A_port_that_is_no_console_is_called_that()
+    public async Task A_port_that_is_not_a_console_port_is_reported_as_such()
     {
         foreach (var port in (int[])[Cluster.HttpPort(1), Cluster.RemotingPort(1), 1])
         {

@@ -22,7 +22,7 @@ public sealed class DatabasesSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task They_are_buckets_whose_keys_no_change_of_rules_loses()
+    public async Task Databases_are_buckets_that_lose_no_keys_when_their_settings_change()
     {
         Assert.Equal("+OK", await Ask(1, 3, "SET", "k", "three"));
         Assert.Equal("1.1", (await _group[1].Api.Get("buckets")).GetProperty("epoch").GetString());

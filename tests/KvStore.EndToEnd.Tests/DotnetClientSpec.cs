@@ -17,7 +17,7 @@ public sealed class DotnetClientSpec(ThreeNodes nodes) : SharedClusterSpec(nodes
     }
 
     [Fact]
-    public async Task What_the_client_writes_a_Redis_client_reads()
+    public async Task A_Redis_client_reads_what_the_dotnet_client_writes()
     {
         await Runs(Cluster.Contact(2));
 

@@ -11,7 +11,7 @@ public sealed class DurabilitySpec : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
-    public async Task What_was_acknowledged_is_there_after_kill_9_of_all_nodes_and_the_nodes_hold_the_same()
+    public async Task Acknowledged_writes_survive_kill_9_of_all_nodes_and_the_replicas_agree()
     {
         for (var i = 0; i < Keys; i++) Assert.Equal("OK", await _cluster.Redis(1 + i % 3, "SET", $"k{i}", $"v{i}"));
         Assert.Equal("1", await _cluster.Redis(2, "DEL", "k0"));
@@ -48,7 +48,7 @@ public sealed class DurabilitySpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_that_lost_its_disk_does_not_start_and_the_others_go_on()
+    public async Task A_node_that_lost_its_disk_does_not_start_and_the_others_keep_serving()
     {
         for (var i = 0; i < 10; i++) Assert.Equal("OK", await _cluster.Redis(1, "SET", $"k{i}", $"v{i}"));
         await _cluster.Kill(3);

@@ -10,7 +10,7 @@ public sealed partial class EarlierProgramsSpec(ThreeNodes nodes) : SharedCluste
     private const string First = "4116f70", Second = "534fd6f";
 
     [Fact]
-    public async Task The_client_s_example_and_one_with_sessions_and_strong_keys_and_what_they_make_of_objects()
+    public async Task Client_programs_of_the_first_release_still_work_and_handle_objects()
     {
         await PrintsWhatItDid(First, "QuickStart", Cluster.Contact(1));
         await PrintsWhatItDid(First, "Sessions", Cluster.Contact(2), Cluster.Contact(3));
@@ -18,17 +18,17 @@ public sealed partial class EarlierProgramsSpec(ThreeNodes nodes) : SharedCluste
     }
 
     [Fact]
-    public Task A_client_of_counters_conditions_and_objects() => PrintsWhatItDid(Second, "Objects", Cluster.Contact(1));
+    public Task An_earlier_client_with_objects_still_works() => PrintsWhatItDid(Second, "Objects", Cluster.Contact(1));
 
     [Theory]
     [InlineData(First)]
     [InlineData(Second)]
-    public Task The_store_inside_a_program(string release) =>
+    public Task An_earlier_program_with_an_embedded_store_still_works(string release) =>
         PrintsWhatItDid(
             release, "Embedded", $"{Cluster.RemotingPort(4)}", $"{Cluster.RemotingPort(5)}", $"{Cluster.RemotingPort(6)}");
 
     [Fact]
-    public async Task The_engine_alone()
+    public async Task An_earlier_program_that_uses_only_the_engine_still_works()
     {
         var directory = Directory.CreateTempSubdirectory("kv-engine-").FullName;
         await PrintsWhatItDid(First, "Engine", directory);
@@ -36,7 +36,7 @@ public sealed partial class EarlierProgramsSpec(ThreeNodes nodes) : SharedCluste
     }
 
     [Fact]
-    public async Task A_program_s_own_commands_at_its_console()
+    public async Task An_earlier_program_with_its_own_console_commands_still_works()
     {
         var port = Cluster.ConsolePort(4);
         await using var shop = new EarlierShop(ProgramOf(First, "Palette"), port);

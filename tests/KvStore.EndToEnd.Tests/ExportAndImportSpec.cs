@@ -36,7 +36,7 @@ public sealed class ExportAndImportSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Keys_go_there_and_back_whole_and_once_though_kv_and_a_node_are_killed()
+    public async Task Export_and_import_copy_every_key_exactly_once_though_kv_and_a_node_are_killed()
     {
         await _cluster.Api(1).Put("buckets/locks?policy=strong");
         using var redis = await RespClient.Connect(_cluster.RespPort(1));

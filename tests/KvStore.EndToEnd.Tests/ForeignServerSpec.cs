@@ -11,7 +11,7 @@ namespace KvStore.EndToEnd;
 public sealed class ForeignServerSpec
 {
     [Fact]
-    public async Task The_others_refuse_it_by_name_and_go_on()
+    public async Task Members_refuse_a_server_with_a_foreign_certificate_by_name_and_keep_serving()
     {
         await using var cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(ForeignServerSpec)), "--tls");
         await Answers(cluster, "OK", "put", "fruit", "apple");

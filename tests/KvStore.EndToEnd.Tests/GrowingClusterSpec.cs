@@ -14,7 +14,7 @@ public sealed class GrowingClusterSpec(ITestOutputHelper output)
     private static readonly int Between = TestLength.Of(400, 20_000);
 
     [Fact]
-    public async Task One_node_becomes_three_under_load_and_nothing_is_lost_nor_when_one_of_them_is_killed()
+    public async Task One_node_grows_to_three_under_load_and_nothing_is_lost_even_when_one_is_killed()
     {
         await using var group = await NodeGroup.Up(nodes: 1, TestPorts.OffsetOf(nameof(GrowingClusterSpec)));
         await group[1].Api.Put($"buckets/{Bucket}?policy=strong");
@@ -43,7 +43,7 @@ public sealed class GrowingClusterSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task What_is_written_to_one_node_by_any_client_is_there_when_another_has_come_and_gone()
+    public async Task Writes_to_a_single_node_survive_another_node_joining_and_leaving()
     {
         await using var cluster = await RealCluster.Up(nodes: 1, TestPorts.OffsetOf(nameof(GrowingClusterSpec)));
         Assert.Equal("OK", await cluster.Redis(1, "SET", "pear", "ripe"));

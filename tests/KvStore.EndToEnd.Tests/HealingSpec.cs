@@ -10,13 +10,13 @@ public sealed class HealingSpec
     private const int Before = 100;
 
     [Fact]
-    public Task What_one_of_three_missed_while_it_was_dead_is_delivered_and_all_trees_are_equal() =>
+    public Task Writes_missed_by_one_dead_node_of_three_are_delivered_and_all_trees_are_equal() =>
         Heals(nodes: 3, TestPorts.OffsetOf(nameof(HealingSpec)), TestLength.Of(10_000, 100_000));
 
     /// <summary>With five nodes, fallbacks store hints for the dead node.</summary>
     [Fact]
     [Trait("Run", "Release")]
-    public Task What_one_of_five_missed_while_it_was_dead_is_delivered_and_all_trees_are_equal() =>
+    public Task Writes_missed_by_one_dead_node_of_five_are_delivered_and_all_trees_are_equal() =>
         Heals(nodes: 5, TestPorts.OffsetOf(nameof(HealingSpec)), TestLength.Of(5_000, 100_000));
 
     private static async Task Heals(int nodes, int portOffset, int keys)

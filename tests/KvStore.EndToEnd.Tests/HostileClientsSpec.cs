@@ -14,7 +14,7 @@ public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFix
     [InlineData("*11\r\n", "-ERR Protocol error: invalid multibulk length")]
     [InlineData("*2\r\n$3\r\nGET\r\n$16385\r\n", "-ERR Protocol error: invalid bulk length")]
     [InlineData("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$999999999\r\n", "-ERR Protocol error: invalid bulk length")]
-    public async Task Before_its_password_a_client_may_say_little(string bytes, string answer)
+    public async Task An_unauthenticated_client_may_send_only_small_requests(string bytes, string answer)
     {
         using var client = new TcpClient("127.0.0.1", node.Resp);
         await Send(client, bytes);
@@ -23,7 +23,7 @@ public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFix
     }
 
     [Fact]
-    public async Task Without_its_password_a_client_is_told_so_and_nothing_is_done()
+    public async Task An_unauthenticated_client_gets_an_error_and_nothing_is_done()
     {
         using var client = new TcpClient("127.0.0.1", node.Resp);
         await Send(client, "SET sneaky 1\r\nKEYS *\r\nFLUSHDB\r\nQUIT\r\n");
@@ -33,7 +33,7 @@ public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFix
     }
 
     [Fact]
-    public async Task Half_a_request_holds_nobody_up_and_ends_with_its_connection()
+    public async Task A_partial_request_blocks_no_other_client_and_ends_with_its_connection()
     {
         using (var half = new TcpClient("127.0.0.1", node.Resp))
         {
@@ -44,7 +44,7 @@ public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFix
     }
 
     [Fact]
-    public async Task A_client_that_does_not_read_stops_itself_and_nobody_else()
+    public async Task A_client_that_does_not_read_stalls_only_itself()
     {
         var large = new string('v', 500_000);
         Assert.Equal("+OK\r\n", Ask("SET", "large", large));
@@ -60,7 +60,7 @@ public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFix
     }
 
     [Fact]
-    public async Task A_thousand_idle_connections_cost_the_others_nothing_and_go_when_they_go()
+    public async Task A_thousand_idle_connections_do_not_affect_other_clients_and_are_released_on_close()
     {
         var idle = new List<TcpClient>();
         try
@@ -89,7 +89,7 @@ public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFix
     [InlineData(
         "KV.PUT k v CONTEXT ???", "-ERR CONTEXT must be the token from an earlier reply, unchanged. Nothing was done.\r\n")]
     [InlineData("KV.PUT k v W 4", "-ERR W is 4; with N = 1 it may be 1 to 1. Nothing was done.\r\n")]
-    public void What_makes_no_sense_is_answered_with_a_message(string command, string answer)
+    public void Malformed_input_gets_an_error_message(string command, string answer)
     {
         Ask("SET", "text", "abc");
         Assert.Equal(answer, Ask(command.Split(' ')));
@@ -124,7 +124,7 @@ public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFix
     [InlineData(
         "POST /v1/repair HTTP/1.1\r\nHost: localhost\r\nOrigin: null\r\nContent-Length: 0\r\nConnection: close\r\n\r\n",
         "HTTP/1.1 403")]
-    public async Task What_is_no_request_of_the_HTTP_listener_is_refused(string request, string status)
+    public async Task The_HTTP_listener_refuses_invalid_requests(string request, string status)
     {
         using var client = new TcpClient("127.0.0.1", node.Http);
         await Send(client, request);

@@ -10,7 +10,7 @@ public sealed class KeyVerbsSpec(OneNode node)
     [Theory]
     [InlineData("siblings", "--if-unchanged", "context")]
     [InlineData("strong", "--version", "version")]
-    public async Task A_key_is_made_once_counts_and_is_changed_only_by_who_has_read_it(
+    public async Task A_key_is_created_once_incremented_and_changed_only_with_a_current_context(
         string policy, string condition, string field)
     {
         await node.Cluster.Api(1).Put($"buckets/{policy}?policy={policy}");
@@ -41,7 +41,7 @@ public sealed class KeyVerbsSpec(OneNode node)
     [Theory]
     [InlineData("put k v --if-absent --sibling")]
     [InlineData("delete k --if-unchanged AQ --w 1")]
-    public async Task A_condition_goes_with_no_other_terms(string line)
+    public async Task A_condition_cannot_be_combined_with_other_write_options(string line)
     {
         var ended = await node.Cluster.Kv(line.Split(' '));
         Assert.Equal(2, ended.ExitCode);
@@ -49,7 +49,7 @@ public sealed class KeyVerbsSpec(OneNode node)
     }
 
     [Fact]
-    public async Task Objects_are_printed_an_item_a_line_however_many_pages_they_have()
+    public async Task Objects_are_printed_one_item_per_line_however_many_pages_they_have()
     {
         var numbers = Enumerable.Range(0, 2100).ToList();
         await Redis($"""

@@ -16,7 +16,7 @@ public sealed class KilledUnderLoadSpec(ITestOutputHelper output)
     private static readonly TimeSpan Request = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public async Task Clients_go_on_with_a_node_killed_and_nothing_acknowledged_is_missed()
+    public async Task Clients_keep_working_with_a_node_killed_and_miss_no_acknowledged_write()
     {
         await using var group = await NodeGroup.Up(
             nodes: 3, TestPorts.OffsetOf(nameof(KilledUnderLoadSpec)), "kv-store.quorum.sloppy = off");

@@ -9,7 +9,7 @@ public sealed class LateHandshakeSpec
     private static readonly TimeSpan LongerThanRemotingWaits = TimeSpan.FromSeconds(2.2);
 
     [Fact]
-    public async Task Two_nodes_whose_first_handshake_is_late_hear_each_other_soon_after()
+    public async Task Two_nodes_whose_first_handshake_is_late_connect_soon_after()
     {
         await using var group = await NodeGroup.Up(
             nodes: 2, TestPorts.OffsetOf(nameof(LateHandshakeSpec)), "kv-store.quorum { n = 2, r = 2, w = 2 }", cuttable: true,

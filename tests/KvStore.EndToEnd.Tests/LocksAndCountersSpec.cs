@@ -58,7 +58,7 @@ public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, I
         Assert.Empty(await CountThrough("restart", async node => Assert.Equal(0, await node.Stop())));
 
     [Fact]
-    public Task No_acknowledged_step_is_lost_or_counted_twice_while_a_node_is_killed() =>
+    public Task No_acknowledged_increment_is_lost_or_counted_twice_while_a_node_is_killed() =>
         CountThrough("kill", node => node.Kill());
 
     /// <returns>The errors that the clients received.</returns>

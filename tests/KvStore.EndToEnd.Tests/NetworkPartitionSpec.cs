@@ -9,7 +9,7 @@ public sealed class NetworkPartitionSpec
     private static readonly int Keys = TestLength.Of(100, 2_000);
 
     [Fact]
-    public async Task Both_sides_take_sloppy_writes_and_one_side_a_strict_one_and_all_converges_after()
+    public async Task Both_sides_accept_sloppy_writes_only_one_accepts_strict_writes_and_all_converge_afterwards()
     {
         await using var group = await NodeGroup.Up(nodes: 5, TestPorts.OffsetOf(nameof(NetworkPartitionSpec)), cuttable: true);
         group.Proxy!.Split(Few, Many);

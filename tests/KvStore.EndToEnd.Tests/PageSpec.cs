@@ -26,7 +26,7 @@ public sealed class PageSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task The_modules_have_the_types_that_they_say()
+    public async Task The_page_modules_pass_the_type_check()
     {
         var site = Path.Combine(Programs.Root, "src", "KvStore.Server", "WebUi", "Site");
         var ended = await Programs.Run("node", [Path.Combine(Clients, "node_modules", "typescript", "bin", "tsc"), "-p", site]);
@@ -34,7 +34,7 @@ public sealed class PageSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Only_the_processes_that_kv_up_has_started_are_played_with()
+    public async Task The_playground_controls_only_processes_that_kv_up_started()
     {
         await using var cluster = await RealCluster.UpWithDefaults(nodes: 1, Offset);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{cluster.HttpPort(1)}/page/") };

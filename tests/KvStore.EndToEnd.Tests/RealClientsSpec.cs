@@ -7,7 +7,7 @@ namespace KvStore.EndToEnd;
 public sealed class RealClientsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
-    public async Task Ioredis_and_node_redis_see_what_they_see_of_redis_server()
+    public async Task Ioredis_and_node_redis_behave_as_they_do_against_redis_server()
     {
         using var redis = await RedisServer.Start();
         var compared = await Programs.Run("node", [Script("compare.mjs"), $"{redis.Port}", $"{Cluster.RespPort(2)}"]);

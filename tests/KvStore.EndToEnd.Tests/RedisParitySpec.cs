@@ -22,20 +22,20 @@ public sealed class RedisParitySpec : IClassFixture<RedisParitySpec.Both>, IDisp
     }
 
     [Fact]
-    public void Commands_typed_one_after_the_other_are_answered_alike()
+    public void Sequential_commands_give_the_same_replies_as_Redis()
     {
         foreach (var line in Script.Split('\n', StringSplitOptions.RemoveEmptyEntries)) AskBoth(line.Split(' '));
     }
 
     [Fact]
-    public void Random_commands_are_answered_alike()
+    public void Random_commands_give_the_same_replies_as_Redis()
     {
         var random = new Random(20261128);
         for (var i = 0; i < 1500; i++) AskBoth(RandomCommand(random));
     }
 
     [Fact]
-    public void The_third_version_of_the_protocol_says_null_alike()
+    public void RESP3_encodes_null_as_Redis_does()
     {
         _theirs.Ask("HELLO", "3");
         foreach (var connection in _ours)
@@ -50,7 +50,7 @@ public sealed class RedisParitySpec : IClassFixture<RedisParitySpec.Both>, IDisp
     }
 
     [Fact]
-    public void Keys_are_listed_alike()
+    public void Keys_are_listed_as_in_Redis()
     {
         AskBoth("FLUSHDB");
         var random = new Random(7);

@@ -56,7 +56,7 @@ public sealed class RefusedStartSpec : IDisposable
     }
 
     [Fact]
-    public async Task Every_mistake_in_the_configuration_is_named_and_no_data_directory_is_made()
+    public async Task Every_error_in_the_configuration_is_named_and_no_data_directory_is_made()
     {
         var said = await Refused(WrongConfiguration, """
             kv-store.quorum { n = 3, r = 4 }
@@ -75,7 +75,7 @@ public sealed class RefusedStartSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_founder_that_is_told_no_id_makes_no_data_that_would_be_nobodys()
+    public async Task A_founder_without_a_node_id_creates_no_data_directory()
     {
         await using var node = new RealNode(_folder, NodePorts.Of(Offset, 9), $"kv-store.cluster.members = [{Members(9)}]");
         node.Start(init: true);
@@ -85,7 +85,7 @@ public sealed class RefusedStartSpec : IDisposable
     }
 
     [Fact]
-    public async Task What_Akka_itself_refuses_is_a_mistake_with_its_place_too()
+    public async Task A_setting_that_Akka_refuses_is_reported_with_its_location_too()
     {
         var said = await Refused(WrongConfiguration, $"""
             akka.cluster.downing-provider-class = Nobody
@@ -99,7 +99,7 @@ public sealed class RefusedStartSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_named_with_what_to_do()
+    public async Task A_port_in_use_is_reported_with_what_to_do()
     {
         var port = NodePorts.Of(Offset, 9).Remoting;
         using var other = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, port);

@@ -17,7 +17,7 @@ public sealed class RequestAccountingSpec
         """;
 
     [Fact]
-    public async Task A_write_is_one_child_and_goes_to_both_replicas_elsewhere_and_a_read_is_one_child_and_asks_one_of_them()
+    public async Task A_write_uses_one_child_actor_and_two_remote_replicas_and_a_read_one_child_and_one_replica()
     {
         await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(RequestAccountingSpec)), Quiet);
         using var connection = await RespClient.Connect(group[1].Ports.Resp);
@@ -42,7 +42,7 @@ public sealed class RequestAccountingSpec
     }
 
     [Fact]
-    public async Task What_the_benchmark_prints_is_what_the_nodes_have_done()
+    public async Task The_benchmark_output_matches_the_counts_of_the_nodes()
     {
         const int keys = 200;
         await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(RequestAccountingSpec)), Quiet);

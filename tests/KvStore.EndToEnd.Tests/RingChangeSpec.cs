@@ -19,7 +19,7 @@ public sealed class RingChangeSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_fourth_node_takes_its_share_while_requests_go_on()
+    public async Task A_fourth_node_takes_its_share_while_requests_continue()
     {
         for (var i = 0; i < Keys; i++) Assert.Equal("OK", await _cluster.Redis(1 + i % 3, "SET", $"k{i}", $"v{i}"));
         _joiner = _cluster.JoiningNode(4);

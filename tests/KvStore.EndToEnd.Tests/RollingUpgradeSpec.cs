@@ -36,7 +36,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     [Theory]
     [MemberData(nameof(Courses))]
-    public async Task No_request_fails_for_good_and_nothing_acknowledged_is_lost(string course)
+    public async Task No_request_fails_permanently_and_nothing_acknowledged_is_lost(string course)
     {
         _earlier = await NodeBuild.LastRelease();
         await Up(_earlier);
@@ -51,7 +51,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     [Theory]
     [InlineData(ClusterVersion.First)]
     [InlineData(ClusterVersion.Commands)]
-    public async Task A_new_node_waits_and_can_go_back_while_the_cluster_is_held_below_version_3(int version)
+    public async Task A_new_node_waits_and_can_be_rolled_back_while_the_cluster_is_held_below_version_3(int version)
     {
         var held = (await NodeBuild.LastRelease()).HeldAt(version);
         await Up(held);

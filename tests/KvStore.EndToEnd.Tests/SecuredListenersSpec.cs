@@ -24,7 +24,7 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_listener_for_others_without_TLS_or_a_password_stops_the_start()
+    public async Task A_non_loopback_listener_without_TLS_or_a_password_stops_the_start()
     {
         await using var node = Node(
             """kv-store.listeners { resp.host = "0.0.0.0", http { host = "0.0.0.0", password = "secret" } }""");
@@ -40,7 +40,7 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task By_the_primaries_leave_it_is_open_and_says_so()
+    public async Task With_the_insecure_setting_a_listener_is_open_and_logs_a_warning()
     {
         await using var node = Node("""kv-store.listeners { insecure = on, resp.host = "0.0.0.0" }""");
         node.Start(init: true);
@@ -52,7 +52,7 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task With_TLS_and_a_password_only_those_who_say_it_are_served()
+    public async Task With_TLS_and_a_password_only_authenticated_clients_are_served()
     {
         await using var node = Node($$"""
             {{Tls()}}
@@ -71,7 +71,7 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Where_clients_show_certificates_nobody_else_is_served()
+    public async Task With_client_certificates_required_a_client_without_one_is_not_served()
     {
         await using var node = Node($$"""
             {{Tls("client-certificates = required")}}

@@ -9,7 +9,7 @@ namespace KvStore.EndToEnd;
 public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
-    public async Task What_is_set_through_one_node_is_got_through_every_other()
+    public async Task A_value_set_through_one_node_is_read_through_every_other()
     {
         Assert.Equal("OK", await Cluster.Redis(1, "SET", "fruit", "apple"));
         for (var node = 1; node <= 3; node++) Assert.Equal("apple", await Cluster.Redis(node, "GET", "fruit"));
@@ -22,7 +22,7 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task With_one_node_killed_reads_and_writes_go_on_and_it_comes_back()
+    public async Task With_one_node_killed_reads_and_writes_continue_and_it_comes_back()
     {
         await using var cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(SmokeSpec)));
         for (var i = 0; i < 20; i++) Assert.Equal("OK", await cluster.Redis(1 + i % 3, "SET", $"k{i}", $"before{i}"));
@@ -42,7 +42,7 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task A_node_says_who_it_is_and_what_it_stands_on()
+    public async Task Status_reports_the_address_runtime_and_members_of_a_node()
     {
         using var http = new HttpClient();
         var status = await http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{Cluster.HttpPort(2)}/v1/status"));
@@ -52,7 +52,7 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public void No_thread_of_a_node_interrupts_another_only_because_it_is_ready()
+    public void All_threads_of_a_node_use_the_batch_scheduling_policy()
     {
         const int policyAfterName = 38, batch = 3;
         var threads = Directory.GetDirectories($"/proc/{Cluster.Pid(1)}/task")
@@ -62,7 +62,7 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task A_node_shows_what_it_counts_as_Prometheus_text()
+    public async Task A_node_exposes_its_metrics_as_Prometheus_text()
     {
         await Cluster.Redis(1, "SET", "counted", "v");
         var text = await Metrics(1) + await Metrics(2) + await Metrics(3);
@@ -77,7 +77,7 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     /// A metric appears only after its first event, so this checks that exposed metrics are documented, not the reverse.
     /// </summary>
     [Fact]
-    public async Task Every_figure_that_a_node_shows_is_told_of_in_the_manual()
+    public async Task Every_metric_that_a_node_exposes_is_in_the_manual()
     {
         Assert.Equal("OK", await Cluster.Redis(1, "SET", "shown", "v"));
         Assert.Equal("v", await Cluster.Redis(1, "GET", "shown"));
@@ -97,7 +97,7 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    public async Task What_is_no_request_is_answered_clearly_and_changes_nothing()
+    public async Task An_invalid_request_gets_a_clear_error_and_changes_nothing()
     {
         var long2K = new string('k', 2049);
         Assert.StartsWith("ERR unknown command 'NOSUCH'", await Cluster.Redis(1, "NOSUCH", "x"), StringComparison.Ordinal);

@@ -16,7 +16,7 @@ public sealed class StoppedNodeSpec
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(6);
 
     [Fact]
-    public async Task With_one_client_idle_and_one_that_keeps_sending_it_stops_soon_and_answers_each_command_that_it_took()
+    public async Task A_node_with_an_idle_and_a_busy_client_stops_promptly_and_answers_every_accepted_command()
     {
         await using var group = await NodeGroup.Up(nodes: 1, TestPorts.OffsetOf(nameof(StoppedNodeSpec)), Alone);
         using var idle = new RawRedis(group[1].Ports.Resp);
@@ -39,7 +39,7 @@ public sealed class StoppedNodeSpec
 
     /// <summary>The signal may arrive before the node's data exists, while it is created, or after the node is serving.</summary>
     [Fact]
-    public async Task One_that_is_still_starting_stops_in_order_too_and_starts_again_from_what_it_left()
+    public async Task A_node_that_is_still_starting_stops_gracefully_and_restarts_from_its_data()
     {
         var folder = Directory.CreateTempSubdirectory("kv-test-starting-").FullName;
         var ports = NodePorts.Of(TestPorts.OffsetOf(nameof(StoppedNodeSpec)), 8);
@@ -61,7 +61,7 @@ public sealed class StoppedNodeSpec
     }
 
     [Fact]
-    public async Task One_that_waits_to_be_let_in_stops_at_once()
+    public async Task A_node_that_is_waiting_to_join_stops_at_once()
     {
         var folder = Directory.CreateTempSubdirectory("kv-test-waiting-").FullName;
         var ports = NodePorts.Of(TestPorts.OffsetOf(nameof(StoppedNodeSpec)), 9);
@@ -78,7 +78,7 @@ public sealed class StoppedNodeSpec
     }
 
     [Fact]
-    public async Task One_in_memory_leaves_nothing_and_begins_again()
+    public async Task An_in_memory_node_leaves_no_files_and_restarts_empty()
     {
         var folder = Directory.CreateTempSubdirectory("kv-test-memory-").FullName;
         var ports = NodePorts.Of(TestPorts.OffsetOf(nameof(StoppedNodeSpec)), 7);

@@ -14,7 +14,7 @@ public sealed class StrongBucketSpec(ITestOutputHelper output)
     private static readonly int Swaps = TestLength.Of(50, 1_000);
 
     [Fact]
-    public async Task What_clients_were_told_through_a_kill_a_pause_and_a_network_partition_is_linearizable()
+    public async Task The_client_history_through_a_kill_a_pause_and_a_network_partition_is_linearizable()
     {
         await using var group = await NodeGroup.Up(
             nodes: 5, TestPorts.OffsetOf(nameof(StrongBucketSpec)), "kv-store.timeouts.request = 2s", cuttable: true);
@@ -41,7 +41,7 @@ public sealed class StrongBucketSpec(ITestOutputHelper output)
 
     [Fact]
     [Trait("Run", "Release")]
-    public async Task What_clients_were_told_while_a_node_joins_and_another_leaves_is_linearizable()
+    public async Task The_client_history_while_a_node_joins_and_another_leaves_is_linearizable()
     {
         const string settings = "kv-store.timeouts.request = 2s";
         await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(StrongBucketSpec)), settings);

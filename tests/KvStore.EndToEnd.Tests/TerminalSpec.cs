@@ -9,7 +9,7 @@ public sealed class TerminalSpec : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task The_first_start_says_what_to_try_and_words_have_colours_unless_NO_COLOR_says_otherwise()
+    public async Task The_first_start_suggests_commands_and_output_is_coloured_unless_NO_COLOR_is_set()
     {
         var up = $"up --nodes 1 --port-offset {TestPorts.OffsetOf(nameof(TerminalSpec))} --detach";
         try

@@ -17,7 +17,7 @@ public sealed class TlsSpec(TlsSpec.ThreeNodes nodes) : IClassFixture<TlsSpec.Th
     }
 
     [Fact]
-    public async Task In_the_clear_nothing_is_answered()
+    public async Task Plaintext_requests_are_not_answered()
     {
         Assert.NotEqual("PONG", await _cluster.Redis(1, "PING"));
         Assert.NotEqual(0, (await Programs.Run("curl", ["-s", $"http://127.0.0.1:{_cluster.HttpPort(1)}/health/live"])).ExitCode);
@@ -27,7 +27,7 @@ public sealed class TlsSpec(TlsSpec.ThreeNodes nodes) : IClassFixture<TlsSpec.Th
     [InlineData("-tls1_2", 0)]
     [InlineData("-tls1_3", 0)]
     [InlineData("-tls1_1", 1)]
-    public async Task Old_versions_of_TLS_are_not_spoken(string version, int exitCode)
+    public async Task Old_versions_of_TLS_are_refused(string version, int exitCode)
     {
         foreach (var port in (int[])[_cluster.RespPort(1), _cluster.HttpPort(1)])
             Assert.Equal(
@@ -36,7 +36,7 @@ public sealed class TlsSpec(TlsSpec.ThreeNodes nodes) : IClassFixture<TlsSpec.Th
     }
 
     [Fact]
-    public async Task Curl_and_the_commands_of_kv_find_their_way()
+    public async Task Curl_and_the_commands_of_kv_work_over_TLS()
     {
         var curl = await Programs.Run("curl",
             ["-s", "--cacert", _cluster.Certificate("ca.pem"), $"https://localhost:{_cluster.HttpPort(2)}/v1/status"]);

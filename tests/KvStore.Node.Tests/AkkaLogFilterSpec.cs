@@ -23,7 +23,7 @@ public sealed class AkkaLogFilterSpec() : TestKit(ConfigurationFactory.ParseStri
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public void A_node_that_is_down_is_told_of_once_however_often_it_is_called()
+    public void A_node_that_is_down_is_logged_once_however_many_connection_attempts_fail()
     {
         var filter = Kv.LogFilter().CreateEvaluator();
         Sys.EventStream.Subscribe(TestActor, typeof(LogEvent));

@@ -26,7 +26,7 @@ public sealed class BucketsSpec(ITestOutputHelper output) : TestKit(TestNodes.Co
     private ulong _requests;
 
     [Fact]
-    public async Task A_bucket_that_is_made_again_has_nothing_of_the_one_that_was_dropped()
+    public async Task A_recreated_bucket_has_no_data_of_the_dropped_one()
     {
         await Start();
         await Change(Create(BucketPolicy.Siblings));
@@ -43,7 +43,7 @@ public sealed class BucketsSpec(ITestOutputHelper output) : TestKit(TestNodes.Co
     }
 
     [Fact]
-    public async Task What_was_dropped_does_not_come_back_after_a_crash()
+    public async Task Dropped_data_does_not_come_back_after_a_crash()
     {
         await Start();
         await Change(Create(BucketPolicy.Siblings));
@@ -73,7 +73,7 @@ public sealed class BucketsSpec(ITestOutputHelper output) : TestKit(TestNodes.Co
     }
 
     [Fact]
-    public async Task A_strong_bucket_that_is_emptied_begins_again_with_every_key()
+    public async Task An_emptied_strong_bucket_restarts_the_version_of_every_key()
     {
         await Start();
         await Change(Create(BucketPolicy.Strong));

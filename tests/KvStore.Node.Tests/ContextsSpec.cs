@@ -71,7 +71,7 @@ public sealed class ContextsSpec(ITestOutputHelper output) : TestKit(TestNodes.C
     }
 
     [Fact]
-    public async Task A_context_is_sealed_only_for_who_wants_it()
+    public async Task A_context_is_sealed_only_on_request()
     {
         var node = await Start();
         Put(node, "apple");

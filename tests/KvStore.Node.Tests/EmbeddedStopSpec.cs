@@ -22,7 +22,7 @@ public sealed class EmbeddedStopSpec() : TestKit(ConfigurationFactory.ParseStrin
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task When_it_is_removed_from_the_ring()
+    public async Task An_embedded_node_stops_alone_when_it_is_removed_from_the_ring()
     {
         var node = await TestNodes.Start(Sys);
         Sys.EventStream.Publish(new CurrentRing.Excluded(node.Ring));
@@ -30,7 +30,7 @@ public sealed class EmbeddedStopSpec() : TestKit(ConfigurationFactory.ParseStrin
     }
 
     [Fact]
-    public async Task When_another_node_rejects_it()
+    public async Task An_embedded_node_stops_alone_when_another_node_rejects_it()
     {
         var node = await TestNodes.Start(Sys);
         node.Supervisor.Tell(new PeerLinkActor.Rejected(new NodeId(7, 7), "it was seen with other data"));
@@ -40,7 +40,7 @@ public sealed class EmbeddedStopSpec() : TestKit(ConfigurationFactory.ParseStrin
     [Theory]
     [InlineData("coordinator")]
     [InlineData("storage")]
-    public async Task When_it_loses_a_part(string part)
+    public async Task An_embedded_node_stops_alone_when_it_loses_a_component(string part)
     {
         var node = await TestNodes.Start(Sys);
         Sys.ActorSelection($"/user/kv/{part}").Tell(PoisonPill.Instance);
@@ -48,7 +48,7 @@ public sealed class EmbeddedStopSpec() : TestKit(ConfigurationFactory.ParseStrin
     }
 
     [Fact]
-    public async Task When_its_disk_fails()
+    public async Task An_embedded_node_stops_alone_when_its_disk_fails()
     {
         var files = new FaultyFileSystem(new MemoryFileSystem());
         var node = await TestNodes.Start(Sys, files: files);
@@ -59,7 +59,7 @@ public sealed class EmbeddedStopSpec() : TestKit(ConfigurationFactory.ParseStrin
     }
 
     [Fact]
-    public async Task When_the_ring_needs_a_later_release_its_start_fails()
+    public async Task An_embedded_node_fails_to_start_when_the_ring_needs_a_later_release()
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
         var files = new MemoryFileSystem();

@@ -19,7 +19,7 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
     private ulong _requests;
 
     [Fact]
-    public async Task Deletes_go_on_while_writes_are_refused()
+    public async Task Deletes_work_while_writes_are_refused()
     {
         var files = new MemoryFileSystem { CapacityBytes = 256 << 20 };
         var node = await TestNodes.Start(Sys, init: true, files);

@@ -28,7 +28,7 @@ public sealed class HostSettingsSpec
     [InlineData(
         "akka.persistence { journal.plugin = \"akka.persistence.journal.inmem\", "
         + "snapshot-store.plugin = \"akka.persistence.snapshot-store.inmem\" }")]
-    public async Task It_starts_twice_and_serves_and_no_message_is_left_unhandled(string own)
+    public async Task A_node_starts_twice_and_serves_and_no_message_is_left_unhandled(string own)
     {
         var (files, unhandled) = (new MemoryFileSystem(), new List<object>());
         for (var start = 0; start < 2; start++)
@@ -55,7 +55,7 @@ public sealed class HostSettingsSpec
     }
 
     [Fact]
-    public async Task Where_the_stores_defaults_are_missing_one_message_names_the_cure()
+    public async Task Missing_store_defaults_give_one_message_that_names_the_fix()
     {
         var system = ActorSystem.Create("bare", "akka { loglevel = OFF, stdout-loglevel = OFF }");
         var problem = Assert.Throws<SettingsException>(() => Kv.Get(system));

@@ -15,7 +15,7 @@ public sealed class KvNodeSpec(ITestOutputHelper output) : TestKit(TestNodes.Con
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public async Task What_is_put_is_got_until_it_is_deleted()
+    public async Task A_put_value_can_be_read_until_it_is_deleted()
     {
         var node = await Start(init: true);
 
@@ -46,7 +46,7 @@ public sealed class KvNodeSpec(ITestOutputHelper output) : TestKit(TestNodes.Con
     }
 
     [Fact]
-    public async Task Each_request_has_a_child_of_its_own_that_ends_with_it()
+    public async Task Each_request_has_a_child_actor_of_its_own_that_ends_with_it()
     {
         var node = await Start(init: true);
         Put(node, 1, "apple");

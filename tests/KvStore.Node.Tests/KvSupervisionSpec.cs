@@ -8,7 +8,7 @@ namespace KvStore.Node.Tests;
 public sealed class KvSupervisionSpec
 {
     [Fact]
-    public void A_part_starts_again_and_a_request_ends_after_a_failure_of_the_environment()
+    public void A_failure_of_the_environment_restarts_a_component_and_ends_a_request()
     {
         Assert.Equal(Directive.Restart, Part(new IOException("no route")));
         Assert.Equal(Directive.Stop, Request(new IOException("no route")));
@@ -16,7 +16,7 @@ public sealed class KvSupervisionSpec
     }
 
     [Fact]
-    public void A_broken_invariant_and_a_lost_disk_go_up_from_everywhere()
+    public void A_broken_invariant_and_a_lost_disk_are_escalated_by_every_supervisor()
     {
         foreach (var failure in new Exception[] { Broken(), new StoreFailedException("a sync failed", new IOException()) })
             Assert.Equal((Directive.Escalate, Directive.Escalate), (Part(failure), Request(failure)));

@@ -25,7 +25,7 @@ public sealed class NodePartsSpec(ITestOutputHelper output) : TestKit(TestNodes.
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task The_ring_s_owner_votes_again_after_its_journal_has_failed()
+    public async Task The_ring_owner_actor_votes_again_after_its_journal_has_failed()
     {
         var (files, held) = (new FaultyFileSystem(new MemoryFileSystem()), new ManualResetEventSlim());
         using var released = held;
@@ -58,7 +58,7 @@ public sealed class NodePartsSpec(ITestOutputHelper output) : TestKit(TestNodes.
     [InlineData("gossip")]
     [InlineData("replicas")]
     [InlineData("ring")]
-    public async Task A_node_that_has_lost_a_part_stops(string part)
+    public async Task A_node_that_has_lost_a_component_stops(string part)
     {
         await TestNodes.Start(Sys);
         (await Sys.ActorSelection($"/user/kv/{part}").ResolveOne(Soon)).Tell(PoisonPill.Instance);
@@ -66,7 +66,7 @@ public sealed class NodePartsSpec(ITestOutputHelper output) : TestKit(TestNodes.
     }
 
     [Fact]
-    public async Task A_node_whose_port_is_open_to_all_says_so()
+    public async Task A_node_whose_port_is_open_to_all_logs_a_warning()
     {
         Sys.EventStream.Subscribe(TestActor, typeof(Warning));
         var settings = NodeSettings.Read(Sys.Settings.Config) with { Remoting = new RemotingSettings(IsExposed: true) };

@@ -40,7 +40,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_was_put_is_there_after_a_clean_stop_and_the_incarnation_goes_on()
+    public async Task Data_and_the_incarnation_survive_a_clean_stop()
     {
         var first = await Start(init: true);
         for (var i = 0; i < 50; i++) Assert.Equal(RequestResult.Done, (await Put(first, $"k{i}", $"v{i}")).Result);
@@ -55,7 +55,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_was_acknowledged_is_there_after_a_power_cut_and_another_incarnation_begins()
+    public async Task Acknowledged_writes_survive_a_power_cut_and_a_new_incarnation_begins()
     {
         var first = await Start(init: true);
         for (var i = 0; i < 50; i++) Assert.Equal(RequestResult.Done, (await Put(first, $"k{i}", $"v{i}")).Result);
@@ -83,7 +83,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_that_forgot_what_it_held_does_not_say_not_found()
+    public async Task A_node_that_lost_its_data_does_not_reply_not_found()
     {
         const string sloppy = "kv-store.quorum.sloppy = on";
         await Start(init: true, sloppy);
@@ -98,7 +98,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_that_another_turns_away_for_good_stops_and_does_not_start_again()
+    public async Task A_node_that_another_rejects_permanently_stops_and_does_not_start_again()
     {
         var node = await Start(init: true);
         node.Supervisor.Tell(new PeerLinkActor.Rejected(new NodeId(7, 7), "it was seen with other data"));
@@ -150,7 +150,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Two_nodes_cannot_have_one_directory()
+    public async Task Two_nodes_cannot_share_a_directory()
     {
         await Start(init: true);
         await Assert.ThrowsAsync<StoreLockedException>(() => Start());
@@ -169,7 +169,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Values_whose_block_is_damaged_are_unreadable_and_never_not_found()
+    public async Task Values_whose_block_is_damaged_are_unreadable_and_never_reported_absent()
     {
         const int keys = 300;
         var first = await Start(init: true);

@@ -11,7 +11,7 @@ public sealed class PeerAddressSpec
     private static readonly NodeId Peer = new(1, 2);
 
     [Fact]
-    public void A_start_of_a_peer_that_was_seen_before_this_process_is_still_known()
+    public void The_start_number_of_a_peer_is_remembered_across_restarts()
     {
         var peer = new PeerAddress(Peer, Address.Parse("akka.tcp://kv@h:2"));
         peer.Remember(new PeerStartRecord(3, 5, 7));

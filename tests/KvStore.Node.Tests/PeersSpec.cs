@@ -17,10 +17,10 @@ public sealed class PeersSpec
     }
 
     [Fact]
-    public void A_node_whose_peers_do_not_run_is_not_called_unheard() => Assert.False(_peers.IsUnheard);
+    public void A_node_whose_peers_are_not_running_is_not_reported_as_isolated() => Assert.False(_peers.IsUnheard);
 
     [Fact]
-    public void A_node_may_hear_until_its_first_line_could_not_be_made()
+    public void A_peer_counts_as_possibly_reachable_until_the_first_connection_attempt_fails()
     {
         Assert.True(_peers.MayHear(_second.Node));
         Assert.False(_peers.IsLinked(_second.Node));
@@ -32,7 +32,7 @@ public sealed class PeersSpec
     }
 
     [Fact]
-    public void A_node_is_unheard_when_a_peer_runs_and_none_answers()
+    public void A_node_is_isolated_when_a_peer_runs_and_none_answers()
     {
         _third.IsMute = true;
         Assert.True(_peers.IsUnheard);

@@ -42,7 +42,7 @@ public sealed class StaticRingSpec
     [Theory]
     [InlineData(KeyPlacement.Key)]
     [InlineData(KeyPlacement.Together)]
-    public void Founders_that_place_keys_otherwise_are_another_cluster_and_stay_that_whatever_is_set_later(
+    public void Founders_with_another_key_placement_form_another_cluster_whatever_is_set_later(
         KeyPlacement placement)
     {
         var settings = Settings(Members);
@@ -56,7 +56,7 @@ public sealed class StaticRingSpec
     [InlineData(ClusterVersion.First)]
     [InlineData(ClusterVersion.Commands)]
     [InlineData(ClusterVersion.Objects)]
-    public void A_cluster_that_began_at_a_lower_cluster_version_keeps_its_first_ring_when_its_nodes_can_do_more(int version)
+    public void A_cluster_founded_at_a_lower_cluster_version_keeps_its_first_ring_when_its_nodes_are_upgraded(int version)
     {
         var (settings, startup) = (Settings(Members), new NodeStartup(NodeId.None));
         var founded = StaticRing.Of(settings, startup with { Highest = version }, ClusterId.None);

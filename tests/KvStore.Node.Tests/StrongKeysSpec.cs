@@ -130,7 +130,7 @@ public sealed class StrongKeysSpec(ITestOutputHelper output) : TestKit(TestNodes
     }
 
     [Fact]
-    public async Task While_the_disk_is_behind_a_strong_key_is_surely_not_changed()
+    public async Task While_the_disk_is_behind_a_strong_write_is_reported_as_not_done()
     {
         await Start();
         _node.Disk.IsBehind = true;

@@ -4,7 +4,7 @@ namespace KvStore.Packages;
 public sealed class CloneSpec
 {
     [Fact]
-    public async Task A_clone_comes_up_by_one_command()
+    public async Task A_fresh_clone_starts_with_one_command()
     {
         using var freshUser = new FreshUser();
         var folder = freshUser.NewFolder("clone");

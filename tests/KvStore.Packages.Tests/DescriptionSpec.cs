@@ -8,7 +8,7 @@ namespace KvStore.Packages;
 public sealed class DescriptionSpec(PackedPackages packages)
 {
     [Fact]
-    public async Task Each_package_says_what_it_is_and_from_which_commit_under_which_license()
+    public async Task Each_package_has_a_description_a_commit_and_a_license()
     {
         var commit = await packages.FreshUser.Does(FreshUser.Repository, "git rev-parse HEAD");
         Assert.Equal(13, packages.Files.Count);
@@ -28,7 +28,7 @@ public sealed class DescriptionSpec(PackedPackages packages)
     }
 
     [Fact]
-    public void Packages_ask_for_their_own_release_and_for_nothing_that_would_break_a_program()
+    public void Packages_depend_on_their_own_release_and_on_nothing_that_would_break_a_program()
     {
         foreach (var file in packages.Files)
         {

@@ -33,7 +33,7 @@ public sealed class InstalledSpec(PackedPackages packages)
         Assert.Equal("blue", await Runs(_freshUser.NewFolder("engine"), "KvStore.Storage"));
 
     [Fact]
-    public async Task A_program_has_a_node_inside_and_finds_its_data_again()
+    public async Task A_program_with_an_embedded_node_finds_its_data_after_a_restart()
     {
         var folder = _freshUser.NewFolder("node");
         // Akka.NET's warnings go to the same output, and some come last.

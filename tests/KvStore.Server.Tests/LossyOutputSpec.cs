@@ -4,7 +4,7 @@ namespace KvStore.Server.Tests;
 public sealed class LossyOutputSpec
 {
     [Fact]
-    public void What_a_full_disk_does_not_take_is_lost_and_what_comes_later_is_written()
+    public void Output_that_a_full_disk_refuses_is_dropped_and_later_output_is_written()
     {
         using var disk = new MemoryStream(new byte[4]);
         using var full = new StreamWriter(disk) { AutoFlush = true };

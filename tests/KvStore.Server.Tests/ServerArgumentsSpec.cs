@@ -14,7 +14,7 @@ public sealed class ServerArgumentsSpec
     public void Without_arguments_everything_comes_from_the_environment() => Assert.Null(ServerArguments.Parse([])!.ConfigFile);
 
     [Fact]
-    public void A_client_that_is_lost_is_said_only_where_a_ring_is_to_be_recovered()
+    public void The_lost_and_confirmed_flags_are_valid_only_with_recover()
     {
         var arguments = ServerArguments.Parse(["--recover", "--lost", "a", "--lost", "b", "--confirmed"])!;
         Assert.Equal((true, true, "a b"), (arguments.Recover, arguments.IsConfirmed, string.Join(' ', arguments.Lost)));
@@ -28,5 +28,5 @@ public sealed class ServerArgumentsSpec
     [InlineData("--set")]
     [InlineData("--init", "--init")]
     [InlineData("--config", "a.conf", "--config", "b.conf")]
-    public void Anything_else_is_no_command_line(params string[] arguments) => Assert.Null(ServerArguments.Parse(arguments));
+    public void Any_other_command_line_is_refused(params string[] arguments) => Assert.Null(ServerArguments.Parse(arguments));
 }

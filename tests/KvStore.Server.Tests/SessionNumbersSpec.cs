@@ -3,7 +3,7 @@ namespace KvStore.Server.Tests;
 public sealed class SessionNumbersSpec
 {
     [Fact]
-    public void It_is_settled_up_to_the_first_number_that_has_not_ended()
+    public void Numbers_are_settled_up_to_the_first_that_has_not_ended()
     {
         var numbers = new SessionNumbers();
         for (var i = 0; i < 5; i++) numbers.Begin();

@@ -10,7 +10,7 @@ public sealed class StopRequestSpec
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task A_service_that_is_told_to_open_its_log_again_goes_on_and_one_whose_terminal_is_gone_stops()
+    public async Task A_hangup_signal_leaves_a_service_running_and_stops_a_node_whose_terminal_is_gone()
     {
         using var service = new StopRequest(hasTerminal: false);
         foreach (var signal in (string[])["HUP", "USR1", "USR2", "ALRM", "XFSZ"]) await Send(signal);
@@ -25,7 +25,7 @@ public sealed class StopRequestSpec
     }
 
     [Fact]
-    public async Task What_stops_a_container_stops_its_node()
+    public async Task The_stop_signal_of_a_container_stops_its_node()
     {
         using var request = new StopRequest(hasTerminal: false);
         await Send("PWR");

@@ -24,7 +24,7 @@ public sealed class CountsSpec : IDisposable
     private ulong _requests;
 
     [Fact]
-    public void Counts_follow_writes_deletes_expiry_and_emptying_also_while_a_node_is_away() => Run(async () =>
+    public void Counts_follow_writes_deletes_expiry_and_emptying_also_while_a_node_is_down() => Run(async () =>
     {
         // This starts all acceptors. One that is still starting misses a write, and its partition would be listed once another is
         // down.
@@ -47,7 +47,7 @@ public sealed class CountsSpec : IDisposable
     });
 
     [Fact]
-    public void What_a_stop_leaves_is_gone_with_the_first_change_and_a_crash_after_that_counts_again() => Run(async () =>
+    public void Counts_saved_at_a_stop_are_dropped_on_the_first_change_and_a_later_crash_forces_a_recount() => Run(async () =>
     {
         await Write(0, 20);
         await Restart();

@@ -75,7 +75,7 @@ public sealed class ExpiredKeysSpec
         });
 
     [Fact]
-    public void Keys_that_cannot_be_removed_yet_do_not_hold_up_those_behind_them() => Run(async (test, partition) =>
+    public void Keys_that_cannot_be_removed_yet_do_not_block_those_behind_them() => Run(async (test, partition) =>
     {
         await Write(test, 10, "SET {t}z# v EX 1");
         await test.Compare(partition);

@@ -23,7 +23,7 @@ public sealed class HistoryCheckerSpec
             StringComparison.Ordinal);
 
     [Fact]
-    public void A_read_beside_the_write_may_show_either() =>
+    public void A_read_concurrent_with_a_write_may_show_either_value() =>
         Assert.Empty(Check(Written("a", First, 0, 1), Written("b", Second, 2, 5), Got("a", First, 4, 6)));
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class HistoryCheckerSpec
             Got("b", Second, 6, 7)));
 
     [Fact]
-    public void A_value_that_nobody_wrote_is_a_phantom() =>
+    public void A_value_that_was_never_written_is_a_phantom() =>
         Assert.Contains(
             Check(Written("a", First, 0, 1), Got("z", Second, 2, 3)), v => v.StartsWith("phantom: z", StringComparison.Ordinal));
 
@@ -43,7 +43,7 @@ public sealed class HistoryCheckerSpec
             v => v.StartsWith("phantom: a", StringComparison.Ordinal));
 
     [Fact]
-    public void Two_values_under_one_dot_are_found() =>
+    public void Two_values_under_one_dot_are_detected() =>
         Assert.Contains(
             Check(Written("a", First, 0, 1), Written("b", First, 2, 3)), v => v.StartsWith("one dot", StringComparison.Ordinal));
 

@@ -26,7 +26,7 @@ public sealed class LinkLoadSpec
     /// other replica. Each request has a reply, and gossip adds the rest.
     /// </summary>
     [Fact]
-    public void Every_replica_request_travels_by_a_link()
+    public void Every_replica_request_travels_over_a_link()
     {
         var items = MessagesPerOperation(atATime: 64).Items;
         Assert.InRange(items, 3.6, 4.5);

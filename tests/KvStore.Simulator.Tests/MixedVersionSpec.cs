@@ -24,7 +24,7 @@ public sealed class MixedVersionSpec
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void They_work_together_and_the_cluster_version_rises_once_the_last_of_them_can_do_it(int seed)
+    public void Mixed_releases_work_together_and_the_cluster_version_rises_once_the_last_node_supports_it(int seed)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3);
@@ -47,7 +47,7 @@ public sealed class MixedVersionSpec
     }
 
     [Fact]
-    public void After_that_no_older_node_is_let_in_be_it_new_or_a_member_that_goes_back()
+    public void After_the_cluster_version_rises_no_older_node_is_admitted_whether_new_or_rolled_back()
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3);
@@ -81,7 +81,7 @@ public sealed class MixedVersionSpec
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_node_that_comes_back_held_keeps_the_cluster_version_down_though_it_could_do_more_when_it_was_last_heard(
+    public void A_node_that_restarts_with_a_version_cap_keeps_the_cluster_version_down_despite_its_earlier_report(
         int seed)
     {
         // Versions 1 and 2 are treated as 3.

@@ -30,7 +30,7 @@ public sealed class ObjectCheckerSpec
     [InlineData("+a | +b | a b")]
     [InlineData("+a1 | +a2 | a1")]
     [InlineData("? +a | a | ")]
-    public void What_a_network_partition_may_do_to_an_object_that_merges_is_not_linearizable(string calls)
+    public void A_merged_object_history_from_a_network_partition_is_not_linearizable(string calls)
     {
         Assert.Empty(ObjectChecker.Check(Calls(calls), sureFrom: TimeSpan.FromSeconds(2), []));
         Assert.Single(StrongObjectChecker.Check(Calls(calls)));
@@ -40,7 +40,7 @@ public sealed class ObjectCheckerSpec
     [InlineData("+a | +b | b", 0)]
     [InlineData("+a | a", 1)]
     [InlineData("+a | +b | ", 1)]
-    public void A_flush_takes_all_before_it_and_nothing_after_it(string calls, int violations) =>
+    public void A_flush_removes_everything_before_it_and_nothing_after_it(string calls, int violations) =>
         Assert.Equal(
             violations,
             ObjectChecker.Check(Calls(calls), TimeSpan.Zero, [(TimeSpan.FromSeconds(0.6), TimeSpan.FromSeconds(0.7))]).Count());

@@ -33,7 +33,7 @@ public sealed class ObjectSimulationSpec
     public void No_further_seed_shows_a_violation() => SimulatorProcess.Check(ObjectScenarios.All, FirstSeed + 1, FirstSeed + 24);
 
     [Fact]
-    public void The_same_seed_takes_the_same_steps() =>
+    public void The_same_seed_replays_the_same_run() =>
         Assert.Single(
             Enumerable.Range(0, 2).DistinctBy(_ => ClusterSimulation.Run(Scenario.Named("objects-restart")!, 7).TraceHash));
 
@@ -88,7 +88,7 @@ public sealed class ObjectSimulationSpec
     });
 
     [Fact]
-    public void A_holder_that_had_no_such_key_a_moment_ago_gives_what_it_has_now() =>
+    public void A_replica_that_recently_lacked_a_key_serves_its_current_cells() =>
         WithHash(async (world, cluster, primaries) =>
     {
         var (key, session) = (Hash with { Key = Key.Of("later") }, new CommandSession(world, cluster, 3));
@@ -111,7 +111,7 @@ public sealed class ObjectSimulationSpec
     });
 
     [Fact]
-    public void A_page_that_no_record_leads_to_is_found() => WithHash((_, cluster, _) =>
+    public void A_page_that_no_record_references_is_detected() => WithHash((_, cluster, _) =>
     {
         cluster.Node(0)!.Disk.Store.Put(DataKeys.Page(cluster.Ring(0)!.PartitionOf(Hash), Hash, page: 999), []);
         Assert.StartsWith("pages left", Assert.Single(StoredObjects.Look(cluster)), StringComparison.Ordinal);

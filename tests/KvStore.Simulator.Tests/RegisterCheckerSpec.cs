@@ -10,7 +10,7 @@ public sealed class RegisterCheckerSpec
     private static readonly BucketKey Key = new(RegisterClients.Bucket, Core.Identity.Key.Of("k"));
 
     [Fact]
-    public void What_can_be_told_in_one_order_is_well() => Assert.Empty(RegisterChecker.Check(
+    public void A_history_with_a_valid_linearization_passes() => Assert.Empty(RegisterChecker.Check(
         [
             Put(0, 10, "a", 1), Get(5, 7, null, 0), Set(11, 20, "b", 1, 2), Unknown(12, 14, "c"), Get(30, 31, "c", 3),
             Get(32, 33, "c", 3),
@@ -21,21 +21,21 @@ public sealed class RegisterCheckerSpec
         Assert.Single(RegisterChecker.Check([Put(0, 1, "a", 1), Get(2, 3, null, 0)]), Is("went back"));
 
     [Fact]
-    public void A_change_that_is_made_again_by_another_is_noticed() =>
+    public void Two_changes_that_produce_the_same_version_are_detected() =>
         Assert.Single(RegisterChecker.Check([Put(0, 5, "a", 1), Put(1, 6, "b", 1)]), Is("two changes made version 1"));
 
     [Fact]
-    public void A_value_that_nobody_has_written_is_noticed() =>
+    public void A_value_that_was_never_written_is_detected() =>
         Assert.Single(RegisterChecker.Check([Get(0, 1, "ghost", 1)]), Is("nobody has written"));
 
     [Fact]
-    public void A_value_that_was_said_not_to_be_written_is_noticed() => Assert.Single(
+    public void A_value_whose_write_was_reported_as_not_done_is_detected() => Assert.Single(
         RegisterChecker.Check(
             [Call(0, 1, PutOf("a"), new RegisterOutcome.NotDone(RegisterFailure.NoMajority)), Get(2, 3, "a", 1)]),
         Is("said not to be done"));
 
     [Fact]
-    public void A_set_of_what_was_not_expected_is_noticed() =>
+    public void A_compare_and_set_that_succeeds_on_an_unexpected_version_is_detected() =>
         Assert.Single(
             RegisterChecker.Check([Put(0, 1, "a", 1), Put(2, 3, "b", 2), Set(4, 5, "c", 1, 3)]), Is("not what was expected"));
 

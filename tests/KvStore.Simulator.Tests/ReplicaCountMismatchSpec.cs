@@ -8,7 +8,7 @@ public sealed class ReplicaCountMismatchSpec
     private const string TwoCopies = "kv-store.quorum { n = 2, r = 2, w = 1 }";
 
     [Fact]
-    public void A_node_that_joins_a_ring_of_more_copies_than_its_settings_say_gets_all_that_is_its_own()
+    public void A_node_that_joins_a_ring_with_a_higher_N_than_its_settings_gets_all_its_partitions()
     {
         using var world = new World(SimulationOptions.Draw(1, "other numbers"));
         var cluster = new SimulatedCluster(world, nodes: 3);
@@ -28,7 +28,7 @@ public sealed class ReplicaCountMismatchSpec
     }
 
     [Fact]
-    public void A_node_that_is_started_again_with_fewer_copies_goes_on_as_the_primary_that_it_was()
+    public void A_node_that_is_started_again_with_fewer_copies_stays_a_primary()
     {
         using var world = new World(SimulationOptions.Draw(1, "other numbers"));
         var cluster = new SimulatedCluster(world, nodes: 3);

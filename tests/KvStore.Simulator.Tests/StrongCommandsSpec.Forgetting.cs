@@ -41,7 +41,7 @@ public sealed partial class StrongCommandsSpec
         }, SweptOften);
 
     [Fact]
-    public void Nothing_is_forgotten_while_a_primary_that_has_missed_the_delete_is_away() => Run(2, async (world, cluster) =>
+    public void Nothing_is_forgotten_while_a_primary_that_has_missed_the_delete_is_down() => Run(2, async (world, cluster) =>
     {
         var caller = new Caller(world, cluster, 1);
         foreach (var key in Keys) await caller.Send(0, "SET", key, "v");
@@ -70,7 +70,7 @@ public sealed partial class StrongCommandsSpec
     }, SweptOften);
 
     [Fact]
-    public void Versions_go_on_when_no_node_is_left_that_ever_held_the_key() => Run(4, async (world, cluster) =>
+    public void Versions_keep_rising_when_no_node_is_left_that_ever_held_the_key() => Run(4, async (world, cluster) =>
     {
         var caller = new Caller(world, cluster, 1);
         foreach (var key in Keys) await caller.Send(0, "SET", key, "v");

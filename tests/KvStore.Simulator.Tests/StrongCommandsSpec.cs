@@ -94,7 +94,7 @@ public sealed partial class StrongCommandsSpec
     }
 
     [Fact]
-    public void A_key_is_gone_when_its_time_is_over_and_its_version_counts_on()
+    public void An_expired_key_is_gone_and_its_version_keeps_rising()
     {
         Run(1, async (world, cluster) =>
         {

@@ -24,7 +24,7 @@ public sealed partial class DashboardSpec
     }
 
     [Fact]
-    public void Every_panel_has_a_unit_and_says_what_is_normal()
+    public void Every_panel_has_a_unit_and_describes_its_normal_range()
     {
         using var dashboard = JsonDocument.Parse(Repository.Text(Dashboard));
         var panels = dashboard.RootElement.GetProperty("panels").EnumerateArray().ToList();

@@ -35,14 +35,14 @@ public sealed partial class LayeringSpec
     }
 
     [Fact]
-    public void Every_project_under_src_stands_in_the_layering_table() =>
+    public void Every_project_under_src_is_in_the_layering_table() =>
         Repository.AssertNone(
             Repository.FilesUnder("src", ".csproj").Select(f => Path.GetFileNameWithoutExtension(f)!)
                 .Where(p => !Allowed.ContainsKey(p)),
             "A new project needs a row in LayeringSpec and in ARCHITECTURE.md:");
 
     [Fact]
-    public void Storage_Core_and_Commands_stand_on_the_BCL_alone() =>
+    public void Storage_Core_and_Commands_depend_on_the_BCL_alone() =>
         Repository.AssertNone(
             from project in (string[])["KvStore.Storage", "KvStore.Core", "KvStore.Commands"]
             let text = Repository.Text($"src/{project}/{project}.csproj")

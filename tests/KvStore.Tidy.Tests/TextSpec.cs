@@ -10,11 +10,11 @@ public sealed partial class TextSpec
         || f is "kv" or "eng/test" or ".ci/run");
 
     [Fact]
-    public void Nothing_is_left_to_be_done_later() =>
+    public void No_file_has_a_to_do_marker() =>
         Find(Unfinished(), "Do it, or leave it out and say so in the documentation:");
 
     [Fact]
-    public void Nothing_names_a_path_of_somebodys_machine() =>
+    public void No_file_names_a_path_on_a_developer_machine() =>
         Find(MachinePaths(), "The project stands alone:");
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed partial class TroubleshootingSpec
         ["Tried to associate with unreachable remote address", "Marking node(s) as UNREACHABLE"];
 
     [Fact]
-    public void Every_message_there_is_in_the_sources()
+    public void Every_message_in_the_troubleshooting_guide_is_in_the_sources()
     {
         var sources = string.Join(
             '\n', Repository.FilesUnder("src", ".cs").Select(file => Joined().Replace(Repository.Text(file), "")));

@@ -27,7 +27,7 @@ public sealed class BadCertificatesSpec : IDisposable
 
     [Theory]
     [MemberData(nameof(Faults))]
-    public async Task At_a_members_port_it_is_refused_by_those_who_connect(Fault fault)
+    public async Task A_bad_certificate_on_the_port_of_a_member_is_refused_by_connecting_peers(Fault fault)
     {
         await using var here = new TestSystem(settings: _ours.Settings("here"));
         await using var friend = new TestSystem(settings: _ours.Settings("friend"));
@@ -45,7 +45,7 @@ public sealed class BadCertificatesSpec : IDisposable
 
     [Theory]
     [MemberData(nameof(Faults))]
-    public async Task From_a_caller_it_is_refused_and_it_is_told_why_it_does_not_get_through(Fault fault)
+    public async Task A_connecting_peer_with_a_bad_certificate_is_refused_and_logs_why(Fault fault)
     {
         await using var here = new TestSystem(settings: _ours.Settings("here"));
         await using var friend = new TestSystem(settings: _ours.Settings("friend"));
@@ -58,7 +58,7 @@ public sealed class BadCertificatesSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_caller_who_shows_none_is_refused()
+    public async Task A_connecting_peer_without_a_certificate_is_refused()
     {
         await using var here = new TestSystem(settings: _ours.Settings("here"));
         await using var caller = new TestSystem(settings: _ours.Settings("caller", "require-mutual-authentication = off"));

@@ -17,7 +17,7 @@ public sealed class CallersSpec
     [InlineData("FFFFFF7F", "begins with the bytes FFFFFF7F")]
     [InlineData("474554202F20485454502F312E310D0A0D0A", "it uses HTTP")]
     [InlineData("16030102000100", "it uses TLS, and this system does not")]
-    public async Task A_peer_that_says_nothing_or_nonsense_disturbs_nobody(string said, string named)
+    public async Task A_peer_that_sends_nothing_or_garbage_affects_no_other(string said, string named)
     {
         await using var here = new TestSystem(settings: "akka.remote.dot-netty.tcp.greeting-timeout = 200ms");
         await using var friend = new TestSystem();
@@ -33,7 +33,7 @@ public sealed class CallersSpec
     }
 
     [Fact]
-    public async Task A_member_who_sends_too_large_a_frame_loses_that_connection_alone()
+    public async Task A_member_that_sends_too_large_a_frame_loses_that_connection_alone()
     {
         await using var here = new TestSystem();
         await using var friend = new TestSystem();
@@ -48,7 +48,7 @@ public sealed class CallersSpec
     }
 
     [Fact]
-    public async Task Of_too_many_who_say_nothing_the_one_who_was_first_has_to_go()
+    public async Task With_too_many_silent_connections_the_oldest_is_closed()
     {
         await using var here = new TestSystem(
             settings: "akka.remote.dot-netty.tcp { max-strangers = 2, greeting-timeout = 10m }");
@@ -62,7 +62,7 @@ public sealed class CallersSpec
     }
 
     [Fact]
-    public async Task One_connection_more_than_there_may_be_is_closed_and_named()
+    public async Task A_connection_beyond_the_limit_is_closed_and_logged()
     {
         await using var here = new TestSystem(settings: "akka.remote.dot-netty.tcp.max-callers = 1");
         await using var friend = new TestSystem();

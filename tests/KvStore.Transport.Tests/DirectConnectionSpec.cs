@@ -27,7 +27,7 @@ public sealed class DirectConnectionSpec
     }
 
     [Fact]
-    public async Task A_peer_that_calls_a_name_that_nobody_has_is_disconnected_and_known_to_take_connections()
+    public async Task A_peer_that_asks_for_an_unknown_name_is_disconnected_and_learns_that_direct_connections_work()
     {
         await using var here = new TestSystem();
         await using var there = new TestSystem();
@@ -39,7 +39,7 @@ public sealed class DirectConnectionSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Akka_NETs_own_transport_is_known_to_take_no_connections_and_goes_on_as_before(bool isTls)
+    public async Task The_Akka_transport_is_detected_as_lacking_direct_connections_and_keeps_working(bool isTls)
     {
         using var authority = new Authority("ours");
         await using var here = new TestSystem(settings: isTls ? authority.Settings("here") : "");
@@ -52,7 +52,7 @@ public sealed class DirectConnectionSpec
     }
 
     [Fact]
-    public async Task Where_nobody_listens_or_nobody_answers_a_connection_attempt_says_so_and_not_that_no_connections_are_taken()
+    public async Task A_refused_or_unanswered_connection_attempt_is_reported_as_such_and_not_as_unsupported()
     {
         await using var here = new TestSystem(settings: "akka.remote.dot-netty.tcp.connection-timeout = 200ms");
         using var frozen = new TcpListener(IPAddress.Loopback, 0);
@@ -79,7 +79,7 @@ public sealed class DirectConnectionSpec
     }
 
     [Fact]
-    public async Task A_peer_that_takes_nothing_costs_no_more_memory_than_there_is_room_and_then_the_connection()
+    public async Task A_peer_that_never_reads_uses_bounded_memory_and_is_then_disconnected()
     {
         await using var here = new TestSystem();
         await using var there = new TestSystem();
@@ -92,7 +92,7 @@ public sealed class DirectConnectionSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task What_was_said_before_the_end_arrives_and_then_the_other_side_hears_of_it(bool endsSystem)
+    public async Task Frames_sent_before_a_close_arrive_before_the_close_is_reported(bool endsSystem)
     {
         await using var there = new TestSystem();
         var here = new TestSystem();
@@ -120,7 +120,7 @@ public sealed class DirectConnectionSpec
     [InlineData("4B5601FF")]
     [InlineData("4B5601FF00000000")]
     [InlineData("4B5601FF0400000061")]
-    public async Task A_peer_that_asks_for_a_connection_and_does_not_say_whom_it_calls_is_disconnected(string said)
+    public async Task A_peer_that_asks_for_a_connection_and_names_no_target_is_disconnected(string said)
     {
         await using var here = new TestSystem(settings: "akka.remote.dot-netty.tcp.greeting-timeout = 200ms");
         using var caller = new TcpClient();

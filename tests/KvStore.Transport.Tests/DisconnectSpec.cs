@@ -8,7 +8,7 @@ public sealed class DisconnectSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task It_cuts_what_either_side_has_connected_and_those_above_connect_again(bool fromTheInitiator)
+    public async Task Disconnect_closes_a_connection_opened_by_either_side_and_remoting_reconnects(bool fromTheInitiator)
     {
         await using var here = new TestSystem();
         await using var there = new TestSystem();

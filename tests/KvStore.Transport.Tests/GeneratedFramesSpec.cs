@@ -32,7 +32,7 @@ public sealed class GeneratedFramesSpec
         [Framed([]), Framed([1, 2, 3]), [.. Framed(new byte[300]), .. Framed([4])]], Read, bytesPerByte: 4, atLeast: 700 << 10);
 
     [Fact]
-    public void Of_a_great_frame_that_is_announced_and_does_not_come_little_is_kept()
+    public void A_large_frame_that_is_announced_and_never_sent_uses_little_memory()
     {
         byte[] announced = [.. BitConverter.GetBytes(Greatest), .. new byte[1000]];
         var before = GC.GetAllocatedBytesForCurrentThread();

@@ -22,7 +22,7 @@ public sealed class InteroperabilitySpec
 
     [Theory]
     [MemberData(nameof(Pairs))]
-    public async Task Frames_up_to_the_greatest_arrive_as_they_were(Kind one, Kind other)
+    public async Task Frames_up_to_the_maximum_size_arrive_unchanged(Kind one, Kind other)
     {
         const int greatest = 4 << 20, envelope = 400;
         const string settings = "akka.remote.dot-netty.tcp.maximum-frame-size = 4 MiB";
@@ -54,7 +54,7 @@ public sealed class InteroperabilitySpec
     }
 
     [Fact]
-    public async Task Where_little_may_wait_to_be_sent_order_is_kept_and_nothing_lost()
+    public async Task With_a_small_send_queue_order_is_kept_and_nothing_is_lost()
     {
         await using var here = new TestSystem(settings: "akka.remote.dot-netty.tcp.write-buffer-high-water-mark = 64 KiB");
         await using var there = new TestSystem();

@@ -10,7 +10,7 @@ public sealed class ListeningPortSpec
     [Theory]
     [InlineData(Kind.Ours)]
     [InlineData(Kind.DotNetty)]
-    public async Task One_that_is_taken_stops_the_start_and_the_message_says_what_to_do(Kind holder)
+    public async Task A_port_in_use_stops_the_start_and_the_message_says_what_to_do(Kind holder)
     {
         await using var first = new TestSystem(holder);
         var problem = Assert.IsType<RemoteTransportException>(
@@ -30,7 +30,7 @@ public sealed class ListeningPortSpec
     }
 
     [Fact]
-    public async Task Without_file_descriptors_callers_wait_and_nothing_ends()
+    public async Task Without_file_descriptors_new_connections_wait_and_nothing_stops()
     {
         using var stopping = new CancellationTokenSource();
         using var caller = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -49,7 +49,7 @@ public sealed class ListeningPortSpec
     }
 
     [Fact]
-    public void A_port_is_free_again_as_soon_as_its_owner_has_closed_it()
+    public void A_port_is_free_again_as_soon_as_its_listener_has_closed_it()
     {
         using var first = ListeningPort.Keep(new IPEndPoint(IPAddress.Loopback, 0));
         ListeningPort.Open(first, 10);

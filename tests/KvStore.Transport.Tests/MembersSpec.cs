@@ -25,7 +25,7 @@ public sealed class MembersSpec
     }
 
     [Fact]
-    public async Task A_connection_that_was_there_before_a_system_knew_its_cluster_is_judged_then()
+    public async Task A_connection_opened_before_a_system_knew_its_cluster_is_checked_once_it_does()
     {
         await using var here = new TestSystem();
         await using var there = Of("theirs", "3");
@@ -38,7 +38,7 @@ public sealed class MembersSpec
     [Theory]
     [InlineData(Kind.Ours)]
     [InlineData(Kind.DotNetty)]
-    public async Task A_peer_that_is_no_node_reaches_the_open_listeners_alone_until_it_is_admitted(Kind kind)
+    public async Task A_peer_that_is_not_a_node_reaches_the_open_listeners_alone_until_it_is_admitted(Kind kind)
     {
         await using var here = Of("ours", "1");
         await using var guest = new TestSystem(kind);
@@ -55,7 +55,7 @@ public sealed class MembersSpec
     [InlineData("echo/../order", false)]
     [InlineData("*", false)]
     [InlineData("../user/order", false)]
-    public async Task A_selection_counts_by_where_it_leads(string name, bool isLetIn)
+    public async Task A_selection_is_authorized_by_the_actor_that_it_resolves_to(string name, bool isLetIn)
     {
         await using var here = Of("ours", "1");
         await using var guest = new TestSystem();

@@ -9,7 +9,7 @@ public sealed class RefusalLogSpec
     private TimeSpan _now = TimeSpan.FromDays(1);
 
     [Fact]
-    public void The_same_of_one_host_is_said_once_in_ten_minutes()
+    public void The_same_refusal_of_one_host_is_logged_once_in_ten_minutes()
     {
         var refusals = new RefusalLog(_log, () => _now);
         for (var i = 0; i < 3; i++) refusals.Say("10.0.0.7", "expired", "Refused.");

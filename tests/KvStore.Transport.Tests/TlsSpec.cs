@@ -18,7 +18,7 @@ public sealed class TlsSpec : IDisposable
     }
 
     [Fact]
-    public async Task Systems_of_one_authority_speak_also_where_another_one_stands_between()
+    public async Task Systems_of_one_authority_connect_also_through_an_intermediate_authority()
     {
         await using var here = new TestSystem(settings: _ours.Settings("here"));
         await using var there = new TestSystem(settings: _ours.Settings("there", signedByTheRoot: true));
@@ -30,7 +30,7 @@ public sealed class TlsSpec : IDisposable
     [Theory]
     [InlineData(Kind.Ours, Kind.DotNetty)]
     [InlineData(Kind.DotNetty, Kind.Ours)]
-    public async Task Systems_on_Akkas_own_transport_are_spoken_with_in_TLS(Kind one, Kind other)
+    public async Task Systems_on_Akkas_own_transport_are_reached_over_TLS(Kind one, Kind other)
     {
         // DotNetty validates against the machine's authorities, which do not include ours.
         string Settings(Kind kind) => _ours.Settings($"{kind}", kind == Kind.DotNetty ? "suppress-validation = on" : "");
@@ -41,7 +41,7 @@ public sealed class TlsSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_peer_that_ends_with_1_2_is_nudged_until_it_answers()
+    public async Task A_silent_TLS_1_2_peer_is_sent_an_empty_frame_to_prompt_its_reply()
     {
         // Akka.NET's own transport sometimes delays its first reply until there is more to read.
         using var port = new TcpListener(System.Net.IPAddress.Loopback, 0);
@@ -69,7 +69,7 @@ public sealed class TlsSpec : IDisposable
     [Theory]
     [InlineData(SslProtocols.None, SslProtocols.Tls13)]
     [InlineData(SslProtocols.Tls12, SslProtocols.Tls12)]
-    public async Task The_newest_version_is_spoken_and_1_2_with_who_knows_no_better(SslProtocols offered, SslProtocols spoken)
+    public async Task The_newest_TLS_version_is_used_and_1_2_with_older_peers(SslProtocols offered, SslProtocols spoken)
     {
         await using var system = new TestSystem(settings: _ours.Settings("here"));
         using var caller = new TcpClient();
@@ -86,7 +86,7 @@ public sealed class TlsSpec : IDisposable
     }
 
     [Fact]
-    public async Task Where_names_are_checked_who_is_connected_to_is_named_in_the_certificate()
+    public async Task With_name_checks_the_certificate_must_name_the_target_host()
     {
         const string named = "validate-certificate-hostname = on";
         await using var here = new TestSystem(settings: _ours.Settings("here", named));
@@ -100,7 +100,7 @@ public sealed class TlsSpec : IDisposable
     }
 
     [Fact]
-    public async Task Without_validation_anybody_with_a_certificate_is_let_in_and_without_mutual_authentication_who_has_none()
+    public async Task Without_validation_any_certificate_is_accepted_and_without_mutual_authentication_none_is_needed()
     {
         await using var here = new TestSystem(settings: _ours.Settings("here", "suppress-validation = on"));
         await using var stranger = new TestSystem(settings: _strange.Settings("stranger", "suppress-validation = on"));
@@ -112,7 +112,7 @@ public sealed class TlsSpec : IDisposable
     }
 
     [Fact]
-    public void A_file_that_does_not_serve_stops_the_start_and_is_named()
+    public void An_unusable_file_stops_the_start_and_is_named()
     {
         var folder = Directory.CreateTempSubdirectory("kv-test-files-");
         try

@@ -30,7 +30,7 @@ public sealed class ClientProtocolSpec
                 .Value?.Length);
 
     [Fact]
-    public void What_commands_answered_travels_with_their_change_and_with_a_reading()
+    public void Command_replies_travel_with_their_change_and_with_a_read_reply()
     {
         CachedReply[] answers = [new(new RequestId(7, 8), new byte[] { 3, 2 }), new(new RequestId(7, 9), default)];
         var stored = RoundTrip(new ReplicaProtocol.StoreReplica(default, default, Fruit, SiblingSet.Empty, null, default)

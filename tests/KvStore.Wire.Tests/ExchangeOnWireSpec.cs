@@ -20,7 +20,7 @@ public sealed class ExchangeOnWireSpec
     [InlineData(Many, 0)]
     [InlineData(0, Many)]
     [InlineData(Many, Many)]
-    public void What_a_side_of_an_exchange_writes_the_other_reads(int atInitiator, int atResponder)
+    public void Exchange_messages_survive_a_round_trip(int atInitiator, int atResponder)
     {
         var run = new ExchangePairRun { Carry = OverTheWire };
         run.Rebuild(1);

@@ -20,7 +20,7 @@ public sealed class LaterReleaseSpec
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Fields_at_the_end_of_a_message_that_this_release_does_not_know_are_passed_over(string name)
+    public void Fields_at_the_end_of_a_message_that_this_release_does_not_know_are_skipped(string name)
     {
         var message = WireSamples.All.Single(sample => sample.Name == name).Message;
         var decoded = WireCodec.Decode(WireCodec.ManifestOf(message), (byte[])[.. WireCodec.Encode(message), .. Later]);
@@ -28,7 +28,7 @@ public sealed class LaterReleaseSpec
     }
 
     [Fact]
-    public void More_than_fields_would_be_is_no_message()
+    public void Trailing_bytes_beyond_the_limit_for_later_fields_are_refused()
     {
         var message = WireCodec.EncodeNumbered(new ClientProtocol.GetRing(RingEpoch.First));
         WireCodec.DecodeNumbered((byte[])[.. message, .. new byte[WireLimits.MaxLaterFields]]);
@@ -38,7 +38,7 @@ public sealed class LaterReleaseSpec
 
     /// <summary>Two heartbeats each have a new field. Neither they nor the data after them may be lost.</summary>
     [Fact]
-    public void Fields_that_a_later_release_has_added_to_heartbeats_are_passed_over_in_the_middle_of_a_message()
+    public void Fields_that_a_later_release_has_added_to_heartbeats_are_skipped_in_the_middle_of_a_message()
     {
         var writer = new WireWriter();
         writer.Node(A);
@@ -57,7 +57,7 @@ public sealed class LaterReleaseSpec
     }
 
     [Fact]
-    public void A_ring_of_a_later_release_is_read_as_far_as_this_one_goes_and_says_its_cluster_version()
+    public void A_ring_of_a_later_release_is_read_up_to_the_known_fields_and_reports_its_cluster_version()
     {
         var ring = WireSamples.Raised();
         Assert.True(WireCodec.DecodeRing((byte[])[.. WireCodec.EncodeRing(ring), .. Later]).IsSameAs(ring));
@@ -103,7 +103,7 @@ public sealed class LaterReleaseSpec
     }
 
     [Fact]
-    public void Of_a_request_that_this_release_does_not_know_the_id_can_be_read_so_that_it_is_answered()
+    public void The_id_of_an_unknown_request_can_be_read_so_that_it_is_answered()
     {
         var id = new RequestId(0xABCDEF, 12);
         var writer = new WireWriter();

@@ -21,7 +21,7 @@ public sealed class WireCodecSpec
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void What_is_read_is_what_was_written(string name)
+    public void Every_message_survives_a_round_trip(string name)
     {
         var message = Sample(name);
         var decoded = WireCodec.Decode(WireCodec.ManifestOf(message), WireCodec.Encode(message));
@@ -68,7 +68,7 @@ public sealed class WireCodecSpec
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Damaged_bytes_are_either_refused_or_another_message_and_nothing_worse(string name)
+    public void Damaged_bytes_are_refused_or_decode_to_another_message_and_cause_nothing_worse(string name)
     {
         var message = Sample(name);
         var bytes = WireCodec.Encode(message);
@@ -115,7 +115,7 @@ public sealed class WireCodecSpec
     }
 
     [Fact]
-    public void A_first_hint_that_is_larger_than_all_of_them_together_is_refused()
+    public void A_quota_request_whose_first_hint_exceeds_the_total_size_is_refused()
     {
         var asked = new NodeProtocol.HintQuotaRequest(new NodeId(1, 1), Hints: 2, Bytes: 100, First: 101);
         Assert.Throws<WireFormatException>(() => WireCodec.Decode(WireCodec.ManifestOf(asked), WireCodec.Encode(asked)));
@@ -137,7 +137,7 @@ public sealed class WireCodecSpec
     }
 
     [Fact]
-    public void A_ring_that_was_written_down_is_the_same_when_it_is_read()
+    public void A_stored_ring_survives_a_round_trip()
     {
         foreach (var ring in new[] { WireSamples.Changing(), WireSamples.Raised() })
             Assert.True(ring.IsSameAs(WireCodec.DecodeRing(WireCodec.EncodeRing(ring))));

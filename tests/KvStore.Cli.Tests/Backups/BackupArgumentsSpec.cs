@@ -11,7 +11,7 @@ public sealed class BackupArgumentsSpec
     [InlineData("500k", 500 << 10)]
     [InlineData("50MB", 50 << 20)]
     [InlineData("1.5 GiB/s", 3 << 29)]
-    public void A_rate_is_read_as_people_write_it(string text, long bytes) => Assert.Equal(bytes, ByteSize.Parse(text));
+    public void A_rate_is_parsed_with_its_unit(string text, long bytes) => Assert.Equal(bytes, ByteSize.Parse(text));
 
     [Theory]
     [InlineData("--rate 50")]
@@ -20,7 +20,7 @@ public sealed class BackupArgumentsSpec
     [InlineData("--keep 0")]
     [InlineData("--list --keep 1")]
     [InlineData("--list --strict")]
-    public async Task What_makes_no_sense_is_refused_before_a_cluster_is_looked_for(string options)
+    public async Task Invalid_arguments_are_refused_before_the_cluster_is_contacted(string options)
     {
         var parsed = AllCommands.Create().Parse($"backup /nowhere/backups --data /nowhere {options}");
         var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };

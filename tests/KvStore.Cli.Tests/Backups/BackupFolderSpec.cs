@@ -15,7 +15,7 @@ public sealed class BackupFolderSpec
     private const string Files = $"{DiskCluster.FolderPath}/files";
 
     [Fact]
-    public async Task After_a_kill_or_a_power_cut_at_any_step_every_backup_is_sound_and_the_next_one_is_made()
+    public async Task After_a_kill_or_a_power_cut_at_any_step_every_backup_is_intact_and_the_next_one_is_made()
     {
         using var cluster = new DiskCluster(1);
         var (disk, had, crashes) = (cluster.Disk, 0, new List<(MemoryFileSystem Disk, int Had)>());
@@ -127,7 +127,7 @@ public sealed class BackupFolderSpec
     }
 
     [Fact]
-    public async Task Backups_with_doubts_never_push_out_the_last_sure_one()
+    public async Task Pruning_never_replaces_the_last_complete_backup_with_doubtful_ones()
     {
         using var cluster = new DiskCluster(3);
         await cluster.Backup();
@@ -143,7 +143,7 @@ public sealed class BackupFolderSpec
     [InlineData(DiskCluster.FolderPath, "Give each cluster its own folder.")]
     [InlineData("/safe", "contains files that are not backups")]
     [InlineData("/safe/notes.txt", "is a file")]
-    public async Task A_place_that_is_used_for_something_else_is_refused_unchanged(string path, string words)
+    public async Task A_folder_that_is_used_for_something_else_is_refused_unchanged(string path, string words)
     {
         using var cluster = new DiskCluster(1);
         await cluster.Backup();

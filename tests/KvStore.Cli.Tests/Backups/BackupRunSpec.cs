@@ -11,7 +11,7 @@ public sealed class BackupRunSpec
     private static readonly string Large = new('x', 20_000);
 
     [Fact]
-    public async Task A_second_backup_has_the_nodes_read_only_what_is_new_and_each_backup_keeps_its_moment()
+    public async Task A_second_backup_reads_only_new_files_and_each_backup_keeps_its_own_snapshot()
     {
         using var cluster = new DiskCluster(3);
         cluster.Put("k", Large);
@@ -26,7 +26,7 @@ public sealed class BackupRunSpec
     }
 
     [Fact]
-    public async Task A_hint_is_in_it_between_whichever_checkpoints_it_is_handed_over()
+    public async Task A_hint_is_backed_up_whenever_it_is_delivered_between_checkpoints()
     {
         using var cluster = new DiskCluster(4);
         var (primary, fallback) = (cluster.Nodes[0], cluster.Nodes[3]);
@@ -44,7 +44,7 @@ public sealed class BackupRunSpec
     }
 
     [Fact]
-    public async Task Data_that_moves_to_a_node_after_its_checkpoint_is_in_it()
+    public async Task Data_that_moves_to_a_node_after_its_checkpoint_is_backed_up()
     {
         using var cluster = new DiskCluster(2);
         cluster.Nodes[1].Put("k", "moved");
@@ -72,7 +72,7 @@ public sealed class BackupRunSpec
     }
 
     [Fact]
-    public async Task One_copy_of_three_is_a_backup_with_doubts_and_none_for_who_is_strict()
+    public async Task A_backup_from_one_copy_of_three_is_marked_doubtful_and_fails_in_strict_mode()
     {
         using var cluster = new DiskCluster(3);
         var strict = new BackupOptions { IsStrict = true };
@@ -91,7 +91,7 @@ public sealed class BackupRunSpec
     }
 
     [Fact]
-    public async Task Without_a_whole_owner_of_a_partition_nothing_is_copied()
+    public async Task Without_a_complete_primary_of_a_partition_nothing_is_copied()
     {
         using var cluster = new DiskCluster(1);
         cluster.Nodes[0].Data.Store.Put(DataKeys.Meta(DiskCluster.Partition), ReplicaMetaCodec.Write(ReplicaMeta.ToBeFilled));
@@ -122,7 +122,7 @@ public sealed class BackupRunSpec
     }
 
     [Fact]
-    public async Task A_backup_goes_on_in_the_middle_of_a_file_and_keeps_its_rate()
+    public async Task A_backup_resumes_in_the_middle_of_a_file_and_keeps_its_rate()
     {
         using var cluster = new DiskCluster(1);
         var slow = new BackupOptions { BytesPerSecond = 10_000 };

@@ -15,7 +15,7 @@ public sealed class CopyCoverageSpec
     [InlineData(3, 1, 0, true)]
     [InlineData(3, 3, 1, true)]
     [InlineData(1, 1, 0, false)]
-    public void A_partition_is_sure_exactly_when_all_nodes_that_could_confirm_a_write_include_a_copied_one(
+    public void A_partition_is_covered_exactly_when_all_nodes_that_could_confirm_a_write_include_a_copied_one(
         int n, int w, int pw, bool sloppy)
     {
         var nodes = Enumerable.Range(1, 5).Select(number => new NodeId((ulong)number, 1)).ToArray();

@@ -14,7 +14,7 @@ public sealed class NodeCheckpointsSpec : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
-    public void One_that_nobody_asks_for_goes_when_its_lease_ends()
+    public void An_unused_checkpoint_is_deleted_when_its_lease_ends()
     {
         var (used, _) = (Take("used"), Take("abandoned"));
         _cluster.Time.Advance(NodeCheckpoints.Lease / 2);
@@ -27,7 +27,7 @@ public sealed class NodeCheckpointsSpec : IDisposable
     }
 
     [Fact]
-    public void There_are_only_so_many_and_one_that_comes_again_replaces_its_own()
+    public void Checkpoints_are_limited_in_number_and_a_repeated_request_replaces_its_own()
     {
         for (var holder = 0; holder < NodeCheckpoints.Most; holder++) Take($"{holder}");
         Assert.Throws<BackupException>(() => Take("another"));
@@ -36,7 +36,7 @@ public sealed class NodeCheckpointsSpec : IDisposable
     }
 
     [Fact]
-    public void A_start_deletes_those_from_before_and_nothing_else()
+    public void A_start_deletes_old_checkpoints_and_nothing_else()
     {
         Take("killed");
         Directory.CreateDirectory($"{Folder}/my-own");
@@ -45,7 +45,7 @@ public sealed class NodeCheckpointsSpec : IDisposable
     }
 
     [Fact]
-    public void Its_files_outlast_a_compaction_and_no_other_file_is_given()
+    public void Checkpoint_files_survive_a_compaction_and_no_other_file_is_served()
     {
         var taken = Take("backup");
         Node.Put("k", "v");
@@ -57,7 +57,7 @@ public sealed class NodeCheckpointsSpec : IDisposable
     }
 
     [Fact]
-    public void A_hint_that_no_write_has_counted_on_needs_none()
+    public void A_hint_that_counted_toward_no_quorum_needs_no_checkpoint()
     {
         Node.KeepFor(Node, "k", "v", counts: false);
         Assert.Null(Node.Checkpoints.Take("backup", onlyForHints: true));

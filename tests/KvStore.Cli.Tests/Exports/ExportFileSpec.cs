@@ -15,7 +15,7 @@ public sealed class ExportFileSpec : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void However_often_it_is_broken_off_each_row_is_there_once()
+    public void An_export_has_each_row_once_however_often_it_is_interrupted()
     {
         var random = new Random(1);
         var rows = Generated(random, 100);
@@ -42,7 +42,7 @@ public sealed class ExportFileSpec : IDisposable
     }
 
     [Fact]
-    public void A_crash_after_the_file_got_its_name_is_cleared_up()
+    public void A_crash_after_the_final_rename_is_cleaned_up()
     {
         using (var file = Open()) file.Save(After(0), isWhole: true);
         File.Move(Partial, Target);
@@ -51,7 +51,7 @@ public sealed class ExportFileSpec : IDisposable
     }
 
     [Fact]
-    public void A_file_is_replaced_only_when_asked_and_only_at_the_end()
+    public void A_file_is_replaced_only_on_request_and_only_at_the_end()
     {
         using (var file = Open())
         {
@@ -73,7 +73,7 @@ public sealed class ExportFileSpec : IDisposable
     }
 
     [Fact]
-    public void An_unfinished_export_goes_on_only_as_it_began()
+    public void An_unfinished_export_resumes_only_with_its_original_options()
     {
         using (Open()) AssertRefused("another kv", () => Open(ResumeMode.Restart));
         AssertRefused("Add --resume", () => Open());

@@ -38,7 +38,7 @@ public sealed class ForeignFilesSpec
     [InlineData("5\" disk")]
     [InlineData(" spaced ")]
     [InlineData("# AQID")]
-    public void A_foreign_cell_is_taken_as_it_stands(string cell) =>
+    public void A_cell_from_another_tool_is_imported_verbatim(string cell) =>
         Assert.Equal($"{cell}={cell}", Pairs(Taken(Utf8($"key,value\n{cell},{cell}\n"))));
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class ForeignFilesSpec
     [InlineData("{\"key\":\"a\",\"value\":\"\\ud800\"}", "line 1: A \\u escape")]
     [InlineData("{\"key\":\"a\",\"val", "line 1: The JSON is wrong or cut off")]
     [InlineData("{\"key\":\"a\",\"value\":1}\n[1]", "line 2: Each line must be one JSON object")]
-    public void A_mistake_is_named_with_its_line(string file, string expected) => AssertMistake(expected, Utf8(file));
+    public void An_error_names_its_line(string file, string expected) => AssertMistake(expected, Utf8(file));
 
     [Fact]
     public void One_damaged_byte_does_not_make_a_file_Windows_1252() =>
@@ -93,7 +93,7 @@ public sealed class ForeignFilesSpec
         "line 20002:", Utf8($"key,value\r\n{string.Concat(Enumerable.Repeat("a,\"1\r\n2\"\r\n\r\nb,3\r\n", 5_000))}c\r\n"));
 
     [Fact]
-    public void A_row_without_an_end_is_refused() =>
+    public void An_unterminated_row_is_refused() =>
         AssertMistake("line 2: The row has more than", Utf8($"key,value\né,\"{new string('x', BoundedText.MaxRow)}"));
 
     [Fact]

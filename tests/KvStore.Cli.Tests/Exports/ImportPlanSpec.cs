@@ -23,7 +23,7 @@ public sealed class ImportPlanSpec
         MaxValueBytes: 5);
 
     [Fact]
-    public void Of_a_key_that_is_there_twice_only_the_last_is_written_with_its_siblings() =>
+    public void Only_the_last_occurrence_of_a_duplicate_key_is_written_with_its_siblings() =>
         Assert.Equal(["locks a=3", "default a=4|a=4"], Entries(",a,1,1\n,a,2,2\nlocks,a,3\n,a,4,1\n,a,4,2\n", Usual));
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class ImportPlanSpec
     [InlineData(",a,12345\n,b,123456", "line 3, key 'b' in default: A value has 6 bytes")]
     [InlineData("locks,a,1,1\nlocks,a,2,2", "line 2, key 'a' in locks: The key has 2 siblings")]
     [InlineData(",a,1,1\n,b,1\n,a,2,2", "line 4: Sibling 2 must follow")]
-    public void What_the_cluster_would_refuse_is_found_first(string rows, string expected) =>
+    public void Rows_that_the_cluster_would_refuse_are_found_before_the_import(string rows, string expected) =>
         Assert.StartsWith(expected, Assert.Single(Checked(Utf8(Header + rows), Usual).Mistakes), StringComparison.Ordinal);
 
     [Theory]

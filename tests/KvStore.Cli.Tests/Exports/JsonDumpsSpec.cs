@@ -84,7 +84,7 @@ public sealed class JsonDumpsSpec
     [InlineData("""[{"user":"anna","tags":["a"]}]""", "entry 1: There is neither a key nor a value")]
     [InlineData("""{"a":{"type":"stream","value":[]}}""", "entry 1: The type 'stream' is not known")]
     [InlineData("""{"a":{"type":"zset","value":[["m"]]}}""", "entry 1: The value '[[\"m\"]]' is not a valid zset")]
-    public void A_mistake_is_named_with_its_entry(string file, string mistake) =>
+    public void An_error_names_its_entry(string file, string mistake) =>
         new TestImport(Utf8(file)).AssertMistake(mistake);
 
     [Fact]

@@ -29,7 +29,7 @@ public sealed class ObjectRowsSpec
     [InlineData("a|set|[12345678901234567890123456789012345678901]", "line 2, key 'a' in default: A member has 41 bytes")]
     [InlineData("a|set|[1,2,3]|||locks", "line 2, key 'a' in locks: In a strong bucket a set has at most 40 bytes")]
     [InlineData("a|list|[1,2]|||locks", "line 2, key 'a' in locks: In a strong bucket a list has at most 40 bytes")]
-    public void A_mistake_is_found_before_anything_is_written(string rows, string mistake) =>
+    public void An_error_is_found_before_anything_is_written(string rows, string mistake) =>
         Assert.StartsWith(mistake, Assert.Single(Checked(rows, Target).Mistakes), StringComparison.Ordinal);
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class RoundTripProperties
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void Any_rows_come_back_as_they_were(bool isCsv, bool isPlain)
+    public void Any_rows_survive_a_round_trip(bool isCsv, bool isPlain)
     {
         for (var seed = 0; seed < Seeds; seed++)
         {
@@ -28,7 +28,7 @@ public sealed class RoundTripProperties
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void They_come_back_whether_a_spreadsheet_keeps_apostrophes_or_drops_them(bool drops)
+    public void Rows_survive_a_round_trip_whether_a_spreadsheet_keeps_apostrophes_or_drops_them(bool drops)
     {
         for (var seed = 0; seed < Seeds; seed++)
         {
@@ -50,7 +50,7 @@ public sealed class RoundTripProperties
         "'",
         "=1+1|+49 30|-2|@SUM(A1)| =1| 5|007|12345678901234567890|1e5|2030-01-02|1/2|12:30|SEPT2|Jan 5|true|WAHR|$5|(5)|#N/A|＝1")]
     [InlineData("", "apple|Zoë Smith|user:17|{\"a\":1}|anna@example.org")]
-    public void What_a_spreadsheet_would_convert_gets_an_apostrophe(string guard, string texts) =>
+    public void A_cell_that_a_spreadsheet_would_convert_gets_an_apostrophe(string guard, string texts) =>
         Assert.All(texts.Split('|'), text =>
             Assert.Equal([guard + text, guard + text], Sheet(Written([Of(text, text)], RowFormat.Csv))[1][1..3]));
 
@@ -64,7 +64,7 @@ public sealed class RoundTripProperties
     [InlineData('"')]
     [InlineData('\u0001')]
     [InlineData('\u007f')]
-    public void The_largest_value_comes_back(char escaped)
+    public void The_largest_value_survives_a_round_trip(char escaped)
     {
         var row = Of("k", new string(escaped, 8 << 20));
         Assert.All(Enum.GetValues<RowFormat>(), format =>

@@ -50,7 +50,7 @@ public sealed class RdbFileSpec
     [InlineData("VALKEY080", "F3016100", "The file was saved during a slot migration")]
     [InlineData("REDIS0009", "00016B8000FFFFFF", "The file is cut off")]
     [InlineData("REDIS0009", "FF00000000000000002A31", "More data follows")]
-    public void What_cannot_be_read_is_named(string header, string records, string error) =>
+    public void An_unreadable_record_is_named(string header, string records, string error) =>
         Assert.StartsWith(
             error, Assert.Throws<RdbFormatException>(() => Read(Made(header, records))).Message, StringComparison.Ordinal);
 
@@ -74,7 +74,7 @@ public sealed class RdbFileSpec
     }
 
     [Fact]
-    public void What_the_keys_do_not_show_is_noted()
+    public void Contents_other_than_keys_are_noted()
     {
         var notes = new List<string>();
         Assert.Single(Open(Made("REDIS0010", $"FA08{Convert.ToHexString("aof-base"u8)}C001F50161{Key}")).Entries(notes.Add));

@@ -28,7 +28,7 @@ public sealed class ServerPayloadsSpec
     [InlineData("redis-7.4", "refused:fields:small", "A field of the hash has an expiry")]
     [InlineData("redis-8.8", "refused:fields:table", "A field of the hash has an expiry")]
     [InlineData("valkey-9.1", "refused:fields:table", "A field of the hash has an expiry")]
-    public void What_cannot_be_stored_is_refused_with_the_reason(string server, string name, string reason)
+    public void A_payload_that_cannot_be_stored_is_refused_with_the_reason(string server, string name, string reason)
     {
         var (answer, held) = Restore(new RedisDump(server).Keys.Single(key => key.Name == name).Payload, At);
         Assert.StartsWith($"-ERR {reason}", Resp.Of(answer), StringComparison.Ordinal);
@@ -40,7 +40,7 @@ public sealed class ServerPayloadsSpec
     [InlineData("redis-7.4", "hash:persisted:small", false)]
     [InlineData("redis-8.8", "string", false)]
     [InlineData("valkey-9.1", "string", false)]
-    public void What_an_older_node_refuses_waits_for_cluster_version_4(string server, string name, bool isRestored)
+    public void A_payload_that_an_older_node_refuses_waits_for_cluster_version_4(string server, string name, bool isRestored)
     {
         var (answer, held) = Restore(
             new RedisDump(server).Keys.First(key => key.Name == name).Payload, At with { Level = ClusterVersion.Objects });

@@ -48,7 +48,7 @@ public sealed class DumpsSpec
     }
 
     [Fact]
-    public async Task A_damaged_payload_with_a_right_checksum_makes_a_whole_key_or_none()
+    public async Task A_damaged_payload_with_a_right_checksum_makes_a_valid_key_or_none()
     {
         using var server = await RedisServer.Start();
         using var redis = new RawRedis(server.Port);
@@ -79,7 +79,7 @@ public sealed class DumpsSpec
     [InlineData("05010161000000000000F87F", "-ERR Bad data format")]
     [InlineData("1300", "-ERR A stream is not supported")]
     [InlineData("1D00", "-ERR RDB type 29 is not supported")]
-    public void What_claims_too_much_or_is_no_object_is_refused(string hex, string error) =>
+    public void A_payload_with_an_excessive_length_or_no_object_is_refused(string hex, string error) =>
         Assert.StartsWith(
             error, Ask(new TestKeys(), "RESTORE", "k", "0", Sealed(Convert.FromHexString(hex))), StringComparison.Ordinal);
 

@@ -41,7 +41,7 @@ public sealed class LargeObjectsSpec
     [Theory]
     [InlineData("SCARD", "k")]
     [InlineData("EVAL", "return redis.call('scard', KEYS[1])", "1", "k")]
-    public void A_page_that_is_lost_ends_a_command_whatever_its_script_catches_and_the_next_one_runs(params string[] next)
+    public void A_lost_page_fails_a_command_even_if_its_script_catches_errors_and_the_next_one_runs(params string[] next)
     {
         var disk = new Disk(ObjectType.Set);
         disk.Pages.Clear();

@@ -51,7 +51,7 @@ public sealed class MembersSpec
     [InlineData("SRANDMEMBER k -3", 3)]
     [InlineData("SPOP k", 1)]
     [InlineData("SPOP k 3", 3)]
-    public void Every_member_has_the_same_chance(string command, int count)
+    public void Every_member_is_drawn_with_equal_probability(string command, int count)
     {
         var drawn = new List<string>();
         for (var i = 0; i < 2000; i++)
@@ -100,7 +100,7 @@ public sealed class MembersSpec
     }
 
     [Fact]
-    public void Raw_pages_go_on_after_a_name_and_end_at_a_mebibyte()
+    public void Raw_pages_continue_after_a_name_and_end_at_a_mebibyte()
     {
         Run("HSET", "k", "", "0", "a", "1", "b", "2");
         Run("PEXPIREAT", "k", "5000");
@@ -116,7 +116,7 @@ public sealed class MembersSpec
     [InlineData("LTRIM k 5000 5003", 5000, 4)]
     [InlineData("ZREMRANGEBYRANK k 0 -5", 9996, 4)]
     [InlineData("ZREMRANGEBYSCORE k 4 +inf", 0, 4)]
-    public void Cutting_writes_only_the_smaller_side_and_keeps_the_expiry(string command, int first, int count)
+    public void Trimming_writes_only_the_smaller_side_and_keeps_the_expiry(string command, int first, int count)
     {
         Run(
             command[0] == 'L'
@@ -142,7 +142,7 @@ public sealed class MembersSpec
     [InlineData("KV.PUT k v VERSION 1", "WRONGTYPE")]
     [InlineData("KV.DEL k VERSION 1", "WRONGTYPE")]
     [InlineData("KV.WRITEIF k 0 0 v", "WRONGTYPE")]
-    public void What_is_refused_says_why_and_changes_nothing(string command, string why)
+    public void A_refused_command_says_why_and_changes_nothing(string command, string why)
     {
         Run("SADD", "k", new string('x', 1000));
         (_keys["text"], var before) = (KeyValue.Value(new byte[10_001]), _keys["k"]);

@@ -51,7 +51,7 @@ public sealed class SandboxSpec
     [InlineData("readonly table", "table.insert(cjson, 1)")]
     [InlineData("readonly table", "select(2, pairs(redis)).call = nil")]
     [InlineData("readonly table", "rawget(_G, 'math').pi = 3")]
-    public void A_script_that_fails_says_why_and_keeps_what_it_wrote(string why, string script)
+    public void A_script_that_fails_reports_why_and_keeps_what_it_wrote(string why, string script)
     {
         Assert.Matches($"^-ERR .*{why}", Eval($"redis.call('set', 'k', 1) {script}"));
         Assert.Equal(":1", Eval("return redis.call('exists', 'k')"));
@@ -71,7 +71,7 @@ public sealed class SandboxSpec
         Assert.Equal([":1", ":1"], [Eval(script), Eval(script)]);
 
     [Fact]
-    public void Time_and_chance_are_those_of_the_circumstances()
+    public void Time_and_random_numbers_come_from_the_command_context()
     {
         string Run(ulong random) =>
             Resp.Of(_keys.Run(TestKeys.Read("EVAL", "return math.random(1e9)", "0"), TestKeys.At(0, random)));
@@ -102,7 +102,7 @@ public sealed class SandboxSpec
     [InlineData("a or ", ScriptLimits.Branches + 1, "split it")]
     [InlineData("(", 50_000, "Error compiling")]
     [InlineData("[[", 100_000, "Error compiling")]
-    public void A_source_beyond_the_compiler_is_refused(string part, int times, string why) =>
+    public void A_source_beyond_the_limits_of_the_compiler_is_refused(string part, int times, string why) =>
         Assert.Contains(why, Eval($"return {string.Concat(Enumerable.Repeat(part, times))}1"), StringComparison.Ordinal);
 
     private string Eval(string script) => Resp.Shown(_keys.Ask(1234, "EVAL", script, "1", "k"));

@@ -12,12 +12,12 @@ public sealed class ScriptsAsRedisSpec
 
     /// <summary>The file has one script per line; ¶ stands for a line break.</summary>
     [Fact]
-    public Task Chosen_scripts_are_answered_alike() =>
+    public Task Chosen_scripts_give_the_same_replies_as_Redis() =>
         Compare(File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Scripts", "alike.txt"))
             .Select(line => line.Replace('¶', '\n')));
 
     [Fact]
-    public Task Generated_scripts_are_answered_alike() =>
+    public Task Generated_scripts_give_the_same_replies_as_Redis() =>
         Compare(Enumerable.Range(0, Count).Select(seed => new GeneratedScripts(new Random(seed)).Next()));
 
     [Fact]

@@ -39,11 +39,11 @@ public sealed class CommandLineParserSpec
     [InlineData("shop buy -n 2", "'shop buy' needs -w (what to buy). Nothing was done.")]
     [InlineData("shop buy -w tea -n 1 -n 2", "'-n' was given twice. Nothing was done.")]
     [InlineData("shop buy -w \"tea", "A quote is not closed, or the line ends with a backslash. Nothing was done.")]
-    public void A_line_that_is_no_command_is_told_why_and_what_would_be(string line, string wrong) =>
+    public void An_invalid_command_line_gets_the_reason_and_the_valid_choices(string line, string wrong) =>
         Assert.Equal((null, wrong), CommandLineParser.Parse(line, [Palette]));
 
     [Fact]
-    public void Two_commands_or_switches_of_one_name_are_a_mistake_of_the_programmer()
+    public void Duplicate_command_or_switch_names_are_a_programming_error()
     {
         var list = new CommandDefinitionBuilder().WithName("list").Build();
         Assert.Throws<ArgumentException>(() => new CommandPalette("shop", [list, list]));

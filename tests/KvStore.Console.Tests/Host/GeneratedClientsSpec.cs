@@ -15,7 +15,7 @@ public sealed class GeneratedClientsSpec()
         """;
 
     [Fact]
-    public async Task Whatever_a_client_says_another_one_is_served()
+    public async Task No_input_from_one_client_keeps_another_from_being_served()
     {
         var cmd = PetabridgeCmd.Get(Sys);
         cmd.RegisterCommandPalette(new TestPalette());

@@ -18,7 +18,7 @@ public sealed class HostSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactor
     private readonly TestPalette _palette = new();
 
     [Fact]
-    public async Task A_client_is_told_every_palette_and_every_switch()
+    public async Task A_client_receives_every_palette_and_every_switch()
     {
         using var client = await ConsoleClient.Connect(await Started());
         await client.Say(new ConsoleMessage.Hello(ConsoleCodec.Version, ""));
@@ -62,7 +62,7 @@ public sealed class HostSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactor
     }
 
     [Fact]
-    public async Task A_command_without_an_end_goes_on_until_it_is_called_off()
+    public async Task A_streaming_command_runs_until_it_is_cancelled()
     {
         using var client = await ConsoleClient.Welcomed(await Started());
         await client.Say(new ConsoleMessage.Run("test endless"));
@@ -89,7 +89,7 @@ public sealed class HostSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactor
     }
 
     [Fact]
-    public async Task One_client_too_many_is_told_so()
+    public async Task A_client_beyond_the_limit_is_refused_with_a_message()
     {
         var endpoint = await Started();
         using var first = await ConsoleClient.Welcomed(endpoint);
@@ -119,7 +119,7 @@ public sealed class HostSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactor
     [InlineData("0000000109", "This is not the console protocol")]
     [InlineData("00000007040000000261" + "62", "A Run message is not allowed at this point")]
     [InlineData("0000000601" + "09" + "00000000", "speaks version 1 of the console's protocol, not 9")]
-    public async Task A_client_that_does_not_say_hello_in_this_protocol_is_told_so_and_closed(string hex, string words)
+    public async Task A_client_with_a_wrong_handshake_gets_an_error_and_is_disconnected(string hex, string words)
     {
         using var client = await ConsoleClient.Connect(await Started());
         await client.SayBytes(Convert.FromHexString(hex));
@@ -150,7 +150,7 @@ public sealed class HostSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactor
     }
 
     [Fact]
-    public async Task A_palette_is_taken_once_and_before_the_start()
+    public async Task A_palette_is_registered_only_once_and_before_the_start()
     {
         var cmd = PetabridgeCmd.Get(Sys);
         Assert.True(cmd.RegisterCommandPalette(_palette));
@@ -164,7 +164,7 @@ public sealed class HostSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactor
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_logged_and_the_process_goes_on()
+    public async Task A_port_in_use_is_logged_and_the_process_continues()
     {
         var taken = await Started();
         var other = ActorSystem.Create(

@@ -18,21 +18,21 @@ public sealed class HostTimeoutSpec : IAsyncLifetime
     public Task DisposeAsync() => _system?.Terminate() ?? Task.CompletedTask;
 
     [Fact]
-    public async Task A_client_that_says_no_hello_is_closed()
+    public async Task A_client_that_sends_no_handshake_is_disconnected()
     {
         using var client = await ConsoleClient.Connect(await Started("handshake-timeout = 50ms"));
         Assert.Null(await client.Hear());
     }
 
     [Fact]
-    public async Task A_client_that_says_nothing_more_is_closed()
+    public async Task An_idle_client_is_disconnected()
     {
         using var client = await ConsoleClient.Welcomed(await Started("idle-timeout = 50ms"));
         Assert.Null(await client.Hear());
     }
 
     [Fact]
-    public async Task A_client_that_takes_no_write_is_closed()
+    public async Task A_client_that_blocks_a_write_is_disconnected()
     {
         var endpoint = await Started("write-timeout = 50ms, max-pending-bytes = 64 MiB");
         using var client = await ConsoleClient.Welcomed(endpoint);

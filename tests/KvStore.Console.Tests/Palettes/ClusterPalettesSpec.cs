@@ -29,7 +29,7 @@ public sealed class ClusterPalettesSpec() : Akka.TestKit.Xunit2.TestKit(Configur
     private string Self => Members.SelfAddress.ToString();
 
     [Fact]
-    public async Task The_cluster_is_shown_a_member_a_line()
+    public async Task The_cluster_is_shown_with_one_line_per_member()
     {
         await Joined();
         var line = $"{Self} | [store,web] | up |  | 1.2.3";
@@ -41,7 +41,7 @@ public sealed class ClusterPalettesSpec() : Akka.TestKit.Xunit2.TestKit(Configur
     }
 
     [Fact]
-    public async Task Nobody_is_given_up_who_is_no_member_or_can_be_reached()
+    public async Task Downing_is_refused_for_a_non_member_or_a_reachable_member()
     {
         await Joined();
         Assert.Equal(["Count: 0 nodes", ""], Ask(ClusterCommands.Instance, "down-unreachable"));
@@ -67,7 +67,7 @@ public sealed class ClusterPalettesSpec() : Akka.TestKit.Xunit2.TestKit(Configur
     }
 
     [Fact]
-    public async Task Lines_to_others_are_shown_and_followed()
+    public async Task Remote_connections_are_listed_and_tailed()
     {
         PetabridgeCmd.Get(Sys).RegisterCommandPalette(RemoteCommands.Instance);
         Assert.Equal(["Count: 0 lines"], Ask(RemoteCommands.Instance, "show"));

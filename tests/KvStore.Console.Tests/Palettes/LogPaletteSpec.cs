@@ -12,7 +12,7 @@ public sealed class LogPaletteSpec() : Akka.TestKit.Xunit2.TestKit(
     ConfigurationFactory.ParseString("akka { loglevel = INFO, stdout-loglevel = OFF }\npetabridge.cmd.port = 0"), "log")
 {
     [Fact]
-    public async Task The_log_is_looked_at_followed_and_written_to()
+    public async Task The_log_can_be_viewed_tailed_and_written_to()
     {
         using var client = await Welcomed();
         Sys.Log.Warning("the first");
@@ -32,7 +32,7 @@ public sealed class LogPaletteSpec() : Akka.TestKit.Xunit2.TestKit(
     [Theory]
     [InlineData("log peek -n 0", "-n must be a number from 1 to 500, and '0' is not. Nothing was done.")]
     [InlineData("log tail -l grave", "'grave' is not a level. Use debug, info, warning, error. Nothing was done.")]
-    public async Task What_makes_no_sense_is_refused(string line, string words)
+    public async Task Invalid_arguments_are_refused(string line, string words)
     {
         using var client = await Welcomed();
         Assert.Equal((words, true), await client.Run(line));

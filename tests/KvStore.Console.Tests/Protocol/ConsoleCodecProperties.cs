@@ -10,7 +10,7 @@ public sealed class ConsoleCodecProperties
     private const int Longest = ConsoleCodec.MaxFromHost;
 
     [Fact]
-    public void What_is_written_is_read_again() => Prop.ForAll(Messages(), message =>
+    public void Frames_survive_a_round_trip() => Prop.ForAll(Messages(), message =>
     {
         var frame = ConsoleCodec.Write(message);
         Assert.True(ConsoleCodec.TryRead(frame, Longest, out var read, out var consumed));
@@ -20,7 +20,7 @@ public sealed class ConsoleCodecProperties
     }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void A_part_of_a_frame_is_not_complete_yet() => Prop.ForAll(Messages(), message =>
+    public void A_partial_frame_is_not_decoded() => Prop.ForAll(Messages(), message =>
     {
         var frame = ConsoleCodec.Write(message);
         for (var length = 0; length < frame.Length; length++)
@@ -28,7 +28,7 @@ public sealed class ConsoleCodecProperties
     }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Bytes_that_are_no_frame_are_refused_and_nothing_else_happens() => Prop.ForAll(
+    public void Invalid_bytes_are_refused_without_any_other_failure() => Prop.ForAll(
         Messages(), ArbMap.Default.ArbFor<int>(), ArbMap.Default.ArbFor<byte>(),
         (message, at, value) =>
         {

@@ -39,7 +39,7 @@ public sealed class ConsoleCodecSpec
     [InlineData("000000050400000001", "ends too early")]
     [InlineData("0000000604000000" + "01ff", "not valid UTF-8")]
     [InlineData("00000006" + "06" + "02" + "00000000", "where 0 or 1 is expected")]
-    public void What_is_no_frame_is_refused_with_a_reason(string hex, string words)
+    public void An_invalid_frame_is_refused_with_a_reason(string hex, string words)
     {
         var refused = Assert.Throws<ConsoleProtocolException>(
             () => ConsoleCodec.TryRead(Convert.FromHexString(hex), ConsoleCodec.MaxFromClient, out _, out _));

@@ -27,7 +27,7 @@ public sealed class ShellSpec
     [InlineData("help c", "cluster")]
     [InlineData("help cluster s", "show|status")]
     [InlineData("nothing ", "")]
-    public void The_next_word_is_one_that_the_node_has_told_of(string line, string expected) =>
+    public void Completion_offers_the_commands_that_the_node_announced(string line, string expected) =>
         Assert.Equal(expected, string.Join('|', Completion.Of(line, Palettes)));
 
     [Fact]
@@ -48,12 +48,12 @@ public sealed class ShellSpec
     [InlineData("kv ring > out.txt", "kv ring ", "out.txt")]
     [InlineData("kv ring >\"my file\"", "kv ring ", "my file")]
     [InlineData("kv locate -k \"a > b\"", "kv locate -k \"a > b\"", null)]
-    public void What_follows_a_bare_angle_is_the_file(string line, string command, string? file) =>
+    public void An_unquoted_angle_bracket_redirects_to_the_file_after_it(string line, string command, string? file) =>
         Assert.Equal(new Redirection(command, file), Redirection.Of(line));
 
     [Theory]
     [InlineData("kv ring >")]
     [InlineData("kv ring > two files")]
     [InlineData("kv ring >> twice")]
-    public void Where_no_one_file_follows_it_is_none(string line) => Assert.Null(Redirection.Of(line));
+    public void A_redirection_without_exactly_one_file_is_invalid(string line) => Assert.Null(Redirection.Of(line));
 }

@@ -13,13 +13,13 @@ public sealed class TypedLineSpec
     [InlineData("-k \"\" x", "-k||x")]
     [InlineData("a\\ b \\\"", "a b|\"")]
     [InlineData("", "")]
-    public void Blanks_part_words_unless_they_are_quoted(string line, string words) =>
+    public void Spaces_separate_words_unless_they_are_quoted(string line, string words) =>
         Assert.Equal(words, string.Join('|', TypedLine.Split(line)!));
 
     [Theory]
     [InlineData("kv \"ring")]
     [InlineData("kv ring\\")]
-    public void A_line_that_does_not_end_is_none(string line) => Assert.Null(TypedLine.Split(line));
+    public void An_unterminated_line_is_invalid(string line) => Assert.Null(TypedLine.Split(line));
 
     [Fact]
     public void Words_that_are_joined_are_split_again() => Prop.ForAll(

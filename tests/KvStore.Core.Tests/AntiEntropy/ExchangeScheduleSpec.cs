@@ -22,7 +22,7 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
-    public void A_failed_pair_is_tried_again_later_and_later()
+    public void A_failed_pair_is_retried_with_backoff()
     {
         var schedule = Started(limit: 2);
         var now = TimeSpan.FromMinutes(10);
@@ -49,7 +49,7 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
-    public void A_node_that_was_away_is_due_the_moment_that_it_can_be_reached()
+    public void An_unreachable_node_is_due_as_soon_as_it_is_reachable_again()
     {
         var schedule = Started(limit: 2);
         var now = TimeSpan.FromMinutes(10);
@@ -59,7 +59,7 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
-    public void A_mark_stays_until_an_exchange_that_began_after_it_is_complete()
+    public void A_dirty_mark_stays_until_an_exchange_that_began_after_it_is_complete()
     {
         var schedule = Started(limit: 1);
         var now = TimeSpan.FromMinutes(1);
@@ -75,7 +75,7 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
-    public void What_nobody_ends_is_given_up_after_the_timeout_and_leaves_its_place()
+    public void An_unfinished_exchange_times_out_and_frees_its_slot()
     {
         var schedule = Started(limit: 1);
         var now = TimeSpan.FromMinutes(10);

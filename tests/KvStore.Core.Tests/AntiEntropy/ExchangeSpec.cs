@@ -66,7 +66,7 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public void An_answer_that_comes_twice_is_taken_once()
+    public void A_duplicate_reply_is_applied_once()
     {
         var (effects, tree) = (new List<ExchangeEffect>(), new HashTree(1));
         tree.Update(default, 0, 1);
@@ -97,7 +97,7 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Another_epoch_than_the_confirmed_one_is_declined()
+    public void An_epoch_other_than_the_confirmed_one_is_declined()
     {
         var effects = new List<ExchangeEffect>();
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
@@ -117,7 +117,7 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     [InlineData(3, false)]
     [InlineData(0, true)]
     [InlineData(3, true)]
-    public void A_replica_with_hardly_a_key_and_one_with_many_come_together_in_messages_of_bounded_size(int few, bool begins)
+    public void A_nearly_empty_replica_and_a_full_one_converge_in_messages_of_bounded_size(int few, bool begins)
     {
         var run = new ExchangePairRun();
         run.Rebuild(HashTree.DepthFor(begins ? few : Many), HashTree.DepthFor(begins ? Many : few));
@@ -183,7 +183,7 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public void An_answer_that_brings_nothing_and_promises_more_ends_the_exchange()
+    public void A_reply_that_has_no_data_and_announces_more_ends_the_exchange()
     {
         var (effects, tree) = (new List<ExchangeEffect>(), new HashTree(1));
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
@@ -197,7 +197,7 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_listing_that_does_not_go_on_ends_the_exchange()
+    public void A_listing_that_makes_no_progress_ends_the_exchange()
     {
         var (effects, tree) = (new List<ExchangeEffect>(), new HashTree(1));
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);

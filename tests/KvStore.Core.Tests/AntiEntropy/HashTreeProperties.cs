@@ -43,7 +43,7 @@ public sealed class HashTreeProperties
     }
 
     [Fact]
-    public void A_tree_comes_back_from_its_bytes_and_a_flipped_bit_is_noticed()
+    public void A_tree_survives_serialization_and_a_flipped_bit_is_noticed()
     {
         var tree = new HashTree(2);
         for (ulong i = 1; i <= 100; i++)
@@ -58,7 +58,7 @@ public sealed class HashTreeProperties
     }
 
     [Fact]
-    public void Writes_during_a_rebuild_go_on_as_differences()
+    public void Writes_during_a_rebuild_are_applied_as_deltas()
     {
         var (place, other) = (new Token(0x1234_5678_9ABC_DEF0), new Token(0x0FED_CBA9_8765_4321));
         var rebuilt = new HashTree(2, isComplete: false);

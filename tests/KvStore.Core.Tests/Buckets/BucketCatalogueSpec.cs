@@ -34,7 +34,7 @@ public sealed class BucketCatalogueSpec
     }
 
     [Fact]
-    public void Numbers_and_time_to_live_can_be_altered_and_the_rest_stays()
+    public void Quorums_and_time_to_live_can_be_altered_and_the_rest_stays()
     {
         Change(new BucketChange.Create(Users, BucketPolicy.Siblings, Majorities));
         var created = _ring.Buckets.Find(Users)!;
@@ -54,7 +54,7 @@ public sealed class BucketCatalogueSpec
     }
 
     [Fact]
-    public void What_was_written_for_a_dropped_bucket_never_gets_into_one_of_the_same_name()
+    public void A_write_for_a_dropped_bucket_never_reaches_a_new_bucket_of_the_same_name()
     {
         Change(new BucketChange.Create(Users, BucketPolicy.Siblings, Majorities));
         var written = _ring.Epoch;
@@ -70,7 +70,7 @@ public sealed class BucketCatalogueSpec
     }
 
     [Fact]
-    public void Only_so_many_dropped_buckets_are_remembered_and_none_the_less_kept_out()
+    public void The_list_of_dropped_buckets_is_bounded_and_their_writes_are_still_refused()
     {
         var first = _ring.Epoch.Next();
         for (var i = 0; i < BucketCatalogue.MaxDropped + 3; i++)
@@ -85,7 +85,7 @@ public sealed class BucketCatalogueSpec
     }
 
     [Fact]
-    public void An_emptied_bucket_stays_and_what_was_in_it_is_none_of_its_own()
+    public void An_emptied_bucket_remains_and_admits_none_of_its_old_data()
     {
         Change(new BucketChange.Create(Users, BucketPolicy.Siblings, Majorities));
         var written = _ring.Epoch;
@@ -98,7 +98,7 @@ public sealed class BucketCatalogueSpec
     }
 
     [Fact]
-    public void A_replica_deletes_what_went_since_it_served_last()
+    public void A_replica_deletes_the_buckets_dropped_or_emptied_since_it_last_served()
     {
         Change(new BucketChange.Create(Users, BucketPolicy.Siblings, Majorities));
         var served = _ring.Epoch;
@@ -113,7 +113,7 @@ public sealed class BucketCatalogueSpec
     }
 
     [Fact]
-    public void A_replica_that_missed_more_than_is_remembered_keeps_what_there_was_before_and_is_there()
+    public void A_replica_that_missed_too_many_drops_keeps_only_buckets_that_existed_before_and_still_do()
     {
         var old = BucketName.Create("old");
         Change(new BucketChange.Create(old, BucketPolicy.Siblings, Majorities));
@@ -145,7 +145,7 @@ public sealed class BucketCatalogueSpec
     }
 
     [Fact]
-    public void A_move_goes_on_from_where_it_was_when_a_bucket_changes()
+    public void A_move_keeps_its_progress_when_a_bucket_changes()
     {
         Assert.Null(RingPlanner.Plan(_ring, [new RingChange.Join(Rings.Member(5))], null, out var plan));
         var moving = plan!.Next.Partitions.First(partition => plan.Next.PhaseOf(partition) == MovePhase.Waiting);
@@ -197,7 +197,7 @@ public sealed class BucketCatalogueSpec
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public void A_change_that_may_not_be_is_refused_with_a_message_and_changes_nothing(
+    public void An_invalid_change_is_refused_with_a_message_and_changes_nothing(
         string change, BucketProblem problem, string words)
     {
         Change(new BucketChange.Create(Users, BucketPolicy.Siblings, Majorities));
@@ -210,7 +210,7 @@ public sealed class BucketCatalogueSpec
     }
 
     [Fact]
-    public void There_may_be_so_many_buckets_and_no_more()
+    public void The_number_of_buckets_is_limited()
     {
         for (var i = 1; i < BucketCatalogue.MaxBuckets; i++)
             Change(new BucketChange.Create(BucketName.Create($"b{i}"), BucketPolicy.Siblings, Majorities));
@@ -226,7 +226,7 @@ public sealed class BucketCatalogueSpec
     }
 
     [Fact]
-    public void Parts_that_make_no_catalogue_are_refused()
+    public void An_inconsistent_catalogue_is_refused()
     {
         var users = new BucketDefinition(Users, RingEpoch.First, BucketPolicy.Siblings, Majorities, null);
         var standard = BucketDefinition.Default(3);

@@ -15,7 +15,7 @@ public sealed class DatabasesSpec
     private static readonly Ring Risen = RingSteps.Raise(Before, _ => ClusterVersion.Objects)!;
 
     [Fact]
-    public void They_come_with_the_cluster_version_and_follow_the_default_bucket_unless_they_were_created()
+    public void Databases_come_with_the_cluster_version_and_follow_the_default_bucket_unless_they_were_created()
     {
         Assert.Null(Before.Buckets.Find(Third));
         var ring = RingSteps.Raise(
@@ -27,7 +27,7 @@ public sealed class DatabasesSpec
     }
 
     [Fact]
-    public void One_that_may_have_keys_takes_only_rules_under_which_they_are_found()
+    public void A_database_that_may_have_keys_accepts_only_settings_that_keep_them_readable()
     {
         var strong = new BucketChange.Create(Third, BucketPolicy.Strong, Strict);
         Assert.Equal(BucketProblem.Exists, RingSteps.ChangeBucket(Risen, strong, out _)?.Problem);
@@ -49,7 +49,7 @@ public sealed class DatabasesSpec
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void However_long_a_replica_was_away_it_deletes_just_what_was_emptied(int seed)
+    public void However_long_a_replica_was_down_it_deletes_exactly_what_was_emptied(int seed)
     {
         var (random, ring) = (new Random(seed), Risen);
         var (emptied, epochs) =

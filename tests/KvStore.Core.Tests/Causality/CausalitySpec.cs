@@ -30,7 +30,7 @@ public sealed class SiblingViewSpec
     }
 
     [Fact]
-    public void What_expired_is_not_shown_and_replicas_that_notice_at_different_times_stay_equal()
+    public void An_expired_value_is_not_shown_and_replicas_that_notice_at_different_times_stay_equal()
     {
         var set = SiblingSet.Empty.Update(VersionVector.Empty, Value(A, 1).With(default, default, 1000));
         Assert.Single(SiblingView.Shown(set, ConflictPolicy.Siblings, 999));
@@ -44,7 +44,7 @@ public sealed class SiblingViewSpec
 public sealed class SeenEventsSpec
 {
     [Fact]
-    public void A_late_copy_of_what_was_seen_and_is_gone_stays_away()
+    public void A_late_copy_of_a_removed_version_is_not_resurrected()
     {
         var seen = new SeenEvents(VersionVector.Of(Dot(A, 5)), default);
         Assert.True(SiblingSet.Sync(SiblingSet.Empty, Single(A, 5), seen).IsEmpty);
@@ -60,7 +60,7 @@ public sealed class SeenEventsSpec
     }
 
     [Fact]
-    public void Only_what_was_not_seen_of_a_late_copy_is_taken()
+    public void Only_the_unseen_versions_of_a_late_copy_are_merged()
     {
         var seen = new SeenEvents(VersionVector.Of(Dot(A, 5)), default);
         var late = SiblingSet.Sync(Single(A, 5), Single(C, 9));
@@ -71,7 +71,7 @@ public sealed class SeenEventsSpec
 public sealed class CounterLeaseSpec
 {
     [Fact]
-    public void Counters_stop_at_the_durable_end_and_go_on_when_it_moves()
+    public void Dot_counters_stop_at_the_durable_limit_and_resume_when_it_is_raised()
     {
         var lease = new CounterLease(FirstOf(A), 1, 2, 2);
         Assert.True(lease.TryTake(out var first));
@@ -99,7 +99,7 @@ public sealed class HybridClockSpec
     }
 
     [Fact]
-    public void A_stamp_from_too_far_ahead_is_not_taken_over()
+    public void A_stamp_from_too_far_ahead_is_not_adopted()
     {
         var clock = new HybridClock(HybridTimestamp.None);
         Assert.False(clock.Observe(HybridTimestamp.AtMilliseconds(70_001), 10_000));
@@ -113,14 +113,14 @@ public sealed class CausalContextCodecSpec
     private static readonly CausalContext Context = new(Single(A, 5).Context.With(Dot(C, 300)), new HybridTimestamp(77));
 
     [Fact]
-    public void A_context_comes_back_from_its_token()
+    public void A_context_survives_a_round_trip_through_its_token()
     {
         Assert.True(Codec.TryOpen(SomeKey, Codec.Seal(SomeKey, Context), out var opened, out _));
         Assert.Equal(Context, opened);
     }
 
     [Fact]
-    public void No_context_is_the_empty_token()
+    public void An_empty_context_is_the_empty_token()
     {
         Assert.Empty(Codec.Seal(SomeKey, CausalContext.None));
         Assert.True(Codec.TryOpen(SomeKey, [], out var opened, out _));
@@ -140,7 +140,7 @@ public sealed class CausalContextCodecSpec
     }
 
     [Fact]
-    public void Every_altered_byte_and_every_cut_is_refused()
+    public void Every_altered_byte_and_every_truncation_is_refused()
     {
         var token = Codec.Seal(SomeKey, Context);
         for (var i = 0; i < token.Length; i++)

@@ -18,7 +18,7 @@ public sealed class SiblingSetProperties
             .StateEquals(SiblingSet.Sync(h.States[0], SiblingSet.Sync(h.States[1], h.States[2]))));
 
     [Fact]
-    public void It_does_not_matter_which_of_two_sides_that_have_seen_more_does_the_sync() => ForAllHistories(h =>
+    public void Sync_with_seen_events_is_commutative() => ForAllHistories(h =>
     {
         var (a, b) = (new SeenEvents(h.States[1].Context, default), new SeenEvents(h.States[2].Context, default));
         return SiblingSet.Sync(h.States[0], h.States[1], a, b).StateEquals(SiblingSet.Sync(h.States[1], h.States[0], b, a));
@@ -52,14 +52,14 @@ public sealed class SiblingSetProperties
         SiblingView.Shown(state, ConflictPolicy.Siblings, 0).All(sibling => CausalContext.Of(state).Seen.Covers(sibling.Dot))));
 
     [Fact]
-    public void A_write_based_on_everything_leaves_itself_alone() => ForAllHistories(h =>
+    public void A_write_whose_context_covers_all_versions_leaves_no_siblings() => ForAllHistories(h =>
     {
         var dot = h.Write(1, h.SyncAll());
         return h.SyncAll() is { Count: 1 } after && after.Contains(dot);
     });
 
     [Fact]
-    public void Writers_that_take_turns_never_make_siblings() => ForAllHistories(h =>
+    public void Sequential_writers_never_make_siblings() => ForAllHistories(h =>
     {
         h.Write(0, h.SyncAll());
         for (var rotation = 0; rotation < 6; rotation++)
@@ -78,12 +78,12 @@ public sealed class SiblingSetProperties
             b => a.StateEquals(b) == (a.Hash == b.Hash) && (!a.StateEquals(b) || Bytes(a).SequenceEqual(Bytes(b))))));
 
     [Fact]
-    public void A_state_comes_back_from_its_bytes() => ForAllHistories(h => h.States.All(state =>
+    public void A_state_survives_serialization() => ForAllHistories(h => h.States.All(state =>
         SiblingSetCodec.TryRead(Bytes(state), out var read) && read.StateEquals(state)
         && Bytes(read).SequenceEqual(Bytes(state))));
 
     [Fact]
-    public void Cut_or_altered_bytes_give_an_error_or_a_sound_state_and_never_an_exception() =>
+    public void Truncated_or_altered_bytes_give_an_error_or_a_valid_state_and_never_an_exception() =>
         Prop.ForAll(Scripts, ArbMap.Default.ArbFor<int>(), (script, where) =>
         {
             var bytes = Bytes(History.Run(script).SyncAll());

@@ -9,14 +9,14 @@ public sealed class LinearizabilitySpec
         Both([Write(0, 1, 1), Write(2, 3, 2), Read(4, 5, 1)], LinearizabilityVerdict.Violation);
 
     [Fact]
-    public void A_read_beside_a_write_may_see_either_value()
+    public void A_read_concurrent_with_a_write_may_see_either_value()
     {
         Both([Write(0, 1, 1), Write(2, 6, 2), Read(3, 4, 1)], LinearizabilityVerdict.Linearizable);
         Both([Write(0, 1, 1), Write(2, 6, 2), Read(3, 4, 2)], LinearizabilityVerdict.Linearizable);
     }
 
     [Fact]
-    public void Once_seen_a_value_is_not_unseen() =>
+    public void A_read_cannot_return_an_older_value_than_an_earlier_read() =>
         Both([Write(0, 1, 1), Write(2, 9, 2), Read(3, 4, 2), Read(5, 6, 1)], LinearizabilityVerdict.Violation);
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class LinearizabilitySpec
     }
 
     [Fact]
-    public void A_value_that_nobody_wrote_is_a_violation() =>
+    public void A_value_that_was_never_written_is_a_violation() =>
         Both([Write(0, 1, 1), Read(2, 3, 7)], LinearizabilityVerdict.Violation);
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class LinearizabilitySpec
     }
 
     [Fact]
-    public void Two_additions_cannot_come_to_the_same()
+    public void Two_increments_cannot_return_the_same_sum()
     {
         Assert.Equal(
             LinearizabilityVerdict.Linearizable,
@@ -56,7 +56,7 @@ public sealed class LinearizabilitySpec
         Assert.Equal(LinearizabilityVerdict.Undecided, WglChecker.Check([Write(0, 1, 1), Read(2, 3, 1)], maxSteps: 1));
 
     [Fact]
-    public void Twenty_thousand_calls_are_judged_as_surely_as_a_few()
+    public void A_history_of_twenty_thousand_calls_is_checked_as_reliably_as_a_short_one()
     {
         // Each swap overlaps the previous swap and a read of its value.
         var history = Enumerable.Range(1, 10_000)

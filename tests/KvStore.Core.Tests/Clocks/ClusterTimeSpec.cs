@@ -41,7 +41,7 @@ public sealed class ClusterTimeSpec
     }
 
     [Fact]
-    public void A_right_clock_is_not_moved_unless_more_than_half_of_all_clocks_are_against_it()
+    public void A_right_clock_is_not_moved_unless_more_than_half_of_all_clocks_disagree_with_it()
     {
         Hear((B, Hour), (C, 0));
         Assert.Equal((ClockState.Ok, 0), (_time.State, Error));
@@ -155,7 +155,7 @@ public sealed class ClusterTimeSpec
     }
 
     [Fact]
-    public void A_clock_that_jumps_on_an_isolated_node_expires_nothing()
+    public void A_clock_that_jumps_on_an_isolated_node_expires_no_value()
     {
         Hear((B, 0), (C, 0));
         Compare(B, C);

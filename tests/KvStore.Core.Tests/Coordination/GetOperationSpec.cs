@@ -15,7 +15,7 @@ public sealed class GetOperationSpec
     private readonly List<GetEffect> _effects = [];
 
     [Fact]
-    public void A_read_answers_at_R_then_repairs_who_is_behind()
+    public void A_read_answers_at_R_then_repairs_stale_replicas()
     {
         var get = Started(Quorum.Default);
         get.OnAnswer(A, Found(New), _effects);
@@ -29,7 +29,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void A_fallbacks_not_found_never_outvotes_the_one_primary_that_lives()
+    public void Not_found_from_a_fallback_never_outvotes_the_only_live_primary()
     {
         var get = Started(Quorum.Default, Without(B, C));
         get.OnAnswer(D, ReadReply.NoInformation, _effects);
@@ -51,7 +51,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void Unreadable_is_no_answer_and_is_repaired()
+    public void An_unreadable_copy_does_not_count_as_a_reply_and_is_repaired()
     {
         var get = Started(Quorum.Default);
         get.OnAnswer(A, ReadReply.Unreadable, _effects);
@@ -74,7 +74,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void A_monotonic_read_answers_only_when_enough_primaries_hold_what_it_shows()
+    public void A_monotonic_read_answers_only_when_enough_primaries_hold_what_it_returns()
     {
         var get = Started(Quorum.Default, options: Plain with { Monotonic = true });
         get.OnAnswer(A, Found(New), _effects);
@@ -86,7 +86,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void A_monotonic_read_whose_repairs_are_refused_says_so_at_once_and_does_not_insist()
+    public void A_monotonic_read_whose_repairs_are_refused_fails_at_once_without_retrying()
     {
         var get = Started(Quorum.Default, options: Plain with { Monotonic = true });
         get.OnAnswer(A, Found(New), _effects);
@@ -100,7 +100,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void Asked_R_at_first_a_slow_one_is_helped_by_one_more()
+    public void A_read_asks_R_replicas_and_hedges_a_slow_one_with_one_more()
     {
         var get = Started(Quorum.Default, options: Plain with { AskFirst = 2, HedgeAfter = TimeSpan.FromMilliseconds(20) });
         Assert.Equal([A, B], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
@@ -111,7 +111,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void When_all_that_were_asked_are_slow_all_others_are_asked_and_then_fallbacks_for_the_silent()
+    public void If_all_asked_replicas_are_slow_a_read_asks_the_other_primaries_and_then_fallbacks()
     {
         var options = Plain with
         {
@@ -150,7 +150,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void The_nearest_primary_is_among_the_few_that_are_asked()
+    public void The_nearest_primary_is_among_the_first_replicas_asked()
     {
         Started(Quorum.Default, options: Plain with { AskFirst = 2, Nearest = C });
         Assert.Equal([C, A], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
@@ -160,7 +160,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void Where_the_few_agree_nobody_else_is_asked()
+    public void If_the_first_R_replicas_agree_no_other_is_asked()
     {
         var get = Started(Quorum.Default, options: Plain with { AskFirst = 2 });
         get.OnAnswer(A, Found(New), _effects);
@@ -170,7 +170,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void Where_two_differ_the_others_are_asked_after_the_answer_and_all_that_are_behind_are_repaired()
+    public void If_two_replicas_differ_the_rest_are_asked_after_the_reply_and_stale_ones_are_repaired()
     {
         var get = Started(Quorum.Default, options: Plain with { AskFirst = 2 });
         get.OnAnswer(A, Found(Old), _effects);
@@ -183,7 +183,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void Whoever_is_known_to_be_behind_is_repaired_even_if_another_never_answers()
+    public void A_replica_known_to_be_stale_is_repaired_even_if_another_never_answers()
     {
         var get = Started(Quorum.Default, options: Plain with { AskFirst = 2 });
         get.OnAnswer(A, Found(Old), _effects);
@@ -194,7 +194,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void An_answer_that_does_not_count_has_the_others_asked()
+    public void A_reply_that_does_not_count_makes_the_read_ask_the_other_replicas()
     {
         var get = Started(Quorum.Create(3, 2, 2, sloppy: false), options: Plain with { AskFirst = 2 });
         get.OnAnswer(A, Found(New), _effects);
@@ -205,14 +205,14 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void A_monotonic_read_asks_as_many_as_have_to_hold_what_it_shows()
+    public void A_monotonic_read_asks_as_many_replicas_as_must_hold_its_result()
     {
         Started(Quorum.Create(3, 1, 3), options: Plain with { AskFirst = 1, Monotonic = true });
         Assert.Equal([A, B, C], _effects.OfType<GetEffect.Ask>().Select(ask => ask.Node));
     }
 
     [Fact]
-    public void A_monotonic_read_while_the_partition_moves_is_held_by_enough_of_the_next_owners_too()
+    public void A_monotonic_read_while_the_partition_moves_is_held_by_enough_of_the_next_primaries_too()
     {
         var plan = new PreferenceList(
             new RingEpoch(1, 2), Partition, 3, MovePhase.WriteBothReadOld, [A, B, C, D, E], [A, D, E, B, C]);
@@ -239,7 +239,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void One_primary_is_enough_where_there_is_one_and_two_are_asked_once_both_serve()
+    public void A_single_primary_suffices_for_a_read_until_a_second_serves_and_then_both_are_asked()
     {
         var get = new GetOperation(Few(1, MovePhase.None, [A], [A]), Quorum.Create(3, 3, 2, pr: 2), AllReachable, Plain);
         get.Start(_effects);
@@ -252,7 +252,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void What_a_monotonic_read_shows_is_held_by_both_of_two_primaries_since_a_third_may_come()
+    public void The_result_of_a_monotonic_read_is_held_by_both_of_two_primaries_since_a_third_may_come()
     {
         var get = new GetOperation(
             Few(1, MovePhase.None, [A, B], [A, B]), Quorum.Default, AllReachable, Plain with { Monotonic = true });
@@ -265,7 +265,7 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
-    public void An_answer_of_who_is_a_primary_no_more_does_not_substitute_for_the_new_one()
+    public void A_reply_from_a_former_primary_does_not_count_for_the_new_one()
     {
         var get = Started(Quorum.Create(3, 3, 3));
         get.OnAnswer(C, Found(Old), _effects);

@@ -22,7 +22,7 @@ public sealed class ListOperationSpec
     private readonly List<ListEffect> _effects = [];
 
     [Fact]
-    public void A_key_is_agreed_on_when_all_that_answered_have_it()
+    public void A_key_is_agreed_on_when_all_replying_primaries_have_it()
     {
         var list = Started();
         Assert.Equal([A, B, C], _effects.OfType<ListEffect.Ask>().Select(ask => ask.Node));
@@ -37,7 +37,7 @@ public sealed class ListOperationSpec
     }
 
     [Fact]
-    public void The_walk_goes_on_where_the_shortest_page_ends_and_leaves_nothing_out()
+    public void The_listing_continues_where_the_shortest_page_ends_and_leaves_nothing_out()
     {
         var list = Started();
         list.OnPage(A, new KeyPage([Keys[0], Keys[1]], PositionOf(Keys[2])), _effects);
@@ -50,7 +50,7 @@ public sealed class ListOperationSpec
     }
 
     [Fact]
-    public void Where_some_cannot_answer_R_are_enough_and_fewer_are_not()
+    public void A_listing_needs_replies_from_R_primaries()
     {
         var list = Started(Without(C));
         list.OnPage(A, Page(Keys[0]), _effects);
@@ -88,7 +88,7 @@ public sealed class ListOperationSpec
     }
 
     [Fact]
-    public void The_one_primary_there_is_lists_its_keys_alone()
+    public void A_single_primary_serves_the_listing_alone()
     {
         var list = new ListOperation(Few(1, MovePhase.None, [A], [A]), Bucket, Partitions, Quorum.Default, AllReachable);
         list.Start(_effects);
@@ -97,7 +97,7 @@ public sealed class ListOperationSpec
     }
 
     [Fact]
-    public void A_slow_primary_is_waited_for_only_so_long()
+    public void The_wait_for_a_slow_primary_is_bounded()
     {
         var list = Started();
         list.OnPage(A, Page(Keys[0]), _effects);
@@ -111,7 +111,7 @@ public sealed class ListOperationSpec
     }
 
     [Fact]
-    public void The_last_partition_is_the_end_of_the_walk()
+    public void The_last_partition_is_the_end_of_the_listing()
     {
         var plan = new PreferenceList(
             new RingEpoch(1, 1), new PartitionId(Partitions - 1), 3, MovePhase.None, [A, B, C], [A, B, C]);

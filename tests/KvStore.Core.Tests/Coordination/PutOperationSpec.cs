@@ -14,7 +14,7 @@ public sealed class PutOperationSpec
     private readonly List<PutEffect> _effects = [];
 
     [Fact]
-    public void A_put_with_W_acks_replies_once_and_ends_when_all_have_spoken()
+    public void A_put_with_W_acks_replies_once_and_ends_when_all_have_answered()
     {
         var put = Minted(Quorum.Default);
         put.OnAck(A, durable: true, _effects);
@@ -31,7 +31,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void The_others_are_sent_the_set_only_after_it_was_minted()
+    public void Other_replicas_get_the_write_only_after_its_dot_is_minted()
     {
         var put = Put(Quorum.Default);
         put.Start(_effects);
@@ -100,7 +100,7 @@ public sealed class PutOperationSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void In_any_order_of_answers_R_primaries_meet_what_is_done_only_with_primaries_first(bool primariesFirst) =>
+    public void In_any_reply_order_only_primaries_first_makes_R_primaries_overlap_an_acknowledged_write(bool primariesFirst) =>
         Assert.Equal(primariesFirst, Enumerable.Range(1, 200).All(seed =>
         {
             var (random, answered) = (new Random(seed), new HashSet<NodeId>());
@@ -154,7 +154,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void A_strict_write_does_not_count_its_coordinator_when_that_is_no_primary()
+    public void A_strict_write_does_not_count_its_coordinator_unless_it_is_a_primary()
     {
         var quorum = Quorum.Create(3, 2, 2, sloppy: false);
         var put = new PutOperation(D, Settled(), quorum, Without(A), Deadline, TimeSpan.Zero);
@@ -176,7 +176,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void A_refusal_of_the_own_replica_before_minting_is_not_done()
+    public void A_refusal_by_the_local_replica_before_minting_means_not_done()
     {
         var put = Put(Quorum.Default);
         put.Start(_effects);
@@ -200,7 +200,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void A_silent_primary_is_helped_at_the_hedge_and_marked_dirty_at_the_deadline_when_nobody_could()
+    public void A_silent_primary_is_hedged_and_marked_dirty_at_the_deadline_if_no_fallback_took_the_write()
     {
         var put = Minted(Quorum.Default, AllReachable, hedge: TimeSpan.FromMilliseconds(50));
         put.OnAck(A, durable: true, _effects);
@@ -224,7 +224,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void While_moving_W_is_met_among_the_old_and_among_the_new_primaries()
+    public void During_a_move_W_is_met_among_the_old_and_among_the_new_primaries()
     {
         var put = new PutOperation(
             A, Moving(2, MovePhase.WriteBothReadOld), Quorum.Create(3, 2, 3), AllReachable, Deadline, TimeSpan.Zero);
@@ -240,7 +240,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void One_primary_is_enough_where_there_is_one_and_as_it_gets_a_second_both_are_needed()
+    public void A_single_primary_suffices_for_a_write_until_a_second_joins_and_then_both_are_needed()
     {
         var put = new PutOperation(
             A, Few(1, MovePhase.None, [A], [A]), Quorum.Create(3, 2, 2, pw: 2, dw: 2), AllReachable, Deadline, TimeSpan.Zero);
@@ -254,7 +254,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void A_primary_that_cannot_be_reached_counts_however_few_there_are()
+    public void An_unreachable_primary_counts_toward_the_quorum_size_however_few_there_are()
     {
         var put = new PutOperation(
             A, Few(1, MovePhase.None, [A, B], [A, B]), Quorum.Default, Without(B), Deadline, TimeSpan.Zero);
@@ -280,7 +280,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void A_coordinator_that_is_no_primary_keeps_its_copy_for_the_unreachable_one()
+    public void A_coordinator_that_is_not_a_primary_keeps_its_copy_for_the_unreachable_one()
     {
         var put = new PutOperation(D, Settled(), Quorum.Default, Without(A, B, C), Deadline, TimeSpan.Zero);
         put.Start(_effects);
@@ -293,7 +293,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void Who_stood_in_and_is_a_primary_now_counts_once()
+    public void A_fallback_that_becomes_a_primary_counts_once()
     {
         var put = new PutOperation(A, Settled(), Quorum.Default, Without(C), Deadline, TimeSpan.Zero);
         put.Start(_effects);
@@ -309,7 +309,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void What_the_coordinator_holds_in_another_s_place_goes_on_counting_under_the_next_ring()
+    public void A_copy_that_the_coordinator_holds_as_a_fallback_still_counts_under_the_next_ring()
     {
         var put = new PutOperation(D, Settled(), Quorum.Default, Without(A), Deadline, TimeSpan.Zero);
         put.Start(_effects);
@@ -321,7 +321,7 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
-    public void The_coordinator_is_the_first_that_can_be_reached()
+    public void The_coordinator_is_the_first_reachable_node()
     {
         Assert.Equal(B, PutOperation.ChooseCoordinator(Settled(), Without(A)));
         Assert.Equal(D, PutOperation.ChooseCoordinator(Settled(), Without(A, B, C)));

@@ -9,14 +9,14 @@ public sealed class QuorumSpec
     [InlineData(3, 4, 1, 0, "R is 4")]
     [InlineData(3, 1, 0, 0, "W is 0")]
     [InlineData(3, 1, 1, 4, "PR is 4")]
-    public void Numbers_out_of_range_are_named(int n, int r, int w, int pr, string said)
+    public void Quorums_out_of_range_are_named(int n, int r, int w, int pr, string said)
     {
         Assert.False(Quorum.TryCreate(n, r, w, pr, 0, 0, true, out _, out var error));
         Assert.Contains(said, error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void No_number_asks_for_more_primaries_than_there_are()
+    public void No_quorum_asks_for_more_primaries_than_there_are()
     {
         var asked = Quorum.Create(5, 2, 4, pr: 1, pw: 3, dw: 5, sloppy: false);
         Assert.Equal(Quorum.Create(3, 2, 3, pr: 1, pw: 3, dw: 3, sloppy: false), asked.Among(3));
@@ -26,7 +26,7 @@ public sealed class QuorumSpec
 
     /// <summary>The combinations are few enough to test exhaustively.</summary>
     [Fact]
-    public void Numbers_that_overlap_do_so_among_any_number_of_primaries_and_as_that_grows()
+    public void Overlapping_quorums_overlap_for_any_number_of_primaries_and_as_that_number_grows()
     {
         foreach (var quorum in AllThatOverlap())
         {

@@ -32,7 +32,7 @@ public sealed class CountOperationSpec
     [InlineData("---", 2, null, null)]
     [InlineData("322", 1, null, 2)]
     [InlineData("22!", 1, 2, 2)]
-    public void A_count_needs_primaries_that_agree_and_have_seen_every_write_and_an_estimate_takes_what_there_is(
+    public void An_exact_count_needs_complete_primaries_that_agree_and_an_estimate_uses_any_replies(
         string envelope, int w, int? exact, int? estimate)
     {
         Started(envelope, w, isEstimate: false);
@@ -60,7 +60,7 @@ public sealed class CountOperationSpec
     }
 
     [Fact]
-    public void It_waits_for_few_partitions_at_a_time_and_ends_once_no_count_comes_any_more()
+    public void A_count_queries_few_partitions_at_a_time_and_ends_when_replies_stop()
     {
         var count = Started("2??", w: 2);
         count.OnTimeout(_effects);

@@ -50,7 +50,7 @@ public sealed class MaintainedCountSpec
     [Theory]
     [InlineData(ConflictPolicy.Siblings)]
     [InlineData(ConflictPolicy.LastWriterWins)]
-    public void A_key_counts_exactly_as_long_as_a_reader_is_shown_it(ConflictPolicy policy)
+    public void A_key_counts_exactly_as_long_as_it_is_visible_to_reads(ConflictPolicy policy)
     {
         var random = new Random(1);
         for (var run = 0; run < 2000; run++)
@@ -82,7 +82,7 @@ public sealed class MaintainedCountSpec
     }
 
     [Fact]
-    public void A_clock_that_is_set_back_takes_a_recount() =>
+    public void A_clock_that_is_set_back_forces_a_recount() =>
         Assert.Null(new MaintainedCount(Bucket, new KeyCount(100), isComplete: true).At(99, isEstimate: false));
 
     [Fact]

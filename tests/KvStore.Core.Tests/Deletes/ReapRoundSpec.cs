@@ -12,7 +12,7 @@ public sealed class ReapRoundSpec
     private readonly List<ReapEffect> _effects = [];
 
     [Fact]
-    public void Only_what_every_primary_agrees_to_is_reaped_everywhere()
+    public void Only_keys_that_every_primary_confirms_are_reaped_everywhere()
     {
         var round = Started();
         round.OnAgreed(B, [SomeKey, Other], _effects);
@@ -32,7 +32,7 @@ public sealed class ReapRoundSpec
     }
 
     [Fact]
-    public void One_primary_that_does_not_answer_keeps_everything()
+    public void Nothing_is_reaped_if_one_primary_does_not_answer()
     {
         var round = Started();
         round.OnAgreed(B, [SomeKey, Other], _effects);

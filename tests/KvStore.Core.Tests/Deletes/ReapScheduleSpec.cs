@@ -12,7 +12,7 @@ public sealed class ReapScheduleSpec
     private static readonly TimeSpan Now = TimeSpan.FromMinutes(10);
 
     [Fact]
-    public void No_more_than_the_limit_are_in_flight_and_none_twice()
+    public void Rounds_in_flight_are_limited_and_no_partition_has_two()
     {
         var schedule = Started(limit: 1);
         Assert.Equal(One, schedule.TakeDue(Now));
@@ -25,7 +25,7 @@ public sealed class ReapScheduleSpec
     }
 
     [Fact]
-    public void Each_is_due_again_an_interval_after_it_has_ended_or_when_it_is_hastened()
+    public void A_partition_is_due_an_interval_after_its_last_round_or_when_expedited()
     {
         var schedule = Started(limit: 2);
         schedule.TakeDue(Now);
@@ -39,7 +39,7 @@ public sealed class ReapScheduleSpec
     }
 
     [Fact]
-    public void What_nobody_ends_is_given_up_after_the_timeout_and_leaves_its_place()
+    public void An_unfinished_round_times_out_and_frees_its_slot()
     {
         var schedule = Started(limit: 1);
         Assert.Equal(One, schedule.TakeDue(Now));
@@ -50,7 +50,7 @@ public sealed class ReapScheduleSpec
     }
 
     [Fact]
-    public void A_partition_that_is_not_held_any_more_is_not_begun_and_a_round_of_it_still_ends()
+    public void A_released_partition_starts_no_round_and_its_running_round_still_ends()
     {
         var schedule = Started(limit: 1);
         Assert.Equal(One, schedule.TakeDue(Now));

@@ -42,7 +42,7 @@ public sealed class HandoffSpec
     }
 
     [Fact]
-    public void A_batch_is_stored_when_the_one_before_is_so_that_the_last_speaks_for_all()
+    public void Batches_are_stored_in_order_so_that_the_last_confirms_all()
     {
         var receiver = Receiving();
         Take(receiver, number: 1, after: null, "a");
@@ -84,7 +84,7 @@ public sealed class HandoffSpec
     }
 
     [Fact]
-    public void A_living_primary_that_has_not_fenced_holds_the_next_phase_up_and_a_dead_one_does_not()
+    public void A_living_primary_that_has_not_fenced_blocks_the_next_phase_and_a_dead_one_does_not()
     {
         var (director, ring) = Begin();
         ring = Decide(director, Proposed());
@@ -113,7 +113,7 @@ public sealed class HandoffSpec
     }
 
     [Fact]
-    public void Late_news_of_an_earlier_change_counts_for_nothing()
+    public void A_late_report_of_an_earlier_change_is_ignored()
     {
         var (director, ring) = Begin();
         ring = Decide(director, Proposed());
@@ -135,7 +135,7 @@ public sealed class HandoffSpec
     }
 
     [Fact]
-    public void A_director_that_missed_the_end_of_one_change_and_the_beginning_of_the_next_begins_from_nothing()
+    public void A_director_that_missed_the_end_of_one_change_and_the_beginning_of_the_next_starts_afresh()
     {
         var (director, ring) = Begin();
         ring = Decide(director, Proposed());

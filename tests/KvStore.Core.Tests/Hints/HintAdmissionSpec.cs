@@ -16,7 +16,7 @@ public sealed class HintAdmissionSpec
     private TimeSpan _now = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public void A_node_that_is_back_shares_its_room_among_those_who_ask()
+    public void A_recovered_node_shares_its_hint_quota_among_the_senders()
     {
         var admission = new HintAdmission(new HintAdmissionOptions { StartRate = 1_000_000 });
         var alone = admission.OnAsk(Rings.Node(1), 100, 400_000, 1_000, TimeSpan.FromSeconds(10));
@@ -26,7 +26,7 @@ public sealed class HintAdmissionSpec
     }
 
     [Fact]
-    public void Room_grows_while_the_node_is_well_and_halves_when_it_is_not()
+    public void The_quota_grows_while_the_node_is_healthy_and_halves_when_it_is_not()
     {
         var admission = new HintAdmission(new HintAdmissionOptions());
         admission.OnHealth(isWell: true);
@@ -37,7 +37,7 @@ public sealed class HintAdmissionSpec
     }
 
     [Fact]
-    public void What_is_granted_is_enough_for_the_first_hint_and_a_refusal_costs_nothing()
+    public void A_grant_covers_the_first_hint_and_a_refusal_costs_nothing()
     {
         Assert.Equal((0, 0L), _behind.OnAsk(Rings.Node(1), 3, 3 * Mebibyte, Mebibyte, _now));
         _now += TimeSpan.FromSeconds(6);
@@ -47,14 +47,14 @@ public sealed class HintAdmissionSpec
     }
 
     [Fact]
-    public void A_large_hint_that_comes_first_holds_nobody_up()
+    public void A_large_hint_that_comes_first_blocks_no_other_sender()
     {
         var sender = new Sender(1, [Mebibyte, .. Enumerable.Repeat(1_000, 200)]);
         Assert.InRange(SecondsUntilAllIsSent(sender), 1, 15);
     }
 
     [Fact]
-    public void A_hint_that_no_share_does_for_gets_its_turn_while_the_others_keep_theirs()
+    public void A_hint_larger_than_any_share_is_admitted_while_other_senders_keep_their_shares()
     {
         var large = new Sender(1, [6 * Mebibyte]);
         Sender[] others = [.. Enumerable.Range(2, 3).Select(number => new Sender(number, Enumerable.Repeat(1_000, 100_000)))];
@@ -66,18 +66,18 @@ public sealed class HintAdmissionSpec
     }
 
     [Fact]
-    public void Many_that_have_only_large_hints_take_turns_and_no_second_is_lost()
+    public void Senders_with_only_large_hints_alternate_and_no_quota_is_wasted()
     {
         Sender[] senders = [.. Enumerable.Range(1, 10).Select(number => new Sender(number, [6 * Mebibyte, 6 * Mebibyte]))];
         Assert.InRange(SecondsUntilAllIsSent(senders), 1, 20 * 6 * Mebibyte / Slow + 10);
     }
 
     [Fact]
-    public void What_is_larger_than_the_bucket_goes_when_the_bucket_is_full() =>
+    public void A_hint_larger_than_the_token_bucket_is_sent_when_the_bucket_is_full() =>
         Assert.InRange(SecondsUntilAllIsSent(new Sender(1, [10 * Mebibyte, 1_000]), new Sender(2, [2 * Mebibyte])), 64, 100);
 
     [Fact]
-    public void Room_that_was_held_back_for_one_who_asks_no_more_is_for_all_again()
+    public void Quota_reserved_for_a_sender_that_stops_asking_is_released()
     {
         _behind.OnAsk(Rings.Node(1), 1, 6 * Mebibyte, 6 * Mebibyte, _now);
         Assert.Equal((0, 0L), _behind.OnAsk(Rings.Node(2), 1, Slow, 1_000, _now));

@@ -22,7 +22,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void A_hint_goes_when_its_primary_has_it_on_disk_and_not_before()
+    public void A_hint_is_deleted_when_its_primary_has_it_on_disk_and_not_before()
     {
         Keep("a");
         var deliver = Deliver(Primary);
@@ -33,7 +33,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void A_copy_kept_for_two_primaries_goes_with_the_second_delivery_and_not_before()
+    public void A_copy_kept_for_two_primaries_is_deleted_after_the_second_delivery_and_not_before()
     {
         var other = List.Primaries[1];
         Keep("a");
@@ -49,7 +49,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void A_write_that_comes_in_during_a_delivery_is_delivered_too()
+    public void A_write_that_arrives_during_a_delivery_is_delivered_too()
     {
         Keep("a");
         var first = Deliver(Primary);
@@ -60,7 +60,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void A_late_answer_does_not_end_what_was_kept_since_under_the_same_key()
+    public void A_late_reply_does_not_delete_a_newer_hint_for_the_same_key()
     {
         Keep("a");
         var late = Deliver(Primary);
@@ -74,7 +74,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void A_delivery_that_read_what_was_there_before_the_copy_was_stored_does_not_end_its_hint()
+    public void A_delivery_that_read_the_key_before_the_copy_was_stored_does_not_end_its_hint()
     {
         Keep("a");
         var early = Deliver(Primary);
@@ -115,7 +115,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void Nothing_is_sent_to_a_primary_that_is_away()
+    public void Nothing_is_sent_to_an_unreachable_primary()
     {
         Keep("a");
         _book.OnTick(TimeSpan.Zero, Ring, node => node != Primary, _effects);
@@ -123,7 +123,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void A_full_book_refuses_and_an_uncounted_hint_leaves_its_partition_dirty()
+    public void A_full_hint_table_refuses_writes_and_an_uncounted_hint_leaves_its_partition_dirty()
     {
         for (var key = 0; key < 10; key++)
             Assert.True(Keep($"k{key}"));
@@ -135,7 +135,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void Past_the_window_an_uncounted_hint_goes_and_leaves_its_partition_dirty()
+    public void Past_the_window_an_uncounted_hint_is_dropped_and_leaves_its_partition_dirty()
     {
         Keep("a", counts: false);
         _book.OnTick(TimeSpan.FromHours(4), Ring, node => node != Primary, _effects);
@@ -160,7 +160,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void A_hint_for_a_node_that_owns_the_partition_no_more_goes_to_one_that_does()
+    public void A_hint_for_a_former_primary_goes_to_a_current_one()
     {
         var stranger = Ring.Members.First(member => !List.IsPrimary(member.Id)).Id;
         Keep("a", primary: stranger);
@@ -169,7 +169,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void A_delivery_stays_within_what_was_granted()
+    public void A_delivery_stays_within_its_quota()
     {
         for (var key = 0; key < 4; key++)
             Keep($"k{key}", bytes: 100);
@@ -180,7 +180,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void A_question_for_room_says_how_much_the_oldest_hint_needs()
+    public void A_quota_request_states_the_size_of_the_oldest_hint()
     {
         Keep("old", bytes: 200);
         Keep("new", bytes: 30);
@@ -189,7 +189,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void What_does_not_fit_into_the_rest_of_what_was_granted_lets_others_pass_and_comes_first_the_next_time()
+    public void A_hint_that_exceeds_the_remaining_quota_lets_others_pass_and_goes_first_next_time()
     {
         Keep("a", bytes: 100);
         Keep("b", bytes: 200);
@@ -204,7 +204,7 @@ public sealed class HintTableSpec
     }
 
     [Fact]
-    public void No_room_is_asked_for_while_as_much_is_in_flight_as_may_be()
+    public void No_quota_is_requested_while_deliveries_in_flight_are_at_their_limit()
     {
         var book = new HintTable(new HintOptions { MaxInFlight = 2 });
         for (var key = 0; key < 3; key++)

@@ -32,7 +32,7 @@ public sealed class CommandBatchSpec
     }
 
     [Fact]
-    public void What_other_primaries_hold_is_merged_before_the_commands_run()
+    public void The_state_of_other_primaries_is_merged_before_the_commands_run()
     {
         var elsewhere = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Dot(B, 1), new byte[] { 41 }));
         var batch = new CommandBatch([new(SomeKey) { Readings = [elsewhere] }], Bucket, Calls(1));
@@ -43,7 +43,7 @@ public sealed class CommandBatchSpec
 
     /// <summary>The first leader died after one other primary, the next leader, had stored its change.</summary>
     [Fact]
-    public void Whoever_has_stored_a_change_answers_its_commands_again_and_does_not_run_them()
+    public void A_replica_that_stored_a_change_replays_its_replies_and_does_not_rerun_the_commands()
     {
         var first = Run(Ready(A), Calls(7));
         var (stored, answers) = (Minted(), first.Answers);
@@ -59,7 +59,7 @@ public sealed class CommandBatchSpec
     }
 
     [Fact]
-    public void A_change_that_the_next_leader_passed_over_is_not_answered_as_done()
+    public void A_change_that_the_next_leader_skipped_is_not_answered_as_done()
     {
         var third = Ready(C);
         Merge(third, Run(Ready(A), Calls(7)));
@@ -90,7 +90,7 @@ public sealed class CommandBatchSpec
     }
 
     [Fact]
-    public void What_another_primary_remembers_is_answered_too()
+    public void A_reply_cached_by_another_primary_is_replayed_too()
     {
         var batch = new CommandBatch(
             [new(SomeKey)], Bucket, [new BatchCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
@@ -100,7 +100,7 @@ public sealed class CommandBatchSpec
     }
 
     [Fact]
-    public void A_repeated_command_that_nobody_remembers_is_unknown_and_changes_nothing()
+    public void A_repeated_command_with_no_cached_reply_is_unknown_and_changes_nothing()
     {
         var batch = Run(Ready(A), [new BatchCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
         Assert.Equal((RequestResult.Unknown, CommandFailure.Forgotten), (batch.Calls[0].Result, batch.Calls[0].Failure));
@@ -108,7 +108,7 @@ public sealed class CommandBatchSpec
     }
 
     [Fact]
-    public void A_plain_write_between_two_batches_is_what_the_second_one_finds()
+    public void A_plain_write_between_two_batches_is_visible_to_the_second()
     {
         var replica = Ready(A);
         Run(replica, Calls(1));

@@ -15,7 +15,7 @@ public sealed class LeaderSpec
 
     [Theory]
     [MemberData(nameof(Cuts))]
-    public void Whoever_wants_to_be_leader_no_two_run_batches_at_once_and_every_call_gets_one(string cut)
+    public void Competing_leaders_never_run_batches_at_once_and_every_call_gets_a_batch(string cut)
     {
         for (var seed = 1; seed <= 300; seed++)
         {
@@ -46,7 +46,7 @@ public sealed class LeaderSpec
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("NoHandover")]
-    public void A_leader_that_does_not_wait_for_the_one_before_it_is_found(string bug)
+    public void A_leader_that_does_not_wait_for_the_one_before_it_is_detected(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
         Assert.Contains(Enumerable.Range(1, 20), seed => HasTwoLeaders(new LeaderWorld(seed, cut: null)));
@@ -55,7 +55,7 @@ public sealed class LeaderSpec
     [Theory]
     [InlineData(0.5, "begin")]
     [InlineData(1.5, "ask, ask")]
-    public void A_hot_key_reads_once_and_a_leader_that_may_have_been_taken_for_away_asks_again(
+    public void A_hot_key_is_read_once_and_a_leader_that_may_have_been_suspected_asks_again(
         double secondsLater, string expected)
     {
         var (leader, effects, began) = (new Leader(A), new List<LeaderEffect>(), TimeSpan.FromSeconds(10));
@@ -82,7 +82,7 @@ public sealed class LeaderSpec
     /// other.
     /// </summary>
     [Fact]
-    public void A_node_that_has_given_its_promise_asks_before_it_begins_even_if_the_other_seems_to_be_away()
+    public void A_node_that_has_yielded_asks_before_it_leads_even_if_the_other_seems_unreachable()
     {
         var (leader, effects) = (new Leader(B), new List<LeaderEffect>());
         var view = new LeaderView(Settled(), 1, AllReachable, TimeSpan.FromSeconds(10));
@@ -103,7 +103,7 @@ public sealed class LeaderSpec
     /// and only C can ask A.
     /// </summary>
     [Fact]
-    public void A_primary_asks_those_first_whom_the_asker_cannot_reach()
+    public void Before_yielding_a_primary_asks_the_nodes_that_the_requester_cannot_reach()
     {
         var (leader, effects) = (new Leader(C), new List<LeaderEffect>());
         var view = new LeaderView(Settled(), 1, AllReachable, TimeSpan.FromSeconds(10));
@@ -118,14 +118,14 @@ public sealed class LeaderSpec
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("HandoverUnconfirmed")]
-    public void A_leader_that_begins_though_the_one_before_it_was_not_asked_is_found(string bug)
+    public void A_leader_that_starts_without_asking_the_previous_one_is_detected(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
         Assert.Contains(Enumerable.Range(1, 200), seed => HasTwoLeaders(new LeaderWorld(seed, cut: null, breaks: true)));
     }
 
     [Fact]
-    public void A_node_that_cannot_be_answered_yet_is_given_no_promise_that_would_be_old_when_it_arrives()
+    public void A_node_yields_to_an_unreachable_requester_only_once_it_is_reachable()
     {
         var (leader, effects) = (new Leader(B), new List<LeaderEffect>());
         var view = new LeaderView(Settled(), 1, Without(A), TimeSpan.FromSeconds(10));
@@ -136,7 +136,7 @@ public sealed class LeaderSpec
     }
 
     [Fact]
-    public void A_node_that_finds_a_primary_out_of_reach_has_it_asked_by_one_that_has_yielded_already()
+    public void A_leader_asks_an_unreachable_primary_through_one_that_has_already_yielded()
     {
         var (leader, effects) = (new Leader(A), new List<LeaderEffect>());
         var view = new LeaderView(Settled(), 1, AllReachable, TimeSpan.FromSeconds(10));
@@ -150,7 +150,7 @@ public sealed class LeaderSpec
     }
 
     [Fact]
-    public void A_leader_that_closes_refuses_what_waits_and_is_closed_when_its_batches_are_over()
+    public void A_closing_leader_refuses_queued_calls_and_closes_when_its_batches_end()
     {
         var (leader, effects) = (new Leader(A), new List<LeaderEffect>());
         var view = new LeaderView(Settled(), 1, Without(B, C), TimeSpan.FromSeconds(10));

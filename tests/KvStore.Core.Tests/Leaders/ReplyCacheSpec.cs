@@ -8,7 +8,7 @@ public sealed class ReplyCacheSpec
     private readonly ReplyCache _memory = new();
 
     [Fact]
-    public void What_a_session_has_its_answers_to_is_forgotten_and_the_rest_is_kept()
+    public void Replies_that_a_session_has_received_are_evicted_and_the_rest_are_kept()
     {
         for (var number = 1UL; number <= 10; number++) Remember(session: 1, number, at: 0);
         Remember(session: 2, 3, at: 0);
@@ -21,7 +21,7 @@ public sealed class ReplyCacheSpec
     }
 
     [Fact]
-    public void A_fast_session_that_settles_does_not_push_out_the_answer_of_a_slow_one()
+    public void A_fast_session_that_settles_does_not_evict_the_reply_of_a_slow_one()
     {
         Remember(session: 2, 1, at: 0);
         for (var number = 1UL; number <= 3UL * ReplyCache.MaxAnswers; number++)
@@ -34,7 +34,7 @@ public sealed class ReplyCacheSpec
     }
 
     [Fact]
-    public void There_are_never_more_than_its_bounds_say_and_the_oldest_go_first()
+    public void The_cache_stays_within_its_bounds_and_evicts_the_oldest_first()
     {
         for (var number = 1UL; number <= 3UL * ReplyCache.MaxAnswers; number++)
         {
@@ -46,7 +46,7 @@ public sealed class ReplyCacheSpec
     }
 
     [Fact]
-    public void Of_a_large_answer_only_that_it_was_done_is_kept()
+    public void For_a_large_reply_only_the_fact_of_completion_is_cached()
     {
         _memory.Remember([new CachedReply(new RequestId(1, 1), new byte[ReplyCache.MaxOfOne + 1])], TimeSpan.Zero);
         Assert.True(_memory.TryFind(new RequestId(1, 1), out var answer));
@@ -54,7 +54,7 @@ public sealed class ReplyCacheSpec
     }
 
     [Fact]
-    public void Sessions_that_say_nothing_any_more_are_forgotten()
+    public void Idle_sessions_are_evicted()
     {
         for (var session = 1UL; session <= 100; session++) Remember(session, 1, at: 0);
         Remember(session: 200, 1, at: ReplyCache.KeepFor.TotalSeconds);

@@ -7,7 +7,7 @@ public sealed class InboundStreamSpec
     private static readonly TimeSpan Now = TimeSpan.FromHours(1);
 
     [Fact]
-    public void What_was_incomplete_when_a_connection_broke_makes_room_when_its_time_is_over()
+    public void A_partial_message_from_a_broken_connection_is_released_after_its_timeout()
     {
         var connection = new InboundStream<int>(new LinkOptions { MaxBytes = 1_000 });
         for (ulong number = 1; number <= 3; number++)
@@ -21,7 +21,7 @@ public sealed class InboundStreamSpec
     }
 
     [Fact]
-    public void An_empty_part_of_a_message_is_nothing()
+    public void An_empty_part_of_a_message_is_ignored()
     {
         var connection = new InboundStream<int>(new LinkOptions());
         Assert.Empty(Take(connection, Part(1, size: 0)));
@@ -32,7 +32,7 @@ public sealed class InboundStreamSpec
     }
 
     [Fact]
-    public void Messages_of_which_next_to_nothing_has_come_take_room_too()
+    public void Barely_started_messages_count_against_the_buffer_limit_too()
     {
         var connection = new InboundStream<int>(new LinkOptions { MaxBytes = 10_000 });
         for (ulong number = 1; number <= 1_000; number++)

@@ -12,16 +12,16 @@ public sealed class MessageAgeProperties
     /// For any clock offset and drift, a message's age is overestimated by at most the drift during its transit.
     /// </summary>
     [Fact]
-    public void No_message_is_thought_older_than_it_is() =>
+    public void The_age_of_a_message_is_never_overestimated() =>
         Check((age, delay, _, _) => age <= delay * (1 + 2 * MaxDrift) + Rounding);
 
     /// <summary>The age is underestimated by at most the delay of the quickest message plus the drift since then.</summary>
     [Fact]
-    public void A_message_is_thought_younger_by_no_more_than_the_quickest_delay_and_drift() =>
+    public void The_age_is_underestimated_by_at_most_the_minimum_delay_plus_drift() =>
         Check((age, delay, quickest, sinceFirst) => age >= delay - quickest - 2 * MaxDrift * sinceFirst - Rounding);
 
     [Fact]
-    public void A_burst_after_a_cut_is_as_old_as_it_is()
+    public void A_burst_after_an_outage_keeps_its_true_age()
     {
         var age = new MessageAge(MaxDrift);
         age.OnReceived(Seconds(100), Seconds(5));

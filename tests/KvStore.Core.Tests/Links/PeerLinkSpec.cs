@@ -9,7 +9,7 @@ public sealed class PeerLinkSpec
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public void A_question_on_an_idle_connection_costs_two_messages_and_no_waiting()
+    public void A_request_on_an_idle_connection_costs_two_messages_and_no_waiting()
     {
         var world = Started();
         var before = world.Traffic.Batches;
@@ -24,7 +24,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void The_more_is_asked_at_a_time_the_fewer_messages_each_question_costs()
+    public void More_concurrent_requests_cost_fewer_messages_each()
     {
         double[] each = [.. new[] { 1, 4, 16, 64, 256 }.Select(MessagesPerQuestion)];
         Assert.Equal(2, each[0], 0.1);
@@ -33,7 +33,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void A_batch_is_bounded_in_bytes_and_in_number_and_a_large_message_holds_up_no_small_one()
+    public void A_batch_is_bounded_in_bytes_and_in_number_and_a_large_message_delays_no_small_one()
     {
         var options = new LinkOptions { MaxBatchBytes = 10_000, MaxBatchItems = 50 };
         var world = Started(options);
@@ -50,7 +50,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void Nothing_is_gathered_for_longer_than_allowed_though_no_acknowledgement_comes()
+    public void Batching_delay_is_bounded_even_without_acknowledgements()
     {
         var world = Started();
         world.Right.Answers = false;
@@ -65,7 +65,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void What_nobody_waits_for_any_more_is_dropped_by_the_receiver_and_counted()
+    public void An_expired_request_is_dropped_by_the_receiver_and_counted()
     {
         var world = Started();
         world.Left.Ask(1, Budget);
@@ -81,7 +81,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void Past_the_credits_a_question_is_refused_at_once_and_answers_give_them_back()
+    public void Without_credits_a_request_is_refused_at_once_and_replies_return_credits()
     {
         var world = Started(new LinkOptions { MaxAsks = 8 });
         for (var ask = 1; ask <= 8; ask++)
@@ -93,7 +93,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void Questions_without_an_answer_give_their_credits_back_when_their_time_is_over()
+    public void Unanswered_requests_return_their_credits_when_they_time_out()
     {
         var world = Started(new LinkOptions { MaxAsks = 8 });
         world.Right.Answers = false;
@@ -106,7 +106,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void When_the_connection_breaks_what_was_sent_is_lost_and_what_was_not_goes_out_on_the_next_one()
+    public void When_the_connection_breaks_sent_messages_are_lost_and_unsent_ones_use_the_next_connection()
     {
         var world = Started(new LinkOptions { MaxInFlight = 1 });
         world.Left.Ask(1, Budget);
@@ -122,7 +122,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void Nobody_waits_for_a_peer_that_does_not_greet_back()
+    public void No_request_waits_for_a_peer_that_does_not_complete_the_handshake()
     {
         var world = Started(new LinkOptions { MaxInFlight = 1 });
         world.Left.Ask(1, Budget);
@@ -166,7 +166,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void A_peer_that_starts_again_is_met_again_and_takes_nothing_meant_for_the_process_before()
+    public void A_restarted_peer_reconnects_and_gets_no_message_meant_for_its_previous_process()
     {
         var world = Started();
         world.Right.Answers = false;
@@ -201,7 +201,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void A_second_process_of_the_same_start_is_turned_away()
+    public void A_second_process_with_the_same_start_number_is_rejected()
     {
         var world = Started();
         world.Right.Start(countUp: false);
@@ -213,7 +213,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void A_node_that_has_lost_its_data_is_turned_away_however_often_it_starts()
+    public void A_node_that_has_lost_its_data_is_rejected_however_often_it_starts()
     {
         var world = Started();
         world.Right.Wipe();
@@ -232,7 +232,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void A_process_takes_no_heed_of_what_is_said_to_another_of_its_node()
+    public void A_process_ignores_messages_for_another_process_of_its_node()
     {
         var world = Started();
         world.Left.Do((link, _, effects) => link.OnUnwelcome(process: 1, isForGood: true, "of an earlier process", effects));
@@ -241,7 +241,7 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
-    public void A_node_that_cannot_do_the_rings_cluster_version_is_not_let_in_until_it_comes_with_a_release_that_can()
+    public void A_node_that_does_not_support_the_cluster_version_is_rejected_until_it_is_upgraded()
     {
         var world = Started();
         world.Left.Highest = world.Level = 2;
@@ -274,7 +274,7 @@ public sealed class PeerLinkSpec
     /// Whatever happens to the connection and the peer, each request completes once, with its own reply or with none.
     /// </summary>
     [Fact]
-    public void Each_question_ends_once_with_its_own_answer_and_none_is_heard_after_its_time_or_when_called_undone()
+    public void Each_request_ends_once_with_its_own_reply_and_none_is_delivered_after_it_timed_out_or_failed()
     {
         for (var seed = 1; seed <= 200; seed++)
         {

@@ -8,7 +8,7 @@ public sealed class RemotingCheckSpec
     private readonly RemotingCheck _check = new(period: 2);
 
     [Fact]
-    public void Remoting_that_answers_is_asked_now_and_then_and_never_disconnected()
+    public void Responsive_remoting_is_probed_periodically_and_never_disconnected()
     {
         for (var round = 0; round < 100; round++)
         {
@@ -18,12 +18,12 @@ public sealed class RemotingCheckSpec
     }
 
     [Fact]
-    public void Remoting_that_is_open_and_mute_is_disconnected_and_the_next_connection_has_its_time() => Assert.Equal(
+    public void Open_but_silent_remoting_is_disconnected_and_the_next_connection_gets_a_full_timeout() => Assert.Equal(
         [Step.Nothing, Step.SendHello, Step.Nothing, Step.SendHello, Step.Nothing, Step.Disconnect, Step.Nothing, Step.SendHello],
         Ticks(8));
 
     [Fact]
-    public void Where_remoting_is_not_connected_there_is_nothing_to_ask()
+    public void Remoting_is_not_probed_while_it_is_disconnected()
     {
         Ticks(5);
         Assert.Equal(Step.Nothing, _check.OnTick(isOpen: false));

@@ -9,7 +9,7 @@ public sealed class RouteSelectorSpec
     private readonly RouteSelector<string> _routes = new(Remoting);
 
     [Fact]
-    public void A_handshake_connects_where_nothing_is_up_and_once_at_a_time()
+    public void A_handshake_opens_a_connection_if_there_is_none_and_only_one_at_a_time()
     {
         Assert.True(_routes.TryConnect());
         Assert.False(_routes.TryConnect());
@@ -21,7 +21,7 @@ public sealed class RouteSelectorSpec
     }
 
     [Fact]
-    public void Remoting_is_a_route_only_for_a_peer_that_takes_no_connections_and_is_tried_again_after_each_loss()
+    public void Remoting_is_a_route_only_for_a_peer_that_accepts_no_direct_connections_and_is_tried_again_after_each_loss()
     {
         _routes.TryConnect();
         Assert.True(_routes.OnTakesNone());
@@ -33,7 +33,7 @@ public sealed class RouteSelectorSpec
     }
 
     [Fact]
-    public void Connections_that_both_sides_have_connected_at_one_time_both_work_and_the_link_speaks_by_the_one_that_answers()
+    public void Simultaneous_connections_from_both_sides_work_and_the_link_uses_the_one_that_answers()
     {
         _routes.TryConnect();
         _routes.OnCalled("theirs");
@@ -49,7 +49,7 @@ public sealed class RouteSelectorSpec
     }
 
     [Fact]
-    public void A_connection_that_neither_side_has_spoken_by_is_no_loss()
+    public void Losing_an_unused_connection_does_not_affect_the_link()
     {
         Open("a line");
         _routes.OnCalled("another");
@@ -59,7 +59,7 @@ public sealed class RouteSelectorSpec
     }
 
     [Fact]
-    public void A_connection_attempt_that_comes_to_nothing_does_no_harm_where_the_peer_has_called_meanwhile()
+    public void A_failed_connection_attempt_is_harmless_if_the_peer_has_connected_meanwhile()
     {
         _routes.TryConnect();
         _routes.OnCalled("theirs");
@@ -70,7 +70,7 @@ public sealed class RouteSelectorSpec
     }
 
     [Fact]
-    public void A_peer_that_calls_after_all_takes_remotings_place_but_not_in_the_middle_of_an_open_link()
+    public void An_inbound_connection_replaces_remoting_but_not_while_the_link_is_open()
     {
         _routes.TryConnect();
         _routes.OnTakesNone();
@@ -91,7 +91,7 @@ public sealed class RouteSelectorSpec
     }
 
     [Fact]
-    public void A_node_that_calls_in_the_peers_name_and_is_not_welcome_is_not_greeted_and_its_answers_do_not_count()
+    public void A_rejected_node_that_claims_to_be_the_peer_gets_no_handshake_and_its_replies_are_ignored()
     {
         Open("a line");
         _routes.OnCalled("an impostor");
@@ -101,7 +101,7 @@ public sealed class RouteSelectorSpec
     }
 
     [Fact]
-    public void Of_many_who_call_the_oldest_has_to_go_and_never_the_route_in_use()
+    public void Excess_inbound_connections_evict_the_oldest_and_never_the_route_in_use()
     {
         Open("a line");
         var cut = Enumerable.Range(1, 20).Select(caller => _routes.OnCalled($"{caller}") ?? "nobody").ToList();
@@ -116,7 +116,7 @@ public sealed class RouteSelectorSpec
     }
 
     [Fact]
-    public void Hanging_up_gives_up_every_route_and_the_next_handshake_connects()
+    public void Disconnecting_drops_every_route_and_the_next_handshake_connects()
     {
         Open("a line");
         _routes.OnCalled("a caller");

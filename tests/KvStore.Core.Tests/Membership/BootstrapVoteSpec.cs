@@ -15,7 +15,7 @@ public sealed class BootstrapVoteSpec
     private readonly List<BootstrapEffect> _effects = [];
 
     [Fact]
-    public void The_lowest_that_is_reachable_forms_a_cluster_with_the_promises_of_a_majority()
+    public void The_lowest_reachable_node_forms_a_cluster_with_the_promises_of_a_majority()
     {
         var lowest = new BootstrapVote(Ids[0], Started, isFirstStart: false);
         lowest.OnTick(Later, Three, _ => true, _effects);
@@ -28,7 +28,7 @@ public sealed class BootstrapVoteSpec
     }
 
     [Fact]
-    public void A_node_leaves_it_to_a_lower_one_that_it_can_reach()
+    public void A_node_defers_to_a_lower_one_that_it_can_reach()
     {
         var second = new BootstrapVote(Ids[1], Started, isFirstStart: false);
         second.OnTick(Later, Three, _ => true, _effects);
@@ -39,7 +39,7 @@ public sealed class BootstrapVoteSpec
     }
 
     [Fact]
-    public void Nobody_forms_one_beside_a_cluster_that_there_is()
+    public void No_node_forms_a_cluster_while_one_exists()
     {
         var lowest = new BootstrapVote(Ids[0], Started, isFirstStart: false);
         var member = new BootstrapVote(Ids[1], Started, isFirstStart: false);
@@ -54,7 +54,7 @@ public sealed class BootstrapVoteSpec
     }
 
     [Fact]
-    public void A_promise_is_given_to_one_at_a_time_and_not_soon_after_a_start()
+    public void A_promise_is_given_to_one_node_at_a_time_and_not_soon_after_a_start()
     {
         var voter = new BootstrapVote(Ids[2], Started, isFirstStart: false);
         Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[0], Started));
@@ -64,7 +64,7 @@ public sealed class BootstrapVoteSpec
     }
 
     [Fact]
-    public void A_node_that_cannot_reach_a_majority_neither_asks_nor_binds_itself()
+    public void A_node_that_cannot_reach_a_majority_neither_asks_nor_promises()
     {
         var last = new BootstrapVote(Ids[2], Started, isFirstStart: true);
         last.OnTick(Started, Three, _ => false, _effects);
@@ -74,7 +74,7 @@ public sealed class BootstrapVoteSpec
     }
 
     [Fact]
-    public void Answers_of_a_round_count_though_the_others_are_asked_again_meanwhile()
+    public void Replies_of_a_round_count_even_if_the_others_are_asked_again_meanwhile()
     {
         var five = Five.Members.Select(member => member.Id).ToArray();
         var lowest = new BootstrapVote(five[0], Started, isFirstStart: true);
@@ -90,7 +90,7 @@ public sealed class BootstrapVoteSpec
 
     /// <summary>Two candidates that cannot see each other hold one vote each. Neither may hold its vote forever.</summary>
     [Fact]
-    public void A_promise_is_not_made_longer_by_asking_again()
+    public void A_promise_is_not_extended_by_asking_again()
     {
         var voter = new BootstrapVote(Ids[2], Started, isFirstStart: true);
         Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Started));
@@ -100,7 +100,7 @@ public sealed class BootstrapVoteSpec
     }
 
     [Fact]
-    public void Who_never_lived_before_promises_at_once_so_that_a_new_store_does_not_wait()
+    public void A_node_promises_at_once_on_its_first_start_so_that_a_new_cluster_does_not_wait()
     {
         var voter = new BootstrapVote(Ids[2], Started, isFirstStart: true);
         Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Started));
@@ -108,7 +108,7 @@ public sealed class BootstrapVoteSpec
     }
 
     [Fact]
-    public void What_was_promised_too_long_ago_does_not_count()
+    public void An_expired_promise_does_not_count()
     {
         var lowest = new BootstrapVote(Ids[0], Started, isFirstStart: false);
         lowest.OnTick(Later, Three, _ => true, _effects);
@@ -128,7 +128,7 @@ public sealed class BootstrapVoteSpec
 
     /// <summary>For any connectivity and reply delays, two nodes never both form a cluster while promises hold.</summary>
     [Fact]
-    public void Never_do_two_form_one_at_the_same_time()
+    public void Two_nodes_never_form_a_cluster_at_the_same_time()
     {
         var founded = 0;
         for (var seed = 0; seed < 300; seed++)

@@ -12,14 +12,14 @@ public sealed class FormerAddressesSpec
     public FormerAddressesSpec() => _places.OnRing(First);
 
     [Fact]
-    public void Nobodys_silence_makes_a_place_a_former_one()
+    public void Silence_alone_never_makes_an_address_a_former_address()
     {
         Assert.All(First.Members, member => Assert.False(_places.IsFormer(member.Address)));
         Assert.False(_places.IsFormer("elsewhere:4053"));
     }
 
     [Fact]
-    public void What_the_ring_has_released_leaves_its_place()
+    public void The_address_of_a_node_removed_from_the_ring_becomes_a_former_address()
     {
         _places.OnRing(Without(4));
 
@@ -28,7 +28,7 @@ public sealed class FormerAddressesSpec
     }
 
     [Fact]
-    public void An_older_ring_says_nothing()
+    public void An_older_ring_is_ignored()
     {
         _places.OnRing(Without(4));
 
@@ -38,7 +38,7 @@ public sealed class FormerAddressesSpec
     }
 
     [Fact]
-    public void A_node_that_starts_again_elsewhere_leaves_its_place_and_may_come_back_to_it()
+    public void A_node_that_moves_makes_its_address_a_former_one_and_may_return_to_it()
     {
         _places.OnStarted(Rings.Node(2), start: 2, "new:1");
         Assert.True(_places.IsFormer("node-2:4053"));
@@ -52,7 +52,7 @@ public sealed class FormerAddressesSpec
     }
 
     [Fact]
-    public void A_joining_node_at_the_place_of_a_lost_node_is_nobody_to_give_up()
+    public void The_address_of_a_lost_node_is_not_a_former_address_if_its_replacement_uses_it()
     {
         var joiningNode = Rings.Member(5) with { Address = "node-4:4053" };
         Assert.Null(RingPlanner.Plan(First, [new RingChange.Replace(Rings.Node(4), joiningNode)], null, out var plan));

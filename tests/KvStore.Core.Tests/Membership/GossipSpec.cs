@@ -11,7 +11,7 @@ public sealed class GossipSpec
     [Theory]
     [InlineData(10)]
     [InlineData(60)]
-    public void Everybody_knows_everybody_after_a_few_rounds(int nodes)
+    public void Every_node_knows_all_others_after_a_few_rounds(int nodes)
     {
         var world = new GossipWorld(nodes, seed: 1, loss: 0.01);
         world.RunUntil(TimeSpan.FromSeconds(6));
@@ -21,7 +21,7 @@ public sealed class GossipSpec
     [Theory]
     [InlineData(10)]
     [InlineData(60)]
-    public void A_dead_node_is_suspected_by_all_and_nobody_else_is(int nodes)
+    public void A_dead_node_is_suspected_by_all_and_no_other_node_is(int nodes)
     {
         var world = new GossipWorld(nodes, seed: 2, loss: 0.01);
         world.RunUntil(TimeSpan.FromSeconds(30));
@@ -34,7 +34,7 @@ public sealed class GossipSpec
     }
 
     [Fact]
-    public void A_restarted_node_is_heard_under_its_new_start_and_its_old_beats_are_not()
+    public void A_restarted_node_is_heard_under_its_new_start_and_its_old_heartbeats_are_not()
     {
         var table = Table();
         var effects = new List<GossipEffect>();
@@ -46,7 +46,7 @@ public sealed class GossipSpec
     }
 
     [Fact]
-    public void A_broken_connection_puts_a_peer_out_of_reach_until_it_answers()
+    public void A_broken_connection_makes_a_peer_unreachable_until_it_answers()
     {
         var table = Table();
         var effects = new List<GossipEffect>();
@@ -64,7 +64,7 @@ public sealed class GossipSpec
     /// Otherwise a node that reconnects to a peer after a minute of silence would still consider it unreachable for a while.
     /// </summary>
     [Fact]
-    public void A_peer_that_is_connected_again_is_in_reach_at_once_however_long_it_was_away()
+    public void A_reconnected_peer_is_reachable_at_once_however_long_it_was_down()
     {
         var table = Table();
         var effects = new List<GossipEffect>();
@@ -89,7 +89,7 @@ public sealed class GossipSpec
     }
 
     [Fact]
-    public void Nobody_else_speaks_for_this_node_and_strangers_are_not_kept()
+    public void Gossip_about_this_node_and_about_non_members_is_ignored()
     {
         var table = Table();
         var effects = new List<GossipEffect>();
@@ -107,7 +107,7 @@ public sealed class GossipSpec
     }
 
     [Fact]
-    public void What_a_node_says_of_itself_is_told_once_and_again_when_it_says_something_else()
+    public void The_state_that_a_node_advertises_is_reported_once_per_change()
     {
         var (table, effects, peer) = (Table(), new List<GossipEffect>(), new NodeId(0, 2));
         var description = new NodeDescription { Level = 3, Redis = "b:6380" };
@@ -150,7 +150,7 @@ public sealed class GossipSpec
     }
 
     [Fact]
-    public void Failing_requests_make_a_beating_peer_unreachable_in_this_nodes_opinion()
+    public void Failing_requests_make_a_peer_unreachable_locally_despite_its_heartbeats()
     {
         var table = Table();
         var effects = new List<GossipEffect>();
@@ -163,7 +163,7 @@ public sealed class GossipSpec
     }
 
     [Fact]
-    public void An_older_start_or_a_second_process_of_one_start_is_turned_away()
+    public void An_older_start_or_a_second_process_of_one_start_is_rejected()
     {
         var starts = new PeerStarts();
         Assert.Equal(PeerAdmission.Admitted, Admit(start: 5, process: 1));
@@ -177,7 +177,7 @@ public sealed class GossipSpec
     }
 
     [Fact]
-    public void A_node_with_other_data_is_turned_away_however_often_it_has_started()
+    public void A_node_with_other_data_is_rejected_however_often_it_has_started()
     {
         var starts = new PeerStarts();
         Assert.Equal(PeerAdmission.Admitted, starts.Admit(new NodeId(0, 1), dataSet: 9, start: 1, process: 1));

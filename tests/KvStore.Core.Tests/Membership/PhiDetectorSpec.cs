@@ -11,7 +11,7 @@ public sealed class PhiDetectorSpec
     public PhiDetectorSpec() => _detector = new PhiDetector(_options);
 
     [Fact]
-    public void An_outage_that_is_over_does_not_make_the_next_one_unseen()
+    public void A_past_outage_does_not_hide_the_next_one()
     {
         Beat(100, every: TimeSpan.FromSeconds(1));
         _now += TimeSpan.FromMinutes(10);

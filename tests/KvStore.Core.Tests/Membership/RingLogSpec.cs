@@ -97,7 +97,7 @@ public sealed class RingLogSpec
     }
 
     [Fact]
-    public void A_proposal_that_the_ring_has_gone_past_may_have_been_decided()
+    public void A_proposal_overtaken_by_a_later_ring_may_have_been_decided()
     {
         var ring = Rings.Of(3, 64);
         Ring mine = With(ring, "mine"), other = With(ring, "other");
@@ -134,7 +134,7 @@ public sealed class RingLogSpec
     }
 
     [Fact]
-    public void Whoever_is_behind_is_taught_and_whoever_is_ahead_is_asked()
+    public void A_node_with_an_older_ring_is_sent_the_new_one_and_a_node_with_a_newer_ring_is_asked_for_it()
     {
         var ring = Rings.Of(3, 64);
         var log = Log(1, ring);
@@ -156,7 +156,7 @@ public sealed class RingLogSpec
     }
 
     [Fact]
-    public void A_removed_node_learns_that_it_is_out()
+    public void A_removed_node_learns_that_it_was_removed()
     {
         var ring = Rings.Of(3, 64);
         var log = Log(1, ring);
@@ -168,7 +168,7 @@ public sealed class RingLogSpec
     }
 
     [Fact]
-    public void A_ring_of_a_cluster_version_that_this_node_cannot_do_is_neither_taken_nor_voted_for()
+    public void A_ring_of_a_cluster_version_that_this_node_does_not_support_is_neither_adopted_nor_voted_for()
     {
         var ring = Rings.Of(3, 64);
         var log = Log(1, ring);
@@ -213,7 +213,7 @@ public sealed class RingLogSpec
     }
 
     [Fact]
-    public void A_plan_that_may_lose_writes_needs_a_yes()
+    public void A_plan_that_may_lose_writes_needs_confirmation()
     {
         var ring = Rings.Of(6, 64);
         var staged = new StagedChanges();

@@ -108,7 +108,7 @@ public sealed class DivergedObjectsSpec
     });
 
     [Fact]
-    public void A_late_copy_of_a_reaped_object_stays_away() => InBothForms((primaries, a, _) =>
+    public void A_late_copy_of_a_reaped_object_is_not_resurrected() => InBothForms((primaries, a, _) =>
     {
         primaries.Fallback.Merge(a.Run(HSet(Fields(0, 50), "1")));
         a.Run(Del);
@@ -130,7 +130,7 @@ public sealed class DivergedObjectsSpec
     });
 
     [Fact]
-    public void A_value_that_is_set_at_a_primary_that_was_away_replaces_the_increments_before_it() =>
+    public void A_value_that_is_set_at_a_primary_that_was_down_replaces_the_increments_before_it() =>
         InBothForms((primaries, a, b) =>
     {
         b.Run(IncrBy(57));

@@ -33,7 +33,7 @@ public sealed class LargeObjectSpec
     }
 
     [Fact]
-    public void A_fetch_that_is_broken_off_at_any_step_changes_nothing()
+    public void A_fetch_that_is_interrupted_at_any_step_changes_nothing()
     {
         var (primaries, a, b) = new TestReplicaSet(1024);
         b.Merge(a.Run(HSet(Fields(0, 1000), "1")));
@@ -51,7 +51,7 @@ public sealed class LargeObjectSpec
     }
 
     [Fact]
-    public void A_fetch_does_not_go_on_from_a_newer_state()
+    public void A_fetch_does_not_resume_from_a_newer_state()
     {
         var (_, a, b) = new TestReplicaSet();
         a.Run(HSet(Fields(0, 20_000), "1"));
@@ -65,7 +65,7 @@ public sealed class LargeObjectSpec
     }
 
     [Fact]
-    public void A_long_fetch_lets_its_calls_go_and_ends_without_them()
+    public void A_long_fetch_releases_its_calls_and_ends_without_them()
     {
         var (_, a, b) = new TestReplicaSet();
         a.Run(HSet(Fields(0, 2000), "1"));
@@ -81,7 +81,7 @@ public sealed class LargeObjectSpec
     }
 
     [Fact]
-    public void A_fallback_copies_no_more_than_its_limit_to_keep_one_field()
+    public void A_fallback_copies_no_more_than_its_limit_to_store_one_field()
     {
         var (primaries, a, _) = new TestReplicaSet();
         a.Run(HSet(Fields(0, 10_000), "1"));

@@ -9,7 +9,7 @@ public sealed class LostObjectSpec
     private readonly TestReplica _leader = new TestReplicaSet(TestReplicaSet.Paged).All[0];
 
     [Fact]
-    public void A_command_whose_change_went_with_it_is_not_answered_as_done()
+    public void A_command_whose_change_was_lost_with_the_object_is_not_reported_as_done()
     {
         var request = _leader.Batch(HSet("f", "1")).Calls[0].Request;
         Assert.True(_leader.Replica.Answers.TryFind(request, out _));
@@ -29,7 +29,7 @@ public sealed class LostObjectSpec
     }
 
     [Fact]
-    public void A_source_that_has_got_an_older_object_back_takes_no_field_from_whom_it_fills()
+    public void A_source_that_recovered_an_older_object_removes_no_field_from_the_replica_that_it_fills()
     {
         var (primaries, source, joiningNode) = new TestReplicaSet(TestReplicaSet.Paged);
         primaries.All[2].Merge(source.Run(HSet("old", "1")));

@@ -32,7 +32,7 @@ public sealed class ObjectLawsSpec
     });
 
     [Fact]
-    public void Pages_changes_and_fetches_come_to_what_a_merge_of_whole_states_does() => Assert.All(Seeds, random =>
+    public void Pages_changes_and_fetches_equal_a_merge_of_full_states() => Assert.All(Seeds, random =>
     {
         var primaries = new TestReplicaSet(Any(random, [TestReplicaSet.Paged, 300, 3000]));
         History(random, primaries);
@@ -116,7 +116,7 @@ public sealed class ObjectLawsSpec
     });
 
     [Fact]
-    public void Damaged_bytes_are_no_state_or_one_that_can_be_written_again() => Assert.All(Seeds.Take(30), random =>
+    public void Damaged_bytes_are_refused_or_decode_to_a_state_that_can_be_encoded_again() => Assert.All(Seeds.Take(30), random =>
     {
         var primary = new TestReplicaSet(Any(random, [TestReplicaSet.Paged, TestReplicaSet.Usual])).All[0];
         for (var i = 0; i < 60; i++)

@@ -11,11 +11,11 @@ public sealed class ClusterVersionSpec
     private const int Later = ClusterVersion.First + 1;
 
     [Fact]
-    public void A_new_ring_is_at_the_first_cluster_version_whatever_its_founders_can_do() =>
+    public void A_new_ring_is_at_the_first_cluster_version_whatever_its_founders_support() =>
         Assert.Equal(ClusterVersion.First, Rings.Of(3, 64).Level);
 
     [Fact]
-    public void It_rises_to_what_the_least_able_member_can_do_and_changes_nothing_else()
+    public void The_cluster_version_rises_to_the_lowest_that_members_support_and_nothing_else_changes()
     {
         var ring = Rings.Of(3, 64);
         var raised = RingSteps.Raise(ring, node => node == Rings.Node(2) ? Later : Later + 5)!;
@@ -25,7 +25,7 @@ public sealed class ClusterVersionSpec
     }
 
     [Fact]
-    public void It_stays_while_one_member_can_do_no_more_or_has_not_said_what_it_can_do()
+    public void The_cluster_version_stays_while_one_member_supports_no_higher_one_or_has_not_reported()
     {
         var ring = Rings.Of(3, 64);
         Assert.Null(RingSteps.Raise(ring, node => node == Rings.Node(2) ? ClusterVersion.First : Later));
@@ -34,7 +34,7 @@ public sealed class ClusterVersionSpec
     }
 
     [Fact]
-    public void While_partitions_move_it_rises_only_to_the_lowest_version_that_is_served()
+    public void While_partitions_move_the_cluster_version_rises_only_to_the_lowest_version_that_is_served()
     {
         var moving = Moving(Rings.Of(3, 64));
         var raised = RingSteps.Raise(moving, _ => ClusterVersion.Highest)!;
@@ -60,7 +60,7 @@ public sealed class ClusterVersionSpec
     }
 
     [Fact]
-    public void It_never_falls_whatever_becomes_of_the_ring()
+    public void The_cluster_version_never_falls_whatever_becomes_of_the_ring()
     {
         var ring = Raised();
         var moving = Moving(ring);
@@ -83,7 +83,7 @@ public sealed class ClusterVersionSpec
     }
 
     [Fact]
-    public void A_joining_node_that_cannot_do_it_is_neither_staged_nor_planned_with()
+    public void A_joining_node_that_does_not_support_the_cluster_version_is_neither_staged_nor_planned_with()
     {
         var (before, after) = (Rings.Of(3, 64), Raised());
         var old = new RingChange.Join(Rings.Member(4));
@@ -100,7 +100,7 @@ public sealed class ClusterVersionSpec
     [Theory]
     [InlineData(0)]
     [InlineData(ClusterVersion.Most + 1)]
-    public void There_are_cluster_versions_from_one_on(int clusterVersion)
+    public void Cluster_versions_start_at_one(int clusterVersion)
     {
         var ring = Rings.Of(3, 64);
         Assert.Throws<ArgumentException>(

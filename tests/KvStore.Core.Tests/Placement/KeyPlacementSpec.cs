@@ -66,7 +66,7 @@ public sealed class KeyPlacementSpec
     [InlineData(KeyPlacement.Together, 50_000, 0, 32)]
     [InlineData(KeyPlacement.Together, 50_000, 1000, 64)]
     [InlineData(KeyPlacement.Key, 200, 0, 20)]
-    public void A_walk_meets_each_key_once_in_few_bounded_pages_however_crowded_its_slot(
+    public void A_scan_meets_each_key_once_in_few_bounded_pages_however_crowded_its_slot(
         KeyPlacement placement, int count, int padding, int pages)
     {
         var bucket = BucketDefinition.Default(3) with { Placement = placement };

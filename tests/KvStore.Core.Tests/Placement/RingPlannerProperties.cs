@@ -21,7 +21,7 @@ public sealed class RingPlannerProperties
             .Check(Config.QuickThrowOnFailure.WithMaxTest(15));
 
     [Fact]
-    public void What_W_primaries_hold_W_hold_after_each_change_and_R_meet_it_also_where_there_are_fewer_than_N() =>
+    public void Acknowledged_writes_stay_on_W_primaries_and_overlap_R_after_each_change_even_with_fewer_than_N() =>
         Prop.ForAll(Arb.From(Cases(maxNodes: 6)), input => Walk(input, step => step.CheckCopies()))
             .Check(Config.QuickThrowOnFailure.WithMaxTest(100));
 

@@ -23,7 +23,7 @@ public sealed class RingPlannerSpec
     }
 
     [Fact]
-    public void A_dead_primaries_successor_is_filled_from_N_minus_W_plus_1_others()
+    public void The_successor_of_a_dead_primary_is_filled_from_N_minus_W_plus_1_others()
     {
         var plan = Plan(Rings.Of(6), new RingChange.Replace(Rings.Node(2), Rings.Member(7, weight: 3)));
         Assert.All(plan.Moves.SelectMany(move => move.Fills), fill =>
@@ -43,7 +43,7 @@ public sealed class RingPlannerSpec
     }
 
     [Fact]
-    public void Where_nobody_takes_a_leavers_place_all_who_stay_get_what_it_held()
+    public void If_a_leaving_primary_has_no_successor_all_remaining_primaries_get_its_data()
     {
         var plan = Plan(Rings.Of(3), new RingChange.Leave(Rings.Node(2)));
         Assert.All(plan.Moves, move =>
@@ -57,7 +57,7 @@ public sealed class RingPlannerSpec
     }
 
     [Fact]
-    public void Where_nobody_takes_a_lost_ones_place_those_who_stay_fill_each_other()
+    public void If_a_lost_primary_has_no_successor_the_remaining_primaries_fill_each_other()
     {
         var plan = Plan(Rings.Of(3), new RingChange.Remove(Rings.Node(2)));
         Assert.All(plan.Moves.SelectMany(move => move.Fills), fill =>
@@ -66,7 +66,7 @@ public sealed class RingPlannerSpec
     }
 
     [Fact]
-    public void Changes_that_make_no_sense_are_refused()
+    public void Invalid_changes_are_refused()
     {
         var ring = Rings.Of(3);
         Assert.Equal(RingRefusal.NothingStaged, Refusal(ring));
@@ -89,7 +89,7 @@ public sealed class RingPlannerSpec
     }
 
     [Fact]
-    public void A_change_is_cancelled_until_new_primaries_are_read()
+    public void A_change_can_be_cancelled_until_new_primaries_are_read()
     {
         var ring = Rings.Of(3);
         var changing = Plan(ring, new RingChange.Join(Rings.Member(4))).Next;

@@ -88,7 +88,7 @@ public sealed class RingSpec
     }
 
     [Fact]
-    public void Where_a_key_lies_never_changes()
+    public void The_placement_of_a_key_never_changes()
     {
         var name = new BucketKey(BucketName.Create("users"), Key.Of("ada"));
         Assert.Equal(new Token(StableHash.Of("users\0ada"u8)), Token.Of(name));
@@ -96,7 +96,7 @@ public sealed class RingSpec
     }
 
     [Fact]
-    public void Parts_that_make_no_ring_are_refused()
+    public void An_inconsistent_ring_is_refused()
     {
         Assert.Throws<ArgumentException>(() => RingPlanner.Create(Rings.Cluster, [], 256));
         Assert.Throws<ArgumentException>(() => RingPlanner.Create(Rings.Cluster, Rings.Members(3), 100));

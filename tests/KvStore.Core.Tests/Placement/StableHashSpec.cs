@@ -10,7 +10,7 @@ public sealed class StableHashSpec
     [InlineData("a", 0xD24EC4F1A98C6E5B)]
     [InlineData("abc", 0x44BC2CF5AD770999)]
     [InlineData("Nobody inspects the spammish repetition", 0xFBCEA83C8A378BF1)]
-    public void It_gives_the_published_values_of_XXH64(string text, ulong expected) =>
+    public void The_hash_gives_the_published_values_of_XXH64(string text, ulong expected) =>
         Assert.Equal(expected, StableHash.Of(Encoding.ASCII.GetBytes(text)));
 
     /// <summary>
@@ -27,7 +27,7 @@ public sealed class StableHashSpec
     [InlineData(4, 0x9E3779B1, 0xCAAB286BD8E9FDB5)]
     [InlineData(14, 0x9E3779B1, 0xC3BD6BF63DEB6DF0)]
     [InlineData(222, 0x9E3779B1, 0x20CB8AB7AE10C14A)]
-    public void It_gives_the_values_of_the_reference_test(int length, ulong seed, ulong expected) =>
+    public void The_hash_gives_the_values_of_the_reference_test(int length, ulong seed, ulong expected) =>
         Assert.Equal(expected, StableHash.Of(SanityBytes(length), seed));
 
     private static byte[] SanityBytes(int length)

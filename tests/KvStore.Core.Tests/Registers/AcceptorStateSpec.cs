@@ -11,7 +11,7 @@ public sealed class AcceptorStateSpec
     private static readonly Ballot After = new(new RingEpoch(1, 5), 1, A, 1);
 
     [Fact]
-    public void What_was_voted_before_a_bucket_was_created_counts_for_nothing()
+    public void Votes_from_before_a_bucket_was_created_are_ignored()
     {
         Assert.Same(AcceptorState<string>.Empty, new AcceptorState<string>(Before, Before, "old").Since(Created));
         Assert.Equal(
@@ -19,7 +19,7 @@ public sealed class AcceptorStateSpec
     }
 
     [Fact]
-    public void What_was_voted_since_counts()
+    public void Votes_cast_after_a_bucket_was_created_count()
     {
         var accepted = new AcceptorState<string>(After, After, "new");
         Assert.Same(accepted, accepted.Since(Created));

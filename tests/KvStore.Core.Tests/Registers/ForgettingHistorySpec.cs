@@ -39,7 +39,7 @@ public sealed class ForgettingHistorySpec
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("NoVersionFloor")]
-    public void Without_a_floor_of_versions_one_comes_twice(string bug)
+    public void Without_a_version_floor_a_version_is_reused(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
         Assert.Contains(Enumerable.Range(0, 20 * Seeds), seed => Run(seed).RepeatsVersion);

@@ -10,7 +10,7 @@ public sealed class RegisterBatchSpec
     private long _wall = 1_000_000;
 
     [Fact]
-    public void Of_a_batch_whose_replies_were_lost_no_command_is_unknown()
+    public void No_command_is_unknown_when_the_replies_of_its_batch_were_lost()
     {
         var numbers = Enumerable.Range(1, RegisterLeader.MaxBatchCommands).Select(number => (ulong)number).ToList();
         var batch = new RegisterBatch(RegisterValue.Absent, _wall);
@@ -21,7 +21,7 @@ public sealed class RegisterBatchSpec
     }
 
     [Fact]
-    public void A_repetition_is_answered_and_not_run_however_many_others_came_between()
+    public void A_repeated_command_is_answered_and_not_rerun_however_many_others_came_between()
     {
         var value = Run(RegisterValue.Absent, Add(session: 1, number: 1, settled: 0)).Value;
         for (var i = 1ul; i <= 300; i++) value = Run(value, Add(session: 2, number: i, settled: i - 1)).Value;
@@ -31,7 +31,7 @@ public sealed class RegisterBatchSpec
     }
 
     [Fact]
-    public void What_a_sender_has_the_answer_to_is_forgotten_and_never_run_again()
+    public void A_command_whose_reply_the_sender_has_received_is_forgotten_and_never_run_again()
     {
         var value = RegisterValue.Absent;
         for (var i = 1ul; i <= 100; i++) value = Run(value, Add(session: 1, number: i, settled: i - 1)).Value;
@@ -40,7 +40,7 @@ public sealed class RegisterBatchSpec
     }
 
     [Fact]
-    public void Of_a_sender_that_does_not_count_the_latest_are_remembered_and_the_rest_is_unknown()
+    public void Without_settled_numbers_only_the_latest_requests_are_remembered_and_older_ones_are_unknown()
     {
         var value = RegisterValue.Absent;
         for (var i = 1ul; i <= RegisterValue.MaxRecent + 1; i++)
@@ -57,7 +57,7 @@ public sealed class RegisterBatchSpec
     /// The previous attempt may still be in flight, and must not apply a change that was reported as not applied.
     /// </summary>
     [Fact]
-    public void A_repetition_that_changes_nothing_is_remembered_too()
+    public void A_repeated_command_that_changes_nothing_is_remembered_too()
     {
         var value = Run(RegisterValue.Absent, Add(session: 1, number: 1, settled: 0)).Value;
         var swap = new TestFunction(CallKindOf.Swap, 7, Expected: 5);
@@ -68,7 +68,7 @@ public sealed class RegisterBatchSpec
     }
 
     [Fact]
-    public void It_is_bounded_and_after_a_while_nothing_is_left_of_it()
+    public void The_record_of_recent_requests_is_bounded_and_expires()
     {
         var value = RegisterValue.Absent;
         for (var i = 1ul; i <= 2_000; i++) value = Run(value, Add(session: i % 100, number: i, settled: 0)).Value;

@@ -21,7 +21,7 @@ public sealed class RegisterLeaderSpec
     private ulong _requests;
 
     [Fact]
-    public void All_who_wait_run_in_one_round_each_with_an_answer_of_its_own()
+    public void All_waiting_commands_run_in_one_round_and_each_gets_its_own_reply()
     {
         var effects = Begin(Add());
         for (var i = 0; i < 5; i++) Assert.Empty(Begin(Add()));
@@ -30,7 +30,7 @@ public sealed class RegisterLeaderSpec
     }
 
     [Fact]
-    public void Where_the_same_leader_goes_on_a_change_is_one_round_trip()
+    public void With_a_stable_leader_a_change_takes_one_round_trip()
     {
         Answers(Begin(Add()));
         _asked.Clear();
@@ -115,7 +115,7 @@ public sealed class RegisterLeaderSpec
     }
 
     [Fact]
-    public void In_another_epoch_or_after_another_leader_it_prepares()
+    public void In_another_epoch_or_after_another_leader_a_leader_prepares_again()
     {
         Answers(Begin(Add()));
         _asked.Clear();
@@ -134,7 +134,7 @@ public sealed class RegisterLeaderSpec
     }
 
     [Fact]
-    public void A_read_is_answered_by_what_a_majority_names_and_writes_nothing()
+    public void A_read_returns_the_value_that_a_majority_reports_and_writes_nothing()
     {
         Answers(Begin(Add()));
         var before = _acceptors.Values.ToList();
@@ -157,7 +157,7 @@ public sealed class RegisterLeaderSpec
     }
 
     [Fact]
-    public void Nobody_is_told_that_a_value_is_gone_before_its_delete_is_written()
+    public void No_read_reports_a_value_as_gone_before_its_delete_is_written()
     {
         Answers(Begin(new TestFunction(CallKindOf.Set, 5, Lives: 50)));
         Assert.Equal([5L], Answers(Begin(Get())));
@@ -169,7 +169,7 @@ public sealed class RegisterLeaderSpec
     }
 
     [Fact]
-    public void With_no_majority_in_reach_it_is_answered_at_once_and_nobody_is_asked()
+    public void Without_a_reachable_majority_a_request_fails_at_once_and_sends_nothing()
     {
         var leader = new RegisterLeader(new BallotSource(A, start: 1), new RegisterOptions()) { IsReachable = node => node == A };
         var effects = new List<RegisterLeaderEffect>();
@@ -179,7 +179,7 @@ public sealed class RegisterLeaderSpec
     }
 
     [Fact]
-    public void At_its_deadline_a_change_is_not_done_if_nobody_was_asked_to_accept_it_and_else_unknown()
+    public void At_its_deadline_a_change_is_not_done_if_no_accept_was_sent_and_unknown_otherwise()
     {
         Begin(Add());
         _now += TimeSpan.FromSeconds(6);
@@ -195,7 +195,7 @@ public sealed class RegisterLeaderSpec
     }
 
     [Fact]
-    public void What_was_proposed_before_its_bucket_was_emptied_is_unknown_and_what_waits_goes_on()
+    public void When_a_bucket_is_emptied_proposed_changes_are_unknown_and_queued_ones_continue()
     {
         Deliver((RegisterLeaderEffect.Prepare)Begin(Add())[^1]);
         Begin(Get());

@@ -14,7 +14,7 @@ public sealed class RegisterOperationSpec
     private readonly BallotSource _ballots = new(A, start: 1);
 
     [Fact]
-    public void A_change_that_another_has_carried_through_and_changed_again_is_told_as_it_was()
+    public void A_change_that_another_proposer_completed_and_overwrote_reports_its_own_result()
     {
         var slow = Operation(new RegisterCommand.CompareAndSet(new RegisterExpectation.HasVersion(0), Bytes("slow")), request: 1);
         var effects = Started(slow);
@@ -32,7 +32,7 @@ public sealed class RegisterOperationSpec
     }
 
     [Fact]
-    public void With_no_majority_in_reach_it_is_answered_at_once_and_nobody_is_asked()
+    public void Without_a_reachable_majority_a_request_fails_at_once_and_sends_nothing()
     {
         var effects = Started(Operation(new RegisterCommand.Put(Bytes("v")), request: 1, reachable: node => node == A));
         Assert.Equal(
@@ -46,7 +46,7 @@ public sealed class RegisterOperationSpec
 
     /// <summary>The value may have been chosen. Later rounds find out, if the other acceptors return in time.</summary>
     [Fact]
-    public void Once_a_value_is_proposed_it_goes_on_though_no_majority_can_be_reached_any_more()
+    public void Once_a_value_is_proposed_the_operation_continues_even_without_a_reachable_majority()
     {
         var isAlone = false;
         var operation = Operation(new RegisterCommand.Put(Bytes("v")), request: 1, reachable: node => node == A || !isAlone);
@@ -63,7 +63,7 @@ public sealed class RegisterOperationSpec
     /// An epoch that changes a bucket or moves another partition is not fenced, so no acceptor reports its predecessor as stale.
     /// </summary>
     [Fact]
-    public void What_a_ballot_of_a_newer_ring_rejects_goes_on_with_that_ring()
+    public void An_operation_rejected_by_a_ballot_of_a_newer_ring_continues_with_that_ring()
     {
         var rival = new RegisterOperation(
             Settled(epoch: 2), new RegisterCommand.Put(Bytes("theirs")), new RequestId(1, 1), TimeSpan.FromSeconds(5), _ballots,
@@ -82,7 +82,7 @@ public sealed class RegisterOperationSpec
     }
 
     [Fact]
-    public void A_repetition_makes_its_change_only_where_the_register_remembers_far_enough_back()
+    public void A_repeated_request_is_applied_only_where_the_register_remembers_far_enough_back()
     {
         var put = new RegisterCommand.Put(Bytes("mine"));
         Assert.Equal(1u, Done(Operation(put, request: 1)).Version);
@@ -100,7 +100,7 @@ public sealed class RegisterOperationSpec
     }
 
     [Fact]
-    public void Of_a_repetition_nobody_says_that_it_is_not_done()
+    public void A_repeated_request_is_never_reported_as_not_done()
     {
         var put = Operation(new RegisterCommand.Put(Bytes("v")), request: 1, reachable: node => node == A, isRepeat: true);
         Assert.Equal(
@@ -116,7 +116,7 @@ public sealed class RegisterOperationSpec
     /// An acceptor may hold the previous attempt's proposal. Replying without a second phase would leave it there.
     /// </summary>
     [Fact]
-    public void A_repeated_change_that_finds_nothing_to_do_has_that_chosen_before_it_says_so()
+    public void A_repeated_change_with_no_effect_still_runs_an_accept_round_before_it_replies()
     {
         var operation = Operation(new RegisterCommand.Delete(), request: 1, isRepeat: true);
         Assert.Equal(3, Prepared(operation, Started(operation)).OfType<RegisterEffect.SendAccept>().Count());
@@ -124,7 +124,7 @@ public sealed class RegisterOperationSpec
 
     /// <summary>The first round's proposal may have been chosen, read, and then removed by the flush.</summary>
     [Fact]
-    public void What_was_proposed_before_its_bucket_was_emptied_is_not_proposed_again()
+    public void A_change_proposed_before_its_bucket_was_emptied_is_not_proposed_again()
     {
         var operation = Operation(new RegisterCommand.Put(Bytes("v")), request: 1);
         Prepared(operation, Started(operation));
@@ -159,7 +159,7 @@ public sealed class RegisterOperationSpec
     }
 
     [Fact]
-    public void What_busy_acceptors_kept_from_being_proposed_is_not_done_and_what_was_proposed_is_unknown()
+    public void With_busy_acceptors_a_change_is_not_done_if_never_proposed_and_unknown_otherwise()
     {
         var operation = Operation(new RegisterCommand.Put(Bytes("v")), request: 1);
         Started(operation);
@@ -187,7 +187,7 @@ public sealed class RegisterOperationSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_change_proposed_in_a_lost_round_is_not_called_needless_while_it_may_be_chosen_yet(bool isDelete)
+    public void A_change_proposed_in_a_lost_round_is_not_reported_as_a_no_op_while_it_may_be_chosen_yet(bool isDelete)
     {
         if (!isDelete) Done(Operation(new RegisterCommand.Put(Bytes("theirs")), request: 1));
         RegisterCommand foreign = isDelete ? new RegisterCommand.Put(Bytes("theirs")) : new RegisterCommand.Delete();

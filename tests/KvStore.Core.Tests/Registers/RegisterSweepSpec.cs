@@ -16,7 +16,7 @@ public sealed class RegisterSweepSpec
     private readonly BallotSource _ballots = new(Rings.Node(1), 1);
 
     [Fact]
-    public void A_value_past_its_time_is_deleted_first_and_forgotten_when_no_repetition_can_come()
+    public void An_expired_value_is_deleted_first_and_forgotten_when_no_repetition_can_come()
     {
         var value = Written with { ExpiresAt = Now };
         Assert.Equal((value, false), Sweep(value, Now - 1));
@@ -27,7 +27,7 @@ public sealed class RegisterSweepSpec
     }
 
     [Fact]
-    public void A_tombstone_of_an_earlier_release_waits_from_the_first_sweep_on()
+    public void A_tombstone_of_an_earlier_release_is_timed_from_its_first_sweep()
     {
         var (dated, isForgotten) = Sweep(Written.With(null, new RequestId(1, 2)), Now);
         Assert.Equal((2ul, Now + Window, false), (dated.Version, RegisterSweep.DueAt(dated), isForgotten));
@@ -38,7 +38,7 @@ public sealed class RegisterSweepSpec
     public void A_promise_that_no_value_followed_is_forgotten() => Assert.Equal((RegisterValue.Absent, true), Sweep(null, Now));
 
     [Fact]
-    public void What_was_promised_after_the_blank_holds_when_it_is_forgotten()
+    public void A_promise_made_after_the_blank_value_still_holds_when_the_key_is_forgotten()
     {
         var (blank, between, promised) = (NextBallot(), NextBallot(), NextBallot());
         var acceptor = new RegisterReplica(List.Epoch);

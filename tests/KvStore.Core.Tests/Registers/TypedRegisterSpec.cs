@@ -18,7 +18,7 @@ public sealed class TypedRegisterSpec
     };
 
     [Fact]
-    public void The_bytes_of_members_are_the_golden_ones() =>
+    public void The_encoding_of_members_matches_the_golden_bytes() =>
         Assert.Equal("020161027879016200", Convert.ToHexString(MembersCodec.Encode(Fields)));
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class TypedRegisterSpec
     [InlineData(ObjectType.Set, "0101610178")]
     [InlineData(ObjectType.SortedSet, "0101610178")]
     [InlineData(ObjectType.Bytes, "01016100")]
-    public void What_is_empty_out_of_order_too_long_or_of_another_type_is_refused(ObjectType type, string bytes) =>
+    public void Members_that_are_empty_unordered_too_long_or_of_another_type_are_refused(ObjectType type, string bytes) =>
         Assert.False(MembersCodec.TryDecode(type, Convert.FromHexString(bytes), out _));
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class TypedRegisterSpec
     }
 
     [Fact]
-    public void Requests_for_strings_are_told_what_they_have_met_and_change_nothing()
+    public void String_requests_on_an_object_report_its_type_and_change_nothing()
     {
         RegisterCommand[] commands =
         [
@@ -74,7 +74,7 @@ public sealed class TypedRegisterSpec
     [Theory]
     [InlineData(Wall, ObjectType.Hash)]
     [InlineData(Wall + 1, ObjectType.Bytes)]
-    public void An_object_that_is_written_back_keeps_its_type_until_its_time_is_over(long wall, ObjectType type)
+    public void An_object_that_is_written_back_keeps_its_type_until_it_expires(long wall, ObjectType type)
     {
         var batch = new RegisterBatch(new RegisterCommand.Reaffirm().Apply(Hash, new RequestId(1, 1)), wall);
         batch.Touch();

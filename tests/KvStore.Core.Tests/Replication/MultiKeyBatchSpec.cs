@@ -31,7 +31,7 @@ public sealed class MultiKeyBatchSpec
     }
 
     [Fact]
-    public void After_every_batch_the_disk_has_whole_batches_whatever_comes_between_them()
+    public void After_every_batch_the_disk_has_only_complete_batches_whatever_comes_between_them()
     {
         var (random, expected) = (new Random(1), new int[5]);
         for (var step = 0; step < 5000; step++)
@@ -91,7 +91,7 @@ public sealed class MultiKeyBatchSpec
     }
 
     [Fact]
-    public void A_tree_that_grows_is_told_of_the_store_that_its_scan_does_not_see()
+    public void A_tree_that_grows_is_notified_of_a_store_that_its_scan_does_not_see()
     {
         for (var key = 0; !_effects.Exists(effect => effect is ReplicaEffect.RebuildTree); key += 2)
         {

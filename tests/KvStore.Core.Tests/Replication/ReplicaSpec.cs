@@ -49,7 +49,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void A_write_whose_time_is_over_when_its_turn_comes_is_not_begun_and_one_that_is_repeated_is_still_answered()
+    public void A_write_that_expires_in_the_queue_is_not_started_but_a_repeated_one_is_still_answered()
     {
         var replica = Ready();
         var request = new WriteRequest { Request = new RequestId(4, 1), Until = Now.Now + TimeSpan.FromSeconds(5) };
@@ -65,7 +65,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void A_read_is_alone_unless_its_key_has_something_in_flight_or_its_ring_is_another()
+    public void A_read_bypasses_the_queue_unless_its_key_has_a_write_in_flight_or_its_epoch_differs()
     {
         var replica = Ready();
         Assert.True(replica.IsReadAlone(Epoch, SomeKey));
@@ -140,7 +140,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void A_read_is_told_what_is_stored_and_not_what_is_about_to_be()
+    public void A_read_returns_stored_data_and_not_pending_writes()
     {
         var replica = Ready();
         replica.OnMerge(NextCall(), Epoch, SomeKey, Single(B, 1), null, Now, _effects);
@@ -164,7 +164,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void A_merge_answers_with_what_is_held_when_that_is_more_than_was_sent()
+    public void A_merge_replies_with_the_stored_state_when_that_is_newer_than_what_was_sent()
     {
         var replica = Ready();
         var held = Write(replica, new WriteRequest());
@@ -193,7 +193,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void A_newer_epoch_than_it_was_told_of_is_not_taken_yet()
+    public void An_epoch_newer_than_the_replica_knows_is_not_accepted_yet()
     {
         var replica = Ready();
         replica.OnMerge(NextCall(), new RingEpoch(1, 2), SomeKey, Single(B, 1), null, Now, _effects);
@@ -243,7 +243,7 @@ public sealed class ReplicaSpec
     /// (simulator seed 91949).
     /// </summary>
     [Fact]
-    public void A_drop_whose_turn_comes_when_the_fallback_has_become_a_primary_drops_nothing()
+    public void A_queued_drop_does_nothing_if_the_fallback_has_become_a_primary()
     {
         var replica = Ready(ReplicaRole.Fallback);
         var held = Write(replica, new WriteRequest());
@@ -285,7 +285,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void An_unreadable_key_is_never_not_found_and_a_merge_makes_it_complete_under_a_new_incarnation()
+    public void An_unreadable_key_is_never_reported_absent_and_a_merge_makes_it_complete_under_a_new_incarnation()
     {
         var replica = Ready();
         replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Of(Dot(B, 5)), VersionVector.Empty), [B, C], _effects);
@@ -301,7 +301,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void A_stream_does_not_make_complete_what_has_lost_a_key_that_it_brought()
+    public void A_stream_does_not_make_a_replica_complete_that_has_lost_a_streamed_key()
     {
         var replica = Ready(isWhole: false);
         replica.OnDamageFound(SomeKey, _effects);
@@ -339,14 +339,14 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void What_a_primary_kept_as_a_fallback_and_the_source_has_forgotten_goes_with_the_stream()
+    public void A_stream_removes_a_former_fallback_copy_that_the_source_has_forgotten()
     {
         Streamed(held: Single(B, 5), SiblingSet.Empty, seenBySource: Dot(B, 5));
         Assert.Same(SiblingSet.Empty, Assert.Single(Of<ReplicaEffect.Store>()).Set);
     }
 
     [Fact]
-    public void What_a_fallback_holds_and_the_source_has_never_seen_stays_beside_what_the_stream_brings()
+    public void A_fallback_copy_that_the_source_has_never_seen_survives_the_stream()
     {
         Streamed(held: SiblingSet.Sync(Single(B, 5), Single(C, 1)), Single(A, 1), seenBySource: Dot(B, 5));
         var kept = Assert.Single(Of<ReplicaEffect.Store>()).Set;
@@ -354,7 +354,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void The_only_primary_of_a_recovered_ring_stays_whole_and_so_does_anybody_in_an_epoch_of_the_same_generation()
+    public void A_replica_stays_complete_within_a_generation_and_as_the_only_primary_of_a_recovered_ring()
     {
         var replica = Ready();
         replica.OnFence(NextCall(), Epoch.Next().Next(), ReplicaRole.Primary, _effects);
@@ -364,7 +364,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void A_late_copy_of_a_reaped_key_stays_away()
+    public void A_late_copy_of_a_reaped_key_is_not_resurrected()
     {
         var replica = Ready();
         var written = Write(replica, new WriteRequest());
@@ -395,7 +395,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void A_context_that_knows_this_incarnations_future_is_refused()
+    public void A_context_with_dots_that_this_incarnation_has_not_minted_is_refused()
     {
         var replica = Ready();
         Coordinate(replica, new WriteRequest { Context = CausalContext.Of(Single(A, 50)) });
@@ -404,7 +404,7 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
-    public void What_it_claims_to_have_seen_grows_only_with_what_is_stored()
+    public void The_claim_of_seen_dots_grows_only_with_stored_writes()
     {
         var replica = Ready();
         Coordinate(replica, new WriteRequest());

@@ -30,7 +30,7 @@ public sealed class CopyMergeSpec
     private CopyMerge Merge => new(_bucket, _plan, [.. _copies.Values], Now);
 
     [Fact]
-    public void Copies_come_to_what_healing_would_have_made_of_them() => Prop.ForAll(ArbMap.Default.ArbFor<int[]>(), script =>
+    public void Merged_copies_equal_the_result_of_anti_entropy() => Prop.ForAll(ArbMap.Default.ArbFor<int[]>(), script =>
     {
         var history = History.Run(script);
         _copies[B] = _copies[B] with { Meta = Primary with { Watermarks = history.States[1].Context } };
@@ -40,7 +40,7 @@ public sealed class CopyMergeSpec
     }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void What_only_a_fallback_has_is_restored_unless_a_primary_has_seen_and_reaped_it()
+    public void A_key_that_only_a_fallback_has_is_restored_unless_a_primary_has_seen_and_reaped_it()
     {
         _copies[A] = _copies[A] with { Meta = SawFive };
         Assert.Equal(["0206"], Values(null, null, null, Single(B, 6)));
@@ -49,7 +49,7 @@ public sealed class CopyMergeSpec
     }
 
     [Fact]
-    public void A_primary_has_seen_what_it_minted_before_its_copy_was_taken_and_no_more()
+    public void A_primary_has_seen_exactly_the_dots_that_it_minted_before_its_copy_was_taken()
     {
         _copies[A] = _copies[A] with { Meta = Primary with { Tenure = FirstOf(A), LeaseEnd = 1000 } };
         Assert.Empty(Values(null, null, null, Single(A, 5)));
@@ -67,7 +67,7 @@ public sealed class CopyMergeSpec
     }
 
     [Fact]
-    public void What_was_written_before_the_bucket_was_emptied_stays_away()
+    public void Writes_from_before_the_bucket_was_emptied_are_not_restored()
     {
         _bucket = _bucket with { CreatedAt = RingEpoch.First.Next() };
         _copies[B] = _copies[B] with { Meta = Primary with { Fence = _bucket.CreatedAt } };

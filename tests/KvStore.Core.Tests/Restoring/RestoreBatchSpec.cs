@@ -23,18 +23,18 @@ public sealed class RestoreBatchSpec
         AssertIsCart(At(A, SiblingSet.Empty, RestoreOutcome.Restored));
 
     [Fact]
-    public void Two_leaders_that_know_nothing_of_each_other_double_no_sibling() =>
+    public void Two_leaders_that_know_nothing_of_each_other_duplicate_no_sibling() =>
         AssertIsCart(
             SiblingSet.Sync(At(A, SiblingSet.Empty, RestoreOutcome.Restored), At(B, SiblingSet.Empty, RestoreOutcome.Restored)));
 
     [Fact]
-    public void A_second_attempt_takes_the_place_of_the_first() => Assert.Equal(
+    public void A_second_attempt_replaces_the_first() => Assert.Equal(
         [B, B, B],
         At(B, At(A, SiblingSet.Empty, RestoreOutcome.Restored), RestoreOutcome.Restored).Siblings.ToArray()
             .Select(one => one.Dot.Incarnation.Node));
 
     [Fact]
-    public void A_value_of_its_own_stays_unless_it_is_to_be_replaced()
+    public void An_existing_value_is_kept_unless_replacement_is_requested()
     {
         var own = Single(C, 1);
         Assert.Same(own, At(A, own, RestoreOutcome.Kept));

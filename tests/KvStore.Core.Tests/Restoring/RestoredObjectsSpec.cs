@@ -21,7 +21,7 @@ public sealed class RestoredObjectsSpec
     [InlineData(TestReplicaSet.Usual)]
     [InlineData(TestReplicaSet.Paged)]
     [InlineData(100)]
-    public void Copies_come_to_what_healing_would_have_made_of_them(int smallBytes)
+    public void Merged_copies_equal_the_result_of_anti_entropy(int smallBytes)
     {
         for (var seed = 0; seed < 100; seed++)
         {
@@ -66,7 +66,7 @@ public sealed class RestoredObjectsSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_list_is_whole_and_in_order_however_often_and_wherever_its_parts_are_written(bool replaces)
+    public void A_list_is_complete_and_in_order_however_often_and_wherever_its_parts_are_written(bool replaces)
     {
         var parts = LongList();
         foreach (var part in parts[..2]) Write(_cluster.All[1], part, replaces);
@@ -77,7 +77,7 @@ public sealed class RestoredObjectsSpec
     }
 
     [Fact]
-    public void A_change_of_a_client_makes_an_object_its_own_only_once_it_is_whole()
+    public void A_client_write_makes_a_restore_keep_an_object_only_once_the_object_is_complete()
     {
         var parts = LongList();
         Write(Leader, parts[0]);

@@ -18,7 +18,7 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     public void No_acknowledged_write_is_missed_while_nodes_join_one_another() => FindNothing(Growing);
 
     [Fact]
-    public void Nor_is_one_while_nodes_crash_and_are_cut_off_too() =>
+    public void No_acknowledged_write_is_missed_while_nodes_join_crash_and_are_cut_off() =>
         FindNothing(seed => Growing(seed) with { Crashes = true, Partitions = true });
 
     /// <summary>
@@ -29,7 +29,7 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     [InlineData(1, 3)]
     [InlineData(3, 1)]
     [InlineData(2, 3)]
-    public void All_numbers_that_overlap_do_so_in_every_epoch(int r, int w) =>
+    public void All_overlapping_quorums_overlap_in_every_epoch(int r, int w) =>
         FindNothing(seed => WithNumbers(seed, r, w));
 
     [Theory]
@@ -49,13 +49,13 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     [Trait("Run", "Planted")]
     [InlineData("OnlyOldPrimariesCounted")]
     [InlineData("FilledTooEarly")]
-    public void A_defect_of_growing_is_caught(string bug) => PlantedBugSpec.Catch(bug, Growing, output);
+    public void A_planted_bug_in_ring_growth_is_caught(string bug) => PlantedBugSpec.Catch(bug, Growing, output);
 
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("OneElectorateWhileMoving")]
     [InlineData("ReadNewBeforeReaffirmed")]
-    public void A_defect_of_growing_that_strong_keys_meet_is_caught(string bug) =>
+    public void A_planted_bug_in_ring_growth_that_affects_strong_keys_is_caught(string bug) =>
         PlantedBugSpec.Catch(bug, GrowingStrong, output);
 
     private static SimOptions Growing(int seed) =>

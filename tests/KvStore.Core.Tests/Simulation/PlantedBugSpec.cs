@@ -29,7 +29,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     [InlineData("FilledTooEarly")]
     [InlineData("RetiredUnseen")]
     [InlineData("ExpiredHintForgotten")]
-    public void The_checkers_catch(string bug) => Catch(bug, SimOptions.Draw, output);
+    public void The_checkers_catch_each_planted_bug(string bug) => Catch(bug, SimOptions.Draw, output);
 
     /// <summary>
     /// Delays rings and increases the load. Otherwise a stale epoch occurs only once in tens of thousands of runs.
@@ -37,7 +37,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("StaleEpochAccepted")]
-    public void That_a_replica_takes_an_old_epoch_is_caught(string bug) => CatchWith(bug, options => options with
+    public void A_replica_that_accepts_an_old_epoch_is_caught(string bug) => CatchWith(bug, options => options with
     {
         Strict = true, Moves = true, RingLag = 30_000, Keys = 1, Clients = 4, Nodes = Math.Max(5, options.Nodes),
         OperationsPerClient = 30,
@@ -49,7 +49,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("StaleEpochAcceptedByAcceptor")]
-    public void That_a_strong_key_takes_an_old_epoch_is_caught(string bug) => CatchWith(bug, options => options with
+    public void A_strong_key_that_accepts_an_old_epoch_is_caught(string bug) => CatchWith(bug, options => options with
     {
         Strong = true, Moves = true, Strict = true, Partitions = true, Crashes = false, Wipes = false, Damage = false,
         RingLag = 30_000, Clients = 1, OperationsPerClient = 1, Nodes = Math.Max(6, options.Nodes),

@@ -11,7 +11,7 @@ public sealed class SimulationSpec(ITestOutputHelper output)
         int.TryParse(Environment.GetEnvironmentVariable("KV_SIM_FIRST"), CultureInfo.InvariantCulture, out var first) ? first : 1;
 
     [Fact]
-    public void No_run_breaks_a_promise()
+    public void No_run_violates_a_guarantee()
     {
         var failures = new ConcurrentBag<string>();
         Parallel.For(First, First + RunsOf(usual: 5_000), (seed, loop) =>

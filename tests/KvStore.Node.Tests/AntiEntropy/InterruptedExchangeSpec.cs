@@ -21,7 +21,7 @@ public sealed class InterruptedExchangeSpec(ITestOutputHelper output) : TestKit(
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public async Task A_replica_that_starts_again_says_that_its_exchanges_have_ended()
+    public async Task A_restarted_replica_reports_that_its_exchanges_have_ended()
     {
         await TestNodes.Start(Sys, files: new MemoryFileSystem());
         Sys.EventStream.Subscribe(TestActor, typeof(ReplicaExchanges.Ended));

@@ -14,7 +14,7 @@ public sealed class AlarmsSpec : TestKit
         _alarms = new Alarms(Sys.Scheduler);
 
     [Fact]
-    public void An_alarm_goes_off_when_it_is_due_and_only_once()
+    public void An_alarm_fires_when_it_is_due_and_only_once()
     {
         var alarm = Set(50);
         Pass(49);
@@ -26,7 +26,7 @@ public sealed class AlarmsSpec : TestKit
     }
 
     [Fact]
-    public void A_cancelled_alarm_is_silent_and_holds_up_no_other()
+    public void A_cancelled_alarm_is_silent_and_delays_no_other()
     {
         var cancelled = Set(50);
         var other = Set(50);
@@ -41,7 +41,7 @@ public sealed class AlarmsSpec : TestKit
     }
 
     [Fact]
-    public void An_alarm_that_is_set_again_takes_the_place_of_the_earlier_one()
+    public void An_alarm_that_is_set_again_replaces_the_earlier_one()
     {
         Alarm? alarm = Set(50);
         _alarms.Set(ref alarm, TimeSpan.FromMilliseconds(80), TestActor);
@@ -64,7 +64,7 @@ public sealed class AlarmsSpec : TestKit
 
     /// <summary>On an overloaded machine, the thread that sets an alarm can stall past the alarm's deadline.</summary>
     [Fact]
-    public void An_alarm_that_is_set_when_its_moment_has_passed_goes_off_at_once()
+    public void An_alarm_set_in_the_past_fires_at_once()
     {
         Set(500);
         Pass(500);
@@ -75,7 +75,7 @@ public sealed class AlarmsSpec : TestKit
     }
 
     [Fact]
-    public void Alarms_of_the_same_place_on_the_wheel_go_off_in_their_own_turns()
+    public void Alarms_in_the_same_wheel_slot_fire_in_their_own_rotations()
     {
         var rotation = 10_240;
         var second = Set(rotation + 1);

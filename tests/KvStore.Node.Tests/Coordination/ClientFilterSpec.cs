@@ -21,7 +21,7 @@ public sealed class ClientFilterSpec
     }
 
     [Fact]
-    public void What_names_no_request_is_dropped()
+    public void A_message_without_a_request_id_is_dropped()
     {
         Assert.Null(ClientFilter.Open(new ClientProtocol.Addressed(Own, new byte[] { 250 }), Own, out var answer));
         Assert.Null(answer);

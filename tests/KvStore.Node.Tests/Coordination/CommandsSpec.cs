@@ -49,7 +49,7 @@ public sealed class CommandsSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
     }
 
     [Fact]
-    public async Task One_that_nobody_remembers_is_unknown_and_not_run()
+    public async Task A_repeated_command_with_no_cached_reply_is_unknown_and_not_run()
     {
         var answer = await Ask(RequestOf(new RequestId(1, 1), settled: 0, "INCR", "hits") with { IsRepeat = true });
         Assert.Equal((RequestResult.Unknown, CommandFailure.Forgotten), (answer.Result, answer.Failure));
@@ -57,7 +57,7 @@ public sealed class CommandsSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
     }
 
     [Fact]
-    public async Task A_command_that_is_none_is_refused_with_a_message()
+    public async Task An_invalid_command_is_refused_with_a_message()
     {
         var request = RequestOf(new RequestId(1, 1), settled: 0, "DANCE", "hits");
         var refused = Assert.IsType<ClientProtocol.BadRequest>(await _node.Coordinator.Ask<IWireMessage>(request, Budget));
@@ -76,7 +76,7 @@ public sealed class CommandsSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
     [Theory]
     [InlineData(29, true)]
     [InlineData(30, false)]
-    public void What_runs_at_one_moment_is_not_begun_when_those_before_it_in_its_turn_have_taken_its_time(int seconds, bool runs)
+    public void An_atomic_command_is_not_started_when_earlier_commands_in_its_batch_have_used_up_its_time(int seconds, bool runs)
     {
         Assert.True(ReceivedCommand.TryRead(
             RequestOf(new RequestId(1, 1), settled: 0, "MSETNX", "late", "1"), TimeSpan.Zero, out var sent, out _));

@@ -43,7 +43,7 @@ public sealed class CoordinatorSpec : TestKit
     }
 
     [Fact]
-    public void A_request_that_fails_is_not_done_again_and_leaves_its_place_once()
+    public void A_failed_request_is_not_rerun_and_frees_its_slot_once()
     {
         var coordinator = Start(_context);
         var child = Begin(coordinator);
@@ -55,7 +55,7 @@ public sealed class CoordinatorSpec : TestKit
     }
 
     [Fact]
-    public void A_coordinator_that_starts_again_has_as_many_places_as_before()
+    public void A_restarted_coordinator_has_as_many_slots_as_before()
     {
         var coordinator = Start(_context with { Contexts = null! });
         var child = Begin(coordinator);
@@ -69,7 +69,7 @@ public sealed class CoordinatorSpec : TestKit
     [Theory]
     [InlineData("in its constructor")]
     [InlineData("in its first step")]
-    public async Task A_request_that_cannot_begin_takes_no_place(string where)
+    public async Task A_request_that_cannot_begin_takes_no_slot(string where)
     {
         var coordinator = Start(
             where == "in its constructor" ? _context with { Timeouts = null! } : _context with { Replicas = null! });
@@ -90,7 +90,7 @@ public sealed class CoordinatorSpec : TestKit
     }
 
     [Fact]
-    public void A_change_goes_to_the_first_primary_with_the_epoch_of_the_ring_that_says_so()
+    public void A_change_goes_to_the_first_primary_with_the_epoch_of_the_ring_that_names_it()
     {
         var (coordinator, ring, key) = StartBesideAnother();
         coordinator.Tell(PutOf(key), TestActor);
@@ -103,7 +103,7 @@ public sealed class CoordinatorSpec : TestKit
     }
 
     [Fact]
-    public void A_change_that_was_passed_on_by_a_newer_ring_is_not_sent_back()
+    public void A_change_that_was_forwarded_under_a_newer_ring_is_not_sent_back()
     {
         var (coordinator, ring, key) = StartBesideAnother();
         coordinator.Tell(PutOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() }, TestActor);
@@ -113,7 +113,7 @@ public sealed class CoordinatorSpec : TestKit
     }
 
     [Fact]
-    public void A_write_passed_on_by_a_newer_ring_to_a_node_that_is_no_primary_by_its_own_is_refused_as_busy()
+    public void A_write_forwarded_under_a_newer_ring_to_a_node_that_is_no_primary_in_its_own_is_refused_as_busy()
     {
         var (coordinator, ring, key) = StartBesideAnother(copies: 1);
         var put = PutOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() };
@@ -122,7 +122,7 @@ public sealed class CoordinatorSpec : TestKit
     }
 
     [Fact]
-    public void A_write_that_needs_a_node_whose_first_line_is_being_made_is_sent_to_it_and_not_refused()
+    public void A_write_that_needs_a_node_whose_first_connection_is_being_opened_is_sent_to_it_and_not_refused()
     {
         var (coordinator, ring, key) = StartBesideAnother(isOpen: false);
         coordinator.Tell(PutOf(key) with { ForwardedAtEpoch = ring.Epoch }, TestActor);

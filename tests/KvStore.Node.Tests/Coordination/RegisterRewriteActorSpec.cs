@@ -44,7 +44,7 @@ public sealed class RegisterRewriteActorSpec : TestKit
     }
 
     [Fact]
-    public void A_rejection_by_a_newer_ballot_has_the_ring_fetched_and_a_round_of_it_begun()
+    public void A_rejection_by_a_newer_ballot_fetches_the_ring_and_starts_a_round_in_its_epoch()
     {
         var operation = Begin();
         var quorum = Quorum.OfMajorities(1, sloppy: false);
@@ -55,7 +55,7 @@ public sealed class RegisterRewriteActorSpec : TestKit
     }
 
     [Fact]
-    public void What_was_proposed_before_the_bucket_was_emptied_is_unknown()
+    public void A_change_proposed_before_the_bucket_was_emptied_is_unknown()
     {
         var operation = Begin();
         var emptied = RingAfter(new BucketChange.Empty(BucketName.Default));
@@ -66,7 +66,7 @@ public sealed class RegisterRewriteActorSpec : TestKit
     }
 
     [Fact]
-    public void A_repetition_that_the_register_may_have_forgotten_is_unknown()
+    public void A_repeated_request_that_the_register_may_have_forgotten_is_unknown()
     {
         var operation = Start(isRepeat: true);
         var full = Enumerable.Range(2, RegisterValue.MaxRecent)

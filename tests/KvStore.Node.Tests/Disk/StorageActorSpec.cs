@@ -94,7 +94,7 @@ public sealed class StorageActorSpec : TestKit
     }
 
     [Fact]
-    public void While_one_writer_waits_for_its_writes_to_settle_another_goes_on()
+    public void While_one_writer_waits_for_its_writes_to_settle_another_continues()
     {
         var other = CreateTestProbe();
         Commit(TestActor, 1, "apple", 1);
@@ -121,7 +121,7 @@ public sealed class StorageActorSpec : TestKit
     }
 
     [Fact]
-    public void What_is_only_to_be_kept_is_written_and_not_answered()
+    public void A_Keep_message_is_written_and_not_answered()
     {
         var last = new PeerStartRecord(3, 5, 7);
         _storage.Tell(
@@ -137,7 +137,7 @@ public sealed class StorageActorSpec : TestKit
     }
 
     [Fact]
-    public void A_restart_drops_what_was_gathered_settles_what_was_logged_and_says_so()
+    public void A_restart_drops_unlogged_writes_settles_logged_ones_and_reports_it()
     {
         Sys.EventStream.Subscribe(TestActor, typeof(StorageProtocol.StorageRestarted));
         Commit(TestActor, 1, "apple", 1);

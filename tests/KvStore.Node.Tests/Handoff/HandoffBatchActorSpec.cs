@@ -80,7 +80,7 @@ public sealed class HandoffBatchActorSpec : TestKit
     }
 
     [Fact]
-    public void What_is_held_here_and_is_not_in_the_batch_is_offered_as_nothing_a_page_at_a_time()
+    public void Local_keys_missing_from_the_batch_are_offered_as_empty_a_page_at_a_time()
     {
         var held = Enumerable.Range(0, 300).Select(number => NameOf($"kept-{number:d3}")).Append(NameOf("fruit")).Order()
             .ToArray();

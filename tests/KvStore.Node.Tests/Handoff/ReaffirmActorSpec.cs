@@ -46,7 +46,7 @@ public sealed class ReaffirmActorSpec : TestKit
     }
 
     [Fact]
-    public void Keys_are_listed_after_the_fence_and_it_is_said_when_all_are_written_back()
+    public void Keys_are_listed_after_the_fence_and_completion_is_reported_when_all_are_written_back()
     {
         Hold(Locks, "door");
         var actor = Ask();
@@ -81,7 +81,7 @@ public sealed class ReaffirmActorSpec : TestKit
     }
 
     [Fact]
-    public void What_is_left_of_a_bucket_that_is_no_more_moves_nowhere()
+    public void Leftover_keys_of_a_dropped_bucket_are_not_moved()
     {
         Hold(BucketName.Create("gone"), "door");
         Ask().Tell(new ReplicaProtocol.ReplicaFenced(_self, _partition, Epoch));

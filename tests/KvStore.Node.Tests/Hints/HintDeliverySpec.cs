@@ -49,7 +49,7 @@ public sealed class HintDeliverySpec : TestKit
     }
 
     [Fact]
-    public void A_primary_that_stored_its_own_copy_has_it()
+    public void A_hint_is_delivered_once_its_primary_has_stored_the_copy()
     {
         Deliver(Target, isOnBehalf: false);
         _target.ExpectMsg<ReplicaProtocol.StoreReplica>();
@@ -58,7 +58,7 @@ public sealed class HintDeliverySpec : TestKit
     }
 
     [Fact]
-    public void A_copy_given_to_another_primary_is_delivered_when_that_one_says_that_it_knows_whose_it_was()
+    public void A_copy_given_to_another_primary_is_delivered_once_that_primary_has_marked_the_range_dirty()
     {
         Deliver(Away, isOnBehalf: true);
         _target.ExpectMsg<ReplicaProtocol.StoreReplica>();
@@ -70,7 +70,7 @@ public sealed class HintDeliverySpec : TestKit
     }
 
     [Fact]
-    public void What_a_primary_refuses_is_not_delivered()
+    public void A_hint_that_a_primary_refuses_is_not_delivered()
     {
         Deliver(Target, isOnBehalf: false);
         _target.ExpectMsg<ReplicaProtocol.StoreReplica>();

@@ -23,7 +23,7 @@ public sealed class LinkRouterSpec : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Two_nodes_speak_by_connections_alone(bool isTls)
+    public async Task Two_nodes_communicate_by_direct_connections_alone(bool isTls)
     {
         await using var one = new LinkedNode(1, isTls ? _authority.Settings("one") : "");
         await using var other = new LinkedNode(2, isTls ? _authority.Settings("other") : "");
@@ -35,7 +35,7 @@ public sealed class LinkRouterSpec : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_node_on_Akka_NETs_own_transport_and_one_on_ours_speak_by_remoting(bool isTls)
+    public async Task A_node_on_Akka_NETs_own_transport_and_one_on_ours_communicate_by_remoting(bool isTls)
     {
         await using var ours = new LinkedNode(1, isTls ? _authority.Settings("ours") : "");
         await using var theirs = new LinkedNode(
@@ -47,7 +47,7 @@ public sealed class LinkRouterSpec : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData(DotNetty)]
-    public async Task A_node_that_has_started_again_is_found_again_and_so_is_one_that_takes_connections_now(string before)
+    public async Task A_link_reconnects_to_a_restarted_node_and_to_one_that_now_accepts_direct_connections(string before)
     {
         await using var one = new LinkedNode(1);
         Akka.Actor.Address address;
@@ -64,7 +64,7 @@ public sealed class LinkRouterSpec : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData(DotNetty)]
-    public async Task Gossip_hears_of_a_connection_and_of_its_end_whatever_it_is_made_by(string transport)
+    public async Task Gossip_is_notified_when_a_connection_of_any_kind_opens_and_closes(string transport)
     {
         var peer = new NodeId(1, 2);
         await using var one = new LinkedNode(1);
@@ -77,7 +77,7 @@ public sealed class LinkRouterSpec : IDisposable
     }
 
     [Fact]
-    public async Task Nobody_waits_for_a_node_whose_port_takes_connections_and_says_nothing()
+    public async Task No_request_waits_for_a_node_whose_port_accepts_connections_and_stays_silent()
     {
         using var frozen = new TcpListener(IPAddress.Loopback, 0);
         frozen.Start();
@@ -90,7 +90,7 @@ public sealed class LinkRouterSpec : IDisposable
     /// Simulates a request of a later release. It fails long before its one-minute budget, and the connection stays open.
     /// </summary>
     [Fact]
-    public async Task A_question_that_the_other_node_cannot_read_ends_at_once_as_not_done()
+    public async Task A_request_that_the_other_node_cannot_read_ends_at_once_as_not_done()
     {
         await using var one = new LinkedNode(1);
         await using var other = new LinkedNode(2);

@@ -20,7 +20,7 @@ public sealed class PeerOutOfServiceSpec
     }
 
     [Fact]
-    public async Task A_node_that_has_said_that_it_stops_is_sent_no_further_command()
+    public async Task A_node_that_announced_its_stop_is_sent_no_further_command()
     {
         await using var asking = new LinkedNode(1);
         await using var stopping = new LinkedNode(2);

@@ -47,7 +47,7 @@ public sealed class RemotingNetworkSpec : TestKit
     }
 
     [Fact]
-    public async Task Losing_a_connection_and_calling_in_vain_are_told_with_the_address_that_was_called()
+    public async Task A_lost_connection_and_a_failed_attempt_are_reported_with_the_target_address()
     {
         AwaitPassage();
         Sys.EventStream.Subscribe(TestActor, typeof(DisassociatedEvent));
@@ -64,7 +64,7 @@ public sealed class RemotingNetworkSpec : TestKit
     }
 
     [Fact]
-    public void A_system_that_another_has_given_up_is_told_so_when_it_calls()
+    public void A_quarantined_system_learns_of_its_quarantine_when_it_connects()
     {
         AwaitPassage();
         _peer.EventStream.Subscribe(TestActor, typeof(ThisActorSystemQuarantinedEvent));

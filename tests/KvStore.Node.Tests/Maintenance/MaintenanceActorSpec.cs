@@ -27,7 +27,7 @@ public sealed class MaintenanceActorSpec(ITestOutputHelper output) : TestKit(Tes
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public async Task A_partitions_timer_has_what_was_deleted_forgotten()
+    public async Task A_partition_timer_triggers_the_reaping_of_deleted_keys()
     {
         var node = await TestNodes.Start(Sys);
         Put(node, 1, "apple"u8.ToArray());

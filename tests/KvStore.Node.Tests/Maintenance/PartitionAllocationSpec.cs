@@ -32,7 +32,7 @@ public sealed class PartitionAllocationSpec : TestKit
     }
 
     [Fact]
-    public async Task A_primary_that_cannot_be_reached_is_passed_over()
+    public async Task A_primary_that_cannot_be_reached_is_skipped()
     {
         _unreachable.Add(Nodes[0]);
 
@@ -62,7 +62,7 @@ public sealed class PartitionAllocationSpec : TestKit
     }
 
     [Fact]
-    public async Task Only_so_many_timers_move_at_once()
+    public async Task The_number_of_timers_that_move_at_once_is_limited()
     {
         var allocation = new PartitionAllocation(_ => [Nodes[0]], _ => true, r => Nodes[Array.IndexOf(_regions, r)]);
         var misplaced = Allocations((1, [.. Enumerable.Range(0, 100).Select(i => $"{i}")]));

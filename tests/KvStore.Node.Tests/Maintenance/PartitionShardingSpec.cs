@@ -30,7 +30,7 @@ public sealed class PartitionShardingSpec : TestKit
     }
 
     [Fact]
-    public async Task A_timer_that_is_woken_orders_what_its_partition_needs_and_one_that_is_not_is_not_there()
+    public async Task Only_woken_timers_exist_and_each_schedules_the_tasks_of_its_partition()
     {
         Cluster.Get(Sys).Join(Cluster.Get(Sys).SelfAddress);
         var node = new NodeId(1, 1);

@@ -10,7 +10,7 @@ public sealed class PartitionTimerSpec : TestKit
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public void It_orders_a_handoff_an_exchange_and_a_reap_round_in_turn()
+    public void A_partition_timer_schedules_a_handoff_an_exchange_and_a_reap_round_in_sequence()
     {
         var told = TestActor;
         var orders = new MaintenanceTasks(
@@ -27,7 +27,7 @@ public sealed class PartitionTimerSpec : TestKit
     }
 
     [Fact]
-    public void Timers_that_start_together_spread_their_orders_over_the_interval()
+    public void Timers_that_start_together_spread_their_tasks_over_the_interval()
     {
         var minute = TimeSpan.FromSeconds(60);
 

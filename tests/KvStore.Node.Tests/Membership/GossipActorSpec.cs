@@ -33,7 +33,7 @@ public sealed class GossipActorSpec : TestKit
     }
 
     [Fact]
-    public void After_a_failure_it_goes_on_counting_where_it_was_so_that_the_others_believe_it()
+    public void After_a_failure_gossip_resumes_its_heartbeat_counter_so_that_peers_accept_it()
     {
         var gossip = Sys.ActorOf(GossipActor.Props(_node, TestActor), "gossip");
         var before = Enumerable.Range(0, 3).Select(_ => NextCount()).ToList();
@@ -43,7 +43,7 @@ public sealed class GossipActorSpec : TestKit
     }
 
     [Fact]
-    public void After_a_failure_nobody_is_out_of_reach_for_what_was_thought_before_it()
+    public void After_a_failure_earlier_suspicions_make_no_peer_unreachable()
     {
         var gossip = Sys.ActorOf(GossipActor.Props(_node, TestActor), "gossip");
         NextCount();

@@ -34,7 +34,7 @@ public sealed class RingDowningSpec : TestKit
         """).WithFallback(ConfigurationFiles.Reference);
 
     [Fact]
-    public async Task Silence_gives_up_nobody_until_the_ring_has_released_the_node()
+    public async Task A_silent_node_is_not_downed_until_the_ring_has_released_it()
     {
         var cluster = await Form();
         Sys.EventStream.Publish(new CurrentRing.RingChanged(_ring));
@@ -54,7 +54,7 @@ public sealed class RingDowningSpec : TestKit
     /// Otherwise a killed node could never rejoin. Akka.Cluster removes the old incarnation when the new one asks to join.
     /// </summary>
     [Fact]
-    public async Task A_node_that_has_started_again_takes_its_own_place_without_being_given_up()
+    public async Task A_restarted_node_replaces_its_old_member_without_being_downed()
     {
         var cluster = await Form();
         var (address, before) = (Cluster.Get(_other).SelfAddress, Cluster.Get(_other).SelfUniqueAddress);

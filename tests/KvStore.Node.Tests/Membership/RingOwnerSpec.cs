@@ -11,7 +11,7 @@ namespace KvStore.Node.Tests.Membership;
 public sealed class RingOwnerSpec
 {
     [Fact]
-    public async Task A_ring_of_the_settings_is_in_force_at_the_first_start_and_from_the_disk_at_the_next()
+    public async Task The_configured_ring_is_used_at_the_first_start_and_the_stored_ring_at_the_next()
     {
         using var owners = new RingOwners(1);
         await owners.When(_ => true, 1);
@@ -24,7 +24,7 @@ public sealed class RingOwnerSpec
     }
 
     [Fact]
-    public async Task What_a_majority_decides_is_in_force_everywhere()
+    public async Task A_ring_that_a_majority_decides_takes_effect_on_every_node()
     {
         using var owners = new RingOwners(3);
 
@@ -35,7 +35,7 @@ public sealed class RingOwnerSpec
     }
 
     [Fact]
-    public async Task Members_that_wrote_past_the_links_and_have_started_again_are_reached()
+    public async Task Members_that_sent_messages_outside_the_links_are_reachable_after_a_restart()
     {
         using var owners = new RingOwners(2);
         await owners.When(_ => true, 1, 2);
@@ -65,7 +65,7 @@ public sealed class RingOwnerSpec
     }
 
     [Fact]
-    public async Task A_change_that_the_ring_has_gone_past_unheard_is_not_called_undone()
+    public async Task A_change_overtaken_by_a_later_ring_is_reported_as_unknown()
     {
         using var owners = new RingOwners(3);
         await owners.When(_ => true, 1);
@@ -133,7 +133,7 @@ public sealed class RingOwnerSpec
     }
 
     [Fact]
-    public async Task A_leaver_gives_its_share_away_and_is_told_that_it_is_out()
+    public async Task A_leaver_gives_its_share_away_and_learns_of_its_removal()
     {
         using var owners = new RingOwners(4);
         await owners[2].Ask(new RingCommands.Stage(new RingChange.Leave(RingOwners.Id(4))));
@@ -147,7 +147,7 @@ public sealed class RingOwnerSpec
     }
 
     [Fact]
-    public async Task A_joining_node_takes_the_place_of_a_lost_node()
+    public async Task A_joining_node_replaces_a_lost_node()
     {
         using var owners = new RingOwners(3);
         owners.Join(4);
@@ -165,7 +165,7 @@ public sealed class RingOwnerSpec
     }
 
     [Fact]
-    public async Task A_change_goes_on_after_the_node_that_directs_it_has_started_again()
+    public async Task A_change_continues_after_the_node_that_directs_it_has_started_again()
     {
         using var owners = new RingOwners(3);
         owners.Join(4);

@@ -16,7 +16,7 @@ public sealed class SeedsSpec(ITestOutputHelper output) : TestKit(ConfigurationF
     """), "kv", output)
 {
     [Fact]
-    public void A_node_that_no_seed_answers_says_so_at_a_slow_pace()
+    public void A_node_that_no_seed_answers_logs_it_at_a_low_rate()
     {
         Sys.EventStream.Subscribe(TestActor, typeof(Warning));
         var asked = new Nobody();

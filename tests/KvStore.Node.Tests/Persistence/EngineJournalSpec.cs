@@ -93,7 +93,7 @@ public sealed class EngineJournalSpec : PluginSpec
     }
 
     [Fact]
-    public void An_event_with_a_serializer_of_its_own_comes_back_equal()
+    public void An_event_with_a_serializer_of_its_own_survives_a_round_trip()
     {
         var testPayload = new TestPayload("ünïcode and more");
         Send(new AtomicWrite(Event(6, testPayload)));

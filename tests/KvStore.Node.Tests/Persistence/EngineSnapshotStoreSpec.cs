@@ -29,11 +29,11 @@ public sealed class EngineSnapshotStoreSpec : PluginSpec
         Assert.Null(Load(SnapshotSelectionCriteria.Latest, pid: "another " + Pid));
 
     [Fact]
-    public void Nothing_fits_a_timestamp_before_all_snapshots() =>
+    public void No_snapshot_matches_a_timestamp_before_all_snapshots() =>
         Assert.Null(Load(new SnapshotSelectionCriteria(long.MaxValue, Start.AddSeconds(-1))));
 
     [Fact]
-    public void Nothing_fits_a_sequence_number_before_all_snapshots()
+    public void No_snapshot_matches_a_sequence_number_before_all_snapshots()
     {
         Assert.Null(Load(new SnapshotSelectionCriteria(7)));
         Assert.Null(Load(SnapshotSelectionCriteria.Latest, to: 7));
@@ -43,17 +43,17 @@ public sealed class EngineSnapshotStoreSpec : PluginSpec
     public void Nothing_is_loaded_when_nothing_is_asked_for() => Assert.Null(Load(SnapshotSelectionCriteria.None));
 
     [Fact]
-    public void The_youngest_snapshot_is_loaded() => Loads(SnapshotSelectionCriteria.Latest, 15);
+    public void The_latest_snapshot_is_loaded() => Loads(SnapshotSelectionCriteria.Latest, 15);
 
     [Fact]
-    public void The_youngest_up_to_a_sequence_number_is_loaded()
+    public void The_latest_snapshot_up_to_a_sequence_number_is_loaded()
     {
         Loads(new SnapshotSelectionCriteria(13), 13);
         Loads(SnapshotSelectionCriteria.Latest, 13, to: 13);
     }
 
     [Fact]
-    public void The_youngest_up_to_a_sequence_number_and_a_timestamp_is_loaded()
+    public void The_latest_snapshot_up_to_a_sequence_number_and_a_timestamp_is_loaded()
     {
         Loads(new SnapshotSelectionCriteria(14, Start.AddSeconds(2)), 13);
         Loads(new SnapshotSelectionCriteria(long.MaxValue, Start.AddSeconds(2)), 13, to: 13);
@@ -107,7 +107,7 @@ public sealed class EngineSnapshotStoreSpec : PluginSpec
     }
 
     [Fact]
-    public void A_snapshot_takes_the_place_of_one_with_the_same_sequence_number()
+    public void A_snapshot_replaces_one_with_the_same_sequence_number()
     {
         Save(15, Start.AddMinutes(1), "another state");
 
@@ -120,7 +120,7 @@ public sealed class EngineSnapshotStoreSpec : PluginSpec
     }
 
     [Fact]
-    public void A_large_snapshot_comes_back_whole()
+    public void A_large_snapshot_comes_back_intact()
     {
         var large = string.Concat(Enumerable.Range(0, 100_000).Select(n => (char)('a' + (n * 7 % 26))));
         Save(100, Start, large);
@@ -129,7 +129,7 @@ public sealed class EngineSnapshotStoreSpec : PluginSpec
     }
 
     [Fact]
-    public void A_snapshot_with_a_serializer_of_its_own_comes_back_equal_and_one_without_bytes_is_refused()
+    public void A_snapshot_with_a_serializer_of_its_own_survives_a_round_trip_and_one_without_bytes_is_refused()
     {
         var payload = new TestPayload("ünïcode and more");
         Save(100, Start, payload);

@@ -53,7 +53,7 @@ public sealed class AcceptorSpec : TestKit
     }
 
     [Fact]
-    public void No_more_than_its_share_of_one_key_is_held_and_of_all_keys_together()
+    public void Pending_requests_are_limited_per_key_and_in_total()
     {
         for (var i = 0; i < AcceptorActor.MaxPendingPerKey; i++) Prepare("hot");
         _requester.ExpectNoMsg(TimeSpan.Zero);
@@ -66,7 +66,7 @@ public sealed class AcceptorSpec : TestKit
     }
 
     [Fact]
-    public void While_the_disk_is_behind_nothing_is_begun()
+    public void No_request_starts_while_the_disk_is_behind()
     {
         _disk.IsBehind = true;
         Prepare("k");
@@ -77,7 +77,7 @@ public sealed class AcceptorSpec : TestKit
     }
 
     [Fact]
-    public void What_its_proposer_has_given_up_is_refused_and_changes_nothing()
+    public void A_request_that_its_proposer_has_abandoned_is_refused_and_changes_nothing()
     {
         Prepare("k");
         var first = ExpectMsg<StorageProtocol.Commit>().Claim;
@@ -111,7 +111,7 @@ public sealed class AcceptorSpec : TestKit
 
     /// <summary>A flush removes the promise, so an earlier request must not be mistaken for a later one.</summary>
     [Fact]
-    public void What_waited_while_its_bucket_was_emptied_is_refused()
+    public void A_request_that_waited_while_its_bucket_was_emptied_is_refused()
     {
         Prepare("k");
         var first = ExpectMsg<StorageProtocol.Commit>().Claim;
@@ -131,7 +131,7 @@ public sealed class AcceptorSpec : TestKit
 
     /// <summary>A busy partition always has a request of the new epoch in flight.</summary>
     [Fact]
-    public void A_fence_waits_for_what_is_older_and_for_nothing_else()
+    public void A_fence_waits_only_for_older_requests()
     {
         Prepare("old");
         var old = ExpectMsg<StorageProtocol.Commit>().Claim;
@@ -155,7 +155,7 @@ public sealed class AcceptorSpec : TestKit
     }
 
     [Fact]
-    public void What_is_older_than_a_fence_is_refused_when_it_comes()
+    public void A_request_older_than_a_fence_is_refused_on_arrival()
     {
         Prepare("k");
         ExpectMsg<StorageProtocol.Commit>();
@@ -165,7 +165,7 @@ public sealed class AcceptorSpec : TestKit
     }
 
     [Fact]
-    public void Without_its_floor_it_does_not_vote_on_a_key_that_it_may_have_forgotten()
+    public void Without_its_floor_an_acceptor_does_not_vote_on_a_key_that_it_may_have_forgotten()
     {
         _acceptor.Tell(new StorageProtocol.ReplicaOpened(_life, Generation: 1, Meta: null, Tree: null) { Floor = null });
         Prepare("k");

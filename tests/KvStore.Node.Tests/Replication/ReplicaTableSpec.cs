@@ -27,7 +27,7 @@ public sealed class ReplicaTableSpec : TestKit
     }
 
     [Fact]
-    public void A_read_and_a_write_by_a_ring_that_is_known_find_their_replica()
+    public void A_read_and_a_write_under_a_known_ring_find_their_replica()
     {
         Assert.Same(TestActor, _table.Find(Read(Held, _ring.Epoch)));
         Assert.Same(
@@ -36,7 +36,7 @@ public sealed class ReplicaTableSpec : TestKit
     }
 
     [Fact]
-    public void What_is_by_a_newer_ring_or_has_no_replica_yet_is_left_to_the_parent()
+    public void A_request_under_a_newer_ring_or_without_a_replica_is_left_to_the_parent()
     {
         Assert.Null(_table.Find(Read(Held, _ring.Epoch.Next())));
         Assert.Null(_table.Find(Read(new PartitionId(4), _ring.Epoch)));
@@ -44,7 +44,7 @@ public sealed class ReplicaTableSpec : TestKit
     }
 
     [Fact]
-    public void Nobody_is_found_when_the_parent_has_stopped()
+    public void No_replica_is_found_when_the_parent_has_stopped()
     {
         _table.End();
         Assert.Null(_table.Find(Read(Held, _ring.Epoch)));

@@ -35,7 +35,7 @@ public sealed class ConfigurationFilesSpec : IDisposable
             ConfigurationFiles.Load(Path.Combine(_folder, "nowhere.conf"))).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void A_folder_is_no_file() =>
+    public void A_folder_is_refused_as_a_configuration_file() =>
         Assert.Equal(
             [$"{_folder}: is a folder. Give the file in it"],
             Assert.Throws<SettingsException>(() => ConfigurationFiles.Load(_folder)).Mistakes);

@@ -17,7 +17,7 @@ public sealed partial class EmbeddedConfigurationSpec
     private const string Seeds = "akka.cluster.seed-nodes = [\"akka.tcp://shop@127.0.0.1:1\"]";
 
     [Fact]
-    public void It_changes_exactly_the_settings_that_the_manual_lists()
+    public void The_embedded_configuration_changes_exactly_the_settings_that_the_manual_lists()
     {
         var changed = ValuesOf(Kv.DefaultConfig()).Except(ValuesOf(ConfigurationFiles.WithAkkaExtensions(Config.Empty)))
             .Select(setting => setting.Path).Where(path => !path.StartsWith("kv-store.", StringComparison.Ordinal)).ToList();
@@ -29,7 +29,7 @@ public sealed partial class EmbeddedConfigurationSpec
     }
 
     [Fact]
-    public void It_has_every_setting_of_the_store_and_takes_none_from_a_standalone_node()
+    public void The_embedded_configuration_has_every_setting_of_the_store_and_takes_none_from_a_standalone_node()
     {
         Assert.All(KnownSettings.All, path => Assert.True(Kv.DefaultConfig().HasPath(path), path));
         Assert.Empty(ValuesOf(ConfigurationFiles.ParseReference()).Except(ValuesOf(ConfigurationFiles.Reference)));

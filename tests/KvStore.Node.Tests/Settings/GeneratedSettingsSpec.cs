@@ -22,7 +22,7 @@ public sealed class GeneratedSettingsSpec
     ];
 
     [Fact]
-    public void Any_text_is_settings_or_a_mistake() => ParserFuzzer.Run<FormatException>(
+    public void Any_text_is_parsed_or_reported_as_an_error() => ParserFuzzer.Run<FormatException>(
         [.. Valid.Select(Encoding.UTF8.GetBytes)], bytes => HoconReader.ReadText(SettingsText.Of(bytes)).ToConfig() is not null,
         BytesPerByte);
 

@@ -10,7 +10,7 @@ public sealed class HoconReaderSpec : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void Keys_have_the_lines_that_they_stand_on() => Assert.Equal(
+    public void Keys_keep_their_line_numbers() => Assert.Equal(
         ["a:1", "a.b:2", "a.c.d:3", "a.e:4", "a.f:5", "a.f.g:5", "a.f.h:6", "a.i:8", "a.j:12", "k.l.m:14", "n:15", "o:16"],
         Read(""""
             a {            # a brace in a comment: }
@@ -32,7 +32,7 @@ public sealed class HoconReaderSpec : IDisposable
             """").Lines.Select(line => $"{line.Path}:{line.Line}"));
 
     [Fact]
-    public void Later_settings_win_and_sections_become_one()
+    public void Later_settings_win_and_sections_are_merged()
     {
         var config = Read("a { x = 1, y = 1 }, b = 1\na { y = 2, z = 2 }\na.x = 3\nb = { c = 1 } { d = 2 }").ToConfig();
         Assert.Equal(
@@ -59,7 +59,7 @@ public sealed class HoconReaderSpec : IDisposable
     [InlineData("a = \"\"\"\"x\\y\"\"\"\"", "\"x\\y\"")]
     [InlineData("a = Some.Type+Nested", "Some.Type+Nested")]
     [InlineData("a = \"\"", "")]
-    public void A_text_is_what_is_written(string text, string expected) =>
+    public void A_string_value_is_read_as_written(string text, string expected) =>
         Assert.Equal(expected, TextOf(Read(text).ToConfig(), "a"));
 
     /// <summary>HOCON as Akka.NET's documentation shows it, which its own parser reads the same way.</summary>
@@ -74,7 +74,7 @@ public sealed class HoconReaderSpec : IDisposable
     [InlineData("b { c = 1 } a = 3", "3")]
     [InlineData("b { c = 1 } d { e = 1 }\na = 3", "3")]
     [InlineData("a = x;", "x;")]
-    public void What_is_set_later_counts(string text, string expected)
+    public void The_last_assignment_wins(string text, string expected)
     {
         Assert.Equal(expected, Read(text).ToConfig().GetString("a"));
         Assert.Equal(
@@ -102,7 +102,7 @@ public sealed class HoconReaderSpec : IDisposable
     }
 
     [Fact]
-    public void An_included_file_stands_where_it_is_included_with_lines_of_its_own()
+    public void An_included_file_is_inserted_in_place_and_keeps_its_own_line_numbers()
     {
         File.WriteAllText(Path.Combine(_folder, "inner.conf"), "\nx = 1\nz = ${x}${top}");
         var settings = Read("top = 0\na {\n include required(file(\"inner.conf\"))\n y = 2 }");
@@ -145,19 +145,19 @@ public sealed class HoconReaderSpec : IDisposable
     [InlineData("a. = 1", "1: '=' cannot begin a key")]
     [InlineData("include \"nowhere.conf\"", "1: there is no file ")]
     [InlineData("include \"outer.conf\"", "1: files include each other")]
-    public void A_slip_of_the_pen_is_said_with_its_place(string text, string mistake) =>
+    public void A_syntax_error_is_reported_with_its_location(string text, string mistake) =>
         Assert.StartsWith(
             $"outer.conf:{mistake}", Assert.Throws<FormatException>(() => Read(text)).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("a{a{")]
     [InlineData("a = [[[[")]
-    public void What_stands_in_each_other_without_end_is_a_mistake_too(string text) => Assert.Contains("more than 100 ",
+    public void Excessive_nesting_is_an_error(string text) => Assert.Contains("more than 100 ",
         Assert.Throws<FormatException>(() => Read(text + string.Concat(Enumerable.Repeat(text[^2..], 100_000)))).Message,
         StringComparison.Ordinal);
 
     [Fact]
-    public void A_path_of_very_many_names_is_a_mistake() => Assert.Contains("more than 100 ",
+    public void A_path_with_too_many_segments_is_an_error() => Assert.Contains("more than 100 ",
         Assert.Throws<FormatException>(() => Read(string.Join('.', Enumerable.Repeat("a", 100_000)) + " = 1")).Message,
         StringComparison.Ordinal);
 
@@ -167,7 +167,7 @@ public sealed class HoconReaderSpec : IDisposable
     [InlineData("a{0} = [${{a{1}}}, ${{a{1}}}]", 60)]
     [InlineData("a{0} = [${{a{1}}}]", 20_000)]
     [InlineData("a{0} {{ b = ${{a{1}}} }}", 20_000)]
-    public void References_that_make_more_and_more_of_each_other_are_a_mistake(string line, int lines)
+    public void References_that_expand_without_bound_are_an_error(string line, int lines)
     {
         var text = "a0 = 12345678\n"
             + string.Join('\n', Enumerable.Range(1, lines).Select(number => string.Format(null, line, number, number - 1)));
@@ -186,7 +186,7 @@ public sealed class HoconReaderSpec : IDisposable
     }
 
     [Fact]
-    public void Settings_have_a_greatest_length()
+    public void Settings_have_a_maximum_length()
     {
         Assert.Equal(1, Read("#" + new string('x', 1_000_000) + "\na = 1").ToConfig().GetInt("a"));
         Assert.Contains(

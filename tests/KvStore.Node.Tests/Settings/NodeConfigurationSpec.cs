@@ -45,7 +45,7 @@ public sealed class NodeConfigurationSpec : IDisposable
     }
 
     [Fact]
-    public void Every_mistake_is_listed_with_the_place_where_it_was_made()
+    public void Every_error_is_listed_with_its_location()
     {
         Write("shared.conf", $"""
             # members of all nodes
@@ -89,7 +89,7 @@ public sealed class NodeConfigurationSpec : IDisposable
 
     /// <summary>Kubernetes sets CLUSTER_PORT like this in every pod if there is a service named "cluster".</summary>
     [Fact]
-    public void A_port_that_is_none_is_listed_with_the_variable_that_names_it() =>
+    public void An_invalid_port_is_listed_with_the_variable_that_names_it() =>
         Assert.Contains(
             "environment variable CLUSTER_PORT: akka.remote.dot-netty.tcp.port: 'tcp://10.96.0.5:4053' is not a port",
             Mistakes(Write("n.conf", ""), new() { ["CLUSTER_PORT"] = "tcp://10.96.0.5:4053" }).Message, StringComparison.Ordinal);
@@ -97,7 +97,7 @@ public sealed class NodeConfigurationSpec : IDisposable
     [Theory]
     [InlineData("CLUSTER_PORT_4053_TCP")]
     [InlineData("CLUSTER_PORT_4053_TCP", "AKKA__REMOTE__DOT_NETTY__TCP__PORT=4055")]
-    public void In_a_pod_beside_a_service_called_cluster_its_address_is_passed_over_and_said(string companion, string own = "X=")
+    public void CLUSTER_PORT_set_by_a_Kubernetes_service_is_ignored_with_a_notice(string companion, string own = "X=")
     {
         const string service = "tcp://10.96.0.5:4053";
         var configuration = Load(
@@ -123,7 +123,7 @@ public sealed class NodeConfigurationSpec : IDisposable
     }
 
     [Fact]
-    public void With_nothing_given_at_all_it_is_said_what_a_node_needs()
+    public void An_empty_configuration_lists_what_a_node_needs()
     {
         var reader = Load(null, []).NewReader();
         NodeSettings.Read(reader);
@@ -153,18 +153,18 @@ public sealed class NodeConfigurationSpec : IDisposable
     }
 
     [Fact]
-    public void A_key_that_is_nothing_like_any_setting_is_said_to_be_none() =>
+    public void A_key_that_resembles_no_setting_is_reported_as_unknown() =>
         Assert.Contains(
             "n.conf:1: kv-store.colour: is not a setting. hocon/reference.conf has all settings",
             Mistakes(Write("n.conf", "kv-store.colour = blue")).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void A_section_that_is_almost_ours_is_a_slip_of_the_pen() =>
+    public void A_section_name_close_to_ours_is_reported_as_a_typo() =>
         Assert.Contains("n.conf:2: kvstore: is not a section. Use kv-store",
             Mistakes(Write("n.conf", "\nkvstore { quorum.r = 1 }")).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void What_the_actor_runtime_reads_is_not_checked_here()
+    public void Settings_of_the_actor_runtime_are_not_validated_by_the_node()
     {
         var file = Write("n.conf", $$"""
             kv-store.cluster.members = ["{{Member}}"]
@@ -177,7 +177,7 @@ public sealed class NodeConfigurationSpec : IDisposable
     }
 
     [Fact]
-    public void What_is_no_HOCON_is_said_with_its_place_and_all_at_once()
+    public void All_HOCON_syntax_errors_are_reported_at_once_with_their_locations()
     {
         var file = Write("n.conf", "kv-store { quorum.r = 1");
         var problem = Assert.Throws<SettingsException>(() => Load(file, [], "kv-store.quorum.r", "kv-store.quorum.w={"));
@@ -189,7 +189,7 @@ public sealed class NodeConfigurationSpec : IDisposable
     }
 
     [Fact]
-    public void The_banner_names_what_settings_came_from() =>
+    public void The_banner_names_the_sources_of_the_settings() =>
         Assert.Equal("1 of the command line, 2 environment variables, n.conf",
             Load(
                 Write("n.conf", "kv-store.quorum.r = 1"), new() { ["CLUSTER_IP"] = "127.0.0.1", ["CLUSTER_PORT"] = "1" },

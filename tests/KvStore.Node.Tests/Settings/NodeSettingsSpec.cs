@@ -27,7 +27,7 @@ public sealed class NodeSettingsSpec
     }
 
     [Fact]
-    public void Every_mistake_is_listed_at_once()
+    public void Every_error_is_listed_at_once()
     {
         var problem = Assert.Throws<SettingsException>(() => Read("""
             kv-store {
@@ -56,7 +56,7 @@ public sealed class NodeSettingsSpec
     }
 
     [Fact]
-    public void One_mistake_is_not_shown_as_two()
+    public void One_error_is_not_reported_twice()
     {
         var problem = Assert.Throws<SettingsException>(() => Read($$"""
             kv-store {
@@ -96,7 +96,7 @@ public sealed class NodeSettingsSpec
     [InlineData("", "")]
     [InlineData("::", "akka.remote.dot-netty.tcp { enable-ssl = on, ssl.suppress-validation = on }")]
     [InlineData("::", "akka.remote.dot-netty.tcp { enable-ssl = on, ssl.require-mutual-authentication = off }")]
-    public void Remoting_beyond_this_machine_is_refused_where_nobody_has_to_show_who_it_is(string host, string more)
+    public void Remoting_beyond_this_machine_is_refused_without_authentication(string host, string more)
     {
         var remoting = $"{Alone}\nakka.remote.dot-netty.tcp.hostname = \"{host}\"\n{more}";
         var mistake = Assert.Single(Assert.Throws<SettingsException>(() => Read(remoting)).Mistakes);
@@ -111,7 +111,7 @@ public sealed class NodeSettingsSpec
     [InlineData("localhost", "")]
     [InlineData("10.0.0.7", "akka.remote.dot-netty.tcp.enable-ssl = on")]
     [InlineData("10.0.0.7", "akka.actor.provider = local")]
-    public void Remoting_on_loopback_or_with_certificates_needs_no_leave(string host, string more) =>
+    public void Remoting_on_loopback_or_with_certificates_needs_no_insecure_setting(string host, string more) =>
         Assert.False(Read($"{Alone}\nakka.remote.dot-netty.tcp.hostname = \"{host}\"\n{more}").Remoting.IsExposed);
 
     [Theory]

@@ -23,7 +23,7 @@ public sealed class RuntimeSettingsSpec
     [InlineData("akka=5", "is a section, not a value")]
     [InlineData("petabridge.cmd=on", "is a section, not a value")]
     [InlineData("kv-store.quorum=3", "is a section, not a value")]
-    public void A_value_of_another_kind_is_one_mistake_with_its_place(string given, string mistake)
+    public void A_value_of_the_wrong_type_is_one_error_with_its_location(string given, string mistake)
     {
         var path = given.Split('=')[0];
         var reader = Load(given, "kv-store.cluster.seeds=[\"h:1\"]").NewReader();
@@ -57,7 +57,7 @@ public sealed class RuntimeSettingsSpec
         Assert.Equal(["storage", "fast"], Load("akka.cluster.roles=storage, fast").Settings.GetStringList("akka.cluster.roles"));
 
     [Fact]
-    public void What_only_Akka_can_judge_is_named_when_it_does_not_start() =>
+    public void A_setting_that_only_Akka_validates_is_named_when_Akka_fails_to_start() =>
         Assert.Equal(
             ["--set akka.actor.provider"],
             Load("akka.actor.provider=foo", "akka.remote.dot-netty.tcp.port=1", "kv-store.quorum.r=1").Unchecked);

@@ -16,7 +16,7 @@ public sealed class SettingValueParserSpec
     [InlineData("false", false)]
     [InlineData("no", false)]
     [InlineData("Off", false)]
-    public void A_flag_is_a_word_for_yes_or_no(string written, bool expected) =>
+    public void A_flag_accepts_the_words_for_yes_and_no(string written, bool expected) =>
         Assert.Equal(expected, Reader(written).Flag("kv-store.x"));
 
     [Theory]
@@ -32,7 +32,7 @@ public sealed class SettingValueParserSpec
     [InlineData("1 hr", 3_600_000)]
     [InlineData("1H", 3_600_000)]
     [InlineData("1 day", 86_400_000)]
-    public void A_duration_has_any_unit_that_means_one(string written, int milliseconds) =>
+    public void A_duration_accepts_every_time_unit(string written, int milliseconds) =>
         Assert.Equal(
             TimeSpan.FromMilliseconds(milliseconds), Reader(written).Duration("kv-store.x", TimeSpan.Zero, TimeSpan.MaxValue));
 
@@ -50,14 +50,14 @@ public sealed class SettingValueParserSpec
     [InlineData("64 MiB", 64 << 20)]
     [InlineData("64mib", 64 << 20)]
     [InlineData("1.5 GiB", 3L << 29)]
-    public void A_size_has_any_unit_that_means_one(string written, long bytes) =>
+    public void A_size_accepts_every_size_unit(string written, long bytes) =>
         Assert.Equal(bytes, Reader(written).Bytes("kv-store.x", 0, long.MaxValue));
 
     [Theory]
     [InlineData("1")]
     [InlineData("maybe")]
     [InlineData("")]
-    public void What_is_no_flag_names_the_setting(string written) =>
+    public void An_invalid_flag_is_reported_with_its_setting(string written) =>
         Named(written, reader => reader.Flag("kv-store.x"), "is not on or off");
 
     /// <summary>1M may be a minute, a month or a megabyte.</summary>
@@ -68,7 +68,7 @@ public sealed class SettingValueParserSpec
     [InlineData("1,5s")]
     [InlineData("soon")]
     [InlineData("")]
-    public void What_is_no_duration_or_more_than_one_names_the_setting(string written) =>
+    public void An_invalid_or_excessive_duration_is_reported_with_its_setting(string written) =>
         Named(
             written, reader => reader.Duration("kv-store.x", TimeSpan.Zero, TimeSpan.MaxValue),
             "is not a duration (500ms, 5s, 10m, 2h, 1d)");
@@ -78,7 +78,7 @@ public sealed class SettingValueParserSpec
     [InlineData("64 MiBs")]
     [InlineData("10 seconds")]
     [InlineData("big")]
-    public void What_is_no_size_names_the_setting(string written) =>
+    public void An_invalid_size_is_reported_with_its_setting(string written) =>
         Named(written, reader => reader.Bytes("kv-store.x", 0, long.MaxValue), "is not a size (100 b, 64 KiB, 1 MiB, 2 GiB)");
 
     private static void Named<T>(string written, Func<SettingsReader, T> read, string mistake)

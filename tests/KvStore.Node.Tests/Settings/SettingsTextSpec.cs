@@ -24,7 +24,7 @@ public sealed class SettingsTextSpec : IDisposable
 
     [Theory]
     [MemberData(nameof(Encodings))]
-    public void In_any_Unicode_and_with_any_ends_of_lines(string what, Encoding encoding)
+    public void Settings_are_read_in_any_Unicode_encoding_and_with_any_line_endings(string what, Encoding encoding)
     {
         var file = Path.Combine(_folder, "my node.conf");
         foreach (var end in (string[])["\n", "\r\n", "\r"])
@@ -37,7 +37,7 @@ public sealed class SettingsTextSpec : IDisposable
     }
 
     [Fact]
-    public void An_old_encoding_is_fine_in_a_comment_and_a_mistake_in_a_setting()
+    public void A_legacy_encoding_is_accepted_in_a_comment_and_an_error_in_a_setting()
     {
         var file = Path.Combine(_folder, "n.conf");
         File.WriteAllText(file, "# für alle\nkv-store.quorum.r = 1", Encoding.Latin1);

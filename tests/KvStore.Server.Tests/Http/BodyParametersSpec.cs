@@ -19,7 +19,7 @@ public sealed class BodyParametersSpec
         Assert.Equal((200, parameters), await Send("PUT", type, body));
 
     [Fact]
-    public async Task What_is_said_in_both_places_is_said_twice() =>
+    public async Task A_parameter_in_both_the_URL_and_the_body_counts_as_given_twice() =>
         Assert.Equal((200, "n=1,2"), await Send("PUT", "application/x-www-form-urlencoded", "n=2", "?n=1"));
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class BodyParametersSpec
     [InlineData("""{"policy": "\ud800"}""")]
     [InlineData("""{"\ud800": 2}""")]
     [InlineData("n=2")]
-    public async Task JSON_that_is_no_flat_object_changes_nothing(string body) =>
+    public async Task JSON_that_is_not_a_flat_object_changes_nothing(string body) =>
         Assert.Equal((400, ""), await Send("PUT", "application/json", body));
 
     [Fact]

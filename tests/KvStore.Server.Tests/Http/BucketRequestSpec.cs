@@ -26,7 +26,7 @@ public sealed class BucketRequestSpec
     }
 
     [Fact]
-    public void One_that_is_there_is_changed_and_keeps_what_is_not_named()
+    public void An_existing_bucket_is_changed_and_keeps_the_settings_that_are_not_named()
     {
         var ring = With(
             new BucketChange.Create(Users, BucketPolicy.Siblings, Quorum.Create(3, 2, 2, pw: 1), TimeSpan.FromSeconds(90)));
@@ -56,7 +56,7 @@ public sealed class BucketRequestSpec
     [InlineData("sloppy=maybe", "sloppy must be true or false, and 'maybe' is neither.")]
     [InlineData("policy=crdt", "'crdt' is not a policy. Use siblings, lww or strong.")]
     [InlineData("color=red", "'color' is not a parameter of a bucket")]
-    public void What_makes_no_sense_is_refused_with_a_message(string query, string words)
+    public void Invalid_parameters_are_refused_with_a_message(string query, string words)
     {
         Assert.False(BucketRequest.Put("users", Parse(query), Empty).TryGet(out _, out var problem));
         Assert.StartsWith(words, problem.Text, StringComparison.Ordinal);
@@ -76,7 +76,7 @@ public sealed class BucketRequestSpec
     [InlineData("Users")]
     [InlineData("")]
     [InlineData("a b")]
-    public void A_name_that_is_none_is_refused(string name)
+    public void An_invalid_name_is_refused(string name)
     {
         Assert.False(BucketRequest.Put(name, Parse(""), Empty).TryGet(out _, out var problem));
         Assert.StartsWith("A bucket name", problem.Text, StringComparison.Ordinal);

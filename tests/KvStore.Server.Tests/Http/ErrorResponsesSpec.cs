@@ -12,7 +12,7 @@ public sealed class ErrorResponsesSpec
     [InlineData(404, " has nothing at this path.")]
     [InlineData(405, "This path accepts GET, HEAD, not DELETE. Nothing was changed.")]
     [InlineData(400, "The request cannot be read. Nothing was changed.")]
-    public async Task A_number_alone_gets_words(int status, string words) => Assert.Contains(words, await Ask(status, context =>
+    public async Task A_bare_status_gets_a_text(int status, string words) => Assert.Contains(words, await Ask(status, context =>
     {
         context.Response.StatusCode = status;
         return Task.CompletedTask;
@@ -26,7 +26,7 @@ public sealed class ErrorResponsesSpec
         StringComparison.Ordinal);
 
     [Fact]
-    public async Task An_answer_that_has_words_keeps_them() => Assert.Equal("mine", await Ask(409, context =>
+    public async Task A_response_that_has_a_message_keeps_it() => Assert.Equal("mine", await Ask(409, context =>
     {
         (context.Response.StatusCode, context.Response.ContentType) = (409, "text/plain");
         return context.Response.WriteAsync("mine");

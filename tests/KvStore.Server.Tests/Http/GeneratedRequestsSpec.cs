@@ -44,7 +44,7 @@ public sealed class GeneratedRequestsSpec(HttpNode node) : IClassFixture<HttpNod
         BytesPerByte);
 
     [Fact]
-    public async Task Whatever_a_client_says_another_one_is_served() => await PortFuzzer.Run(
+    public async Task No_input_from_one_client_keeps_another_from_being_served() => await PortFuzzer.Run(
         new IPEndPoint(IPAddress.Loopback, node.Client.BaseAddress!.Port),
         [
             .. new[]

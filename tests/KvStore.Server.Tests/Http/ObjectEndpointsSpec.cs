@@ -77,7 +77,7 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
         """);
 
     [Fact]
-    public Task A_wrong_request_is_told_what_is_wrong_and_makes_no_key() => InEachBucket($$$"""
+    public Task An_invalid_request_gets_the_reason_and_creates_no_key() => InEachBucket($$$"""
         PUT hashes/w x -> 400 needs the parameter field
         DELETE hashes/w -> 400 deletes a whole key
         PUT hashes/w?field=a&ttl=5 x -> 400 is not a parameter
@@ -124,7 +124,7 @@ public sealed class ObjectEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("lists", """{"value":"#"}""", "from=0")]
     [InlineData("sets", """{"member":"#"}""", "")]
     [InlineData("sorted-sets", """{"member":"#","score":1}""", "")]
-    public async Task Pages_of_long_items_have_fewer_and_lead_on(string kind, string item, string start)
+    public async Task Pages_of_long_items_hold_fewer_items_and_link_to_the_next(string kind, string item, string start)
     {
         var (url, pages) = ($"/v1/{kind}/long-{kind}?{start}", new List<string[]>());
         var items = Enumerable.Range(1, 5)

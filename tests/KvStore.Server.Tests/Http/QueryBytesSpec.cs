@@ -20,12 +20,12 @@ public sealed class QueryBytesSpec
     [InlineData("?%6Bey=x", "78")]
     [InlineData("?key=", "")]
     [InlineData("?key", "")]
-    public void Every_way_to_write_a_byte_names_it(string query, string bytes) =>
+    public void Every_encoding_of_a_byte_is_decoded(string query, string bytes) =>
         Assert.Equal(bytes, Convert.ToHexString(QueryBytes.Find(new QueryString(query), "key")!));
 
     [Theory]
     [InlineData("")]
     [InlineData("?hex=fffe")]
     [InlineData("?monkey=1")]
-    public void What_is_not_there_is_null(string query) => Assert.Null(QueryBytes.Find(new QueryString(query), "key"));
+    public void A_missing_parameter_is_null(string query) => Assert.Null(QueryBytes.Find(new QueryString(query), "key"));
 }

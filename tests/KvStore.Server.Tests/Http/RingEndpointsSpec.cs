@@ -19,7 +19,7 @@ public sealed class RingEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     [Theory]
     [InlineData("6f1")]
     [InlineData("ffff")]
-    public async Task A_name_that_means_no_node_changes_nothing(string id)
+    public async Task An_unknown_node_name_changes_nothing(string id)
     {
         using var refused = await node.Send("POST", $"/v1/ring/replace?id=6f1d&by={id}");
         Assert.Equal(400, (int)refused.StatusCode);

@@ -34,7 +34,7 @@ public sealed class RoutesSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.ConfigO
     public async Task DisposeAsync() => await _app.DisposeAsync();
 
     [Fact]
-    public async Task HEAD_is_answered_wherever_GET_is_and_alike()
+    public async Task HEAD_is_answered_wherever_GET_is_and_in_the_same_way()
     {
         var read = _routes.Where(route => MethodsOf(route).Contains("GET")).ToList();
         Assert.Contains(read, route => route.RoutePattern.RawText == "/health/ready");
@@ -48,7 +48,7 @@ public sealed class RoutesSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.ConfigO
     [Theory]
     [InlineData("?key=%FF%FE")]
     [InlineData("?hex=fffe")]
-    public async Task A_key_that_is_no_text_is_named_by_its_bytes(string query)
+    public async Task A_key_that_is_not_text_is_named_by_its_bytes(string query)
     {
         foreach (var route in (string[])["/v1/locate", "/v1/explain"])
         {

@@ -50,14 +50,14 @@ public sealed class SameOriginMiddlewareSpec
     [InlineData("http://localhost:3000", 403)]
     [InlineData("http://127.0.0.1:8080", 403)]
     [InlineData("null", 403)]
-    public async Task A_page_is_heard_if_this_listener_served_it(string origin, int status) =>
+    public async Task A_browser_request_is_accepted_only_from_the_same_origin(string origin, int status) =>
         Assert.Equal(status, (await Ask("localhost:8080", origin)).Status);
 
     [Theory]
     [InlineData(null, 200)]
     [InlineData("http://kv.example.org:8080", 200)]
     [InlineData("http://elsewhere.example:8080", 403)]
-    public async Task A_listener_beyond_this_machine_goes_by_any_name_and_still_hears_no_other_sites_page(
+    public async Task A_non_loopback_listener_accepts_any_host_name_and_still_refuses_other_origins(
         string? origin, int status) => Assert.Equal(status, (await Ask("kv.example.org:8080", origin, isLoopback: false)).Status);
 
     private static async Task<(int Status, string Body)> Ask(

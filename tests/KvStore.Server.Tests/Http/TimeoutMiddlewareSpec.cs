@@ -11,7 +11,7 @@ public sealed class TimeoutMiddlewareSpec
     [Theory]
     [InlineData("GET", "No answer in time. Nothing was changed. Try again, or ask another node.")]
     [InlineData("POST", "No answer in time. The change may still be made. Check its outcome before you try again.")]
-    public async Task No_answer_in_time_is_said_with_a_message(string method, string words)
+    public async Task A_timeout_is_reported_with_a_message(string method, string words)
     {
         using var body = new MemoryStream();
         var context = new DefaultHttpContext();
@@ -27,6 +27,6 @@ public sealed class TimeoutMiddlewareSpec
     [InlineData(1000, "1970-01-01T00:00:01.000Z")]
     [InlineData(9_000_000_000_000_000, "9999-12-31T23:59:59.999Z")]
     [InlineData(long.MaxValue, "9999-12-31T23:59:59.999Z")]
-    public void An_expiry_that_no_calendar_has_is_shown_as_its_last_day(long milliseconds, string? shown) =>
+    public void An_expiry_beyond_the_calendar_is_shown_as_the_last_representable_day(long milliseconds, string? shown) =>
         Assert.Equal(shown, KeyEndpoints.Instant(milliseconds));
 }

@@ -20,7 +20,7 @@ public sealed class UpdatesSpec(HttpNode node) : IClassFixture<HttpNode>
 
     [Theory]
     [MemberData(nameof(Policies))]
-    public async Task Of_writes_on_the_same_condition_one_wins_and_goes_on_with_its_ETag(string policy)
+    public async Task Of_writes_on_the_same_condition_one_wins_and_returns_a_usable_ETag(string policy)
     {
         var (key, condition) = (await KeyIn(policy, "owner"), "If-None-Match: *");
         for (var round = 0; round < 5; round++)

@@ -7,7 +7,7 @@ namespace KvStore.Server.Tests.Http;
 public sealed class ValueBodySpec
 {
     [Fact]
-    public async Task Who_would_hold_more_than_all_may_is_turned_away_until_another_is_done()
+    public async Task A_body_that_exceeds_the_shared_memory_budget_is_refused_until_another_finishes()
     {
         var held = new ValueMemoryBudget(most: 1_500);
         using var second = held.Open();
@@ -20,7 +20,7 @@ public sealed class ValueBodySpec
     }
 
     [Fact]
-    public async Task A_length_that_is_only_announced_takes_little()
+    public async Task An_announced_length_alone_reserves_little_memory()
     {
         using var share = new ValueMemoryBudget(most: 20_000).Open();
         Assert.Null(await Read(10, share, announced: 1_000_000));

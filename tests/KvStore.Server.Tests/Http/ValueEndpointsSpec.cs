@@ -42,7 +42,7 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     }
 
     [Fact]
-    public async Task A_body_in_another_coding_is_refused_for_no_answer_would_name_it()
+    public async Task A_body_with_a_content_encoding_is_refused_because_no_response_would_declare_it()
     {
         using var body = new ByteArrayContent([0x1F, 0x8B]) { Headers = { ContentEncoding = { "gzip" } } };
         using (var answer = await node.Send("PUT", "/v1/keys/coded", body)) Assert.Equal(400, (int)answer.StatusCode);
@@ -57,7 +57,7 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("/v1/keys/a+b%20c%25", "?key=a%2Bb+c%25")]
     [InlineData("/v1/keys/%C3%A9", "?key=é")]
     [InlineData("/v1/buckets/default/keys/x", "?key=x")]
-    public async Task Every_way_to_write_a_key_names_it(string path, string query)
+    public async Task Every_encoding_of_a_key_names_the_same_key(string path, string query)
     {
         Assert.Equal(204, (await node.Put(path, "here")).Status);
         Assert.Equal((200, "here"), await Shown($"/v1/keys{query}"));
@@ -66,7 +66,7 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     }
 
     [Fact]
-    public async Task A_write_with_what_was_read_replaces_that_and_one_with_less_than_there_is_changes_nothing()
+    public async Task A_write_with_a_current_ETag_replaces_the_value_and_one_with_a_stale_ETag_changes_nothing()
     {
         var first = (await node.Put("/v1/keys/shared", "milk")).Tag;
         Assert.Equal(first, (await node.Get("/v1/keys/shared")).Tag);
@@ -92,7 +92,7 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     }
 
     [Fact]
-    public async Task A_write_without_an_ETag_replaces_what_is_there_unless_it_is_to_stand_beside_it()
+    public async Task A_write_without_an_ETag_replaces_the_value_unless_it_asks_to_be_a_sibling()
     {
         await node.Put("/v1/keys/again", "a");
         await node.Put("/v1/keys/again", "b");
@@ -129,7 +129,7 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("/v1/keys/refused?w=1", "If-None-Match: *", "A write with a condition uses the bucket's quorum.")]
     [InlineData("/v1/keys/refused", "If-Match: *", "If-Match of a write must be the ETag ")]
     [InlineData("/v1/keys/refused", "If-Match: W/\"AQ\"", "If-Match of a write must be the ETag ")]
-    public async Task What_makes_no_sense_is_refused_with_a_message_and_changes_nothing(string url, string header, string words)
+    public async Task An_invalid_request_is_refused_with_a_message_and_changes_nothing(string url, string header, string words)
     {
         var (status, message) = await Refusal(url, header.Length == 0 ? [] : [header]);
         Assert.Equal(400, status);
@@ -140,7 +140,7 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     [Theory]
     [InlineData("/v1/keys/a/%2e%2e/b")]
     [InlineData("/v1/keys/%2E")]
-    public async Task A_step_in_a_path_is_no_key(string url)
+    public async Task A_dot_segment_in_a_path_is_not_a_key(string url)
     {
         // A client that leaves the path as it was given.
         var asked = new Uri($"{node.Client.BaseAddress!.GetLeftPart(UriPartial.Authority)}{url}",

@@ -14,7 +14,7 @@ public sealed class ValueResponsesSpec
     [InlineData("UNKNOWN", 504, "")]
     [InlineData("MISMATCH", 412, "")]
     [InlineData("ERR", 400, "")]
-    public async Task Only_what_was_surely_not_done_is_to_be_asked_again_by_itself(string code, int status, string retryAfter)
+    public async Task Only_a_request_that_was_not_done_gets_a_Retry_After_header(string code, int status, string retryAfter)
     {
         await using var services = new ServiceCollection().AddLogging().BuildServiceProvider();
         var context = new DefaultHttpContext { RequestServices = services };

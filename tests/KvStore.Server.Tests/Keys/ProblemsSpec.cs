@@ -36,7 +36,7 @@ public sealed class ProblemsSpec : TestKit
     [InlineData("GETDEL k", Look)]
     [InlineData("SET k v XX", Look)]
     [InlineData("SETNX absent v", Look)]
-    public async Task Only_a_write_that_comes_to_the_same_twice_is_called_safe_to_write_again(string command, string words)
+    public async Task Only_an_idempotent_write_is_reported_as_safe_to_retry(string command, string words)
     {
         var error = await ErrorOf(command);
         Assert.Equal("UNKNOWN", error.Code);

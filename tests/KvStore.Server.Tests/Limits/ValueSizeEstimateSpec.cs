@@ -7,11 +7,11 @@ public sealed class ValueSizeEstimateSpec
     [InlineData(1000, 1000)]
     [InlineData(4 << 20, 1 << 20)]
     [InlineData(8 << 20, 2 << 20)]
-    public void It_starts_at_a_quarter_of_a_large_limit(int limit, int start) =>
+    public void The_estimate_starts_at_a_quarter_of_a_large_limit(int limit, int start) =>
         Assert.Equal(start, new ValueSizeEstimate(limit).Bytes);
 
     [Fact]
-    public void It_rises_to_the_largest_value_seen_but_not_above_the_limit()
+    public void The_estimate_rises_to_the_largest_value_seen_but_not_above_the_limit()
     {
         var estimate = new ValueSizeEstimate(4 << 20);
         estimate.Observe(3 << 20);

@@ -68,7 +68,7 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
     [Theory]
     [InlineData("kv.functions")]
     [InlineData("kv.restore")]
-    public async Task What_a_restore_wrote_to_an_internal_bucket_can_be_read_but_not_removed(string bucket)
+    public async Task Data_restored_to_an_internal_bucket_can_be_read_but_not_removed(string bucket)
     {
         Assert.Null(await node.Restore(bucket, "kept", "v"));
         string[] commands = ["DEL kept", "UNLINK kept other", "GETDEL kept", "EXPIRE kept 0", "RENAME kept other", "FLUSHDB"];

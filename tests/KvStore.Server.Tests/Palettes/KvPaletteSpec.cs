@@ -28,7 +28,7 @@ public sealed class KvPaletteSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.Conf
     }
 
     [Fact]
-    public void What_the_HTTP_listener_answers_is_shown_in_lines()
+    public void Replies_of_the_HTTP_listener_are_shown_as_lines_of_text()
     {
         var status = Ask("status").Lines;
         Assert.Contains($"node id     {Id}", status);
@@ -51,7 +51,7 @@ public sealed class KvPaletteSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.Conf
     }
 
     [Fact]
-    public void A_change_is_staged_by_the_beginning_of_an_id_and_forgotten()
+    public void A_change_is_staged_by_an_id_prefix_and_then_discarded()
     {
         Assert.Equal(
             "staged: nothing moves yet. 'kv plan' shows what would move, 'kv commit' starts it",
@@ -66,7 +66,7 @@ public sealed class KvPaletteSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.Conf
     [InlineData("6f1")]
     [InlineData("ffff")]
     [InlineData("")]
-    public void A_name_that_means_no_node_changes_nothing(string name)
+    public void An_unknown_node_name_changes_nothing(string name)
     {
         Assert.StartsWith(
             $"'{name}' does not identify exactly one node. Nothing was changed.", Failed("remove", ("-n", name)),
@@ -75,7 +75,7 @@ public sealed class KvPaletteSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.Conf
     }
 
     [Fact]
-    public void What_a_text_holds_is_not_for_the_terminal_to_obey()
+    public void Control_characters_in_text_do_not_reach_the_terminal()
     {
         var shown = ResponseLines.Of(Results.Json(
             new { schema = 1, name = "\e[2J", list = new[] { new { text = "a\nb", more = new { n = 1, none = "" } } } }));
@@ -83,7 +83,7 @@ public sealed class KvPaletteSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.Conf
     }
 
     [Fact]
-    public void A_node_that_does_not_answer_is_said_to_be_silent()
+    public void A_node_that_does_not_answer_is_reported_as_silent()
     {
         Assert.Equal("No answer in time. Nothing was changed. Try again, or ask another node.",
             ResponseLines.OfFailure(new AskTimeoutException("late"), isRead: true).Single().Msg);

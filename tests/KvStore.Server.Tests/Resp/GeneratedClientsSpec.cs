@@ -10,7 +10,7 @@ public sealed class GeneratedClientsSpec(RespNode node) : IClassFixture<RespNode
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Whatever_a_client_says_another_one_is_served()
+    public async Task No_input_from_one_client_keeps_another_from_being_served()
     {
         using var other = new TcpClient();
         await other.ConnectAsync(node.Port);

@@ -32,7 +32,7 @@ public sealed class GlobPatternSpec
     [InlineData("a\\*c", "abc", false)]
     [InlineData("a\\", "a\\", true)]
     [InlineData("**", "ab", true)]
-    public void A_pattern_takes_what_Redis_takes(string pattern, string text, bool matches) =>
+    public void A_pattern_matches_as_in_Redis(string pattern, string text, bool matches) =>
         Assert.Equal(matches, GlobPattern.Matches(Encoding.Latin1.GetBytes(pattern), Encoding.Latin1.GetBytes(text)));
 
     [Fact]

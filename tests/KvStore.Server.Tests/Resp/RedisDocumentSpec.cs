@@ -14,7 +14,7 @@ public sealed class RedisDocumentSpec
     private const string Header = "|---|---|---|---|";
 
     [Fact]
-    public void The_document_lists_every_command_and_what_it_is_worth()
+    public void The_manual_lists_every_command_as_the_command_table_describes_it()
     {
         var lines = File.ReadAllLines(Document()).ToList();
         var first = lines.IndexOf(Header) + 1;

@@ -22,11 +22,11 @@ public sealed class RespCommandReaderSpec
         Assert.Equal(["SET|\r\n\0ÿ|"], Read("*3\r\n$3\r\nSET\r\n$4\r\n\r\n\0ÿ\r\n$0\r\n\r\n"));
 
     [Fact]
-    public void A_typed_line_is_a_command() =>
+    public void An_inline_command_is_parsed() =>
         Assert.Equal(["SET|a key|v\n|x"], Read("  set \"a key\" \"v\\n\" 'x'\r\n"));
 
     [Fact]
-    public void Empty_lines_and_empty_arrays_are_passed_over() =>
+    public void Empty_lines_and_empty_arrays_are_skipped() =>
         Assert.Equal(["PING"], Read("\r\n*0\r\n*-1\r\n\r\nPING\r\n"));
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class RespCommandReaderSpec
     [InlineData("*2\r\n$3\r\nGET\r\n$1\r\nk", "$1\r\nk")]
     [InlineData("*", "*")]
     [InlineData("PIN", "PIN")]
-    public void Of_an_unfinished_command_the_unfinished_part_is_left_to_be_seen_again(string stream, string left)
+    public void The_incomplete_part_of_a_command_is_left_unconsumed(string stream, string left)
     {
         var buffer = new ReadOnlySequence<byte>(Encoding.Latin1.GetBytes(stream));
         Assert.False(new RespCommandReader(Small).TryRead(ref buffer, out _));
@@ -85,7 +85,7 @@ public sealed class RespCommandReaderSpec
     [InlineData("GET 'k'x\r\n", "Protocol error: unbalanced quotes in request")]
     [InlineData("POST / HTTP/1.1\r\n", "Protocol error: this is the Redis port, and the request is HTTP")]
     [InlineData("host: 127.0.0.1:6380\r\n", "Protocol error: this is the Redis port, and the request is HTTP")]
-    public void What_is_no_command_is_refused_in_Redis_words(string stream, string message) =>
+    public void Invalid_input_is_refused_with_the_error_texts_of_Redis(string stream, string message) =>
         Assert.Equal(message, Assert.Throws<RespProtocolException>(() => Read(stream)).Message);
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class RespCommandReaderSpec
     }
 
     [Fact]
-    public void A_line_without_end_is_refused() =>
+    public void An_unterminated_line_is_refused() =>
         Assert.Throws<RespProtocolException>(() => Read(new string('x', 65)));
 
     [Theory]

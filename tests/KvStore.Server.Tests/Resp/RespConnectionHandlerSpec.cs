@@ -33,7 +33,7 @@ public sealed class RespConnectionHandlerSpec : IDisposable
     }
 
     [Fact]
-    public async Task Of_a_client_that_goes_on_sending_nothing_more_is_taken()
+    public async Task No_more_commands_are_accepted_from_a_client_that_keeps_sending_during_a_stop()
     {
         var served = Serve();
         await Send("PING\r\n");
@@ -50,7 +50,7 @@ public sealed class RespConnectionHandlerSpec : IDisposable
     }
 
     [Fact]
-    public async Task What_follows_bytes_that_are_no_RESP_is_passed_over_and_the_error_arrives()
+    public async Task Input_after_invalid_RESP_is_discarded_and_the_error_arrives()
     {
         var served = Serve();
         await Send("*many\r\nand so on");
@@ -60,7 +60,7 @@ public sealed class RespConnectionHandlerSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_client_that_goes_on_sending_and_never_reads_is_cut_off()
+    public async Task A_client_that_keeps_sending_and_never_reads_is_cut_off()
     {
         var served = Serve(new RespLimits { MaxBytesInFlight = 10_000, ReadsWithin = TimeSpan.FromMilliseconds(1) });
         _ = Send(string.Concat(Enumerable.Repeat("PING\r\n", 100_000)));

@@ -104,7 +104,7 @@ public sealed class RespPipelineSpec : IDisposable
     }
 
     [Fact]
-    public async Task An_unknown_command_is_answered_in_its_turn()
+    public async Task An_unknown_command_is_answered_in_order()
     {
         await Send("ONE", "a");
         await Send("NOSUCH", "x");
@@ -113,7 +113,7 @@ public sealed class RespPipelineSpec : IDisposable
     }
 
     [Fact]
-    public async Task More_commands_than_may_be_in_flight_wait()
+    public async Task Commands_beyond_the_in_flight_limit_wait()
     {
         var most = new RespLimits().MaxInFlight;
         for (var i = 0; i < most; i++) await Send("NONE", $"{i}");
@@ -139,7 +139,7 @@ public sealed class RespPipelineSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_client_that_leaves_so_much_unread_that_nothing_more_has_room_is_given_up()
+    public async Task A_client_whose_unread_replies_fill_the_buffer_is_disconnected()
     {
         var narrow = new Pipe(new PipeOptions(pauseWriterThreshold: 100, resumeWriterThreshold: 50));
         _pipeline = new RespPipeline(
@@ -153,7 +153,7 @@ public sealed class RespPipelineSpec : IDisposable
     }
 
     [Fact]
-    public async Task Before_its_password_a_client_may_leave_little_unread()
+    public async Task An_unauthenticated_client_may_leave_few_replies_unread()
     {
         _pipeline = new RespPipeline(
             _table, new RespSession(1, "test", needsPassword: true), _pipe.Writer, new RespLimits(), _metrics);
@@ -173,7 +173,7 @@ public sealed class RespPipelineSpec : IDisposable
     }
 
     [Fact]
-    public async Task While_the_values_that_may_be_answered_have_no_room_no_more_commands_begin()
+    public async Task No_more_commands_start_while_the_budget_for_expected_values_is_used_up()
     {
         WithLittleRoom();
         foreach (var key in Apart[1..]) await Send("ONE", key);
@@ -202,7 +202,7 @@ public sealed class RespPipelineSpec : IDisposable
     }
 
     [Fact]
-    public async Task Arguments_count_as_long_as_their_command_has_no_reply_and_what_is_larger_than_the_budget_goes_alone()
+    public async Task Arguments_count_against_the_budget_until_the_reply_and_an_oversized_command_runs_alone()
     {
         WithLittleRoom();
         await Send("NONE", new string('a', 9_000));
@@ -232,7 +232,7 @@ public sealed class RespPipelineSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_long_reply_lies_in_the_output_in_pieces_and_not_whole()
+    public async Task A_long_reply_is_buffered_in_pieces()
     {
         await Send("NONE", "x");
         _begun["NONE x"].SetResult(new RespReply.Array([.. Enumerable.Repeat(new RespReply.Bulk(new byte[50_000]), 100)]));

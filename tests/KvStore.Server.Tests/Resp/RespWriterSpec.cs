@@ -28,7 +28,7 @@ public sealed class RespWriterSpec
         Assert.Equal($"-ERR {new string('x', 2044)}...\r\n", Written(new RespReply.Error("ERR", new string('x', 1_000_000))));
 
     [Fact]
-    public void What_only_the_third_version_can_say_has_its_form_in_both()
+    public void RESP3_types_have_an_encoding_in_both_protocol_versions()
     {
         var map = new RespReply.Map([KeyValuePair.Create(RespReply.OfText("a"), RespReply.Null)]);
         Assert.Equal("*2\r\n$1\r\na\r\n$-1\r\n", Written(map));

@@ -18,7 +18,7 @@ public sealed class StackExchangeRedisSpec(RespNode node) : IClassFixture<RespNo
     public async Task DisposeAsync() => await _redis.DisposeAsync();
 
     [Fact]
-    public async Task It_finds_a_server_that_takes_writes_and_has_sixteen_databases()
+    public async Task The_client_finds_a_server_that_takes_writes_and_has_sixteen_databases()
     {
         var server = _redis.GetServers().Single();
         Assert.Equal((ServerType.Standalone, false, 16), (server.ServerType, server.IsReplica, server.DatabaseCount));
@@ -33,7 +33,7 @@ public sealed class StackExchangeRedisSpec(RespNode node) : IClassFixture<RespNo
     }
 
     [Fact]
-    public async Task It_writes_in_batches_lets_keys_go_and_lists_them()
+    public async Task The_client_writes_in_batches_sets_expiries_and_lists_keys()
     {
         var keys = _redis.GetDatabase();
         var batch = keys.CreateBatch();
@@ -51,7 +51,7 @@ public sealed class StackExchangeRedisSpec(RespNode node) : IClassFixture<RespNo
     }
 
     [Fact]
-    public async Task What_there_is_not_ends_with_the_reason_and_the_connection_serves_on()
+    public async Task An_unsupported_command_fails_with_the_reason_and_the_connection_stays_usable()
     {
         var keys = _redis.GetDatabase();
         foreach (var call in (Func<Task>[])
@@ -65,7 +65,7 @@ public sealed class StackExchangeRedisSpec(RespNode node) : IClassFixture<RespNo
     }
 
     [Fact]
-    public async Task Only_who_has_taken_a_lock_extends_and_releases_it()
+    public async Task Only_the_holder_of_a_lock_extends_and_releases_it()
     {
         var (keys, day) = (_redis.GetDatabase(), TimeSpan.FromDays(1));
         Assert.Equal(

@@ -22,7 +22,7 @@ public sealed class DescriptorLimitedListenersSpec
         Assert.Equal(firstReserved, new FileDescriptors(most, taken).FirstReserved);
 
     [Fact]
-    public async Task A_client_who_would_get_one_of_the_last_is_told_so_and_the_next_is_waited_for()
+    public async Task A_client_is_refused_with_an_error_when_descriptors_run_low_and_the_listener_keeps_accepting()
     {
         await using var listener = await Bind(new FileDescriptors(0, 0));
         var accepting = listener.AcceptAsync();
@@ -33,7 +33,7 @@ public sealed class DescriptorLimitedListenersSpec
     }
 
     [Fact]
-    public async Task Others_are_let_in()
+    public async Task Clients_are_accepted_while_enough_descriptors_are_free()
     {
         await using var listener = await Bind(FileDescriptors.OfThisProcess());
         var accepting = listener.AcceptAsync().AsTask();

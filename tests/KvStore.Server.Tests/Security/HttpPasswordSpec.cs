@@ -10,14 +10,14 @@ public sealed class HttpPasswordSpec
     [Theory]
     [InlineData("default:secret")]
     [InlineData(":secret")]
-    public async Task Whoever_says_the_password_is_let_in(string said) => Assert.Equal(200, await Ask("secret", Basic(said)));
+    public async Task The_right_password_is_accepted(string said) => Assert.Equal(200, await Ask("secret", Basic(said)));
 
     [Theory]
     [InlineData("default:wrong")]
     [InlineData("default:")]
     [InlineData("somebody:secret")]
     [InlineData("secret")]
-    public async Task Whoever_says_another_is_not(string said) => Assert.Equal(401, await Ask("secret", Basic(said)));
+    public async Task A_wrong_password_is_refused(string said) => Assert.Equal(401, await Ask("secret", Basic(said)));
 
     [Theory]
     [InlineData(null)]
@@ -25,17 +25,17 @@ public sealed class HttpPasswordSpec
     [InlineData("Basic")]
     [InlineData("Basic %%%")]
     [InlineData("Bearer secret")]
-    public async Task Whoever_says_nothing_of_the_kind_is_not_and_is_told_what_is_wanted(string? said) =>
+    public async Task A_request_without_valid_credentials_is_refused(string? said) =>
         Assert.Equal(401, await Ask("secret", said));
 
     [Theory]
     [InlineData("/health/ready")]
     [InlineData("/")]
-    public async Task Whether_the_node_lives_is_said_to_everybody(string path) =>
+    public async Task The_liveness_check_needs_no_password(string path) =>
         Assert.Equal(200, await Ask("secret", null, path));
 
     [Fact]
-    public async Task A_listener_without_a_password_asks_for_none() => Assert.Equal(200, await Ask("", null));
+    public async Task A_listener_without_a_password_requires_none() => Assert.Equal(200, await Ask("", null));
 
     private static string Basic(string said) => $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(said))}";
 

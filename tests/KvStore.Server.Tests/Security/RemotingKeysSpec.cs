@@ -16,7 +16,7 @@ public sealed class RemotingKeysSpec : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void Remoting_shows_the_nodes_certificate_and_trusts_its_authority_alone()
+    public void Remoting_presents_the_nodes_certificate_and_trusts_its_authority_alone()
     {
         using var keys = new RemotingKeys();
         keys.Write(Tls());
@@ -39,7 +39,7 @@ public sealed class RemotingKeysSpec : IDisposable
     [InlineData(Files, true)]
     [InlineData("kv-store.tls.certificate { of = mine }", false)]
     [InlineData(Files + "\nakka.remote.dot-netty.tcp.ssl.certificate.path = own.p12", false)]
-    public void Where_the_owner_names_a_file_for_remoting_itself_that_stands(string settings, bool wanted) =>
+    public void A_certificate_file_that_is_configured_for_remoting_takes_precedence(string settings, bool wanted) =>
         Assert.Equal(wanted, RemotingKeys.AreWanted(Config(settings)));
 
     [Fact]

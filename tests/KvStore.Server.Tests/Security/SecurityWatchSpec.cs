@@ -21,7 +21,7 @@ public sealed class SecurityWatchSpec : TestKit
     }
 
     [Fact]
-    public void A_listener_open_by_leave_is_spoken_of_at_once_and_every_minute()
+    public void An_insecure_listener_is_logged_at_once_and_every_minute()
     {
         Sys.ActorOf(SecurityWatchActor.Props(Listeners("kv-store.listeners { insecure = on, resp.host = 0.0.0.0 }"), tls: null));
         for (var minute = 0; minute < 3; minute++)
@@ -34,7 +34,7 @@ public sealed class SecurityWatchSpec : TestKit
     [Theory]
     [InlineData(29)]
     [InlineData(1)]
-    public void A_certificate_whose_time_is_nearly_over_is_spoken_of_at_once_and_every_day(int daysLeft)
+    public void A_certificate_that_is_about_to_expire_is_logged_at_once_and_every_day(int daysLeft)
     {
         Sys.ActorOf(SecurityWatchActor.Props(Listeners(""), Tls(daysLeft)));
         Said<Warning>("The certificate CN=n1 expires at");

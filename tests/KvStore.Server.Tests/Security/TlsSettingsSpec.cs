@@ -40,7 +40,7 @@ public sealed class TlsSettingsSpec : IDisposable
     [InlineData("n1.pem", "none.key", "n1.ca.pem", "kv-store.tls.key: cannot be read (")]
     [InlineData("n1.key", "n1.key", "n1.ca.pem", "has no certificate")]
     [InlineData("n1.pem", "n1.pem", "n1.ca.pem", "does not have the private key of CN=n1")]
-    public void Files_that_are_missing_or_others_are_named(string certificate, string key, string ca, string mistake) =>
+    public void Missing_or_wrong_files_are_named(string certificate, string key, string ca, string mistake) =>
         Assert.Contains(Mistakes(certificate, key, ca), said => said.Contains(mistake, StringComparison.Ordinal));
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class TlsSettingsSpec : IDisposable
     }
 
     [Fact]
-    public void A_certificate_that_is_out_of_its_time_is_refused()
+    public void A_certificate_outside_its_validity_period_is_refused()
     {
         _authority.Issue(_folder, "old", endsInDays: -1);
         var mistake = Assert.Single(Mistakes("old.pem", "old.key", "old.ca.pem"));
@@ -72,7 +72,7 @@ public sealed class TlsSettingsSpec : IDisposable
     }
 
     [Fact]
-    public void While_one_authority_takes_anothers_place_both_are_trusted()
+    public void During_an_authority_rotation_both_authorities_are_trusted()
     {
         using var next = new TestAuthority("next");
         next.Issue(_folder, "n2");
@@ -94,7 +94,7 @@ public sealed class TlsSettingsSpec : IDisposable
     }
 
     [Fact]
-    public void A_key_that_others_can_read_is_spoken_of()
+    public void A_key_that_others_can_read_gets_a_warning()
     {
         if (OperatingSystem.IsWindows()) return;
         File.SetUnixFileMode(Path.Combine(_folder, "n1.key"), UnixFileMode.UserRead | UnixFileMode.GroupRead);
@@ -104,7 +104,7 @@ public sealed class TlsSettingsSpec : IDisposable
     [Theory]
     [InlineData("sometimes", "'sometimes' is neither none nor required")]
     [InlineData("required", "is required, but there is no TLS")]
-    public void Asking_clients_is_one_of_two_words_and_needs_TLS(string asked, string mistake) =>
+    public void The_client_certificate_setting_has_two_valid_values_and_needs_TLS(string asked, string mistake) =>
         Assert.Contains(mistake, Assert.Single(Mistakes("", "", "", $"client-certificates = {asked}")), StringComparison.Ordinal);
 
     private TlsSettings? Read(string certificate, string key, string ca, string more = "")

@@ -9,14 +9,14 @@ namespace KvStore.Server.Tests.Settings;
 public sealed class ConsoleSettingsSpec
 {
     [Fact]
-    public void It_is_on_loopback_and_can_be_shut()
+    public void The_console_listens_on_loopback_and_can_be_disabled()
     {
         Assert.Equal("127.0.0.1:9110", $"{ListenerSettings.Read(With("")).Console}");
         Assert.Null(ListenerSettings.Read(With("kv-store.listeners.console.enabled = off")).Console);
     }
 
     [Fact]
-    public void An_address_that_others_reach_is_refused()
+    public void A_non_loopback_address_is_refused()
     {
         var refused = Assert.Throws<SettingsException>(() => ListenerSettings.Read(With("petabridge.cmd.host = \"0.0.0.0\"")));
         Assert.Contains(
@@ -30,7 +30,7 @@ public sealed class ConsoleSettingsSpec
     [InlineData("", "")]
     [InlineData("kv-store.listeners.resp.password = \"a \\\"b\\\" \\\\ c\"", "a \"b\" \\ c")]
     [InlineData("kv-store.listeners.resp.password = x, petabridge.cmd.password = y", "y")]
-    public void It_wants_the_password_of_the_Redis_listener_unless_it_has_its_own(string settings, string password)
+    public void The_console_requires_the_password_of_the_Redis_listener_unless_it_has_its_own(string settings, string password)
     {
         var config = With(settings);
         Assert.Equal(

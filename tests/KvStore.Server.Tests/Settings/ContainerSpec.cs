@@ -44,7 +44,7 @@ public sealed partial class ContainerSpec
     }
 
     [Fact]
-    public void Kubernetes_stops_no_pod_for_a_change_and_none_that_has_waited_less_than_a_day_to_be_let_in()
+    public void Kubernetes_restarts_no_pod_on_an_update_and_lets_a_pod_wait_a_day_to_join()
     {
         var file = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "kubernetes", "kvstore.yaml"));
         var probe = StartupProbe().Match(file);

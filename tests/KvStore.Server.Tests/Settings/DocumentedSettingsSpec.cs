@@ -35,11 +35,11 @@ public sealed partial class DocumentedSettingsSpec : IDisposable
     }
 
     [Fact]
-    public void There_are_some() => Assert.True(Places.Count > 3);
+    public void The_manual_has_settings_examples_to_check() => Assert.True(Places.Count > 3);
 
     [Theory]
     [MemberData(nameof(Places))]
-    public void What_is_shown_has_no_mistake(string page, int number)
+    public void The_settings_examples_in_the_manual_are_valid(string page, int number)
     {
         var path = Path.Combine(Root, page);
         var shown = page.EndsWith(".md", StringComparison.Ordinal) ? Blocks(path).ElementAt(number) : File.ReadAllText(path);

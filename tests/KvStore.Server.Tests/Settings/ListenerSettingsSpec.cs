@@ -36,14 +36,14 @@ public sealed class ListenerSettingsSpec
     [InlineData("kv-store.listeners { insecure = on, resp.host = \"::1\", http.host = 127.0.0.2 }")]
     [InlineData(Tls + "\nkv-store.listeners { resp { host = 0.0.0.0, password = p }, http { host = 0.0.0.0, password = q } }")]
     [InlineData(Tls + "\nkv-store { tls.client-certificates = required, listeners { resp.host = 0.0.0.0, http.host = \"::\" } }")]
-    public void A_listener_on_loopback_or_with_TLS_and_authentication_needs_no_leave(string settings) =>
+    public void A_listener_on_loopback_or_with_TLS_and_authentication_needs_no_insecure_setting(string settings) =>
         Assert.Empty(Read(settings).Exposed);
 
     [Theory]
     [InlineData("kv-store.listeners.resp.port = 99999", "kv-store.listeners.resp.port: 99999 is out of range")]
     [InlineData("kv-store.listeners.http.port = -1", "kv-store.listeners.http.port: -1 is out of range")]
     [InlineData("kv-store.listeners.resp.port = null", "kv-store.listeners.resp.port: cannot be read")]
-    public void A_port_that_is_none_is_a_mistake_among_others(string settings, string mistake) =>
+    public void An_invalid_port_is_listed_with_the_other_errors(string settings, string mistake) =>
         Assert.StartsWith(
             mistake, Assert.Single(Assert.Throws<SettingsException>(() => Read(settings)).Mistakes), StringComparison.Ordinal);
 
@@ -59,7 +59,7 @@ public sealed class ListenerSettingsSpec
     [InlineData(
         "akka.remote.dot-netty.tcp { hostname = \"\", port = 8080 }",
         "kv-store.listeners.http.port: 8080 is also akka.remote.dot-netty.tcp.port")]
-    public void One_port_is_not_given_to_two(string settings, string mistake) =>
+    public void Two_listeners_cannot_share_a_port(string settings, string mistake) =>
         Assert.StartsWith(
             mistake, Assert.Single(Assert.Throws<SettingsException>(() => Read(settings)).Mistakes), StringComparison.Ordinal);
 
@@ -68,7 +68,7 @@ public sealed class ListenerSettingsSpec
     [InlineData("kv-store.listeners { resp { host = 127.0.0.2, port = 7000 }, http.port = 7000 }")]
     [InlineData("akka.remote.dot-netty.tcp { hostname = n1.example.org, port = 8080 }")]
     [InlineData("petabridge.cmd.port = 8080")]
-    public void One_port_at_two_addresses_is_two(string settings) => Read(settings);
+    public void The_same_port_on_two_addresses_is_allowed(string settings) => Read(settings);
 
     private static ListenerSettings Read(string settings) =>
         ListenerSettings.Read(ConfigurationFiles.Parse(settings).WithFallback(ConfigurationFiles.Reference));

@@ -17,7 +17,7 @@ public sealed class PublicAddressSpec
     [InlineData("kv.example.org", "127.0.0.1:6380", "10.0.0.7", "kv.example.org:6380")]
     [InlineData("kv.example.org:7001", "0.0.0.0:6380", "10.0.0.7", "kv.example.org:7001")]
     [InlineData("[2001:db8::1]:7001", "0.0.0.0:6380", "10.0.0.7", "[2001:db8::1]:7001")]
-    public void It_is_what_was_set_or_else_where_the_port_is_seen_from_other_nodes(
+    public void The_public_address_is_the_configured_one_or_else_the_one_that_other_nodes_see(
         string given, string listener, string node, string announced)
     {
         Assert.True(PublicAddress.TryParse(given, out var address));
@@ -31,7 +31,7 @@ public sealed class PublicAddressSpec
     [InlineData("kv.example.org:70000")]
     [InlineData("2001:db8::1")]
     [InlineData(" ")]
-    public void What_is_no_address_is_a_mistake(string given)
+    public void An_invalid_address_is_an_error(string given)
     {
         var settings = ConfigurationFiles.Parse($"kv-store.listeners.resp.public-address = \"{given}\"")
             .WithFallback(ConfigurationFiles.Reference);

@@ -49,7 +49,7 @@ public sealed class ReferenceSpec
     [InlineData("[]")]
     [InlineData("[[1], { a = 1 }]")]
     [InlineData("{ a = 1 }")]
-    public void No_value_of_any_setting_does_more_than_make_a_mistake(string value)
+    public void No_value_of_any_setting_causes_more_than_a_configuration_error(string value)
     {
         var file = Path.GetTempFileName();
         foreach (var path in KnownSettings.All)
@@ -66,7 +66,7 @@ public sealed class ReferenceSpec
     }
 
     [Fact]
-    public void How_threads_are_scheduled_is_one_of_two_words()
+    public void The_thread_scheduling_setting_has_two_valid_values()
     {
         var reader = new SettingsReader(ConfigurationFactory.ParseString("kv-store.process.scheduling = fifo"));
         ProcessSettings.Read(reader);
@@ -118,6 +118,6 @@ public sealed class ReferenceSpec
     }
 
     [Fact]
-    public void There_are_settings_to_compare() =>
+    public void The_list_of_known_settings_is_not_trivially_short() =>
         Assert.True(KnownSettings.All.Count > 40, $"{KnownSettings.All.Count} settings are too few to be all");
 }

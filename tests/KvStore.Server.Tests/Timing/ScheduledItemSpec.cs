@@ -10,7 +10,7 @@ public sealed class ScheduledItemSpec
     [InlineData(1_000, new[] { 1_200, 2_200, 3_200 })]
     [InlineData(150, new[] { 200, 350, 500 })]
     [InlineData(7, new[] { 37, 44, 51 })]
-    public void What_repeats_falls_into_step_with_the_rest_and_never_comes_early(int interval, int[] expected)
+    public void A_repeating_item_aligns_with_the_others_and_never_fires_early(int interval, int[] expected)
     {
         var nothing = new ActionRunnable(() => { });
         var next = new ScheduledItem(nothing, TimeSpan.FromMilliseconds(interval), Cancelable: null)
@@ -25,7 +25,7 @@ public sealed class ScheduledItemSpec
     }
 
     [Fact]
-    public void What_happens_once_does_not_come_again() =>
+    public void A_one_time_item_does_not_fire_again() =>
         Assert.Null(new ScheduledItem(new ActionRunnable(() => { }), Interval: null, Cancelable: null) { Due = TimeSpan.Zero }
             .After(TimeSpan.Zero));
 }

@@ -14,7 +14,7 @@ public sealed class TicklessSchedulerSpec(ITestOutputHelper output) : TestKit(Ti
     private TicklessScheduler Scheduler => Assert.IsType<TicklessScheduler>(Sys.Scheduler);
 
     [Fact]
-    public void What_is_due_first_is_done_first_and_nothing_before_its_time()
+    public void Items_run_in_due_order_and_never_early()
     {
         var began = Sys.Scheduler.MonotonicClock;
         Tell(300, "later");
@@ -26,7 +26,7 @@ public sealed class TicklessSchedulerSpec(ITestOutputHelper output) : TestKit(Ti
     }
 
     [Fact]
-    public void What_is_due_at_one_time_is_done_in_the_order_in_which_it_was_asked_for()
+    public void Items_due_at_the_same_time_run_in_the_order_of_scheduling()
     {
         using var asked = new ManualResetEventSlim();
         Sys.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, asked.Wait);
@@ -36,7 +36,7 @@ public sealed class TicklessSchedulerSpec(ITestOutputHelper output) : TestKit(Ti
     }
 
     [Fact]
-    public void What_repeats_goes_on_until_it_is_cancelled()
+    public void A_repeating_item_runs_until_it_is_cancelled()
     {
         var off = new Cancelable(Sys.Scheduler);
         var times = 0;
@@ -52,7 +52,7 @@ public sealed class TicklessSchedulerSpec(ITestOutputHelper output) : TestKit(Ti
     }
 
     [Fact]
-    public void What_is_cancelled_in_time_is_not_done()
+    public void An_item_cancelled_in_time_does_not_run()
     {
         Sys.Scheduler.ScheduleTellOnceCancelable(TimeSpan.FromMilliseconds(50), TestActor, "cancelled", ActorRefs.NoSender)
             .Cancel();
@@ -61,7 +61,7 @@ public sealed class TicklessSchedulerSpec(ITestOutputHelper output) : TestKit(Ti
     }
 
     [Fact]
-    public void What_was_cancelled_long_before_its_time_is_not_kept_until_then()
+    public void An_item_cancelled_long_before_it_is_due_is_released_early()
     {
         for (var i = 0; i < 100_000; i++)
             Sys.Scheduler.ScheduleTellOnceCancelable(Long, TestActor, "cancelled", ActorRefs.NoSender).Cancel();
@@ -69,7 +69,7 @@ public sealed class TicklessSchedulerSpec(ITestOutputHelper output) : TestKit(Ti
     }
 
     [Fact]
-    public void What_fails_is_not_done_again_and_harms_nothing_else()
+    public void A_failing_item_is_not_rerun_and_affects_no_other()
     {
         Sys.Scheduler.Advanced.ScheduleRepeatedly(Soon, Soon, () =>
         {
@@ -82,7 +82,7 @@ public sealed class TicklessSchedulerSpec(ITestOutputHelper output) : TestKit(Ti
     }
 
     [Fact]
-    public async Task At_the_end_of_the_actor_system_whatever_still_waits_is_done_once_and_nothing_more_is_taken()
+    public async Task At_shutdown_pending_items_run_once_and_new_ones_are_refused()
     {
         var (once, repeated, cancelled) = (0, 0, 0);
         var off = new Cancelable(Sys.Scheduler);

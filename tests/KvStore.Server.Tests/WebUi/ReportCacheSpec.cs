@@ -12,7 +12,7 @@ public sealed class ReportCacheSpec
     private readonly List<NodeId> _asked = [];
 
     [Fact]
-    public async Task Many_pages_ask_no_more_members_than_one()
+    public async Task Many_open_pages_query_no_more_members_than_one_page()
     {
         var book = Book(Task.FromResult<object?>("well"));
         foreach (var focus in Hundred) await book.Refresh(Hundred, focus);
@@ -20,7 +20,7 @@ public sealed class ReportCacheSpec
     }
 
     [Fact]
-    public async Task All_members_get_their_turn_and_the_one_that_is_looked_at_every_turn()
+    public async Task All_members_are_polled_in_rotation_and_the_viewed_member_in_every_round()
     {
         var book = Book(Task.FromResult<object?>("well"));
         for (var round = 0; round < 9; round++, _time.Advance(ReportCache.Round)) await book.Refresh(Hundred, Hundred[50]);
@@ -29,7 +29,7 @@ public sealed class ReportCacheSpec
     }
 
     [Fact]
-    public async Task A_silent_member_holds_up_one_round_and_is_not_asked_twice()
+    public async Task A_silent_member_delays_one_round_and_is_not_asked_twice()
     {
         var book = Book(new TaskCompletionSource<object?>().Task);
         var first = book.Refresh(Hundred[..1], Hundred[0]);

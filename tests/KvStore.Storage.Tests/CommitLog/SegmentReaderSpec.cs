@@ -11,7 +11,7 @@ public class SegmentReaderSpec
     private static readonly FileNumber Number = new(7);
 
     [Fact]
-    public void Batches_come_back_in_order_and_whole()
+    public void Batches_come_back_in_order_and_intact()
     {
         byte[] segment = Write(writer =>
         {
@@ -23,7 +23,7 @@ public class SegmentReaderSpec
     }
 
     [Fact]
-    public void A_record_cut_at_any_byte_is_a_torn_tail_and_the_ones_before_it_stand()
+    public void A_record_cut_at_any_byte_is_a_torn_tail_and_the_ones_before_it_are_kept()
     {
         byte[] one = Write(writer => writer.AppendOne(new SequenceNumber(1), ValueKind.Put, "a"u8, "1"u8));
         byte[] two = Write(writer =>
@@ -40,7 +40,7 @@ public class SegmentReaderSpec
     }
 
     [Fact]
-    public void A_hole_before_records_that_nobody_was_promised_is_a_torn_tail()
+    public void A_hole_before_records_that_were_never_synced_is_a_torn_tail()
     {
         byte[] segment = ThreeRecords(syncBetween: false, out long second, out long third);
         segment.AsSpan((int)second, (int)(third - second)).Clear();
@@ -48,7 +48,7 @@ public class SegmentReaderSpec
     }
 
     [Fact]
-    public void A_hole_in_what_was_durable_is_damage()
+    public void A_hole_in_synced_records_is_damage()
     {
         byte[] segment = ThreeRecords(syncBetween: true, out long second, out long third);
         segment.AsSpan((int)second, (int)(third - second)).Clear();
@@ -57,7 +57,7 @@ public class SegmentReaderSpec
     }
 
     [Fact]
-    public void Any_single_flipped_bit_in_the_last_record_is_told_from_a_torn_write()
+    public void Any_single_flipped_bit_in_the_last_record_is_distinguished_from_a_torn_write()
     {
         byte[] segment = ThreeRecords(syncBetween: false, out _, out long third);
         for (int bit = (int)third * 8; bit < segment.Length * 8; bit++)
@@ -84,7 +84,7 @@ public class SegmentReaderSpec
     }
 
     [Fact]
-    public void Records_left_from_a_segments_former_life_are_not_taken_for_its_own()
+    public void Records_left_in_a_recycled_segment_are_not_read_as_current()
     {
         byte[] former = Write(writer =>
         {

@@ -16,7 +16,7 @@ public class CompactionPickerSpec
         Assert.Null(Pick(Set((0, "a", "m", 100), (1, "a", "z", 4000))));
 
     [Fact]
-    public void Level_0_takes_the_oldest_and_all_that_overlap_it_and_what_lies_below()
+    public void A_level_0_compaction_takes_the_oldest_table_and_all_that_overlap_it_in_its_level_and_below()
     {
         Compaction picked = Pick(
             Set((0, "a", "f", 10), (0, "e", "k", 10), (0, "x", "z", 10), (1, "b", "c", 10), (1, "m", "n", 10)))!;
@@ -32,7 +32,7 @@ public class CompactionPickerSpec
     }
 
     [Fact]
-    public void Of_a_level_too_large_the_table_goes_that_drags_the_fewest_bytes_along()
+    public void An_oversized_level_compacts_the_table_with_the_least_overlap()
     {
         Compaction picked = Pick(Set((1, "a", "f", 3000), (1, "g", "k", 3000), (2, "a", "f", 9000), (2, "g", "h", 100)))!;
         Assert.Equal("g", Smallest(picked.Inputs[0]));

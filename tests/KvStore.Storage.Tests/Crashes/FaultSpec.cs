@@ -23,7 +23,7 @@ public class FaultSpec
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void A_call_that_fails_is_never_a_lie(Fault fault, int workload)
+    public void A_failed_file_system_call_never_causes_a_wrong_result(Fault fault, int workload)
     {
         int fired = 0;
         for (long k = 1; FailCall(k, fault, Workloads[workload]); k++)
@@ -48,7 +48,7 @@ public class FaultSpec
     }
 
     [Fact]
-    public void What_is_read_of_a_log_whose_sync_failed_is_written_again_before_it_counts_as_durable()
+    public void Records_of_a_log_whose_sync_failed_are_rewritten_before_they_count_as_durable()
     {
         var files = new MemoryFileSystem();
         var faulty = new FaultyFileSystem(files);

@@ -88,7 +88,7 @@ public sealed class BadInputSpec : IDisposable
     }
 
     [Fact]
-    public void A_table_that_the_manifest_lists_must_be_there_and_whole()
+    public void A_table_that_the_manifest_lists_must_exist_and_be_intact()
     {
         _store.Put("a"u8, "1"u8);
         _store.Flush();

@@ -8,7 +8,7 @@ public class DiskFullSpec
     private const string Home = "/store";
 
     [Fact]
-    public void On_a_full_disk_reads_and_deletes_go_on_and_writes_come_back_with_the_space()
+    public void On_a_full_disk_reads_and_deletes_work_and_writes_come_back_with_the_space()
     {
         var files = new MemoryFileSystem { CapacityBytes = 400 << 10 };
         var scheduler = new ManualScheduler();
@@ -56,7 +56,7 @@ public class DiskFullSpec
     }
 
     [Fact]
-    public void A_store_whose_disk_others_have_filled_opens_in_the_space_that_it_held_back()
+    public void A_store_whose_disk_others_have_filled_opens_in_the_space_that_it_reserved()
     {
         var files = new MemoryFileSystem { CapacityBytes = 8 << 20 };
         using (LsmStore store = Open(files, new ManualScheduler(), reserve: 2 << 20))

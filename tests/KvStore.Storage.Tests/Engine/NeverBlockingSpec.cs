@@ -60,7 +60,7 @@ public sealed class NeverBlockingSpec : IDisposable
     }
 
     [Fact]
-    public void A_batch_that_waits_for_nothing_is_complete_at_once_where_the_caller_takes_it_so()
+    public void A_batch_that_needs_no_sync_completes_inline_if_the_caller_allows_it()
     {
         _scheduler.RunAll();
         WriteResult logged = SubmitOrComplete("a", Durability.None, out bool isComplete);
@@ -98,7 +98,7 @@ public sealed class NeverBlockingSpec : IDisposable
     }
 
     [Fact]
-    public void Closing_makes_what_was_submitted_durable_and_says_so()
+    public void Closing_makes_what_was_submitted_durable_and_reports_it()
     {
         Submit("a", "1");
         _store.Dispose();
@@ -121,7 +121,7 @@ public sealed class NeverBlockingSpec : IDisposable
     }
 
     [Fact]
-    public void Where_it_would_have_to_wait_for_room_submit_answers_busy_and_calls_nobody()
+    public void Submit_returns_busy_without_a_callback_where_it_would_have_to_wait_for_room()
     {
         WriteResult result;
         int logged = 0;

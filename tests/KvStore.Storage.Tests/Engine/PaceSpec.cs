@@ -9,7 +9,7 @@ namespace KvStore.Storage.Tests.Engine;
 public sealed class PaceSpec
 {
     [Fact]
-    public void What_is_taken_together_keeps_under_the_rate()
+    public void The_rate_limiter_keeps_consumption_under_its_rate()
     {
         var scheduler = new ManualScheduler();
         var limiter = new RateLimiter(scheduler, bytesPerSecond: 1000, () => false);
@@ -53,7 +53,7 @@ public sealed class PaceSpec
     }
 
     [Fact]
-    public void With_debt_a_writer_waits_and_one_that_must_not_is_told_how_long()
+    public void With_compaction_debt_a_blocking_writer_waits_and_a_non_blocking_one_gets_the_delay()
     {
         var scheduler = new ManualScheduler();
         using LsmStore store = LsmStore.Open("/store", SmallWorkload.Options(new MemoryFileSystem(), scheduler) with

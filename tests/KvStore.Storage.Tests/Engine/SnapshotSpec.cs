@@ -15,7 +15,7 @@ public sealed class SnapshotSpec : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void An_old_snapshot_reads_its_moment_however_much_was_written_and_merged_since()
+    public void An_old_snapshot_reads_its_own_state_however_much_was_written_and_merged_since()
     {
         _store.Put("a"u8, "then"u8);
         using StoreSnapshot then = _store.Snapshot();
@@ -49,7 +49,7 @@ public sealed class SnapshotSpec : IDisposable
     }
 
     [Fact]
-    public void A_snapshot_that_nobody_disposed_is_let_go_with_its_last_reference_and_counted()
+    public void A_snapshot_that_is_never_disposed_is_released_with_its_last_reference_and_counted()
     {
         Forget();
         GC.Collect();

@@ -166,7 +166,7 @@ public sealed class StoreBoundsSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_write_that_blocks_nobody_is_done_when_it_is_durable()
+    public async Task A_non_blocking_write_completes_when_it_is_durable()
     {
         using LsmStore store = LsmStore.Open(_directory, Small());
         Task<WriteResult>[] writes = [.. Enumerable.Range(0, 500)

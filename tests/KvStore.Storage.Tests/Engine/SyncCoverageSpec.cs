@@ -16,7 +16,7 @@ public sealed class SyncCoverageSpec : IDisposable
     public void Dispose() => _scheduler.Dispose();
 
     [Fact]
-    public void What_fills_a_segment_while_it_is_synced_is_durable_before_it_is_acknowledged()
+    public void Records_appended_during_a_sync_are_durable_before_they_are_acknowledged()
     {
         var files = new FaultyFileSystem(_memory);
         using LsmStore store = LsmStore.Open(Home, SmallWorkload.Options(files, _scheduler));

@@ -24,7 +24,7 @@ public sealed class Crc32CSpec
     }
 
     [Fact]
-    public void Pieces_give_what_the_whole_gives()
+    public void An_incremental_checksum_equals_the_checksum_of_the_whole()
     {
         var bytes = new byte[5000];
         new Random(2).NextBytes(bytes);
@@ -35,7 +35,7 @@ public sealed class Crc32CSpec
     }
 
     [Fact]
-    public void A_masked_checksum_comes_back() =>
+    public void A_masked_checksum_can_be_unmasked() =>
         Assert.All(new uint[] { 0, 1, 0x12345678, uint.MaxValue }, crc => Assert.Equal(crc, Crc32C.Unmask(Crc32C.Mask(crc))));
 
     private static uint ByDefinition(ReadOnlySpan<byte> bytes)

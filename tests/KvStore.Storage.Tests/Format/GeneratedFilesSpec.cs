@@ -68,7 +68,7 @@ public sealed class GeneratedFilesSpec
     /// of them would take minutes, which would be noticed.
     /// </summary>
     [Fact]
-    public void A_tail_that_is_full_of_beginnings_of_records_is_judged_by_a_few_looks_at_each()
+    public void A_tail_full_of_false_record_headers_is_checked_with_bounded_work_per_header()
     {
         const int size = 8 << 20;
         byte[] manifest = [.. Manifest(), .. new byte[size]];

@@ -5,7 +5,7 @@ namespace KvStore.Storage.Tests.Format;
 public sealed class PartialChecksumsSpec
 {
     [Fact]
-    public void A_part_has_the_checksum_that_it_has_by_itself()
+    public void A_partial_checksum_equals_the_checksum_of_that_part_alone()
     {
         var random = new Random(1);
         byte[] bytes = new byte[5_000];

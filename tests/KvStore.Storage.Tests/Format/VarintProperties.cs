@@ -7,7 +7,7 @@ namespace KvStore.Storage.Tests.Format;
 public sealed class VarintProperties
 {
     [Fact]
-    public void A_number_comes_back_from_as_many_bytes_as_were_said() =>
+    public void A_number_survives_a_round_trip_in_the_predicted_number_of_bytes() =>
         Prop.ForAll<ulong, int>((number, shift) =>
         {
             number >>= shift & 63;
@@ -25,10 +25,10 @@ public sealed class VarintProperties
     [InlineData(0UL, 1)]
     [InlineData(127UL, 1)]
     [InlineData(128UL, 2)]
-    public void The_edges_take_the_fewest_bytes(ulong number, int size) => Assert.Equal(size, Varint.Size(number));
+    public void Boundary_values_take_the_fewest_bytes(ulong number, int size) => Assert.Equal(size, Varint.Size(number));
 
     [Fact]
-    public void What_does_not_fit_is_refused()
+    public void A_value_that_overflows_is_refused()
     {
         byte[] tooLong = [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x01];
         byte[] over64Bits = [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x02];

@@ -27,7 +27,7 @@ public sealed class StoreInspectionSpec : IDisposable
     public void Dispose() => _output.Dispose();
 
     [Fact]
-    public void A_sound_store_is_told_file_by_file()
+    public void An_intact_store_is_reported_file_by_file()
     {
         Assert.Equal(0, StoreVerification.Run(Directory, _output, _files));
 
@@ -39,7 +39,7 @@ public sealed class StoreInspectionSpec : IDisposable
     }
 
     [Fact]
-    public void Every_damaged_file_is_told_in_one_run()
+    public void Every_damaged_file_is_reported_in_one_run()
     {
         string table = Bend(StoreFileKind.Table, at: 3), log = Bend(StoreFileKind.CommitLog, at: 60);
 
@@ -51,7 +51,7 @@ public sealed class StoreInspectionSpec : IDisposable
     }
 
     [Fact]
-    public void A_table_that_is_missing_is_told()
+    public void A_table_that_is_missing_is_reported()
     {
         string path = PathOf(StoreFileKind.Table);
         _files.Delete(path);
@@ -71,7 +71,7 @@ public sealed class StoreInspectionSpec : IDisposable
     }
 
     [Fact]
-    public void A_directory_without_a_store_is_told_and_gets_no_files()
+    public void A_directory_without_a_store_is_reported_and_gets_no_files()
     {
         _files.CreateDirectory("/empty");
 
@@ -81,7 +81,7 @@ public sealed class StoreInspectionSpec : IDisposable
     }
 
     [Fact]
-    public void A_manifest_is_told_edit_by_edit_and_as_a_whole()
+    public void A_manifest_is_reported_edit_by_edit_and_as_a_whole()
     {
         Assert.Equal(0, ManifestDump.Run(PathOf(StoreFileKind.Manifest), _output, _files));
 
@@ -92,7 +92,7 @@ public sealed class StoreInspectionSpec : IDisposable
     }
 
     [Fact]
-    public void A_log_is_told_batch_by_batch()
+    public void A_log_is_reported_batch_by_batch()
     {
         Assert.Equal(0, CommitLogDump.Run(PathOf(StoreFileKind.CommitLog), _output, operations: true, _files));
 

@@ -12,7 +12,7 @@ public sealed class TableDumpSpec : IDisposable
     public void Dispose() => _output.Dispose();
 
     [Fact]
-    public void A_sound_table_is_told_with_its_entries()
+    public void An_intact_table_is_dumped_with_its_entries()
     {
         _files.Write(
             5,
@@ -49,7 +49,7 @@ public sealed class TableDumpSpec : IDisposable
     }
 
     [Fact]
-    public void Damage_is_told_with_file_and_offset()
+    public void Damage_is_reported_with_file_and_offset()
     {
         _files.Write(5, [Entry.Put("a", 7, "one")]);
         _files[TableFiles.PathOf(5)][4] ^= 1;
@@ -63,7 +63,7 @@ public sealed class TableDumpSpec : IDisposable
     [Theory]
     [InlineData("db/000009.sst", "failed: no such file")]
     [InlineData("db/notes.txt", "not named like a Table file")]
-    public void What_is_no_table_is_refused(string path, string reason)
+    public void A_file_that_is_not_a_table_is_refused(string path, string reason)
     {
         Assert.Equal(1, TableDump.Run(path, _output, fileSystem: _files));
         Assert.Contains(reason, _output.ToString(), StringComparison.Ordinal);

@@ -10,7 +10,7 @@ namespace KvStore.Storage.Tests.Iterators;
 public sealed class LevelIteratorProperties
 {
     [Fact]
-    public void The_tables_of_a_level_walk_as_one_sorted_list() =>
+    public void The_tables_of_a_level_iterate_as_one_sorted_list() =>
         Prop.ForAll<int>(seed =>
         {
             var random = new Random(seed);
@@ -33,7 +33,7 @@ public sealed class LevelIteratorProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Tables_of_range_tombstones_alone_are_passed_over()
+    public void Tables_of_range_tombstones_alone_are_skipped()
     {
         var files = new TableFiles();
         TableInfo[] level =

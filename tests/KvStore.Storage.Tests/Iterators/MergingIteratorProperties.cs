@@ -10,7 +10,7 @@ namespace KvStore.Storage.Tests.Iterators;
 public sealed class MergingIteratorProperties
 {
     [Fact]
-    public void Several_sources_walk_as_one_sorted_list() =>
+    public void Several_sources_iterate_as_one_sorted_list() =>
         Prop.ForAll<int>(seed =>
         {
             var random = new Random(seed);
@@ -59,7 +59,7 @@ public sealed class MergingIteratorProperties
     }
 
     [Fact]
-    public void Of_no_sources_it_is_empty()
+    public void An_iterator_without_sources_is_empty()
     {
         using var merged = new MergingIterator([]);
         merged.SeekToFirst();

@@ -10,7 +10,7 @@ public class ManifestSpec
     private static readonly FileNumber Number = new(5);
 
     [Fact]
-    public void Edits_come_back_as_the_set_they_led_to()
+    public void Replayed_edits_give_the_same_set_of_tables()
     {
         ManifestState state = ManifestReader.Read(TwoEdits(out _), Home, Number);
         Assert.Equal([new FileNumber(11), new FileNumber(10)], state.Tables.Levels[0].Select(table => table.Number));

@@ -41,7 +41,7 @@ public class MemTableProperties
         })).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Readers_beside_a_writer_never_miss_what_was_there_before()
+    public void Readers_concurrent_with_a_writer_never_miss_earlier_entries()
     {
         using var pool = new ArenaPool(1 << 16, 4);
         var memtable = new MemTable(pool, new FileNumber(1), expectedBytes: 4096);

@@ -38,7 +38,7 @@ public class PointIndexProperties
     }
 
     [Fact]
-    public void What_was_loaded_in_order_is_found_too_and_newer_entries_after_it()
+    public void Bulk_loaded_entries_are_found_and_so_are_newer_ones()
     {
         using var pool = new ArenaPool(1 << 16, 4);
         var memtable = new MemTable(pool, new FileNumber(1), expectedBytes: 4096);

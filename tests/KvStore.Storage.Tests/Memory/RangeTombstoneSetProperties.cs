@@ -8,7 +8,7 @@ namespace KvStore.Storage.Tests.Memory;
 public class RangeTombstoneSetProperties
 {
     [Fact]
-    public void What_covers_a_key_is_what_a_look_at_every_tombstone_finds() =>
+    public void The_covering_tombstone_matches_a_linear_search() =>
         Prop.ForAll(Tombstones(), tombstones =>
         {
             RangeTombstoneSet set = RangeTombstoneSet.Of(tombstones);

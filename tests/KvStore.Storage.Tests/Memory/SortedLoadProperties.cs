@@ -22,7 +22,7 @@ public class SortedLoadProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Many_entries_with_long_equal_beginnings_are_in_order()
+    public void Many_entries_with_long_common_prefixes_are_in_order()
     {
         var random = new Random(7);
         byte[][][] runs = [.. Enumerable.Range(0, 3).Select(_ => Enumerable.Range(0, 20_000)

@@ -6,7 +6,7 @@ namespace KvStore.Storage.Tests.Scheduling;
 public sealed class ThreadedSchedulerSpec
 {
     [Fact]
-    public void A_job_that_is_due_later_comes_though_nobody_holds_its_timer()
+    public void A_delayed_job_runs_although_nothing_references_its_timer()
     {
         using var scheduler = new ThreadedScheduler(compactionThreads: 1);
         using var came = new ManualResetEventSlim();

@@ -69,7 +69,7 @@ public sealed unsafe class BlockCacheSpec
     }
 
     [Fact]
-    public void Of_two_readers_of_one_block_the_second_gets_the_first_ones()
+    public void Two_readers_of_one_block_share_the_first_copy()
     {
         using var cache = new BlockCache(1 << 20);
         BlockPin first = Fill(cache, 1, 0), second = Fill(cache, 1, 0);
@@ -81,7 +81,7 @@ public sealed unsafe class BlockCacheSpec
     }
 
     [Fact]
-    public void What_is_asked_for_again_stays_longer_than_what_is_not()
+    public void A_block_that_is_read_again_stays_longer_than_one_that_is_not()
     {
         using var cache = new BlockCache(200 * BlockSize, BlockSize);
         for (int offset = 0; offset < 5000; offset++)

@@ -6,7 +6,7 @@ namespace KvStore.Storage.Tests.Tables;
 public sealed unsafe class BlockCursorSpec
 {
     [Fact]
-    public void Going_back_in_a_block_that_took_another_ones_place_gives_its_own_entries()
+    public void A_cursor_reused_for_another_block_returns_the_new_entries_when_it_moves_backward()
     {
         byte[] first = BlockOf("a1", "a2", "a3"), second = BlockOf("b1", "b2", "b3");
         fixed (byte* memory = new byte[first.Length + TableFormat.BlockPadding])

@@ -15,7 +15,7 @@ public sealed class KeyHashSpec
     [InlineData("sixteen bytes ok", 0xCE2043C55DF3837EUL)]
     [InlineData("a key of more than sixteen bytes", 0x87FD9878D5FEE28BUL)]
     [InlineData("a key of more than thirty-two bytes, by some", 0x872920F3575C79B4UL)]
-    public void A_key_has_the_same_hash_for_ever(string key, ulong hash) => Assert.Equal(hash, KeyHash.Of(Entry.Bytes(key)));
+    public void The_hash_of_a_key_never_changes(string key, ulong hash) => Assert.Equal(hash, KeyHash.Of(Entry.Bytes(key)));
 
     [Fact]
     public void Each_bit_of_a_key_changes_about_half_of_the_hash()

@@ -24,7 +24,7 @@ public sealed class TableBuilderSpec
     }
 
     [Fact]
-    public void A_table_of_nothing_is_refused()
+    public void An_empty_table_is_refused()
     {
         using var builder = new TableBuilder(_files.Create("db/x"), new FileNumber(1), new EngineOptions());
 
@@ -95,7 +95,7 @@ public sealed class TableBuilderSpec
     }
 
     [Fact]
-    public void Compression_shrinks_what_repeats_and_leaves_the_rest()
+    public void Compression_shrinks_repetitive_data_and_leaves_the_rest()
     {
         var random = new Random(1);
         IEnumerable<Entry> Table(Func<string> value) => Enumerable.Range(0, 500).Select(i => Entry.Put($"{i:D6}", 1, value()));

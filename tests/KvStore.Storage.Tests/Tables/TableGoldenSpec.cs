@@ -14,7 +14,7 @@ public sealed class TableGoldenSpec
     [Theory]
     [InlineData("sstable-v1.sst", 64 * 1024)]
     [InlineData("sstable-v1-two-level.sst", 60)]
-    public void The_builder_writes_the_bytes_it_always_wrote(string name, int indexPartitionSize)
+    public void The_builder_writes_the_golden_bytes(string name, int indexPartitionSize)
     {
         byte[] written = Write(Compression.None, indexPartitionSize);
         if (Environment.GetEnvironmentVariable("KV_REWRITE") == "1")

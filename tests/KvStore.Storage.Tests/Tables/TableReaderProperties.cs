@@ -9,7 +9,7 @@ namespace KvStore.Storage.Tests.Tables;
 public sealed class TableReaderProperties
 {
     [Fact]
-    public void Any_sorted_entries_come_back_in_either_direction() =>
+    public void Any_sorted_entries_are_read_back_in_either_direction() =>
         ForAnyTable((_, entries, table) =>
         {
             foreach (bool sequential in new[] { false, true })
@@ -49,7 +49,7 @@ public sealed class TableReaderProperties
         });
 
     [Fact]
-    public void The_properties_say_what_went_in_and_a_check_finds_nothing() =>
+    public void The_table_properties_match_the_input_and_a_check_finds_no_damage() =>
         ForAnyTable((_, entries, table) =>
         {
             Assert.Equal(entries.Count, table.Info.Entries);

@@ -13,7 +13,7 @@ public sealed class FileSystemSpec : IDisposable
 
     [Theory]
     [MemberData(nameof(Both))]
-    public void What_is_written_is_read(bool real)
+    public void Written_bytes_are_read_back(bool real)
     {
         IFileSystem files = Files(real);
         string path = $"{_directory}/a";
@@ -80,7 +80,7 @@ public sealed class FileSystemSpec : IDisposable
 
     [Theory]
     [MemberData(nameof(Both))]
-    public void A_call_that_cannot_be_done_says_so(bool real)
+    public void An_impossible_call_fails_with_an_error(bool real)
     {
         IFileSystem files = Files(real);
         files.Create($"{_directory}/a").Dispose();
@@ -105,7 +105,7 @@ public sealed class FileSystemSpec : IDisposable
 
     [Theory]
     [MemberData(nameof(Both))]
-    public void A_lock_is_held_by_one(bool real)
+    public void A_lock_has_only_one_holder(bool real)
     {
         IFileSystem files = Files(real);
         using (files.Lock($"{_directory}/LOCK"))

@@ -24,7 +24,7 @@ public sealed class ConnectingSpec : IDisposable
     [InlineData("slave-read-only", "slave-read-only no")]
     [InlineData("slowlog-log-* latency-*", "slowlog-log-slower-than -1 latency-monitor-threshold 0")]
     [InlineData("nothing-known", "")]
-    public async Task CONFIG_GET_answers_what_is_true_here(string patterns, string expected)
+    public async Task CONFIG_GET_reports_the_values_of_this_server(string patterns, string expected)
     {
         var found = Assert.IsType<RespReply.Map>(await Ask($"CONFIG GET {patterns}"));
         Assert.Equal(expected, string.Join(' ', found.Entries.Select(entry => $"{Text(entry.Key)} {Text(entry.Value)}")));
@@ -37,7 +37,7 @@ public sealed class ConnectingSpec : IDisposable
     [InlineData("CLUSTER INFO", "This instance has cluster support disabled")]
     [InlineData("CLUSTER NODES", "This instance has cluster support disabled")]
     [InlineData("READONLY", "This instance has cluster support disabled")]
-    public async Task What_there_is_not_is_refused_in_the_words_of_redis_server(string command, string words) =>
+    public async Task Unsupported_requests_get_the_error_texts_of_redis_server(string command, string words) =>
         Assert.Equal(words, Assert.IsType<RespReply.Error>(await Ask(command)).Text);
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class ConnectingSpec : IDisposable
     [Theory]
     [InlineData("FLUSHDB")]
     [InlineData("FLUSHALL")]
-    public async Task Whoever_has_only_selected_a_database_that_is_not_there_empties_none(string flush)
+    public async Task Selecting_a_database_that_does_not_exist_never_leads_to_emptying_another(string flush)
     {
         await Ask("SELECT 16");
         var refused = Assert.IsType<RespReply.Error>(await Ask(flush));
@@ -65,7 +65,7 @@ public sealed class ConnectingSpec : IDisposable
     [Theory]
     [InlineData("CLIENT HELP", "CLIENT: Manages connections: ID, INFO, LIST")]
     [InlineData("COMMAND HELP", "COMMAND: Describes the commands: COUNT, LIST")]
-    public async Task HELP_that_an_error_names_is_there(string command, string words)
+    public async Task Every_HELP_subcommand_that_an_error_names_exists(string command, string words)
     {
         var help = Assert.IsType<RespReply.Array>(await Ask(command));
         Assert.StartsWith(words, Assert.IsType<RespReply.Simple>(Assert.Single(help.Items)).Text, StringComparison.Ordinal);
@@ -90,7 +90,7 @@ public sealed class ConnectingSpec : IDisposable
     [InlineData("LATENCY HISTORY command", "*0")]
     [InlineData("LATENCY RESET", ":0")]
     [InlineData("LATENCY DOCTOR", "-unknown subcommand or wrong number of arguments for 'DOCTOR'. Try LATENCY HELP.")]
-    public async Task Monitoring_programs_find_what_they_ask_for_at_each_round_switched_off(string command, string expected) =>
+    public async Task Commands_that_monitoring_tools_poll_report_their_features_as_off(string command, string expected) =>
         Assert.Equal(expected, await Ask(command) switch
         {
             RespReply.Integer number => $":{number.Value}",
@@ -105,7 +105,7 @@ public sealed class ConnectingSpec : IDisposable
     [InlineData("pfadd visitors x", "there are no streams, bitmaps, geo indexes or HyperLogLogs")]
     [InlineData("BRPOPLPUSH from to 1", "blocking commands are not supported; poll with the non-blocking form")]
     [InlineData("UNSUBSCRIBE", "publish/subscribe is not supported")]
-    public void A_command_of_a_kind_that_there_is_not_is_refused_with_the_reason_whether_the_list_has_it_or_not(
+    public void A_command_of_an_unsupported_family_is_refused_with_the_reason_whether_listed_or_not(
         string command, string reason)
     {
         var words = command.Split(' ');

@@ -32,7 +32,7 @@ public sealed class CountingSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
     [Theory]
     [InlineData(BucketPolicy.Siblings)]
     [InlineData(BucketPolicy.Strong)]
-    public async Task All_three_show_what_was_acknowledged(BucketPolicy policy)
+    public async Task DBSIZE_INFO_and_the_bucket_list_count_acknowledged_writes(BucketPolicy policy)
     {
         Open(_node.Coordinator);
         _bucket = BucketName.Create("counted");
@@ -62,7 +62,7 @@ public sealed class CountingSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)
     }
 
     [Fact]
-    public async Task Only_open_partitions_are_listed_and_all_who_ask_during_a_round_share_the_next()
+    public async Task Only_open_partitions_are_listed_and_all_callers_during_a_round_share_the_next()
     {
         Open(TestActor);
         Task<string>[] asked = [Ask("DBSIZE"), Ask("DBSIZE"), Ask("DBSIZE")];

@@ -29,7 +29,7 @@ public sealed class GeneratedTransactionsSpec(RespNode node) : IClassFixture<Res
     [InlineData("default", 3, "2")]
     [InlineData(RespNode.Together, 3, "3")]
     [InlineData(RespNode.Strong, 1, "2")]
-    public async Task They_are_answered_as_by_redis_server(string bucket, int keys, string protocol)
+    public async Task Generated_transactions_give_the_same_replies_as_redis_server(string bucket, int keys, string protocol)
     {
         using var server = await RedisServer.Start();
         using RawRedis theirs = new(server.Port), ours = new(node.Port.Port);

@@ -19,7 +19,7 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
     [InlineData("default", "3", 1000)]
     [InlineData(RespNode.Strong, "2", 2000)]
     [InlineData(RespNode.Strong, "3", 3000)]
-    public async Task They_are_answered_as_by_redis_server_and_leave_the_same(string bucket, string protocol, int firstSeed)
+    public async Task Generated_commands_match_redis_server_in_replies_and_state(string bucket, string protocol, int firstSeed)
     {
         using var server = await RedisServer.Start();
         using RawRedis theirs = new(server.Port), ours = new(node.Port.Port);
@@ -48,7 +48,7 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
     }
 
     [Fact]
-    public async Task Their_arities_and_keys_are_told_as_by_redis_server()
+    public async Task Arities_and_key_positions_match_redis_server()
     {
         using var server = await RedisServer.Start();
         using RawRedis theirs = new(server.Port), ours = new(node.Port.Port);
@@ -68,7 +68,7 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
     [Theory]
     [InlineData("default")]
     [InlineData(RespNode.Strong)]
-    public void The_commands_that_are_not_generated_know_a_hash(string bucket)
+    public void Commands_outside_the_generated_set_handle_a_hash(string bucket)
     {
         using var ours = new RawRedis(node.Port.Port);
         ours.Ask("KV.USE", bucket);

@@ -23,7 +23,7 @@ public sealed class KeyCommandsSpec : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("default")]
     [InlineData("strong")]
-    public async Task What_a_command_leaves_is_what_the_next_one_finds(string bucket)
+    public async Task Each_command_sees_the_result_of_the_one_before(string bucket)
     {
         await Answers(
             bucket, ("SET k 10", "+OK"), ("INCR k", ":11"), ("APPEND k 0", ":3"), ("GETSET k v", "$3 110"), ("SETNX k w", ":0"),

@@ -72,7 +72,7 @@ public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable
     [InlineData("default")]
     [InlineData(RespNode.Strong)]
     [InlineData(RespNode.Together)]
-    public void RANDOMKEY_comes_upon_every_key_and_no_other(string bucket)
+    public void RANDOMKEY_can_return_every_key_and_no_other(string bucket)
     {
         Assert.Equal("$-1", Last($"KV.USE {bucket}; FLUSHDB; SET gone 1; DEL gone; RANDOMKEY"));
         Ask("SET a 1; HSET b f v; SET c 1");
@@ -82,7 +82,7 @@ public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable
     }
 
     [Fact]
-    public void A_strong_object_is_no_larger_than_a_value_and_no_string_to_requests_with_versions()
+    public void A_strong_object_is_no_larger_than_a_value_and_versioned_requests_do_not_treat_it_as_a_string()
     {
         var part = new string('v', 1_000_000);
         Assert.Equal(":1", Last($"KV.USE {RespNode.Strong}; HSET full a {part}; EXPIRE full 900"));

@@ -36,7 +36,7 @@ public sealed class ManyKeyCommandsSpec : TestKit
     }
 
     [Fact]
-    public async Task A_reply_larger_than_one_may_be_is_refused_before_all_is_read()
+    public async Task A_reply_above_the_size_limit_is_refused_before_all_is_read()
     {
         var refused = Assert.IsType<RespReply.Error>(await Execute("MGET", keys: 2000, valueBytes: 1024 * 1024));
         Assert.Equal("the values together have more than 67108864 bytes, which is too much for one reply; nothing was changed. "
@@ -47,7 +47,7 @@ public sealed class ManyKeyCommandsSpec : TestKit
     [Theory]
     [InlineData("EXISTS")]
     [InlineData("DEL")]
-    public async Task Whoever_reads_to_decide_reads_by_a_bounded_window_too(string command)
+    public async Task Commands_that_read_many_keys_for_a_count_use_a_bounded_window_too(string command)
     {
         Assert.Equal(new RespReply.Integer(200), await Execute(command, keys: 200, valueBytes: 1000));
         Assert.InRange(_counts.MaxAtOnce, 2, 64);

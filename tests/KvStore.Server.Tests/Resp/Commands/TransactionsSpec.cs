@@ -23,12 +23,12 @@ public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, I
     }
 
     [Fact]
-    public void What_took_any_keys_still_does() => Assert.Equal(
+    public void Multi_key_commands_outside_transactions_accept_keys_with_different_tags() => Assert.Equal(
         ["+OK", "*2 $1 1 $1 2", ":2", ":2"],
         Ask("MSET {one}b 1 {two}b 2; MGET {one}b {two}b; EXISTS {one}b {two}b; DEL {one}b {two}b"));
 
     [Fact]
-    public void A_bucket_that_keeps_its_keys_together_takes_any() =>
+    public void A_bucket_that_keeps_its_keys_together_accepts_any_keys_in_a_transaction() =>
         Assert.Equal(
             "*3 +OK +OK $1 1", Last($"KV.USE {RespNode.Together}; MULTI; SET left 1; RENAME left right; GET right; EXEC"));
 
@@ -60,7 +60,7 @@ public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, I
         Assert.Equal(["*-1", ":0"], Ask($"WATCH {new string('k', 3000)}; MULTI; INCR blind; EXEC; EXISTS blind")[^2..]);
 
     [Fact]
-    public void Beyond_the_most_keys_a_new_command_is_refused_and_an_old_one_goes_key_by_key()
+    public void Beyond_the_key_limit_MSETNX_is_refused_and_EXISTS_runs_key_by_key()
     {
         string[] keys = [.. Enumerable.Range(0, CommandBatch.MaxKeys + 1).Select(key => $"{{many}}{key}")];
         Assert.StartsWith("-ERR at most 4096 keys", Last($"MSETNX {string.Join(" v ", keys)} v"), StringComparison.Ordinal);
@@ -84,7 +84,7 @@ public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, I
     [Theory]
     [InlineData("default")]
     [InlineData(RespNode.Strong)]
-    public async Task Clients_that_count_by_WATCH_lose_no_step(string bucket)
+    public async Task Clients_that_count_by_WATCH_lose_no_increment(string bucket)
     {
         Last($"KV.USE {bucket}; SET watched 0");
         await SideBySide((redis, _) =>
@@ -102,7 +102,7 @@ public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, I
     }
 
     [Fact]
-    public Task Nobody_sees_half_of_an_MSET_in_whichever_order_its_keys_are_named() => SideBySide((redis, client) =>
+    public Task No_client_sees_half_of_an_MSET_in_whichever_order_its_keys_are_named() => SideBySide((redis, client) =>
     {
         for (var i = 0; i < 100; i++)
         {

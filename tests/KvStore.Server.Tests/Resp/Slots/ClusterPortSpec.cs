@@ -44,7 +44,7 @@ public sealed class ClusterPortSpec
     [Theory]
     [InlineData(KeyPlacement.Tag)]
     [InlineData(KeyPlacement.Together)]
-    public void Each_slot_is_once_with_the_first_primary_of_its_keys_that_is_there(KeyPlacement placement)
+    public void Each_slot_is_listed_once_with_its_first_available_primary(KeyPlacement placement)
     {
         _ring = Placed(placement);
         foreach (var away in new[] { NodeId.None, B, C })
@@ -61,7 +61,7 @@ public sealed class ClusterPortSpec
     }
 
     [Fact]
-    public async Task A_client_is_sent_on_once_things_have_settled_and_never_to_a_node_that_is_away()
+    public async Task A_client_is_redirected_once_the_topology_has_settled_and_never_to_an_unavailable_node()
     {
         Assert.Equal("OK", await Ask($"GET {KeyOfB}"));
         _clock.Now += SlotDirectory.Settles;
@@ -79,7 +79,7 @@ public sealed class ClusterPortSpec
     [InlineData("ASKING,DEL k,DEL k", "OK OK MOVED")]
     [InlineData("RESTORE-ASKING k,DEL k", "OK MOVED")]
     [InlineData("READONLY,GET k,DEL k,GET k,READWRITE,GET k", "OK OK MOVED OK OK MOVED")]
-    public async Task A_client_can_ask_to_stay(string commands, string answers)
+    public async Task A_client_can_opt_out_of_redirects(string commands, string answers)
     {
         _directory.View();
         _clock.Now += SlotDirectory.Settles;
@@ -119,7 +119,7 @@ public sealed class ClusterPortSpec
     }
 
     [Fact]
-    public async Task A_node_without_an_address_says_what_to_set()
+    public async Task A_node_without_an_address_reports_what_to_set()
     {
         _there[A] = "";
         Assert.EndsWith(
