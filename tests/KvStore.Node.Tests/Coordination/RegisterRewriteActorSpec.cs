@@ -43,7 +43,7 @@ public sealed class RegisterRewriteActorSpec : TestKit
     }
 
     [Fact]
-    public void A_rejection_by_a_newer_ballot_has_the_ring_fetched_and_a_round_of_it_begun()
+    public void A_rejection_by_a_newer_ballot_fetches_the_ring_and_starts_a_round_in_its_epoch()
     {
         var operation = Start();
         ExpectMsg<ReplicaProtocol.PrepareRegister>();
@@ -55,7 +55,7 @@ public sealed class RegisterRewriteActorSpec : TestKit
     }
 
     [Fact]
-    public void The_requester_is_told_when_a_majority_holds_the_value()
+    public void The_rewrite_is_done_when_a_majority_holds_the_value()
     {
         var operation = Start();
         var ballot = ExpectMsg<ReplicaProtocol.PrepareRegister>().Ballot;
