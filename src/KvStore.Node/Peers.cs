@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Node.Health;
 using KvStore.Node.Links;
 
 namespace KvStore.Node;
@@ -17,6 +18,12 @@ internal sealed class Peers(string systemName, NodeId self)
     private readonly ConcurrentDictionary<NodeId, IActorRef> _links = new();
 
     public NodeId Self => self;
+
+    /// <summary>This node's view of which nodes are slow.</summary>
+    public CurrentHealth Health { get; } = new();
+
+    /// <summary>Returns the address and connection state of a peer, or null if it is no member.</summary>
+    public PeerAddress? Find(NodeId node) => _open.GetValueOrDefault(node);
 
     /// <summary>Returns the peer at an address, or null if there is none.</summary>
     public NodeId? NodeAt(Address address) => _ids.TryGetValue(address, out var node) ? node : null;

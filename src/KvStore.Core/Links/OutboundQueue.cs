@@ -23,6 +23,7 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     private readonly Dictionary<ulong, Waiting> _asks = [];
     private ulong _lastNumber = (ulong)restarts << 40;
     private ulong _lastCorrelation = (ulong)restarts << 40;
+    private ulong _oldestCorrelation = (ulong)restarts << 40;
     private ulong _lastParts = (ulong)restarts << 40;
     private long _queuedBytes;
     private int _unsplitBytes;
@@ -31,16 +32,31 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
 
     public int Asks => _asks.Count;
 
+    /// <summary>The time at which the oldest pending request was queued; null if there is none.</summary>
+    public TimeSpan? OldestAskAt
+    {
+        get
+        {
+            for (; _oldestCorrelation <= _lastCorrelation; _oldestCorrelation++)
+            {
+                if (_asks.TryGetValue(_oldestCorrelation, out var oldest))
+                    return oldest.QueuedAt;
+            }
+
+            return null;
+        }
+    }
+
     public bool IsEmpty => _unsplit.Count == 0 && _parts.Count == 0;
 
     public bool HasRoom(int bytes) => _queuedBytes + _inFlightBytes + bytes + LinkItem.Overhead <= options.MaxBytes;
 
     public bool HasRoomForAsk(int bytes) => _asks.Count < options.MaxAsks && HasRoom(bytes);
 
-    public void Ask(TAsk ask, TimeSpan due, ReadOnlyMemory<byte> body)
+    public void Ask(TAsk ask, TimeSpan now, TimeSpan due, ReadOnlyMemory<byte> body)
     {
         var correlation = ++_lastCorrelation;
-        _asks.Add(correlation, new Waiting { Ask = ask, Due = due });
+        _asks.Add(correlation, new Waiting { Ask = ask, QueuedAt = now, Due = due });
         Enqueue(LinkItem.Of(LinkItemKind.Ask, correlation, due, body));
     }
 
@@ -235,6 +251,8 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     private struct Waiting
     {
         public TAsk Ask { get; init; }
+
+        public TimeSpan QueuedAt { get; init; }
 
         public TimeSpan Due { get; init; }
 

@@ -55,6 +55,9 @@ internal sealed class PeerLink<TAsk>(
     /// <summary>The number of requests that await the peer's reply.</summary>
     public int Asks => _outgoing.Asks;
 
+    /// <inheritdoc cref="OutboundQueue{TAsk}.OldestAskAt"/>
+    public TimeSpan? OldestAskAt => _outgoing.OldestAskAt;
+
     /// <summary>The number of the peer's requests that await this node's reply.</summary>
     public int Unanswered => _incoming.Unanswered;
 
@@ -73,7 +76,7 @@ internal sealed class PeerLink<TAsk>(
             return LinkAdmission.Unreachable;
         if (!_outgoing.HasRoomForAsk(body.Length))
             return LinkAdmission.Busy;
-        _outgoing.Ask(ask, now + (budget < options.MaxWait ? budget : options.MaxWait), body);
+        _outgoing.Ask(ask, now, now + (budget < options.MaxWait ? budget : options.MaxWait), body);
         SendSoon(effects);
         return LinkAdmission.Taken;
     }

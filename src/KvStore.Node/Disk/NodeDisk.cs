@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Akka.Actor;
 using KvStore.Core.Causality;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
@@ -25,6 +26,8 @@ public sealed class NodeDisk : IExtension
     private IDisposable? _gauges;
     private long _lastWriterId;
     private int _incarnations;
+    private volatile OperationTimer? _writeTimer;
+    private volatile OperationTimer[] _readTimers = [];
     private volatile bool _isBehind;
     private volatile bool _isFull;
     private volatile bool _isBroken;
@@ -75,6 +78,17 @@ public sealed class NodeDisk : IExtension
 
     /// <summary>Whether each replica last reported that it may lack keys, indexed by partition.</summary>
     internal bool[] Incomplete { get; } = new bool[PartitionId.MaxCount];
+
+    /// <summary>The current delays of writes and reads. Reading it never waits for the disk.</summary>
+    internal StorageHealth Health
+    {
+        get
+        {
+            var readDelay = TimeSpan.Zero;
+            foreach (var timer in _readTimers) readDelay = timer.Delay is var delay && delay > readDelay ? delay : readDelay;
+            return new StorageHealth(_writeTimer?.Delay ?? TimeSpan.Zero, readDelay, IsFull);
+        }
+    }
 
     public static NodeDisk Get(ActorSystem system) => system.WithExtension<NodeDisk, NodeDiskProvider>();
 
@@ -167,6 +181,9 @@ public sealed class NodeDisk : IExtension
             return RecordLookup.Unreadable;
         }
     }
+
+    /// <summary>Sets the timers from which <see cref="Health"/> is read. Called whenever the storage actor starts.</summary>
+    internal void UseTimers(OperationTimer writes, OperationTimer[] reads) => (_writeTimer, _readTimers) = (writes, reads);
 
     /// <summary>Closes the data set. Idempotent.</summary>
     internal void Close()

@@ -14,13 +14,14 @@ namespace KvStore.Node.Disk;
 internal sealed class ReaderActor : ReceiveActor
 {
     private readonly NodeDisk _disk;
+    private readonly OperationTimer _timer;
     private readonly Queue<ScanSnapshot> _scans = new();
     private readonly Recounts _recounts;
     private PartitionScan? _running;
 
-    public ReaderActor(NodeDisk disk)
+    public ReaderActor(NodeDisk disk, OperationTimer timer)
     {
-        _disk = disk;
+        (_disk, _timer) = (disk, timer);
         _recounts = new Recounts(disk, Self);
         Receive<StorageProtocol.Load>(load =>
             load.ReplyTo.Tell(new StorageProtocol.Loaded(load.WriterId, load.Name, _disk.Load(load.Key))));
@@ -39,7 +40,20 @@ internal sealed class ReaderActor : ReceiveActor
         Receive<Recounts.NextPiece>(_ => _recounts.ReadNextPiece());
     }
 
-    public static Props Props(NodeDisk disk) => LocalProps.Of(() => new ReaderActor(disk));
+    public static Props Props(NodeDisk disk, OperationTimer timer) => LocalProps.Of(() => new ReaderActor(disk, timer));
+
+    /// <summary>Ends the timing of a single-key read, which the storage actor began, even if the read fails.</summary>
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        try
+        {
+            return base.AroundReceive(receive, message);
+        }
+        finally
+        {
+            if (message is StorageProtocol.Load or StorageProtocol.ReadRecord) _timer.End();
+        }
+    }
 
     protected override void PostStop()
     {

@@ -27,29 +27,33 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     private readonly NodeDisk _disk;
     private readonly IActorRef _self = Context.Self;
     private readonly IActorRef[] _readers;
+    private readonly OperationTimer[] _readTimers;
     private readonly long _generation;
-    private readonly Progress _progress = new();
+    private readonly Progress _progress = new(new OperationTimer(Context.System.Scheduler));
     private readonly WriteBatch _gathered = new();
     private readonly Queue<Settling> _settling = new();
     private readonly Dictionary<IActorRef, Queue<object>> _held = [];
     private List<StorageProtocol.WriteTicket> _tickets = [];
     private long _submitted;
     private bool _synced;
+    private bool _isTimed;
     private bool _submitQueued;
     private bool _isClosed;
 
     public StorageActor(NodeDisk disk)
     {
         (_disk, _generation) = (disk, disk.NextLife());
-        _readers = [.. Enumerable.Range(1, disk.Settings.Readers).Select(i =>
-            Context.ActorOf(ReaderActor.Props(disk).WithDispatcher(StorageSettings.ReaderDispatcher), $"reader-{i}"))];
+        _readTimers = [.. Enumerable.Range(0, disk.Settings.Readers).Select(_ => new OperationTimer(Context.System.Scheduler))];
+        _readers = [.. _readTimers.Select((timer, i) =>
+            Context.ActorOf(ReaderActor.Props(disk, timer).WithDispatcher(StorageSettings.ReaderDispatcher), $"reader-{i + 1}"))];
+        disk.UseTimers(_progress.Timer, _readTimers);
         Receive<StorageProtocol.Commit>(OnCommit);
         Receive<StorageProtocol.WriteRecord>(record => Gather([record.Write]), _ => !_isClosed);
         Receive<SubmitGathered>(_ => Submit());
         Receive<Retry>(_ => OnRetry());
         Receive<BatchEnded>(OnBatchEnded);
-        Receive<StorageProtocol.Load>(load => ReaderOf(load.Partition.Value).Tell(load));
-        Receive<StorageProtocol.ReadRecord>(read => ReaderOf(read.Partition.Value).Tell(read));
+        Receive<StorageProtocol.Load>(load => ReadKey(load.Partition.Value, load));
+        Receive<StorageProtocol.ReadRecord>(read => ReadKey(read.Partition.Value, read));
         Receive<StorageProtocol.ListStates>(list => ReaderOf(list.Partition.Value).Tell(list));
         Receive<StorageProtocol.ListDue>(list => ReaderOf(list.Partition.Value).Tell(list));
         Receive<StorageProtocol.ListNames>(list => ReaderOf(list.Request.Partition.Value).Tell(list));
@@ -84,6 +88,15 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     }
 
     private IActorRef ReaderOf(int partition) => _readers[partition % _readers.Length];
+
+    /// <summary>
+    /// Passes a read of one key to its reader. It is timed from here, because it may wait behind a scan that hangs.
+    /// </summary>
+    private void ReadKey(int partition, object read)
+    {
+        _readTimers[partition % _readers.Length].Begin();
+        ReaderOf(partition).Tell(read);
+    }
 
     private void OnCommit(StorageProtocol.Commit commit)
     {
@@ -121,6 +134,9 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
         _submitQueued &= isRetry;
         if (_gathered.Count == 0 || (_disk.IsBehind && !_disk.IsFull && !isRetry)) return;
         var (tickets, self, progress) = (_tickets, _self, _progress);
+        // A batch that the engine does not accept yet is timed from its first attempt.
+        if (!_isTimed) progress.Timer.Begin();
+        _isTimed = true;
         var options =
             new WriteOptions { Durability = _synced ? Durability.Group : null, NeverWait = true, UsesReserve = _disk.IsFull };
         var result = _disk.Store.Submit(
@@ -137,7 +153,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
             foreach (var ticket in tickets)
                 if (ticket.WantsLogged) ticket.ReplyTo.Tell(new StorageProtocol.Logged(ticket.WriterId, ticket.Tag));
         _gathered.Clear();
-        (_tickets, _synced) = ([], false);
+        (_tickets, _synced, _isTimed) = ([], false, false);
         if (isComplete) End(self, progress, tickets, new WriteCompletion(result.Sequence, null));
     }
 
@@ -150,6 +166,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     {
         if (completion.IsDone)
             foreach (var ticket in tickets) ticket.ReplyTo.Tell(new StorageProtocol.Committed(ticket.WriterId, ticket.Tag));
+        progress.Timer.End();
         Interlocked.Increment(ref progress.Ended);
         if (!completion.IsDone || Volatile.Read(ref progress.IsAwaited)) self.Tell(new BatchEnded(completion.Failure));
     }
@@ -251,8 +268,9 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     private sealed record BatchEnded(Exception? Failure) : ILocalMessage;
 
     /// <summary>The number of completed batches of one generation. Written by the engine's threads.</summary>
-    private sealed class Progress
+    private sealed class Progress(OperationTimer timer)
     {
+        public readonly OperationTimer Timer = timer;
         public long Ended;
         public bool IsAwaited;
     }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Node.Health;
 using KvStore.Node.Replication;
 using KvStore.Wire;
 
@@ -13,6 +14,7 @@ internal sealed class LinkDispatcher
     private volatile IActorRef? _replicas;
     private volatile IActorRef? _coordinator;
     private volatile IActorRef? _gossip;
+    private volatile IActorRef? _health;
     private volatile IActorRef? _ring;
     private volatile IActorRef? _handoff;
     private volatile IActorRef? _hints;
@@ -21,6 +23,9 @@ internal sealed class LinkDispatcher
     private volatile ReplicaTable? _table;
 
     public IActorRef? Supervisor { get; init; }
+
+    /// <summary>Is notified of the links' unanswered requests.</summary>
+    public CurrentHealth CurrentHealth { get; init; } = new();
 
     public IActorRef? Replicas
     {
@@ -38,6 +43,12 @@ internal sealed class LinkDispatcher
     {
         get => _gossip;
         set => _gossip = value;
+    }
+
+    public IActorRef? Health
+    {
+        get => _health;
+        set => _health = value;
     }
 
     public IActorRef? Ring
@@ -88,6 +99,7 @@ internal sealed class LinkDispatcher
         ReplicaProtocol.IReplicaRequest request => _table?.Find(request) ?? Replicas,
         ClientProtocol.IClientRequest => Coordinator,
         GossipProtocol.Gossip => Gossip,
+        HealthProtocol.Probe or HealthProtocol.ProbeReply => Health,
         NodeProtocol.HintQuotaRequest or NodeProtocol.RangeDirty => Hints,
         ReportProtocol.AskReport => Supervisor,
         NodeProtocol.BootstrapRequest => ClusterJoin,

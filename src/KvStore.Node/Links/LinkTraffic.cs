@@ -22,7 +22,7 @@ internal static class LinkTraffic
     public static bool ExpectsReply(IWireMessage message) => message is not (
         GossipProtocol.Gossip or ReplicaProtocol.ExchangeStep or ReplicaProtocol.CommitReap or NodeProtocol.RingLogEnvelope
         or NodeProtocol.HandoffEnvelope or ReplicaProtocol.FillReplica or ReplicaProtocol.ReplicaFilled
-        or ReplicaProtocol.ReaffirmKeys or ReplicaProtocol.KeysReaffirmed);
+        or ReplicaProtocol.ReaffirmKeys or ReplicaProtocol.KeysReaffirmed or HealthProtocol.Probe or HealthProtocol.ProbeReply);
 
     /// <summary>Returns how long a message is worth delivering, or its reply worth waiting for.</summary>
     public static TimeSpan BudgetOf(IWireMessage message) => message switch
@@ -34,6 +34,12 @@ internal static class LinkTraffic
         ReplicaProtocol.FenceReplica or ReplicaProtocol.FillReplica or ReplicaProtocol.ReaffirmKeys => WireLimits.MaxBudget,
         _ => DefaultBudget,
     };
+
+    /// <summary>Whether a reply is one that a node with a full disk gives. It arrives promptly, so no delay reveals it.</summary>
+    public static bool SuggestsFullDisk(IWireMessage? reply) => reply
+        is ReplicaProtocol.ReplicaRefused { Refusal: Refusal.Busy }
+        or ClientProtocol.PutDone { Refusal: Refusal.Busy }
+        or ClientProtocol.CommandDone { Failure: CommandFailure.Unreachable };
 
     public static Refusal RefusalOf(LinkAdmission admission) =>
         admission == LinkAdmission.Busy ? Refusal.Busy : Refusal.Unreachable;

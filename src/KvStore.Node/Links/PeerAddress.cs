@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Data;
@@ -10,6 +11,8 @@ internal sealed class PeerAddress(NodeId node, Address address)
 {
     private int _restarts = -1;
     private int _changes;
+    private long _oldestRequestTicks = -1;
+    private bool _hasRefused;
     private volatile bool _isOpen;
     private volatile bool _isMute;
     private volatile bool _isAwaited = true;
@@ -42,6 +45,9 @@ internal sealed class PeerAddress(NodeId node, Address address)
     /// </summary>
     internal int MaxClusterVersion { get; set; }
 
+    /// <summary>The process id in the peer's last handshake. Written like <see cref="MaxClusterVersion"/>.</summary>
+    internal ulong Process { get; set; }
+
     /// <summary>The number of times that the connection has opened or closed.</summary>
     public int Changes => Volatile.Read(ref _changes);
 
@@ -71,6 +77,18 @@ internal sealed class PeerAddress(NodeId node, Address address)
     /// Restores <see cref="Starts"/> from disk, so that an older process of the peer, or one with different data, is rejected.
     /// </summary>
     internal void Remember(PeerStartRecord last) => Starts.Admit(node, last.DataSet, last.Start, last.Process);
+
+    /// <summary>Called by the link's actor with the send time of its oldest unanswered request, or null.</summary>
+    internal void SetOldestRequest(TimeSpan? sentAt) => Volatile.Write(ref _oldestRequestTicks, sentAt?.Ticks ?? -1);
+
+    /// <summary>Called by the link's actor when the peer has refused a request.</summary>
+    internal void OnRefused() => Volatile.Write(ref _hasRefused, true);
+
+    /// <summary>Returns the link's state for the health actor, and clears the record of refusals.</summary>
+    internal PeerActivity TakeActivity(bool isReachable) => new(
+        node, Process, isReachable,
+        Volatile.Read(ref _oldestRequestTicks) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null,
+        Interlocked.Exchange(ref _hasRefused, false));
 
     /// <summary>
     /// Numbers the links to this peer in this process, from 0, so that a link never accepts replies meant for an earlier one.

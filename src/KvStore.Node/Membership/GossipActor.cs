@@ -8,6 +8,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node.Clocks;
+using KvStore.Node.Health;
 using KvStore.Wire;
 
 namespace KvStore.Node.Membership;
@@ -109,6 +110,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
                 break;
             case GossipEffect.ReachabilityChanged changed:
                 _reachability.Publish(changed.Reachability);
+                Context.System.EventStream.Publish(AvailabilityChanged.Instance);
                 _log.Info("Unreachable nodes: {Nodes}", changed.Reachability.Unreachable.IsEmpty
                     ? "none" : string.Join(", ", changed.Reachability.Unreachable.Order()));
                 break;

@@ -1,0 +1,114 @@
+using System.Collections.Immutable;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Health;
+
+/// <summary>
+/// One node's view of which nodes are slow, including itself. Heartbeats detect a node that is down within seconds. This table
+/// detects, within a fraction of a second, a node that delays requests. A peer is probed while a request to it is overdue, and
+/// its reply reports the state of its storage. Owned by the health actor; not thread-safe.
+/// <para>Invariants: (1) apart from a full disk, a node is slow only if it is much worse than the others, so a cluster that is
+/// overloaded as a whole has no slow node; (2) time for which this node was paused is no evidence; (3) an idle, healthy cluster
+/// sends no probes once the round trips are known.</para>
+/// </summary>
+/// <param name="self">This node.</param>
+/// <param name="slowAfter">The delay at which a node is slow.</param>
+internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
+{
+    /// <summary>A gap of this many ticks means that this node was paused or idle.</summary>
+    private const int PauseTicks = 4;
+
+    private readonly NodeHealth _own = new(process: 0, slowAfter);
+    private readonly Dictionary<NodeId, NodeHealth> _peers = [];
+    private readonly List<NodeHealth> _reachable = [];
+    private TimeSpan _tickedAt;
+
+    /// <summary>The slow nodes. The instance is replaced when they change. It may include unreachable nodes.</summary>
+    public ImmutableDictionary<NodeId, SlowReason> Slow { get; private set; } = ImmutableDictionary<NodeId, SlowReason>.Empty;
+
+    /// <summary>The interval between ticks while the table is not idle.</summary>
+    public TimeSpan TickInterval => slowAfter / 10;
+
+    /// <summary>Whether the last tick found no unanswered request and no node to watch.</summary>
+    public bool IsIdle { get; private set; } = true;
+
+    /// <param name="own">The state of this node's storage.</param>
+    /// <param name="peers">The links to all other members.</param>
+    /// <param name="now">The monotonic clock.</param>
+    /// <param name="probes">Receives the peers to probe.</param>
+    public void OnTick(StorageHealth own, IReadOnlyList<PeerActivity> peers, TimeSpan now, List<NodeId> probes)
+    {
+        var elapsed = now - _tickedAt;
+        var wasPaused = elapsed > PauseTicks * TickInterval;
+        var observed = wasPaused ? TimeSpan.Zero : elapsed;
+        _tickedAt = now;
+        // A pause of this process also delays its disk operations.
+        _own.Storage = wasPaused ? new StorageHealth(default, default, own.IsFull) : own;
+        _own.Measure(elapsed, observed, now);
+        IsIdle = own.Delay <= TickInterval && !_own.IsWatched(now);
+        var hasSuspect = _own.IsSuspect(now) || _reachable.Exists(health => health.IsSuspect(now));
+        _reachable.Clear();
+        foreach (var peer in peers)
+        {
+            var health = HealthOf(peer);
+            if (!peer.IsReachable)
+            {
+                health.OnUnreachable(now);
+                continue;
+            }
+            if (wasPaused) health.OnLocalPause(now);
+            health.Measure(elapsed, observed, now);
+            if (health.TakeProbe(peer, isReference: hasSuspect, now)) probes.Add(peer.Node);
+            IsIdle &= peer.OldestRequestAt is null && !health.IsWatched(now);
+            _reachable.Add(health);
+        }
+        if (_peers.Count > peers.Count) RemoveFormerMembers(peers);
+        Judge(now);
+    }
+
+    public void OnProbeReply(NodeId from, TimeSpan sentAt, StorageHealth storage, TimeSpan now) =>
+        _peers.GetValueOrDefault(from)?.OnProbeReply(sentAt, storage, now);
+
+    private NodeHealth HealthOf(in PeerActivity peer) =>
+        _peers.TryGetValue(peer.Node, out var known) && known.Process == peer.Process
+            ? known
+            : _peers[peer.Node] = new NodeHealth(peer.Process, slowAfter);
+
+    private void RemoveFormerMembers(IReadOnlyList<PeerActivity> peers)
+    {
+        foreach (var node in _peers.Keys.Except(peers.Select(static peer => peer.Node)).ToList())
+        {
+            _peers.Remove(node);
+            Slow = Slow.Remove(node);
+        }
+    }
+
+    private void Judge(TimeSpan now)
+    {
+        Judge(_own, now);
+        foreach (var health in _reachable) Judge(health, now);
+        Publish(self, _own.Reason);
+        foreach (var (node, health) in _peers) Publish(node, health.Reason);
+    }
+
+    /// <summary>
+    /// Compares a node with the median of the reachable peers other than itself. An only peer is compared with this node, and a
+    /// node without peers with itself.
+    /// </summary>
+    private void Judge(NodeHealth health, TimeSpan now)
+    {
+        if (!health.IsWatched(now)) return;
+        var others = _reachable.FindAll(other => other != health);
+        if (others.Count == 0) others.Add(_own);
+        var middle = (others.Count - 1) / 2;
+        health.Judge(
+            others.Select(static other => other.LateShare).Order().ElementAt(middle),
+            others.Select(static other => other.PeakDelay).Order().ElementAt(middle), now);
+    }
+
+    private void Publish(NodeId node, SlowReason reason)
+    {
+        if (Slow.GetValueOrDefault(node) != reason)
+            Slow = reason == SlowReason.None ? Slow.Remove(node) : Slow.SetItem(node, reason);
+    }
+}

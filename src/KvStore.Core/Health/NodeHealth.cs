@@ -1,0 +1,148 @@
+namespace KvStore.Core.Health;
+
+/// <summary>
+/// The evidence about one node, and the verdict on it. A node's <em>delay</em> is the larger of its storage delay and the time by
+/// which its unanswered probe exceeds the link's normal round trip. Owned by a <see cref="HealthTable"/>; not thread-safe.
+/// <para>Invariant: a slow node becomes healthy only after a period without bad evidence, which doubles with each
+/// relapse.</para>
+/// </summary>
+/// <param name="process">The node's process id.</param>
+/// <param name="slowAfter">The delay at which a node is slow. A tenth of it makes the node late.</param>
+internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
+{
+    public static readonly TimeSpan MinRecovery = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan MaxRecovery = TimeSpan.FromSeconds(80);
+
+    /// <summary>A node that becomes slow again within this time has relapsed.</summary>
+    public static readonly TimeSpan RelapseWindow = TimeSpan.FromMinutes(5);
+
+    /// <summary>The share of recent time for which a node may be late.</summary>
+    private const double MaxLateShare = 0.2;
+
+    /// <summary>How many times worse than the other nodes a node must be, so that a general overload marks no node.</summary>
+    private const int OutlierFactor = 4;
+
+    /// <summary>The normal round trip is the shortest of the current and the previous period of this length.</summary>
+    private static readonly TimeSpan RoundTripPeriod = TimeSpan.FromMinutes(5);
+
+    /// <summary>The interval at which an unanswered probe is repeated, because it may have been lost.</summary>
+    private static readonly TimeSpan ProbeRetry = TimeSpan.FromMilliseconds(500);
+
+    private (TimeSpan Current, TimeSpan Previous, TimeSpan Since) _shortest = (TimeSpan.MaxValue, TimeSpan.MaxValue, default);
+    private TimeSpan? _unansweredSince;
+    private TimeSpan _probedAt;
+    private TimeSpan _watchedUntil;
+    private TimeSpan _recovery = MinRecovery;
+    private TimeSpan _recoversAt;
+    private TimeSpan? _recoveredAt;
+    private TimeSpan _delay;
+    private SlowReason _cause;
+
+    public ulong Process => process;
+
+    public SlowReason Reason { get; private set; }
+
+    public StorageHealth Storage { get; set; }
+
+    /// <summary>The share of recent time, between 0 and 1, for which the node was late.</summary>
+    public double LateShare { get; private set; }
+
+    /// <summary>The highest recent delay. It decays over time.</summary>
+    public TimeSpan PeakDelay { get; private set; }
+
+    private bool HasRoundTrip => _shortest.Current != TimeSpan.MaxValue;
+
+    private TimeSpan RoundTrip => !HasRoundTrip ? TimeSpan.Zero
+        : _shortest.Current < _shortest.Previous ? _shortest.Current
+        : _shortest.Previous;
+
+    private TimeSpan LateAfter => (slowAfter / 10) + (RoundTrip / 2);
+
+    /// <summary>The time constant with which old evidence fades.</summary>
+    private TimeSpan Memory => 4 * slowAfter;
+
+    /// <summary>Whether the verdict may change without any new request.</summary>
+    public bool IsWatched(TimeSpan now) => Reason != SlowReason.None || _unansweredSince is not null || now < _watchedUntil;
+
+    /// <summary>Whether the node was late recently, and is not slow yet.</summary>
+    public bool IsSuspect(TimeSpan now) => Reason == SlowReason.None && now < _watchedUntil;
+
+    /// <summary>Returns whether to send a probe now.</summary>
+    /// <param name="peer">The state of the link.</param>
+    /// <param name="isReference">Whether another node is suspect, and must be compared with this one.</param>
+    /// <param name="now">The monotonic clock.</param>
+    public bool TakeProbe(in PeerActivity peer, bool isReference, TimeSpan now)
+    {
+        var isOverdue = now - peer.OldestRequestAt > RoundTrip + LateAfter;
+        var interval = _unansweredSince is not null ? ProbeRetry
+            : Reason != SlowReason.None ? slowAfter / 4
+            : isOverdue || peer.HasRefused || !HasRoundTrip || IsSuspect(now) ? TimeSpan.Zero
+            : isReference ? slowAfter / 4
+            : TimeSpan.MaxValue;
+        if (now - _probedAt < interval) return false;
+        _probedAt = now;
+        _unansweredSince ??= now;
+        return true;
+    }
+
+    public void OnProbeReply(TimeSpan sentAt, StorageHealth storage, TimeSpan now)
+    {
+        (Storage, _unansweredSince) = (storage, null);
+        if (now - _shortest.Since >= RoundTripPeriod) _shortest = (TimeSpan.MaxValue, _shortest.Current, now);
+        if (now - sentAt < _shortest.Current) _shortest.Current = now - sentAt;
+    }
+
+    /// <summary>Restarts the wait for a probe, because this node was paused itself and may not have read the reply.</summary>
+    public void OnLocalPause(TimeSpan now)
+    {
+        if (_unansweredSince is not null) _unansweredSince = now;
+    }
+
+    /// <summary>Discards the evidence about an unreachable node. If it was slow, its recovery starts when it returns.</summary>
+    public void OnUnreachable(TimeSpan now) =>
+        (_unansweredSince, Storage, LateShare, PeakDelay, _recoversAt) = (null, default, 0, TimeSpan.Zero, now + _recovery);
+
+    /// <summary>Updates the averages with the current delay.</summary>
+    /// <param name="elapsed">The time since the last tick.</param>
+    /// <param name="observed">The part of it to which the current delay applies.</param>
+    /// <param name="now">The monotonic clock.</param>
+    public void Measure(TimeSpan elapsed, TimeSpan observed, TimeSpan now)
+    {
+        var silence = now - _unansweredSince - RoundTrip ?? TimeSpan.Zero;
+        var decay = Math.Exp(-elapsed / Memory);
+        _delay = silence > Storage.Delay ? silence : Storage.Delay;
+        LateShare *= decay;
+        PeakDelay = _delay > PeakDelay * decay ? _delay : PeakDelay * decay;
+        if (_delay <= LateAfter && !Storage.IsFull) return;
+        LateShare += 1 - Math.Exp(-observed / Memory);
+        _watchedUntil = now + Memory;
+        _cause = Storage.IsFull ? SlowReason.DiskFull
+            : silence > Storage.Delay ? (silence >= slowAfter / 2 ? SlowReason.NoReply : SlowReason.SlowReplies)
+            : Storage.WriteDelay >= Storage.ReadDelay ? SlowReason.SlowWrites
+            : SlowReason.SlowReads;
+    }
+
+    /// <summary>Updates the verdict, given the typical values of the other nodes.</summary>
+    public void Judge(double typicalLateShare, TimeSpan typicalDelay, TimeSpan now)
+    {
+        // A slow node must do clearly better than the limits to recover.
+        var limit = Reason == SlowReason.None ? 1 : 0.5;
+        var isBad = Storage.IsFull
+            || (_delay >= limit * (slowAfter + RoundTrip) && _delay >= OutlierFactor * typicalDelay)
+            || (LateShare >= limit * MaxLateShare && LateShare >= OutlierFactor * typicalLateShare);
+        if (isBad)
+        {
+            if (Reason == SlowReason.None)
+                _recovery = !(now - _recoveredAt < RelapseWindow) ? MinRecovery
+                    : 2 * _recovery < MaxRecovery ? 2 * _recovery
+                    : MaxRecovery;
+            // A node that keeps stalling alternates between these two, and is reported once.
+            if ((Reason, _cause) is not (SlowReason.NoReply, SlowReason.SlowReplies)) Reason = _cause;
+            _recoversAt = now + _recovery;
+        }
+        else if (Reason != SlowReason.None && now >= _recoversAt)
+        {
+            (Reason, _recoveredAt) = (SlowReason.None, now);
+        }
+    }
+}

@@ -1,0 +1,10 @@
+namespace KvStore.Core.Health;
+
+/// <summary>The state of a node's storage at one moment, as reported in reply to a probe.</summary>
+/// <param name="WriteDelay">The age of the oldest unfinished write, or the duration of one that has just finished.</param>
+/// <param name="ReadDelay">The same for reads of single keys from disk.</param>
+/// <param name="IsFull">Whether the disk is full.</param>
+internal readonly record struct StorageHealth(TimeSpan WriteDelay, TimeSpan ReadDelay, bool IsFull)
+{
+    public TimeSpan Delay => WriteDelay > ReadDelay ? WriteDelay : ReadDelay;
+}

@@ -1,0 +1,46 @@
+using Akka.Actor;
+
+namespace KvStore.Node.Disk;
+
+/// <summary>
+/// Measures the delay of disk operations that finish in the order in which they begin. Any thread can read the delay while an
+/// operation hangs. Thread-safe.
+/// </summary>
+internal sealed class OperationTimer(ITimeProvider clock)
+{
+    private readonly Lock _gate = new();
+    private readonly Queue<TimeSpan> _running = new();
+    private TimeSpan _lastDuration;
+    private TimeSpan _lastEnd;
+
+    /// <summary>
+    /// The age of the oldest unfinished operation. If that follows a slow operation closely, the duration of the slow one counts
+    /// instead, so that a series of slow operations shows a steady delay.
+    /// </summary>
+    public TimeSpan Delay
+    {
+        get
+        {
+            lock (_gate)
+            {
+                var now = clock.MonotonicClock;
+                var age = _running.TryPeek(out var oldest) ? now - oldest : TimeSpan.Zero;
+                return age < _lastDuration && now - _lastEnd < _lastDuration && _running.Count > 0 ? _lastDuration : age;
+            }
+        }
+    }
+
+    public void Begin()
+    {
+        lock (_gate) _running.Enqueue(clock.MonotonicClock);
+    }
+
+    public void End()
+    {
+        lock (_gate)
+        {
+            _lastEnd = clock.MonotonicClock;
+            _lastDuration = _lastEnd - _running.Dequeue();
+        }
+    }
+}

@@ -1,0 +1,18 @@
+using KvStore.Core.Health;
+
+namespace KvStore.Node.Health;
+
+/// <summary>Describes a <see cref="SlowReason"/> to operators.</summary>
+internal static class SlowReasons
+{
+    /// <summary>Returns a clause that completes "The node is slow: ...".</summary>
+    public static string Describe(this SlowReason reason) => reason switch
+    {
+        SlowReason.NoReply => "it does not reply in time",
+        SlowReason.SlowReplies => "it often replies late",
+        SlowReason.SlowWrites => "its disk writes are slow",
+        SlowReason.SlowReads => "its disk reads are slow",
+        SlowReason.DiskFull => "its disk is full",
+        _ => throw new ArgumentOutOfRangeException(nameof(reason)),
+    };
+}
