@@ -75,6 +75,9 @@ internal static class ReplicaProtocol
         /// Whether the commands only removed data. A replica with a full disk still stores such a change, like a delete.
         /// </summary>
         public bool OnlyRemoves { get; init; }
+
+        /// <summary>The leader's term; none for a write without a term, a repair or a hint.</summary>
+        public Term Term { get; init; }
     }
 
     /// <summary>
@@ -84,6 +87,9 @@ internal static class ReplicaProtocol
     {
         /// <summary>The ids of commands that may already have run, whose remembered replies are requested.</summary>
         public ImmutableArray<RequestId> Repeats { get; init; } = [];
+
+        /// <summary>The leader's term, which the replica promises before it replies; none for a client's read.</summary>
+        public Term Term { get; init; }
     }
 
     /// <summary>
@@ -107,6 +113,9 @@ internal static class ReplicaProtocol
     {
         /// <summary>The replies that the replica remembers for the requested commands.</summary>
         public ImmutableArray<CachedReply> Answers { get; init; } = [];
+
+        /// <summary>The time for which the replica has lost no reply; zero if none were requested.</summary>
+        public TimeSpan IntactFor { get; init; }
     }
 
     /// <summary>

@@ -21,7 +21,7 @@ internal static class WireCodec
     [
         .. ReplicaFormats.All, .. ClientFormats.All, .. CommandFormats.All, .. ListingFormats.All, .. RegisterFormats.All,
         .. NodeFormats.All, .. BatchFormats.All, .. CountFormats.All, .. ReportFormats.All, .. CellFormats.All,
-        .. HealthFormats.All,
+        .. HealthFormats.All, .. LeaderFormats.All,
     ];
 
     private static readonly FrozenDictionary<Type, MessageFormat> ByType = All.ToFrozenDictionary(format => format.Type);
@@ -57,10 +57,8 @@ internal static class WireCodec
     /// <summary>Encodes a message's number followed by its fields into a new array.</summary>
     public static byte[] EncodeNumbered(IWireMessage message)
     {
-        var format = FormatOf(message);
         var writer = Rent();
-        writer.Byte(format.Number);
-        format.Write(writer, message);
+        WriteNumbered(writer, message);
         return Return(writer).ToArray();
     }
 
@@ -70,10 +68,8 @@ internal static class WireCodec
     /// </summary>
     public static void EncodeNumbered(IWireMessage message, Action<ReadOnlySpan<byte>> copy)
     {
-        var format = FormatOf(message);
         var writer = Rent();
-        writer.Byte(format.Number);
-        format.Write(writer, message);
+        WriteNumbered(writer, message);
         copy(Return(writer));
     }
 
@@ -95,6 +91,23 @@ internal static class WireCodec
         reader.PassOverLaterFields();
         return message;
     }
+
+    /// <summary>Writes a message inside another one: its number, then its fields.</summary>
+    public static void WriteNumbered(WireWriter writer, IWireMessage message)
+    {
+        var format = FormatOf(message);
+        writer.Byte(format.Number);
+        format.Write(writer, message);
+    }
+
+    /// <summary>Reads the request inside a <see cref="LeaderProtocol.RoutedRequest"/>.</summary>
+    /// <exception cref="WireFormatException">It is not a valid put, command or request on a strong key.</exception>
+    public static ClientProtocol.IClientRequest ReadRoutable(ref WireReader reader) =>
+        ByNumber[reader.Byte()] is { } format
+            and (MessageFormat<ClientProtocol.Put> or MessageFormat<ClientProtocol.RunCommand>
+                or MessageFormat<ClientProtocol.DoRegister>)
+            ? (ClientProtocol.IClientRequest)format.Read(ref reader)
+            : throw new WireFormatException("Only writes, commands and requests on strong keys are routed to a leader.");
 
     /// <summary>
     /// Returns the id of a client request that cannot be decoded, so that the client can be sent an error. A request starts with

@@ -202,20 +202,26 @@ internal sealed class GetOperation
 
     private NodeId? NextTarget()
     {
-        if (_states.Count == 0 && _options.Nearest is { } nearest && _plan.Primaries.Contains(nearest) && _isReachable(nearest))
+        if (_states.Count == 0 && _options.Nearest is { } nearest && _plan.Primaries.Contains(nearest) && _isReachable(nearest)
+            && !_options.IsSlow(nearest))
             return nearest;
         return FirstIdle(_plan.Primaries) ?? (_quorum.Sloppy ? FirstIdle(_plan.Fallbacks) : null);
     }
 
+    /// <summary>Returns the first reachable node that has not been queried, a slow one only if there is no other.</summary>
     private NodeId? FirstIdle(ImmutableArray<NodeId> nodes)
     {
+        NodeId? slow = null;
         foreach (var node in nodes)
         {
-            if (StateOf(node) == State.Idle && _isReachable(node))
+            if (StateOf(node) != State.Idle || !_isReachable(node))
+                continue;
+            if (!_options.IsSlow(node))
                 return node;
+            slow ??= node;
         }
 
-        return null;
+        return slow;
     }
 
     /// <summary>Returns a node's state. With so few nodes, a linear search is fastest.</summary>

@@ -1,5 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Replication;
 
 namespace KvStore.Core.Coordination;
 
@@ -21,6 +22,9 @@ internal abstract record PutEffect
     /// <param name="Set">The coordinator's full sibling set.</param>
     /// <param name="FallbackFor">The primary for which the recipient keeps a hint; null if it is a primary.</param>
     public sealed record Send(NodeId Node, RingEpoch Epoch, SiblingSet Set, NodeId? FallbackFor) : PutEffect;
+
+    /// <summary>Pass a verdict on the proposed write to the local replica, which then acknowledges or refuses it.</summary>
+    public sealed record Decide(ProposalVerdict Verdict) : PutEffect;
 
     /// <summary>Call OnHedge after this long, unless finished.</summary>
     public sealed record StartHedgeTimer(TimeSpan After) : PutEffect;

@@ -1,6 +1,7 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Replication;
 
 namespace KvStore.Core.Coordination;
 
@@ -9,10 +10,12 @@ namespace KvStore.Core.Coordination;
 /// resulting sibling set is sent to the other primaries, or to fallbacks for unreachable ones. The operation replies once, then
 /// continues until every primary has the write or a hint. The coordinator is a primary or fallback of the key. It does no I/O:
 /// the owning actor (the driver) executes the returned effects in order; not thread-safe.
+/// <para>In a leader's term, the local replica only proposes the write (<see cref="ProposalRound"/>). It stores the write, and
+/// fallbacks and hints get it, only after another primary has acknowledged it.</para>
 /// <para>Invariants: (1) there is at most one Reply; (2) Done requires acknowledgments for W distinct primaries, each from the
 /// primary or its fallback; PW of them must come from primaries and DW must be durable; while the partition moves, this holds for
-/// both the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no dot was minted; (4) a node is the
-/// fallback for at most one primary; (5) events after Finish, such as late replies, are ignored.</para>
+/// both the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no node stores the write; (4) a node
+/// is the fallback for at most one primary; (5) events after Finish, such as late replies, are ignored.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), sections 4.5 and 4.6.</para>
 /// </summary>
 internal sealed class PutOperation
@@ -35,6 +38,7 @@ internal sealed class PutOperation
     private bool _finished;
     private bool _minting;
     private RingEpoch _awaitedEpoch;
+    private ProposalRound? _proposal;
 
     /// <param name="self">The coordinating node, which must be in the plan.</param>
     /// <param name="plan">The key's preference list.</param>
@@ -56,6 +60,15 @@ internal sealed class PutOperation
     /// primaries could miss a write that was acknowledged by a fallback.
     /// </summary>
     public bool PrimariesFirst { get; init; }
+
+    /// <summary>Whether the write runs in a leader's term.</summary>
+    public bool HasTerm
+    {
+        init => _proposal = value ? new ProposalRound() : null;
+    }
+
+    /// <summary>This node's current view of which nodes are slow.</summary>
+    public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
 
     /// <summary>The counts of the acknowledgments so far.</summary>
     public OperationTally Tally => new(
@@ -94,8 +107,8 @@ internal sealed class PutOperation
     }
 
     /// <summary>
-    /// Replicates the write once the local replica has minted and logged it. The local acknowledgment follows when the write is
-    /// as durable as configured.
+    /// Replicates the write once the local replica has minted it, and has logged or proposed it. The local acknowledgment follows
+    /// when the write is as durable as configured.
     /// </summary>
     public void OnMinted(Dot dot, SiblingSet set, List<PutEffect> effects)
     {
@@ -104,7 +117,7 @@ internal sealed class PutOperation
         (_dot, _set) = (dot, set);
         foreach (var slot in _slots)
             Replicate(slot, effects);
-        if (_hedgeAfter > TimeSpan.Zero && _quorum.Sloppy)
+        if (_hedgeAfter > TimeSpan.Zero && (_quorum.Sloppy || _proposal is not null))
             effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter));
         Decide(effects);
     }
@@ -130,7 +143,10 @@ internal sealed class PutOperation
             }
         }
 
-        Decide(effects);
+        if (_proposal is not null)
+            Accept(effects);
+        else
+            Decide(effects);
     }
 
     /// <summary>
@@ -141,11 +157,20 @@ internal sealed class PutOperation
     {
         if (_finished)
             return;
+        if (_proposal is { } proposal && from == _self)
+        {
+            EndUnstored(proposal, refusal, effects);
+            return;
+        }
+
+        _proposal?.OnRefused(from, refusal);
         if (refusal == Refusal.StaleEpoch)
         {
             _minting &= from != _self;
             if (epoch > _plan.Epoch && epoch > _awaitedEpoch)
                 effects.Add(new PutEffect.RefreshRing(_awaitedEpoch = epoch));
+            if (_proposal is not null)
+                Decide(effects);
             return;
         }
 
@@ -171,6 +196,13 @@ internal sealed class PutOperation
     {
         if (_finished || plan.Epoch <= _plan.Epoch)
             return;
+        if (_proposal is not null)
+        {
+            // New primaries have promised nothing, so they must not be the first to store the write.
+            _proposal.NextPlan = plan;
+            return;
+        }
+
         var before = _slots.ToArray();
         _plan = plan;
         if (!plan.IsPrimary(_self) && !plan.Fallbacks.Contains(_self))
@@ -202,6 +234,10 @@ internal sealed class PutOperation
     {
         if (_finished || _replied || _set is null)
             return;
+        if (_proposal is { } proposal)
+            ReviewProposal(proposal, effects);
+        if (_proposal is not null || _finished || !_quorum.Sloppy)
+            return;
         foreach (var slot in _slots)
         {
             if (!slot.Filled && slot.Fallback is null && NextFallback() is { } node)
@@ -215,9 +251,11 @@ internal sealed class PutOperation
         if (_finished)
             return;
         Reply(RequestResult.Unknown, PutReason.Timeout, Refusal.None, effects);
+        if (_set is not null)
+            _proposal?.Withdraw(effects);
         foreach (var slot in _slots)
         {
-            if (!slot.Filled && !slot.Hinted && _set is not null)
+            if (!slot.Filled && !slot.Hinted && _set is not null && _proposal is null)
                 effects.Add(new PutEffect.MarkDirty(slot.Primary));
         }
 
@@ -268,6 +306,7 @@ internal sealed class PutOperation
         if (_isReachable(slot.Primary) && !_failed.Contains(slot.Primary))
         {
             slot.PrimaryPending = true;
+            _proposal?.OnSent(slot.Primary);
             effects.Add(new PutEffect.Send(slot.Primary, _plan.Epoch, _set!, FallbackFor: null));
         }
         else if (slot.Fallback is null)
@@ -276,8 +315,60 @@ internal sealed class PutOperation
         }
     }
 
+    /// <summary>Has the local replica store the proposed write, and continues as a write without a term does.</summary>
+    private void Accept(List<PutEffect> effects)
+    {
+        var nextPlan = _proposal!.NextPlan;
+        _proposal = null;
+        effects.Add(new PutEffect.Decide(ProposalVerdict.Accepted));
+        foreach (var slot in _slots)
+        {
+            if (!slot.Pending && !slot.Filled)
+                ReplacePrimary(slot, effects);
+        }
+
+        if (nextPlan is null)
+            Decide(effects);
+        else
+            OnPlan(nextPlan, effects);
+    }
+
+    /// <summary>Decides whether to keep waiting for the primaries that have not answered a proposal.</summary>
+    private void ReviewProposal(ProposalRound proposal, List<PutEffect> effects)
+    {
+        if (proposal.IsWithdrawn)
+            return;
+        if (MayStoreWithFallbacks(proposal))
+            Accept(effects);
+        else if (proposal.IsOutdated || !proposal.Awaited.Any(_isReachable))
+            proposal.Withdraw(effects);
+        else
+            effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter));
+    }
+
+    /// <summary>
+    /// Whether a plain write proceeds without another primary, because this node appears to be on the minority side of a network
+    /// partition, where a sloppy quorum stays writable.
+    /// </summary>
+    private bool MayStoreWithFallbacks(ProposalRound proposal) =>
+        _quorum.Sloppy && !PrimariesFirst && proposal is { IsOutdated: false, IsWithdrawn: false }
+        && proposal.Awaited.All(node => IsSlow(node) || !_isReachable(node))
+        && _plan.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node));
+
+    /// <summary>Finishes because the local replica has refused the write, or has discarded the proposal.</summary>
+    private void EndUnstored(ProposalRound proposal, Refusal refusal, List<PutEffect> effects)
+    {
+        if (refusal is Refusal.StorageLost or Refusal.HandedOn)
+            Reply(RequestResult.Unknown, PutReason.Refused, Refusal.Unreachable, effects);
+        else
+            Reply(RequestResult.NotDone, PutReason.Refused, _set is null ? refusal : proposal.Refusal, effects);
+        Finish(effects);
+    }
+
     private void ReplacePrimary(WriteSlot slot, List<PutEffect> effects)
     {
+        if (_proposal is not null)
+            return;
         if (_quorum.Sloppy && NextFallback() is { } node)
         {
             SendToFallback(slot, node, effects);
@@ -363,6 +454,13 @@ internal sealed class PutOperation
 
     private void Decide(List<PutEffect> effects)
     {
+        if (_proposal is { } proposal)
+        {
+            if (proposal.Awaited.Count == 0)
+                ReviewProposal(proposal, effects);
+            return;
+        }
+
         if (!_replied && MeetsQuorum(static (put, slot) => put.IsFilled(slot), static quorum => quorum.W)
             && MeetsQuorum(static (_, slot) => slot.PrimaryAcked, static quorum => quorum.PW)
             && MeetsQuorum(static (put, slot) => slot.Durable && put.IsFilled(slot), static quorum => quorum.DW))

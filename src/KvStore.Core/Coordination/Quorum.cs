@@ -50,6 +50,9 @@ public sealed record Quorum
     /// <summary>The same numbers, without fallbacks.</summary>
     internal Quorum Strict => Sloppy ? this with { Sloppy = false } : this;
 
+    /// <summary>The same numbers, with R raised to a majority.</summary>
+    internal Quorum ReadingMajority => R > N / 2 ? this : this with { R = N / 2 + 1 };
+
     /// <summary>
     /// Caps each number at the number of primaries, so that a ring with fewer than N members does not wait for copies that cannot
     /// exist. A dead or unreachable primary still counts as a primary.

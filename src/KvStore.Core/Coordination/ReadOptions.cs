@@ -29,4 +29,7 @@ internal sealed record ReadOptions
     /// when replicas differ.
     /// </summary>
     public bool Monotonic { get; init; }
+
+    /// <summary>Tests whether a node is slow. Slow primaries are queried last.</summary>
+    public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
 }

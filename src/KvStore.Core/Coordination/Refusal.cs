@@ -45,4 +45,7 @@ internal enum Refusal : byte
 
     /// <summary>The key holds a hash, list, set or sorted set, and the write may replace only a string.</summary>
     WrongType = 12,
+
+    /// <summary>The replica has promised a higher term than the message's. Never sent to a client.</summary>
+    StaleTerm = 13,
 }

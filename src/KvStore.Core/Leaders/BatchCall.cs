@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Leaders;
@@ -20,6 +21,12 @@ internal class BatchCall(RequestId request, IKeyFunction function, TimeSpan dead
 
     /// <summary>Whether an earlier attempt may have run, or may yet.</summary>
     public bool IsRepeat { get; init; }
+
+    /// <summary>The earlier attempts, if they all ran in lower terms; otherwise null.</summary>
+    public Failover? Failover { get; init; }
+
+    /// <summary>The term in which it must run; null if it runs without one.</summary>
+    public Mandate? Mandate { get; init; }
 
     /// <summary>The sender has the answers to all requests of its session up to this number.</summary>
     public ulong Settled { get; init; }

@@ -23,6 +23,11 @@ internal sealed class BatchKey(BucketKey name)
     /// <summary>The replies that those primaries have cached for the batch's retried commands.</summary>
     public List<CachedReply> PeerReplies { get; } = [];
 
+    /// <summary>
+    /// The repeated commands that the read of this key has proved to have had no effect. See <see cref="Failover"/>.
+    /// </summary>
+    public ImmutableArray<RequestId> NeverApplied { get; set; } = [];
+
     internal KeyContent Content { get; set; }
 
     internal bool IsChanged { get; set; }

@@ -5,6 +5,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 
@@ -39,6 +40,12 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public BucketDefinition Bucket { get; } = bucket;
 
     public IReadOnlyList<BatchCall> Calls { get; } = calls;
+
+    /// <summary>The term in which the batch runs; null if it runs without one.</summary>
+    public Mandate? Mandate => Calls[0].Mandate;
+
+    /// <summary>The time at which the last of its senders stops waiting.</summary>
+    public TimeSpan Deadline { get; } = calls.Max(static call => call.Deadline);
 
     /// <summary>The ids of the retried writes, whose replies other primaries may have cached.</summary>
     public ImmutableArray<RequestId> Repeats { get; } =
@@ -95,7 +102,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         {
             replyCache.Settle(call.Request.Session, call.Settled);
             if (call.Function.OnlyReads) TryRun(call, time);
-            else if (call.IsRepeat) ReplyFromCache(call, replyCache, _replies.AsSpan(0, ran), time.Now);
+            else if (call.IsRepeat && !MayRunAgain(call, replyCache, time.Now))
+                ReplyFromCache(call, replyCache, _replies.AsSpan(0, ran), time.Now);
             else if (TryRun(call, time)) _replies[ran++] = new CachedReply(call.Request, ReplyCache.Cacheable(call.Answer));
         }
         if (ran < _replies.Length) Array.Resize(ref _replies, ran);
@@ -173,6 +181,13 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
                     own - replaced > MaxWrittenBytes ? CommandFailure.OverBudget : CommandFailure.Unreachable);
         return fits;
     }
+
+    /// <summary>
+    /// Whether a repeated command has had no effect. After its deadline, the sender may have had the cached reply evicted.
+    /// </summary>
+    private bool MayRunAgain(BatchCall call, ReplyCache replyCache, TimeSpan now) =>
+        call.Failover is not null && now < call.Deadline && !replyCache.TryFind(call.Request, out _)
+        && call.KeyIndexes.All(index => Keys[index].NeverApplied.Contains(call.Request));
 
     private void ReplyFromCache(BatchCall call, ReplyCache replyCache, ReadOnlySpan<CachedReply> ofBatch, TimeSpan now)
     {

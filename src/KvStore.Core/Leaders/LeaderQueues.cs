@@ -125,20 +125,20 @@ internal sealed class LeaderQueues
         for (var i = 0; i < _batchKeys.Count; i++)
         {
             while (calls.Count < Leader.MaxBatchCommands && NextRunnable(_batchKeys[i], now, effects) is { } next
-                && Fits(next, first.Bucket))
+                && Fits(next, first))
                 calls.Add(Take(next));
         }
         return calls;
     }
 
-    private bool Fits(WaitingCall waiting, BucketDefinition bucket)
+    private bool Fits(WaitingCall waiting, WaitingCall first)
     {
         var room = Math.Max(0, MaxCoalescedKeys - _batchKeys.Count);
         foreach (var key in waiting.Keys)
         {
             if (key.BatchIndex is null && --room < 0) return false;
         }
-        return waiting.Bucket.CreatedAt == bucket.CreatedAt;
+        return waiting.Bucket.CreatedAt == first.Bucket.CreatedAt && waiting.Call.Mandate == first.Call.Mandate;
     }
 
     private BatchCall Take(WaitingCall waiting)

@@ -28,6 +28,9 @@ internal sealed class ReplyCache
     private TimeSpan _sweptAt;
     private long _bytes;
 
+    /// <summary>The time up to which unsettled replies may be missing; null after a loss whose time is not known yet.</summary>
+    private TimeSpan? _lostUpTo;
+
     /// <summary>The number of cached replies.</summary>
     public int Count { get; private set; }
 
@@ -62,6 +65,7 @@ internal sealed class ReplyCache
     public void Remember(ImmutableArray<CachedReply> answers, TimeSpan now)
     {
         if (answers.IsEmpty) return;
+        _lostUpTo ??= now;
         Memory<byte> buffer = new byte[answers.Sum(static known => Cacheable(known.Answer).Length)];
         foreach (var (request, answer) in answers)
         {
@@ -80,8 +84,14 @@ internal sealed class ReplyCache
     public void Clear()
     {
         _sessions.Clear();
-        (Count, _bytes) = (0, 0);
+        (Count, _bytes, _lostUpTo) = (0, 0, null);
     }
+
+    /// <summary>Records that the cache may lack the reply to any command that was sent before this time.</summary>
+    public void MarkIncomplete(TimeSpan now) => _lostUpTo = now;
+
+    /// <summary>Returns the time for which no unsettled reply has been lost.</summary>
+    public TimeSpan IntactFor(TimeSpan now) => now - (_lostUpTo ??= now);
 
     private void Sweep(TimeSpan now)
     {
@@ -91,7 +101,11 @@ internal sealed class ReplyCache
         {
             foreach (var (id, session) in _sessions)
             {
-                while (session.Answers.TryPeek(out var first) && now - first.At >= maxAge) EvictOldest(session);
+                while (session.Answers.TryPeek(out var first) && now - first.At >= maxAge)
+                {
+                    if (first.At > _lostUpTo) _lostUpTo = first.At;
+                    EvictOldest(session);
+                }
                 if (session.Answers.Count == 0) _sessions.Remove(id);
             }
             maxAge /= 2;

@@ -69,6 +69,12 @@ public sealed class PreferenceList
     /// <summary>Whether the node is a primary of either set.</summary>
     public bool IsPrimary(NodeId node) => OldPrimaries.Contains(node) || NewPrimaries.Contains(node);
 
+    /// <summary>Whether both lists have the same old and new primaries, in the same order.</summary>
+    internal bool HasSamePrimaries(PreferenceList other) =>
+        ReferenceEquals(this, other)
+        || (OldPrimaries.AsSpan().SequenceEqual(other.OldPrimaries.AsSpan())
+            && NewPrimaries.AsSpan().SequenceEqual(other.NewPrimaries.AsSpan()));
+
     private static ImmutableArray<NodeId> First(ImmutableArray<NodeId> order, int n) =>
         order.Length <= n ? order : order[..n];
 }

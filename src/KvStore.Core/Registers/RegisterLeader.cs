@@ -48,6 +48,9 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// <summary>The driver's current view of reachability. No new round begins while a majority is unreachable.</summary>
     public Func<NodeId, bool> IsReachable { get; init; } = static _ => true;
 
+    /// <summary>The driver's current view of slow nodes, which a read queries only if it needs them.</summary>
+    public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
+
     /// <summary>The key's preference list, which names the acceptors. Set by the first request.</summary>
     public PreferenceList List => _list;
 
@@ -325,7 +328,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
         for (var i = 0; i < voters.Length && chosen.Count < voters.Length / 2 + 1; i++)
         {
             var voter = voters[(int)((random + (ulong)i) % (ulong)voters.Length)];
-            if (voter != ballots.Node && IsReachable(voter))
+            if (voter != ballots.Node && IsReachable(voter) && !IsSlow(voter))
                 chosen.Add(voter);
         }
 

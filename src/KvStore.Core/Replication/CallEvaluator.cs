@@ -74,6 +74,14 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         writes.Observe(pending.Held!, merged, time);
     }
 
+    /// <summary>Undoes what computing a proposal has recorded.</summary>
+    public void OnDiscarded(Proposal proposal, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        writes.OnDiscarded(proposal);
+        if (proposal.MayHaveSpread)
+            state.OnProposalLost(proposal, time.Now, effects);
+    }
+
     private bool Apply(PendingKey pending, PendingCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
     {
         switch (call.Kind)
@@ -120,6 +128,8 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
 
     private bool Write(PendingCall call, WriteRequest write, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
     {
+        if (state.Terms.Refuses(call.Term))
+            return Refuse(call, Refusal.StaleTerm, effects);
         var refusal = writes.Apply(write, next, state.Incarnation, SeenAsPrimary, time, out var dot, out var after);
         if (refusal != Refusal.None)
             return Refuse(call, refusal, effects);
@@ -130,6 +140,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     private bool RunBatch(PendingCall call, Span<SiblingSet> next, ReplicaTime time, List<ReplicaEffect> effects)
     {
         var batch = call.Batch!;
+        if (state.Terms.Refuses(call.Term)) return Refuse(call, Refusal.StaleTerm, effects);
+        // No coordinator would decide on its proposal.
+        if (call.IsProposal && time.Now > batch.Deadline) return Refuse(call, Refusal.Expired, effects);
         // A batch that skipped the quorum read relies on the local copy. If that was lost, the refusal makes the leader read the
         // key from the other primaries.
         var reliesOnLostCopy = false;

@@ -75,6 +75,19 @@ internal sealed class CallScheduler
         _state.Fence.Confirm(effects);
     }
 
+    /// <summary>Stores or discards a proposal, once the verdicts of its coordinators decide it.</summary>
+    public void OnVerdict(Proposal proposal, ProposalVerdict verdict, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        if (_stores.Proposals.Decide(proposal, verdict))
+        {
+            _evaluator.OnDiscarded(proposal, time, effects);
+            Resume(_stores.Discard(proposal, effects), time, effects);
+            _state.Fence.Confirm(effects);
+        }
+
+        _stores.StoreAccepted(effects);
+    }
+
     /// <summary>Runs the calls that waited for an incarnation.</summary>
     public void ResumeAll(ReplicaTime time, List<ReplicaEffect> effects)
     {
@@ -110,13 +123,15 @@ internal sealed class CallScheduler
     {
         var (held, incarnation) = (pending.Held!, _state.Incarnation);
         var (next, lastMinted) = (held, incarnation.LastMinted);
-        var (parked, taken) = (0, 0);
+        var (parked, taken, isSplit) = (0, 0, false);
         LargeMerge? lacking = null;
         for (; taken < pending.Waiting.Count && pending.Waiting[taken].Keys is null; taken++)
         {
             var call = pending.Waiting[taken];
             if (call.Kind == CallKind.Coordinate && incarnation.Current is null)
                 pending.Waiting[parked++] = call;
+            else if (isSplit = !pending.CanShareStore(call))
+                break;
             else if ((lacking = _evaluator.MergeNeedingFetch(call, 0, next)) is not null)
                 break;
             else if (_evaluator.TryApply(pending, call, ref next, time, effects))
@@ -127,12 +142,14 @@ internal sealed class CallScheduler
         if (parked > 0)
             incarnation.RequestNew(effects);
         if (!ReferenceEquals(next, held) || pending.InFlight.Exists(static call => call.FallbackFor is not null))
-            _stores.Store(pending, next, pending.FallbackFor, lastMinted, effects);
+            _stores.Store(pending, next, lastMinted, effects);
         else
             _stores.AcknowledgeUnchanged(pending, time, effects);
         incarnation.Extend(effects);
         if (lacking is { } merge && pending.IsFree)
             Fetches.Begin(pending, merge, time, effects);
+        else if (isSplit)
+            Resume([pending], time, effects);
         else if (pending.Waiting is [{ Keys: not null } together, ..])
             RunTogether(together, time, effects);
     }

@@ -30,6 +30,17 @@ internal sealed class ClientWrites(ReplicaOptions options)
     /// <summary>Clears the remembered requests, because their writes may not have been stored.</summary>
     public void ClearRecentRequests() => _recent.Clear();
 
+    /// <summary>Forgets the requests that a discarded proposal had applied, so that their retries are applied again.</summary>
+    public void OnDiscarded(Proposal proposal)
+    {
+        foreach (var call in proposal.Key.InFlight)
+        {
+            if (call.Write is { } write && call.Result.Incarnation == proposal.Incarnation
+                && call.Result.Counter > proposal.MintedBefore)
+                _recent.Remove(write.Request);
+        }
+    }
+
     /// <summary>
     /// Applies a write and outputs its dot (new, or from an earlier attempt) and the new state, or returns a refusal.
     /// </summary>

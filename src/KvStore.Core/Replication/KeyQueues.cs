@@ -9,7 +9,7 @@ namespace KvStore.Core.Replication;
 /// <para>Invariants: (1) a request is admitted only at the fence's epoch; (2) each call that has entered ends exactly once;
 /// (3) a key is loaded once, when its queue is created.</para>
 /// </summary>
-internal sealed class KeyQueues(ReplicaFence fence, int maxCalls)
+internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCalls)
 {
     private readonly Dictionary<BucketKey, PendingKey> _keys = [];
 
@@ -38,6 +38,7 @@ internal sealed class KeyQueues(ReplicaFence fence, int maxCalls)
     {
         Calls++;
         fence.Enter(call.Epoch);
+        terms.Enter(call.Term);
     }
 
     /// <summary>Appends a call that has entered to the queue of a key.</summary>
@@ -59,6 +60,7 @@ internal sealed class KeyQueues(ReplicaFence fence, int maxCalls)
         Calls--;
         fence.Leave(call.Epoch);
         effects.Add(reply);
+        terms.Leave(call.Term, effects);
     }
 
     public void Refuse(PendingCall call, Refusal refusal, List<ReplicaEffect> effects) =>

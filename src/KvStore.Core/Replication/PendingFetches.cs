@@ -34,9 +34,10 @@ internal sealed class PendingFetches(
         evaluator.ObserveFetched(pending, result, time);
         queues.Enter(call);
         pending.InFlight.Add(call);
-        stores.Store(pending, result, fallbackFor: [], state.Incarnation.LastMinted, effects);
+        stores.Store(pending, result, state.Incarnation.LastMinted, effects);
         pending.Fetch = null;
-        if (fetch.HasCause)
+        // A leader serves its state without the change that it is proposing. That state is the base to which the change applies.
+        if (fetch.HasCause || (fetch.Cause.Cells.Change is { } change && result.Context.Covers(change.BaseContext)))
             pending.Waiting.Find(waiting => waiting.Carries(pending, fetch.Cause))?.OnFetched(fetch.Cause);
         else
             RefuseWaiting(pending, waiting => waiting.Carries(pending, fetch.Cause), time, effects);

@@ -31,6 +31,15 @@ internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
 
     public RingEpoch Epoch { get; } = epoch;
 
+    /// <summary>The term of the leader that sent the call; none if it has no term.</summary>
+    public Term Term { get; init; }
+
+    /// <summary>Whether its change is stored only after another primary has stored it.</summary>
+    public bool IsProposal => Kind == CallKind.Coordinate && !Term.IsNone;
+
+    /// <summary>The time at which the coordinator of a write or batch stops waiting.</summary>
+    public TimeSpan Deadline => Write?.Until ?? Batch?.Deadline ?? TimeSpan.MaxValue;
+
     /// <summary>The write to coordinate.</summary>
     public WriteRequest? Write { get; init; }
 
@@ -128,8 +137,8 @@ internal sealed class PendingKey(BucketKey key)
     /// <summary>The other keys of the write in flight.</summary>
     public PendingKey[] StoredWith { get; set; } = [];
 
-    /// <summary>Whether the write in flight is in the log.</summary>
-    public bool Logged { get; set; }
+    /// <summary>Whether the coordinators have received the write in flight, because it is logged or proposed.</summary>
+    public bool IsAnnounced { get; set; }
 
     /// <summary>The calls that the write in flight completes.</summary>
     public List<PendingCall> InFlight { get; } = [];
@@ -141,6 +150,13 @@ internal sealed class PendingKey(BucketKey key)
     public IReadOnlyList<NodeId> FallbackFor => InFlight.Exists(static call => call.FallbackFor is not null)
         ? [.. InFlight.Select(call => call.FallbackFor).OfType<NodeId>().Distinct()]
         : [];
+
+    /// <summary>
+    /// Whether a call may join the calls in flight. A proposal may be discarded, so it is shared only by plain writes.
+    /// </summary>
+    public bool CanShareStore(PendingCall call) =>
+        InFlight.Count == 0 || call.Kind == CallKind.Read
+        || (InFlight[0].IsProposal == call.IsProposal && (!call.IsProposal || (InFlight[0].Batch ?? call.Batch) is null));
 
     /// <summary>Whether the state is the one to drop, and no call in flight keeps it for a primary again.</summary>
     public bool MayDrop(SiblingSet held, PendingCall drop) =>

@@ -1,5 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Replication;
@@ -7,8 +8,10 @@ namespace KvStore.Core.Replication;
 /// <summary>
 /// Issues a replica's writes to storage, tracks them until they are durable, and acknowledges the calls that they contain. Owned
 /// by one <see cref="Replica"/>; not thread-safe.
-/// <para>Invariants: (1) tickets increase in the order of the store effects; (2) a new state becomes visible to reads, and its
-/// calls are acknowledged, only when its store has completed; (3) the hash tree changes when the store is issued.</para>
+/// <para>
+/// Invariants: (1) the tickets and store effects of minted writes are in the order of their dots; (2) a new state becomes visible
+/// to reads, and its calls are acknowledged, only when its store has completed; (3) the hash tree changes with the store effect.
+/// </para>
 /// </summary>
 internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int smallObjectBytes)
 {
@@ -17,16 +20,19 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
 
     public IPageStore? Pages { get; set; }
 
+    public ProposalQueue Proposals { get; } = new();
+
     public bool IsEmpty => _stores.Count == 0;
 
     /// <summary>Connects the record of a large object to its pages.</summary>
     public SiblingSet Open(BucketKey key, SiblingSet set) => set.Cells.IsLarge ? set.With(set.Cells.On(Pages!, key)) : set;
 
     /// <summary>Stores the next state of a key, which completes its calls in flight.</summary>
-    public void Store(
-        PendingKey pending, SiblingSet next, IReadOnlyList<NodeId> fallbackFor, ulong mintedBefore,
-        List<ReplicaEffect> effects) =>
-        effects.Add(StoreOf(Issue(pending, mintedBefore, effects), pending, next, fallbackFor));
+    public void Store(PendingKey pending, SiblingSet next, ulong mintedBefore, List<ReplicaEffect> effects)
+    {
+        pending.Storing = next;
+        Issue(pending, mintedBefore, effects);
+    }
 
     /// <summary>
     /// Stores the changed keys atomically. The call is attached to the last key, whose store effect submits the writes of all
@@ -47,9 +53,32 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         }
 
         last.StoredWith = [.. changed[..^1].Select(i => keys[i])];
-        var ticket = Issue(last, mintedBefore, effects);
         foreach (var i in changed)
-            effects.Add(StoreOf(ticket, keys[i], next[i], last.FallbackFor) with { HasMoreInBatch = keys[i] != last });
+            keys[i].Storing = next[i];
+        Issue(last, mintedBefore, effects);
+    }
+
+    /// <summary>Passes the accepted proposals at the head of the queue to storage.</summary>
+    public void StoreAccepted(List<ReplicaEffect> effects)
+    {
+        while (Proposals.TakeAccepted() is { } accepted)
+            Write(accepted.Ticket, accepted.Key, effects);
+    }
+
+    /// <summary>Refuses the calls of a proposal that will not be stored. Returns the keys that it frees.</summary>
+    public PendingKey[] Discard(Proposal proposal, List<ReplicaEffect> effects)
+    {
+        var pending = proposal.Key;
+        PendingKey[] keys = [.. pending.StoredWith, pending];
+        _stores.Remove(proposal.Ticket);
+        state.Incarnation.OnStored(proposal.Ticket);
+        (pending.IsAnnounced, pending.StoredWith) = (false, []);
+        foreach (var key in keys)
+            key.Storing = null;
+        foreach (var call in pending.InFlight)
+            queues.Refuse(call, proposal.MayHaveSpread ? Refusal.StorageLost : Refusal.NotReady, effects);
+        pending.InFlight.Clear();
+        return keys;
     }
 
     /// <summary>Completes the calls in flight at a key without a store, because they changed nothing.</summary>
@@ -70,19 +99,14 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
 
     /// <summary>Whether a store contains a coordinated write, which is replicated as soon as it is logged.</summary>
     public bool AwaitsLogged(StoreTicket ticket) =>
-        _stores.TryGetValue(ticket, out var pending) && pending.InFlight.Exists(call => call.Kind == CallKind.Coordinate);
+        _stores.TryGetValue(ticket, out var pending) && !pending.IsAnnounced
+        && pending.InFlight.Exists(call => call.Kind == CallKind.Coordinate);
 
     /// <summary>A store is in the log, and will be as durable as configured unless the node dies first.</summary>
     public void OnLogged(StoreTicket ticket, List<ReplicaEffect> effects)
     {
-        if (!_stores.TryGetValue(ticket, out var pending) || pending.Logged)
-            return;
-        pending.Logged = true;
-        foreach (var call in pending.InFlight)
-        {
-            if (call.Kind == CallKind.Coordinate)
-                effects.Add(new ReplicaEffect.Minted(call.Id, call.Result, pending.Storing!));
-        }
+        if (_stores.TryGetValue(ticket, out var pending) && !pending.IsAnnounced)
+            Announce(pending, proposal: null, effects);
     }
 
     /// <summary>Acknowledges the calls of a durable store. Returns the keys that it frees; null for an unknown ticket.</summary>
@@ -93,7 +117,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
             return null;
         state.Incarnation.OnStored(ticket);
         var (stored, others) = (pending.Storing!, pending.StoredWith);
-        (pending.Held, pending.Storing, pending.Logged, pending.StoredWith) = (stored, null, false, []);
+        (pending.Held, pending.Storing, pending.IsAnnounced, pending.StoredWith) = (stored, null, false, []);
         foreach (var other in others)
             (other.Held, other.Storing) = (other.Storing, null);
         foreach (var call in pending.InFlight)
@@ -114,22 +138,57 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     }
 
     /// <summary>Forgets the stores in flight, whose outcome is unknown.</summary>
-    public void Clear() => _stores.Clear();
+    public void Clear()
+    {
+        _stores.Clear();
+        Proposals.Clear();
+    }
 
-    /// <summary>Issues the ticket of a storage batch that completes this key's calls.</summary>
-    private StoreTicket Issue(PendingKey pending, ulong mintedBefore, List<ReplicaEffect> effects)
+    /// <summary>Issues the ticket of a storage batch that completes this key's calls, and writes or queues the batch.</summary>
+    private void Issue(PendingKey pending, ulong mintedBefore, List<ReplicaEffect> effects)
     {
         var ticket = new StoreTicket(++_lastTicket);
         _stores.Add(ticket, pending);
         state.Incarnation.OnIssued(ticket, mintedBefore);
-        state.Tree.Grow(state.Role, effects);
-        return ticket;
+        var isProposal = pending.InFlight is [{ IsProposal: true }, ..];
+        if (state.Incarnation.LastMinted <= mintedBefore || (!isProposal && Proposals.IsEmpty))
+        {
+            Write(ticket, pending, effects);
+            return;
+        }
+
+        var proposal = new Proposal(pending, ticket, state.Incarnation.Current, mintedBefore)
+        {
+            IsAccepted = !isProposal,
+            Undecided = pending.InFlight.Count,
+        };
+        Proposals.Add(proposal);
+        if (isProposal)
+            Announce(pending, proposal, effects);
     }
 
-    private ReplicaEffect.Store StoreOf(
-        StoreTicket ticket, PendingKey pending, SiblingSet next, IReadOnlyList<NodeId> fallbackFor)
+    private static void Announce(PendingKey pending, Proposal? proposal, List<ReplicaEffect> effects)
     {
-        var before = state.ClearDamage(pending.Key) ? null : pending.Held;
+        pending.IsAnnounced = true;
+        foreach (var call in pending.InFlight)
+        {
+            if (call.Kind == CallKind.Coordinate)
+                effects.Add(new ReplicaEffect.Minted(call.Id, call.Result, pending.Storing!, proposal));
+        }
+    }
+
+    private void Write(StoreTicket ticket, PendingKey last, List<ReplicaEffect> effects)
+    {
+        state.Tree.Grow(state.Role, effects);
+        var fallbackFor = last.FallbackFor;
+        foreach (var other in last.StoredWith)
+            effects.Add(StoreOf(ticket, other, fallbackFor) with { HasMoreInBatch = true });
+        effects.Add(StoreOf(ticket, last, fallbackFor));
+    }
+
+    private ReplicaEffect.Store StoreOf(StoreTicket ticket, PendingKey pending, IReadOnlyList<NodeId> fallbackFor)
+    {
+        var (before, next) = (state.ClearDamage(pending.Key) ? null : pending.Held, pending.Storing!);
         var pages = ToStoredForm(pending, ref next, wasDamaged: before is null);
         pending.Storing = next;
         state.Tree.Update(pending.Key, pending.Held!.Hash, next.Hash);

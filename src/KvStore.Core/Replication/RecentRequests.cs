@@ -26,6 +26,8 @@ internal sealed class RecentRequests(int capacity, TimeSpan keepFor)
         _order.Clear();
     }
 
+    public void Remove(RequestId request) => _dots.Remove(request);
+
     /// <summary>Remembers the operations of all versions in a state.</summary>
     public void Remember(SiblingSet set, TimeSpan now)
     {

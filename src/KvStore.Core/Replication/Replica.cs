@@ -17,7 +17,7 @@ namespace KvStore.Core.Replication;
 /// <see cref="PendingStores"/> stores it and acknowledges the call. <see cref="ReplicaState"/> holds what concerns the whole
 /// partition.</para>
 /// <para>Invariants: (1) at most one read-merge-write per key is in flight, and calls that arrive meanwhile are applied together
-/// after it; (2) dots are minted when their store is issued, so the log holds them in counter order and a crash leaves a gapless
+/// after it; (2) dots reach the log in counter order, so a crash leaves a gapless
 /// prefix of an incarnation; (3) the incarnation, under which the replica numbers its writes, is replaced when data that others
 /// still hold is dropped or a store's outcome is unknown, and no dot is minted until the next one is durable; (4) a call is
 /// acknowledged only after the store that contains it, and reads do not see that store earlier; (5) only a complete primary
@@ -47,7 +47,7 @@ internal sealed class Replica
         _state = new ReplicaState(meta, tree, options.LeaseBlock);
         _retired = new RetiredEvents(_state);
         _writes = new ClientWrites(options);
-        _queues = new KeyQueues(_state.Fence, options.MaxPending);
+        _queues = new KeyQueues(_state.Fence, _state.Terms, options.MaxPending);
         _stores = new PendingStores(_state, _queues, options.SmallObjectBytes);
         _scheduler = new CallScheduler(_state, _queues, new CallEvaluator(_state, _queues, _writes, _retired), _stores, options);
     }
@@ -77,6 +77,12 @@ internal sealed class Replica
     /// The highest fence that is on disk and has no older call in flight. Anti-entropy and handoff wait for it.
     /// </summary>
     public RingEpoch ConfirmedFence => _state.Fence.Confirmed;
+
+    /// <summary>Reads and writes of lower terms are refused.</summary>
+    public Term Promised => _state.Terms.Promised;
+
+    /// <summary>Whether any change is held back from storage. If so, call <see cref="ExpireProposals"/> periodically.</summary>
+    public bool HasProposals => !_stores.Proposals.IsEmpty;
 
     /// <summary>The current incarnation; null after one has ended, until the next is durable.</summary>
     public Incarnation? Tenure => _state.Incarnation.Current;
@@ -114,9 +120,13 @@ internal sealed class Replica
     /// <summary>Coordinates a client's write. Replies with Minted and then Stored, or with Refused.</summary>
     public void OnCoordinate(
         CallId call, RingEpoch epoch, BucketKey key, WriteRequest write, NodeId? fallbackFor, ReplicaTime time,
-        List<ReplicaEffect> effects) =>
-        _scheduler.Submit(
-            key, new PendingCall(call, CallKind.Coordinate, epoch) { Write = write, FallbackFor = fallbackFor }, time, effects);
+        List<ReplicaEffect> effects)
+    {
+        var pending =
+            new PendingCall(call, CallKind.Coordinate, epoch) { Write = write, FallbackFor = fallbackFor, Term = write.Term };
+        if (AdmitTerm(pending, effects))
+            _scheduler.Submit(key, pending, time, effects);
+    }
 
     /// <summary>
     /// Runs a batch and stores its change. Replies as for a coordinated write; a batch that changes nothing is answered
@@ -124,7 +134,13 @@ internal sealed class Replica
     /// </summary>
     public void OnBatch(CallId call, RingEpoch epoch, CommandBatch batch, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        var pending = new PendingCall(call, CallKind.Coordinate, epoch) { Batch = batch };
+        var pending = new PendingCall(call, CallKind.Coordinate, epoch)
+        {
+            Batch = batch,
+            Term = batch.Mandate?.Term ?? Term.None,
+        };
+        if (!AdmitTerm(pending, effects))
+            return;
         if (batch.Keys is [var only])
             _scheduler.Submit(only.Name, pending, time, effects);
         else if (_queues.Admit(call, epoch, effects))
@@ -134,21 +150,27 @@ internal sealed class Replica
     /// <summary>Merges a state from a write, repair, hint, exchange or handoff. Replies with Stored or Refused.</summary>
     public void OnMerge(
         CallId call, RingEpoch epoch, BucketKey key, SiblingSet set, NodeId? fallbackFor, ReplicaTime time,
-        List<ReplicaEffect> effects, ImmutableArray<CachedReply>? answers = null) =>
-        _scheduler.Submit(
-            key, new PendingCall(call, CallKind.Merge, epoch) { Set = set, FallbackFor = fallbackFor, Replies = answers ?? [] },
-            time, effects);
+        List<ReplicaEffect> effects, Replicated? from = null)
+    {
+        var merge = new PendingCall(call, CallKind.Merge, epoch)
+        {
+            Set = set, FallbackFor = fallbackFor, Replies = from?.Replies ?? [], Term = from?.Term ?? Term.None,
+        };
+        if (AdmitTerm(merge, effects))
+            _scheduler.Submit(key, merge, time, effects);
+    }
 
     /// <summary>Merges the states of several keys atomically. Replies with Stored or Refused.</summary>
     public void OnMergeTogether(
-        CallId call, RingEpoch epoch, ImmutableArray<KeyState> states, NodeId? fallbackFor, ImmutableArray<CachedReply> answers,
+        CallId call, RingEpoch epoch, ImmutableArray<KeyState> states, NodeId? fallbackFor, Replicated from,
         ReplicaTime time, List<ReplicaEffect> effects)
     {
-        if (!_queues.Admit(call, epoch, effects))
-            return;
-        var merge = new PendingCall(
-            call, CallKind.Merge, epoch) { States = states, FallbackFor = fallbackFor, Replies = answers };
-        _scheduler.EnqueueTogether(states.Select(static state => state.Key), merge, time, effects);
+        var merge = new PendingCall(call, CallKind.Merge, epoch)
+        {
+            States = states, FallbackFor = fallbackFor, Replies = from.Replies, Term = from.Term,
+        };
+        if (AdmitTerm(merge, effects) && _queues.Admit(call, epoch, effects))
+            _scheduler.EnqueueTogether(states.Select(static state => state.Key), merge, time, effects);
     }
 
     /// <summary>
@@ -215,6 +237,45 @@ internal sealed class Replica
     public void OnForget(
         CallId call, RingEpoch epoch, BucketKey key, ulong shownHash, ReplicaTime time, List<ReplicaEffect> effects) =>
         _scheduler.Submit(key, new PendingCall(call, CallKind.Forget, epoch) { Hash = shownHash }, time, effects);
+
+    // Terms.
+
+    /// <summary>Promises to refuse lower terms. Replies with Promised.</summary>
+    public void OnPromise(CallId call, Term term, List<ReplicaEffect> effects)
+    {
+        _state.Promise(term, effects);
+        _state.Terms.Await(call, term, effects);
+    }
+
+    /// <summary>Whether a leader may read in this term: it is promised, and nothing of a lower term is in flight.</summary>
+    public bool IsConfirmed(Term term) => _state.Terms.IsConfirmed(term);
+
+    /// <summary>A promise is durable.</summary>
+    public void OnTermSaved(Term term, List<ReplicaEffect> effects) => _state.Terms.OnSaved(term, effects);
+
+    /// <inheritdoc cref="CallScheduler.OnVerdict"/>
+    public void OnVerdict(Proposal proposal, ProposalVerdict verdict, ReplicaTime time, List<ReplicaEffect> effects) =>
+        _scheduler.OnVerdict(proposal, verdict, time, effects);
+
+    /// <summary>Discards the proposals whose coordinators have failed to decide on them.</summary>
+    public void ExpireProposals(ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        foreach (var proposal in _stores.Proposals.Overdue(time.Now))
+        {
+            proposal.Undecided = 1;
+            OnVerdict(proposal, ProposalVerdict.Unanswered, time, effects);
+        }
+    }
+
+    /// <summary>Refuses a call of a superseded term, and returns false. A higher term is promised implicitly.</summary>
+    private bool AdmitTerm(PendingCall call, List<ReplicaEffect> effects)
+    {
+        _state.Promise(call.Term, effects);
+        if (!_state.Terms.Refuses(call.Term))
+            return true;
+        effects.Add(new ReplicaEffect.Refused(call.Id, Refusal.StaleTerm, Fence));
+        return false;
+    }
 
     // Storage.
 

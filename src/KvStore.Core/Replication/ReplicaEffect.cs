@@ -61,8 +61,17 @@ internal abstract record ReplicaEffect
     /// <summary>Make a fence durable (synced); answer with OnFenceSaved.</summary>
     public sealed record SaveFence(RingEpoch Epoch) : ReplicaEffect;
 
-    /// <summary>Answers a coordinating call: the write has its dot and is logged. An acknowledgement follows.</summary>
-    public sealed record Minted(CallId Call, Dot Dot, SiblingSet Set) : ReplicaEffect;
+    /// <summary>Make a promise durable (synced); answer with OnTermSaved.</summary>
+    public sealed record SaveTerm(Term Term) : ReplicaEffect;
+
+    /// <summary>Replies to a promise call with the replica's promise, which may be above the requested term.</summary>
+    public sealed record Promised(CallId Call, Term Term) : ReplicaEffect;
+
+    /// <summary>
+    /// Answers a coordinating call: the write has its dot and is logged, or is held back until OnVerdict is called with
+    /// <paramref name="Proposal"/>. An acknowledgement or a refusal follows.
+    /// </summary>
+    public sealed record Minted(CallId Call, Dot Dot, SiblingSet Set, Proposal? Proposal = null) : ReplicaEffect;
 
     /// <summary>
     /// Replies to a coordinate or merge call: the state is stored. For a merge, <paramref name="Held"/> is the resulting state if

@@ -32,6 +32,9 @@ public sealed record ReplicaMeta(
     /// </summary>
     public bool MustCompare { get; init; }
 
+    /// <summary>The highest term that the replica has promised. Always none below cluster version 4.</summary>
+    internal Term Term { get; init; }
+
     internal bool IsCompletePrimary => Role == ReplicaRole.Primary && IsWhole;
 
     /// <summary>Returns the read reply for a stored state. Only a complete primary may reply "not found".</summary>

@@ -23,6 +23,8 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
 
     public ReplicaFence Fence { get; } = new(stored.Fence);
 
+    public TermFence Terms { get; } = new(stored.Term);
+
     public ReplicaIncarnation Incarnation { get; } = new(leaseBlock);
 
     public ReplicaTree Tree { get; } = new(tree);
@@ -140,6 +142,30 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
         return true;
     }
 
+    /// <summary>Promises a term, unless a higher one is promised already.</summary>
+    public void Promise(Term term, List<ReplicaEffect> effects)
+    {
+        if (!Terms.Raise(term))
+            return;
+        Meta = Meta with { Term = term };
+        effects.Add(new ReplicaEffect.SaveTerm(term));
+    }
+
+    /// <summary>
+    /// Called when a proposal is discarded although another primary may have it. As after a crash, the incarnation has a gap and
+    /// must end, and the replica can no longer rule out that the commands took effect.
+    /// </summary>
+    public void OnProposalLost(Proposal proposal, TimeSpan now, List<ReplicaEffect> effects)
+    {
+        Replies.MarkIncomplete(now);
+        _lostSinceBatch.Add(proposal.Key.Key);
+        _lostSinceBatch.UnionWith(proposal.Key.StoredWith.Select(static key => key.Key));
+        if (Incarnation.Current is null || Incarnation.Current != proposal.Incarnation)
+            return;
+        AdoptOrigins(Origins, effects);
+        EndIncarnation(effects);
+    }
+
     /// <summary>A fallback has dropped a delivered copy.</summary>
     public void OnDropped(List<ReplicaEffect> effects)
     {
@@ -161,7 +187,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
     public void OnStorageLost(ReplicaMeta reloaded, List<ReplicaEffect> effects)
     {
         Replies.Clear();
-        Meta = reloaded;
+        Meta = reloaded with { Term = Terms.Promised };
         Tree.Rebuild(Role, effects);
         EndIncarnation(effects);
         Fence.Confirm(effects);

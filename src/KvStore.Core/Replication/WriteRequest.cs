@@ -47,6 +47,9 @@ internal sealed record WriteRequest
     /// </summary>
     public TimeSpan Until { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>The leader's term; none if the write runs without one, and is stored at once.</summary>
+    public Term Term { get; init; }
+
     /// <summary>
     /// Siblings from a backup, which are written instead of <see cref="Value"/> and supersede all stored versions.
     /// </summary>

@@ -24,6 +24,9 @@ internal sealed class Alarms(IScheduler scheduler)
     private TimeSpan _scannedUntil = scheduler.MonotonicClock;
     private TimeSpan _wakesAt = Never;
 
+    /// <summary>The monotonic clock on which alarms are due.</summary>
+    public TimeSpan Now => scheduler.MonotonicClock;
+
     /// <summary>Sets a new alarm, and cancels the one that it replaces, if any.</summary>
     public void Set(ref Alarm? alarm, TimeSpan after, IActorRef recipient)
     {

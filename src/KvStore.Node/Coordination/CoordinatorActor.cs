@@ -2,10 +2,14 @@ using Akka.Actor;
 using Akka.Remote;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
+using KvStore.Core.Routing;
 using KvStore.Node.Counting;
+using KvStore.Node.Health;
+using KvStore.Node.Routing;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -14,8 +18,10 @@ namespace KvStore.Node.Coordination;
 /// <summary>
 /// /user/kv/coordinator: routes client requests. A plain read or write gets a short-lived child that contacts the replicas,
 /// replies once and stops. A command goes to a <see cref="LeaderActor"/>, and a request on a strong key to the
-/// <see cref="StrongLeadersActor"/>. Writes and commands are forwarded to the first reachable primary of their key, so that only
-/// replicas assign write IDs (dots), a hot key does not accumulate siblings, and proposers of a strong key do not compete.
+/// <see cref="StrongLeadersActor"/>.
+/// <para>Writes and commands run at the leader of their partition, so that only replicas assign write IDs (dots), a hot key does
+/// not accumulate siblings, and proposers of a strong key do not compete. The <see cref="RequestRouter"/> takes them to an
+/// elected leader. Where there can be none, they are forwarded to the first reachable primary, and run without a term.</para>
 /// <para>A failed child is not restarted, and its client times out with an unknown outcome. An invariant violation is
 /// escalated.</para>
 /// Invariants: (1) there are at most <c>requests-in-flight</c> request actors, and further requests are rejected at once with
@@ -26,6 +32,8 @@ internal sealed class CoordinatorActor : ReceiveActor
 {
     private readonly RequestContext _context;
     private readonly RequestCapacity _requestSlots;
+    private readonly RequestRouter _router;
+    private readonly Candidacies _candidacies;
     private readonly LeaderTable _leaders = new();
     private IActorRef? _strongLeaders;
     private IActorRef? _closeRequester;
@@ -35,17 +43,30 @@ internal sealed class CoordinatorActor : ReceiveActor
     public CoordinatorActor(RequestContext context, RequestCapacity capacity)
     {
         (_context, _requestSlots) = (context, capacity);
+        _candidacies = new Candidacies(context, Self);
+        _router = new RequestRouter(
+            context, Self, OnRouted,
+            (request, budget, client) => Dispatch(request, budget, new Arrival(client, MayRoute: false)));
         Receive<ClientProtocol.Get>(OnGet);
-        Receive<ClientProtocol.Put>(OnPut);
-        Receive<ClientProtocol.DoRegister>(OnRegister);
+        Receive<ClientProtocol.Put>(put => OnPut(put, new Arrival(Sender)));
+        Receive<LeaderProtocol.RoutedRequest>(routed => OnRouted(routed, Sender));
+        Receive<ClientProtocol.DoRegister>(request => OnRegister(request, new Arrival(Sender)));
         Receive<ClientProtocol.RunCommand>(OnClientCommand);
-        Receive<InternalCommand>(message => OnCommand(message.Command));
+        Receive<InternalCommand>(message => OnCommand(message.Command, new Arrival(Sender)));
         Receive<ClientProtocol.ListKeys>(OnList);
         Receive<QuorumCount.CountKeys>(OnCount);
         Receive<ClientProtocol.ChangeBucket>(OnChangeBucket);
         Receive<ClientProtocol.GetRing>(OnGetRing);
         Receive<WaitingRequest.Resumed>(resumed => OnResumed(resumed.Request, resumed.Budget));
         Receive<RequestEnded>(_ => _requestSlots.Release());
+        Receive<AttemptRef.Failed>(_router.OnAttemptFailed);
+        Receive<LeaderProtocol.LeaderFound>(_router.OnLeaderFound);
+        Receive<AvailabilityChanged>(_ => _router.OnAvailabilityChanged());
+        Receive<Alarm>(_router.OnAlarm);
+        Receive<LeaderProtocol.FindLeader>(lookup => _candidacies.OnLookup(lookup, Sender));
+        Receive<LeaderProtocol.PreVoteCast>(_candidacies.OnPreVote);
+        Receive<LeaderProtocol.TermPromised>(_candidacies.OnPromised);
+        Receive<ReplicaProtocol.ReplicaRefused>(_ => { }); // a voter is asked again at the next lookup
         Receive<ReplicaProtocol.LeadershipRequest>(
             ask => Leader(ask.Partition).Forward(ask), ask => ask.Partition.Value < _context.Ring.PartitionCount);
         Receive<CloseLeaders>(_ => OnClose());
@@ -56,6 +77,8 @@ internal sealed class CoordinatorActor : ReceiveActor
             else _leaders.Remove(ended.ActorRef);
         });
     }
+
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
     public static Props Props(RequestContext context, int maxInFlight)
     {
@@ -81,47 +104,105 @@ internal sealed class CoordinatorActor : ReceiveActor
         return request is null || base.AroundReceive(receive, request);
     }
 
+    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(AvailabilityChanged));
+
+    protected override void PostStop()
+    {
+        Context.System.EventStream.Unsubscribe(Self);
+        _router.Stop();
+    }
+
     private void OnGet(ClientProtocol.Get get)
     {
-        if (Admit(get, asRegister: false, get.Quorum, out _, out var quorum))
+        if (Admit(get, Sender, asRegister: false, get.Quorum, out _, out var quorum))
             StartChild(QuorumRead.Props(_context, PlanOf(get.Key, quorum), quorum, get, Sender), "get");
     }
 
-    private void OnPut(ClientProtocol.Put put)
+    /// <summary>Runs an attempt if this node leads in its term, or relays it to the node that does.</summary>
+    private void OnRouted(LeaderProtocol.RoutedRequest routed, IActorRef replyTo)
     {
+        var now = Now;
+        var (leader, deadline) = (routed.Term.Leader, routed.Until ?? now + routed.Budget);
+        var budget = deadline > now ? deadline - now : TimeSpan.Zero;
+        if (leader != _context.Self && _context.IsReachable(leader))
+            _context.Peers.Link(leader).Tell(routed with { Budget = budget }, replyTo);
+        else if (_candidacies.Find(_context.Ring.PartitionOf(routed.Request.Key), routed.Term) is not { } mandate)
+            replyTo.Tell(new LeaderProtocol.NotRouted(AttemptFailure.NotLeader));
+        else
+            Dispatch(routed.Request, budget, new Arrival(replyTo, MayRoute: false)
+            {
+                Mandate = mandate,
+                Failover = routed.EarlierLeaders.IsEmpty ? null : new Failover(routed.EarlierLeaders, deadline - routed.Timeout),
+            });
+    }
+
+    /// <summary>Handles a write, a command or a strong request that has this much time left.</summary>
+    private void Dispatch(ClientProtocol.IClientRequest request, TimeSpan budget, in Arrival arrival)
+    {
+        if (request is ClientProtocol.Put put) OnPut(put with { Budget = budget, Until = Now + budget }, arrival);
+        else if (request is ClientProtocol.RunCommand command) OnCommand(command with { Budget = budget }, arrival);
+        else OnRegister((ClientProtocol.DoRegister)request with { Budget = budget }, arrival);
+    }
+
+    /// <summary>Returns true if the router has taken the request, or it was refused because too many are waiting there.</summary>
+    private bool TryRoute(ClientProtocol.IClientRequest request, PreferenceList plan, Quorum quorum, in Arrival arrival)
+    {
+        if (!arrival.MayRoute || !Mandate.IsRequired(_context.Ring, plan, quorum)) return false;
+        if (_router.Waiting >= _requestSlots.Limit) RefuseAsBusy(request, arrival.ReplyTo);
+        else _router.Route(request, plan.Partition, arrival.ReplyTo);
+        return true;
+    }
+
+    private void OnPut(ClientProtocol.Put put, in Arrival arrival)
+    {
+        var client = arrival.ReplyTo;
         if (put.Key.Bucket.IsReserved)
         {
-            Refuse(put, InternalBuckets.Refusal(put.Key.Bucket));
+            Refuse(put, client, InternalBuckets.Refusal(put.Key.Bucket));
             return;
         }
-        if (!Admit(put, asRegister: false, put.Quorum, out var bucket, out var quorum) || !AdmitValue(put, put.Value)) return;
+        if (!Admit(put, client, asRegister: false, put.Quorum, out var bucket, out var quorum)
+            || !AdmitValue(put, client, put.Value))
+            return;
         if (!_context.Contexts.TryOpen(put.Key, put.Context.Span, out var context, out var error))
         {
-            Refuse(put, error);
+            Refuse(put, client, error);
             return;
         }
         var plan = PlanOf(put.Key, quorum);
+        if (TryRoute(put, plan, quorum, arrival)) return;
+        var coordinator = arrival.Mandate is null ? CoordinatorOf(plan, put.ForwardedAtEpoch) : _context.Self;
+        // The ring may have changed since the mandate was looked up.
+        if (arrival.Mandate?.IsValidFor(plan) == false) client.Tell(new LeaderProtocol.NotRouted(AttemptFailure.NotLeader));
         // Only a replica can assign the write's dot. This node is a replica in the sender's newer ring, but has not received that
         // ring yet, so it replies BUSY.
-        if (put.ForwardedAtEpoch > plan.Epoch && !plan.IsPrimary(_context.Self)) RefuseAsBusy(put);
-        else if (CoordinatorOf(plan, put.ForwardedAtEpoch) is not { } coordinator) Sender.Tell(NoneReachable(put));
-        else if (coordinator != _context.Self)
-            _context.Peers.Link(coordinator).Forward(put with { ForwardedAtEpoch = plan.Epoch, Budget = RemainingBudget(put) });
-        else StartChild(QuorumWrite.Props(_context, plan, quorum, new QuorumWrite.Write(put, context, bucket), Sender), "put");
+        else if (put.ForwardedAtEpoch > plan.Epoch && !plan.IsPrimary(_context.Self)) RefuseAsBusy(put, client);
+        else if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(put, RequestResult.NotDone));
+        else if (node != _context.Self)
+            _context.Peers.Link(node).Tell(put with { ForwardedAtEpoch = plan.Epoch, Budget = RemainingBudget(put) }, client);
+        else
+        {
+            var write = new QuorumWrite.Write(put, context, bucket)
+            {
+                Mandate = arrival.Mandate,
+                IsRepeat = arrival.Failover is not null,
+            };
+            StartChild(QuorumWrite.Props(_context, plan, quorum, write, client), "put");
+        }
     }
 
-    private void OnRegister(ClientProtocol.DoRegister request)
+    private void OnRegister(ClientProtocol.DoRegister request, in Arrival arrival)
     {
-        if (!Admit(request, asRegister: true, asked: null, out _, out var quorum)
-            || !AdmitValue(request, request.Command.NewData))
+        var client = arrival.ReplyTo;
+        if (!Admit(request, client, asRegister: true, asked: null, out _, out var quorum)
+            || !AdmitValue(request, client, request.Command.NewData))
             return;
         var plan = PlanOf(request.Key, quorum);
-        if (CoordinatorOf(plan, request.ForwardedAtEpoch) is not { } coordinator)
-            Sender.Tell(
-                new ClientProtocol.RegisterDone(request.Request, new RegisterOutcome.NotDone(RegisterFailure.NoMajority)));
-        else if (coordinator != _context.Self)
-            _context.Peers.Link(coordinator).Forward(request with { ForwardedAtEpoch = plan.Epoch });
-        else ForwardToStrongLeader(request);
+        if (TryRoute(request, plan, quorum, arrival)) return;
+        var coordinator = arrival.Mandate is null ? CoordinatorOf(plan, request.ForwardedAtEpoch) : _context.Self;
+        if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
+        else if (node != _context.Self) _context.Peers.Link(node).Tell(request with { ForwardedAtEpoch = plan.Epoch }, client);
+        else ForwardToStrongLeader(arrival.Failover is null ? request : request with { IsRepeat = true }, client);
     }
 
     /// <summary>
@@ -131,35 +212,55 @@ internal sealed class CoordinatorActor : ReceiveActor
     private void OnClientCommand(ClientProtocol.RunCommand request)
     {
         if (request.Key.Bucket.IsReserved && Sender is not Links.ReplyRef && !InternalBuckets.OnlyReads(request))
-            Refuse(request, InternalBuckets.Refusal(request.Key.Bucket));
-        else OnCommand(request);
+            Refuse(request, Sender, InternalBuckets.Refusal(request.Key.Bucket));
+        else OnCommand(request, new Arrival(Sender));
     }
 
-    private void OnCommand(ClientProtocol.RunCommand request)
+    private void OnCommand(ClientProtocol.RunCommand request, in Arrival arrival)
     {
+        var client = arrival.ReplyTo;
         var isStrong = _context.Ring.Buckets.Find(request.Key.Bucket) is { IsStrong: true };
-        if (!Admit(request, isStrong, asked: null, out var bucket, out var quorum)) return;
+        if (!Admit(request, client, isStrong, asked: null, out var bucket, out var quorum)) return;
         var plan = PlanOf(request.Key, quorum);
-        var leader = isStrong ? CoordinatorOf(plan, request.ForwardedAtEpoch) : LeaderOf(plan, request.ForwardedAtEpoch);
-        if (leader is not { } node) Sender.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
-        else if (node != _context.Self) _context.Peers.Link(node).Forward(request with { ForwardedAtEpoch = plan.Epoch });
+        if (TryRoute(request, plan, quorum, arrival)) return;
+        var leader = arrival.Mandate is not null ? _context.Self
+            : isStrong ? CoordinatorOf(plan, request.ForwardedAtEpoch)
+            : LeaderOf(plan, request.ForwardedAtEpoch);
+        if (leader is not { } node) client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
+        else if (node != _context.Self) _context.Peers.Link(node).Tell(request with { ForwardedAtEpoch = plan.Epoch }, client);
         else if (_closeRequester is not null)
-            Sender.Tell(NotRun(request, Sender is Links.ReplyRef ? CommandFailure.Stopping : CommandFailure.Unreachable));
+            client.Tell(NotRun(request, client is Links.ReplyRef ? CommandFailure.Stopping : CommandFailure.Unreachable));
         // A restarted node receives requests shortly before it can reach its peers. The command would fail with too few
         // primaries, so reply Unreachable, which the sender retries.
-        else if (Sender is Links.ReplyRef requester && !_context.IsReachable(requester.Node))
-            Sender.Tell(NotRun(request, CommandFailure.Unreachable));
-        else if (isStrong) ForwardToStrongLeader(request);
-        else if (!_context.LeaderCapacity.TryTake()) RefuseAsBusy(request);
-        else Leader(plan.Partition).Forward(new LeaderActor.Run(request, bucket));
+        else if (client is Links.ReplyRef requester && !_context.IsReachable(requester.Node))
+            client.Tell(NotRun(request, CommandFailure.Unreachable));
+        else if (isStrong) ForwardToStrongLeader(arrival.Failover is null ? request : request with { IsRepeat = true }, client);
+        else if (arrival.Mandate is null && !MayRunWithoutTerm(plan, quorum))
+            client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
+        else if (!_context.LeaderCapacity.TryTake()) RefuseAsBusy(request, client);
+        else
+            Leader(plan.Partition).Tell(
+                new LeaderActor.Run(request, bucket, Now + request.Budget)
+                {
+                    Mandate = arrival.Mandate,
+                    Failover = arrival.Failover,
+                },
+                client);
     }
 
-    private void ForwardToStrongLeader(ClientProtocol.IClientRequest request)
+    /// <summary>
+    /// In a bucket that has terms, a command without one can succeed only through fallbacks. Otherwise it must not start: if a
+    /// primary came back meanwhile, it would compete with the elected leader.
+    /// </summary>
+    private bool MayRunWithoutTerm(PreferenceList plan, Quorum quorum) =>
+        !Mandate.IsRequired(_context.Ring, plan, quorum) || (quorum.Sloppy && plan.Fallbacks.Any(_context.IsReachable));
+
+    private void ForwardToStrongLeader(ClientProtocol.IClientRequest request, IActorRef client)
     {
-        if (!_context.LeaderCapacity.TryTake()) RefuseAsBusy(request);
+        if (!_context.LeaderCapacity.TryTake()) RefuseAsBusy(request, client);
         else
             (_strongLeaders ??= Context.Watch(Context.ActorOf(StrongLeadersActor.Props(_context), $"strong-{++_started}")))
-                .Forward(request);
+                .Tell(request, client);
     }
 
     /// <summary>
@@ -201,15 +302,16 @@ internal sealed class CoordinatorActor : ReceiveActor
     /// Returns true if the request may run now. Otherwise rejects it, or delays it while the cluster version is too low.
     /// </summary>
     private bool Admit(
-        ClientProtocol.IClientRequest request, bool asRegister, Quorum? asked, out BucketDefinition bucket, out Quorum quorum)
+        ClientProtocol.IClientRequest request, IActorRef client, bool asRegister, Quorum? asked, out BucketDefinition bucket,
+        out Quorum quorum)
     {
         bucket = null!;
         quorum = null!;
-        if (_requestSlots.IsFull) RefuseAsBusy(request);
-        else if (!VersionGate.IsOpen(_context.Ring)) Hold(request);
+        if (_requestSlots.IsFull) RefuseAsBusy(request, client);
+        else if (!VersionGate.IsOpen(_context.Ring)) Hold(request, client);
         else if (_context.Ring.Buckets.Find(request.Key.Bucket) is not { } found)
-            Refuse(request, $"There is no bucket '{request.Key.Bucket}'. Nothing was done.");
-        else if (!found.Admits(asRegister, asked, out quorum, out var error)) Refuse(request, error);
+            Refuse(request, client, $"There is no bucket '{request.Key.Bucket}'. Nothing was done.");
+        else if (!found.Admits(asRegister, asked, out quorum, out var error)) Refuse(request, client, error);
         else
         {
             bucket = found;
@@ -218,26 +320,24 @@ internal sealed class CoordinatorActor : ReceiveActor
         return false;
     }
 
-    private void Hold(ClientProtocol.IClientRequest request)
+    private void Hold(ClientProtocol.IClientRequest request, IActorRef client)
     {
         _requestSlots.Take();
-        Context.ActorOf(WaitingRequest.Props(_context, request, Sender), $"waiting-{++_started}");
+        Context.ActorOf(WaitingRequest.Props(_context, request, client), $"waiting-{++_started}");
     }
 
     private void OnResumed(ClientProtocol.IClientRequest request, TimeSpan budget)
     {
         if (request is ClientProtocol.Get get) OnGet(get with { Budget = budget });
-        else if (request is ClientProtocol.Put put) OnPut(put with { Budget = budget });
-        else if (request is ClientProtocol.DoRegister register) OnRegister(register with { Budget = budget });
-        else if (request is ClientProtocol.RunCommand command) OnCommand(command with { Budget = budget });
-        else OnList((ClientProtocol.ListKeys)request with { Budget = budget });
+        else if (request is ClientProtocol.ListKeys list) OnList(list with { Budget = budget });
+        else Dispatch(request, budget, new Arrival(Sender));
     }
 
-    private bool AdmitValue(ClientProtocol.IClientRequest request, ReadOnlyMemory<byte>? value)
+    private bool AdmitValue(ClientProtocol.IClientRequest request, IActorRef client, ReadOnlyMemory<byte>? value)
     {
         var (bytes, limit) = (value?.Length ?? 0, _context.MaxValueBytes);
         if (bytes <= limit) return true;
-        Refuse(request, $"The value has {bytes} bytes, and this node's limit is {limit}. Nothing was done. "
+        Refuse(request, client, $"The value has {bytes} bytes, and this node's limit is {limit}. Nothing was done. "
             + $"kv-store.limits.value-bytes can be set to {LimitSettings.LargestString} at most.");
         return false;
     }
@@ -254,9 +354,9 @@ internal sealed class CoordinatorActor : ReceiveActor
     private void OnList(ClientProtocol.ListKeys request)
     {
         if (_requestSlots.IsFull) Sender.Tell(new ClientProtocol.Busy(request.Request));
-        else if (!VersionGate.IsOpen(_context.Ring)) Hold(request);
+        else if (!VersionGate.IsOpen(_context.Ring)) Hold(request, Sender);
         else if (_context.Ring.Buckets.Find(request.Bucket) is not { } bucket)
-            Refuse(request, $"There is no bucket '{request.Bucket}'. Nothing was done.");
+            Refuse(request, Sender, $"There is no bucket '{request.Bucket}'. Nothing was done.");
         else
         {
             var ring = _context.Ring;
@@ -288,26 +388,23 @@ internal sealed class CoordinatorActor : ReceiveActor
     private static TimeSpan RemainingBudget(ClientProtocol.Put put)
     {
         if (put.Until is not { } until) return put.Budget;
-        var left = until - Context.System.Scheduler.MonotonicClock;
+        var left = until - Now;
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
-    private void RefuseAsBusy(ClientProtocol.IClientRequest request)
+    private static void RefuseAsBusy(ClientProtocol.IClientRequest request, IActorRef client)
     {
         RequestCounters.OnRefused("busy");
-        Sender.Tell(new ClientProtocol.Busy(request.Request));
+        client.Tell(new ClientProtocol.Busy(request.Request));
     }
 
-    private void Refuse(ClientProtocol.IClientRequest request, string reason)
+    private static void Refuse(ClientProtocol.IClientRequest request, IActorRef client, string reason)
     {
         RequestCounters.OnRefused("bad_request");
-        Sender.Tell(new ClientProtocol.BadRequest(request.Request, reason));
+        client.Tell(new ClientProtocol.BadRequest(request.Request, reason));
     }
 
     private PreferenceList PlanOf(BucketKey key, Quorum quorum) => _context.Ring.PreferenceList(key, quorum.N);
-
-    private static ClientProtocol.PutDone NoneReachable(ClientProtocol.Put put) =>
-        new(put.Request, RequestResult.NotDone, PutReason.QuorumImpossible, Refusal.None, default, Dot: null);
 
     private void StartChild(Props props, string kind)
     {

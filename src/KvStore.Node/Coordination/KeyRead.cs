@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
@@ -12,11 +13,15 @@ namespace KvStore.Node.Coordination;
 /// Reads one key before a batch runs. The result is the merged state of R complete primaries or, if fewer are reachable, of a
 /// sloppy quorum where the bucket allows one. There is no read repair, because the batch's change is sent to every primary. Owned
 /// by a <see cref="BatchRead"/>.
+/// <para>After a failover, R replies may not settle whether a repeated command has run (<see cref="Failover"/>). The read then
+/// waits briefly for the other healthy primaries.</para>
 /// </summary>
 internal sealed class KeyRead(
     RequestContext context, PreferenceList plan, Quorum quorum, CommandBatch batch, BatchKey key, TimeSpan timeout)
     : ReadDriver(context, plan, key.Name, timeout)
 {
+    private List<Witness>? _witnesses;
+    private Alarm? _lateReplies;
     private bool _isSloppy;
 
     /// <summary>Null while the read is in flight.</summary>
@@ -24,13 +29,28 @@ internal sealed class KeyRead(
 
     protected override ImmutableArray<RequestId> Repeats => batch.Repeats;
 
+    protected override Mandate? Mandate => batch.Mandate;
+
     public void Start(IActorRef self) =>
         StartRead(self, _isSloppy ? quorum : quorum.Strict, Repeats.IsEmpty ? quorum.R : int.MaxValue, monotonic: false);
 
     public override bool OnMessage(object message)
     {
-        if (message is ReplicaProtocol.ReplicaRead read) key.PeerReplies.AddRange(read.Answers);
-        return base.OnMessage(message);
+        if (message is ReplicaProtocol.ReplicaRead read && !Repeats.IsEmpty)
+        {
+            key.PeerReplies.AddRange(read.Answers);
+            (_witnesses ??= []).Add(new Witness(read.Node, read.IntactFor));
+            if (_lateReplies is not null && !read.Answers.IsEmpty) key.PeerStates = key.PeerStates.Add(read.Answer.Set);
+        }
+        if (_lateReplies is null) return base.OnMessage(message);
+        if (TrySettleRepeats() || message == _lateReplies) Finish(GetResult.Done);
+        return true;
+    }
+
+    public override void Stop()
+    {
+        base.Stop();
+        Shared.Alarms.Cancel(_lateReplies);
     }
 
     protected override void OnOutcome(GetOutcome outcome)
@@ -42,7 +62,32 @@ internal sealed class KeyRead(
             return;
         }
         key.PeerStates = outcome.State.Cells.IsLarge ? [.. States] : outcome.State.IsEmpty ? [] : [outcome.State];
-        Outcome = outcome.Result;
+        if (outcome.Result != GetResult.Done || _witnesses is null || TrySettleRepeats())
+        {
+            Finish(outcome.Result);
+            return;
+        }
+        Stop();
+        Shared.Alarms.Set(ref _lateReplies, Shared.Timeouts.SlowNode, Self);
+    }
+
+    /// <summary>Records which repeated commands have had no effect. Returns false if a further reply could show more.</summary>
+    private bool TrySettleRepeats()
+    {
+        var (witnesses, now) = (_witnesses!, Shared.Alarms.Now);
+        var unknown = batch.Calls
+            .Where(call => call.Failover is not null && !call.Function.OnlyReads)
+            .Where(call => !key.PeerReplies.Exists(reply => reply.Request == call.Request))
+            .ToList();
+        key.NeverApplied =
+            [.. unknown.Where(call => call.Failover!.IsCoveredBy(witnesses, Plan, now)).Select(static call => call.Request)];
+        return key.NeverApplied.Length == unknown.Count || Plan.Primaries.All(
+            node => witnesses.Exists(witness => witness.Node == node) || !Shared.IsReachable(node) || Shared.IsSlow(node));
+    }
+
+    private void Finish(GetResult result)
+    {
+        Outcome = result;
         Stop();
     }
 }

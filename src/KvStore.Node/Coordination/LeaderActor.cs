@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
@@ -10,8 +11,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// /user/kv/coordinator/leader-N: runs the commands of one partition for which this node is the first reachable primary. It
-/// performs the effects of its <see cref="Leader"/> and starts a child for each batch.
+/// /user/kv/coordinator/leader-N: runs the commands of one partition that this node leads, and starts a child for each batch.
+/// Commands that are bound to a term go to its <see cref="ElectedLeader"/>, and all others to its <see cref="Leader"/>.
 /// <para>A child of the coordinator. If it fails, its commands time out at their senders, and the next command starts a new
 /// actor.</para>
 /// </summary>
@@ -23,6 +24,7 @@ internal sealed class LeaderActor : UntypedActor
     private readonly RequestContext _context;
     private readonly PartitionId _partition;
     private readonly Leader _leader;
+    private readonly ElectedLeader _elected = new();
     private readonly List<LeaderEffect> _effects = [];
     private readonly Dictionary<(NodeId By, NodeId For), IActorRef> _requesters = [];
     private readonly Func<NodeId, bool> _isReachable;
@@ -31,6 +33,7 @@ internal sealed class LeaderActor : UntypedActor
     private Alarm? _alarm;
     private ulong _seedCounter;
     private int _usedCapacity;
+    private int _closed;
 
     public LeaderActor(RequestContext context, PartitionId partition)
     {
@@ -59,8 +62,7 @@ internal sealed class LeaderActor : UntypedActor
                 OnRun(run);
                 break;
             case QuorumBatch.Ended m:
-                Release(m.Batch.Calls.Count);
-                _leader.OnBatchEnded(m.Batch, m.IsDone, m.ReadAt, View(), _effects);
+                OnBatchEnded(m.Batch, m.IsDone, m.ReadAt);
                 break;
             case ReplicaProtocol.LeadershipRequest m:
                 _requesters[(m.From, m.For)] = Sender;
@@ -77,6 +79,7 @@ internal sealed class LeaderActor : UntypedActor
                 break;
             case CloseLeader:
                 _leader.OnClose(View(), _effects);
+                _elected.OnClose(_effects);
                 break;
             default:
                 Unhandled(message);
@@ -115,12 +118,23 @@ internal sealed class LeaderActor : UntypedActor
     private void Call(Run run, BucketKey[] keys, IKeyFunction function)
     {
         var request = run.Request;
-        var call = new LeaderCall(request, function, Now + request.Budget, Sender)
+        var call = new LeaderCall(request, function, run.Deadline, Sender)
         {
-            IsRepeat = request.IsRepeat,
+            IsRepeat = request.IsRepeat || run.Failover is not null,
+            // The client's own earlier attempts are unknown to the origin, so they cannot be ruled out.
+            Failover = request.IsRepeat ? null : run.Failover,
+            Mandate = run.Mandate,
             Settled = request.Settled,
         };
-        _leader.OnCall(keys, run.Bucket, call, View(), _effects);
+        if (run.Mandate is null) _leader.OnCall(keys, run.Bucket, call, View(), _effects);
+        else _elected.OnCall(keys, run.Bucket, call, View(), _effects);
+    }
+
+    private void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? readAt)
+    {
+        Release(batch.Calls.Count);
+        if (batch.Mandate is null) _leader.OnBatchEnded(batch, isDone, readAt, View(), _effects);
+        else _elected.OnBatchEnded(batch, isDone, readAt, View(), _effects);
     }
 
     private void Refuse(ClientProtocol.RunCommand request, string error)
@@ -156,8 +170,7 @@ internal sealed class LeaderActor : UntypedActor
             return;
         }
         foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);
-        Release(commandBatch.Calls.Count);
-        _leader.OnBatchEnded(commandBatch, isDone: false, readAt: null, View(), _effects);
+        OnBatchEnded(commandBatch, isDone: false, readAt: null);
     }
 
     private void Perform(LeaderEffect effect)
@@ -184,7 +197,7 @@ internal sealed class LeaderActor : UntypedActor
                 _context.Alarms.Set(ref _alarm, HandoverPollInterval, Self);
                 break;
             case LeaderEffect.Closed:
-                Context.Parent.Tell(LeaderClosed.Instance);
+                if (++_closed == 2) Context.Parent.Tell(LeaderClosed.Instance);
                 break;
             default:
                 throw new UnreachableException();
@@ -194,7 +207,14 @@ internal sealed class LeaderActor : UntypedActor
     /// <summary>
     /// From the coordinator: runs the command here. The sender receives <see cref="ClientProtocol.CommandDone"/>.
     /// </summary>
-    public sealed record Run(ClientProtocol.RunCommand Request, BucketDefinition Bucket) : ILocalMessage;
+    public sealed record Run(ClientProtocol.RunCommand Request, BucketDefinition Bucket, TimeSpan Deadline) : ILocalMessage
+    {
+        /// <inheritdoc cref="Arrival.Mandate"/>
+        public Mandate? Mandate { get; init; }
+
+        /// <inheritdoc cref="Arrival.Failover"/>
+        public Failover? Failover { get; init; }
+    }
 
     /// <summary>From the coordinator: finishes the batches in flight. The reply is <see cref="LeaderClosed"/>.</summary>
     public sealed class CloseLeader : ILocalMessage

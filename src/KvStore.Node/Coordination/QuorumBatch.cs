@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
@@ -19,24 +20,22 @@ namespace KvStore.Node.Coordination;
 internal sealed class QuorumBatch : WriteDriver
 {
     private readonly CommandBatch _batch;
-    private readonly TimeSpan _deadline;
     private readonly TimeSpan _startedAt = Now;
     private readonly bool _reads;
     private BatchRead? _read;
     private TimeSpan? _readAt;
     private TimeSpan _sentAt;
     private bool _hasReplied;
+    private TermCheck? _check;
     private bool _changesNothing;
+    private bool _isReplicaDone;
 
     public QuorumBatch(RequestContext context, PreferenceList plan, CommandBatch batch, bool reads)
-        : base(context, plan, Leader.QuorumOf(batch.Bucket, Now - context.StartedAt), batch.Bucket.Name)
-    {
+        : base(context, plan, QuorumOf(batch, Now - context.StartedAt), batch.Bucket.Name, batch.Mandate) =>
         (_batch, _reads) = (batch, reads);
-        foreach (var call in batch.Calls) _deadline = call.Deadline > _deadline ? call.Deadline : _deadline;
-    }
 
     private TimeSpan Remaining =>
-        _deadline - Now is var left && left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
+        _batch.Deadline - Now is var left && left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
 
     public static Props Props(RequestContext context, PreferenceList plan, CommandBatch batch, bool reads) =>
         Akka.Actor.Props.CreateBy(new RequestProducer<QuorumBatch>(() => new QuorumBatch(context, plan, batch, reads)));
@@ -74,12 +73,21 @@ internal sealed class QuorumBatch : WriteDriver
                 ContinueRead(_read);
                 break;
             case ReplicaActor.ReplicaMinted when _batch.States.IsEmpty:
-                _changesNothing = true;
-                Succeed(_readAt);
+                OnUnchanged();
                 break;
             case ReplicaProtocol.ReplicaStored when _changesNothing:
                 // The replica's final message for a batch that changes nothing.
-                Context.Stop(Self);
+                _isReplicaDone = true;
+                if (_hasReplied) Context.Stop(Self);
+                break;
+            case LeaderProtocol.TermPromised promised when _check is { } check:
+                if (promised.Term > Term) Mandate!.Revoke();
+                check.OnPromised(promised.Node, promised.Term);
+                ContinueCheck(check);
+                break;
+            case ReplicaProtocol.ReplicaRefused refused when _check is { } check && refused.Node != Shared.Self:
+                check.OnRefused(refused.Node);
+                ContinueCheck(check);
                 break;
             default:
                 base.OnReceive(message);
@@ -96,6 +104,7 @@ internal sealed class QuorumBatch : WriteDriver
             Answers = _batch.Answers,
             Others = _batch.States[1..],
             OnlyRemoves = !_batch.MayStoreValue,
+            Term = TermOf(send),
         };
 
     protected override void KeepHint(NodeId primary, SiblingSet written)
@@ -110,8 +119,42 @@ internal sealed class QuorumBatch : WriteDriver
         else Succeed(outcome.Tally.Primaries >= Quorum.Among(Plan.Primaries.Length).R ? _sentAt : null);
     }
 
+    /// <summary>A term is effective at a majority, so its reads need one whatever the bucket's R.</summary>
+    private static Quorum QuorumOf(CommandBatch batch, TimeSpan sinceStart) =>
+        Leader.QuorumOf(batch.Bucket, sinceStart) is var quorum && batch.Mandate is null ? quorum : quorum.ReadingMajority;
+
+    /// <summary>Replies to a batch that has changed nothing, once its term, if it has one, is known to be current.</summary>
+    private void OnUnchanged()
+    {
+        _changesNothing = true;
+        if (Mandate is null || _reads)
+        {
+            Succeed(_readAt);
+            return;
+        }
+        _check = new TermCheck(Term, Plan);
+        foreach (var node in _check.Others)
+        {
+            if (Shared.IsReachable(node)) Shared.ReplicasOf(node).Tell(new LeaderProtocol.PromiseTerm(Plan.Partition, Term));
+            else _check.OnRefused(node);
+        }
+        ContinueCheck(_check);
+    }
+
+    private void ContinueCheck(TermCheck check)
+    {
+        if (check.Result == true) Succeed(readAt: null);
+        else if (check.Result == false || Mandate!.IsRevoked) Fail(RequestResult.NotDone, CommandFailure.Unreachable);
+        if (_hasReplied && _isReplicaDone) Context.Stop(Self);
+    }
+
     private void ContinueRead(BatchRead read)
     {
+        if (Mandate is { IsRevoked: true })
+        {
+            Abort(CommandFailure.Unreachable);
+            return;
+        }
         read.StartMore(Remaining);
         if (read.Outcome is not { } outcome) return;
         read.Stop();
@@ -123,7 +166,7 @@ internal sealed class QuorumBatch : WriteDriver
     private void Write()
     {
         // The read phase may have seen a ring in which this node, which is leaving, is not responsible for the keys.
-        if (!Plan.IsPrimary(Shared.Self) && !Plan.Fallbacks.Contains(Shared.Self))
+        if (Mandate?.IsValidFor(Plan) == false || (!Plan.IsPrimary(Shared.Self) && !Plan.Fallbacks.Contains(Shared.Self)))
         {
             Abort(CommandFailure.StaleRing);
             return;
@@ -132,11 +175,12 @@ internal sealed class QuorumBatch : WriteDriver
         StartWrite(Remaining, primariesFirst: true);
     }
 
-    private static CommandFailure FailureOf(PutOutcome outcome) => outcome.Refusal switch
+    private CommandFailure FailureOf(PutOutcome outcome) => outcome.Refusal switch
     {
         Refusal.TooLarge => CommandFailure.TooLarge,
         Refusal.StaleEpoch => CommandFailure.StaleRing,
         Refusal.NotReady or Refusal.Busy when outcome.Result == RequestResult.NotDone => CommandFailure.Unreachable,
+        Refusal.Unreachable when Mandate is not null => CommandFailure.Unreachable,
         _ => CommandFailure.TooFewPrimaries,
     };
 

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
@@ -18,18 +19,40 @@ namespace KvStore.Node.Coordination;
 /// </summary>
 internal sealed class QuorumWrite(
     RequestContext context, PreferenceList plan, Quorum quorum, QuorumWrite.Write write, IActorRef client)
-    : WriteDriver(context, plan, quorum, write.Put.Key.Bucket)
+    : WriteDriver(context, plan, quorum, write.Put.Key.Bucket, write.Mandate)
 {
     private readonly ClientProtocol.Put _put = write.Put;
     private readonly TimeSpan _began = Now;
+    private RepeatedWriteRead? _read;
 
     public static Props Props(RequestContext context, PreferenceList plan, Quorum quorum, Write write, IActorRef client) =>
         Akka.Actor.Props.CreateBy(new RequestProducer<QuorumWrite>(() => new QuorumWrite(context, plan, quorum, write, client)));
 
-    protected override void PreStart() => StartWrite(_put.Budget, primariesFirst: false);
+    protected override void PreStart()
+    {
+        if (write is not { IsRepeat: true, Mandate: { } mandate })
+        {
+            StartWrite(_put.Budget, primariesFirst: false);
+            return;
+        }
+        _read = new RepeatedWriteRead(Shared, Plan, _put, mandate);
+        _read.Start(new TaggedRef(Self, tag: 0));
+        WriteIfRead(_read);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        if (message is not Tagged tagged) base.OnReceive(message);
+        else if (_read is { IsDone: false } read)
+        {
+            read.OnMessage(tagged.Answer);
+            WriteIfRead(read);
+        }
+    }
 
     protected override void PostStop()
     {
+        _read?.Stop();
         base.PostStop();
         Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
     }
@@ -40,7 +63,7 @@ internal sealed class QuorumWrite(
             new ReplicaActor.MintReplica(mint.Epoch, Plan.Partition, _put.Key, Request(), mint.FallbackFor));
 
     protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
-        new(send.Epoch, Plan.Partition, _put.Key, send.Set, send.FallbackFor, _put.Budget);
+        new(send.Epoch, Plan.Partition, _put.Key, send.Set, send.FallbackFor, _put.Budget) { Term = TermOf(send) };
 
     protected override void KeepHint(NodeId primary, SiblingSet written) =>
         Shared.Hints.Tell(new HintActor.KeepHint(primary, Plan.Partition, _put.Key, written.ValueBytes()));
@@ -51,9 +74,15 @@ internal sealed class QuorumWrite(
         client.Tell(ReplyOf(outcome));
     }
 
+    private void WriteIfRead(RepeatedWriteRead read)
+    {
+        if (read.IsDone) StartWrite(TimeSpan.FromTicks(Math.Max(0, (_put.Until!.Value - Now).Ticks)), primariesFirst: false);
+    }
+
     private WriteRequest Request() => new()
     {
         Request = _put.Request,
+        Term = Term,
         Value = _put.Value ?? default,
         IsDelete = _put.Value is null,
         Mode = _put.Mode,
@@ -74,5 +103,12 @@ internal sealed class QuorumWrite(
         };
 
     /// <summary>A write with its decoded causal context and the bucket whose rules apply to it.</summary>
-    public sealed record Write(ClientProtocol.Put Put, CausalContext Context, BucketDefinition Bucket);
+    public sealed record Write(ClientProtocol.Put Put, CausalContext Context, BucketDefinition Bucket)
+    {
+        /// <summary>The term in which it runs; null if it runs without one.</summary>
+        public Mandate? Mandate { get; init; }
+
+        /// <summary>Whether an attempt in an earlier term may have been applied.</summary>
+        public bool IsRepeat { get; init; }
+    }
 }

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
@@ -40,6 +41,9 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     /// <summary>The ids of retried commands, for which the replicas also return their cached replies.</summary>
     protected virtual ImmutableArray<RequestId> Repeats => [];
 
+    /// <summary>The term in which a leader reads; null for a client's read.</summary>
+    protected virtual Mandate? Mandate => null;
+
     /// <summary>Handles a message. Returns false if its type is unknown.</summary>
     public virtual bool OnMessage(object message)
     {
@@ -53,6 +57,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
                 break;
             case ReplicaProtocol.ReplicaRefused m:
                 _refusedBy = m.Node;
+                if (m.Refusal == Refusal.StaleTerm) Mandate?.Revoke();
                 _operation.OnRefused(m.Node, m.Refusal, m.Epoch, _effects);
                 break;
             case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(key.Bucket, Plan.Epoch):
@@ -75,7 +80,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     }
 
     /// <summary>Cancels the timeouts, and discards the effects that have not been performed.</summary>
-    public void Stop()
+    public virtual void Stop()
     {
         context.Alarms.Cancel(_hedge);
         context.Alarms.Cancel(_deadline);
@@ -97,6 +102,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
             InitialFanout = initialFanout,
             Nearest = context.Self,
             Monotonic = monotonic,
+            IsSlow = context.IsSlow,
         };
         (Self, _operation) = (self, new GetOperation(Plan, quorum, context.IsReachable, options));
         _effects.Clear();
@@ -117,9 +123,11 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     {
         switch (effect)
         {
-            case GetEffect.SendRead ask:
-                context.ReplicaOf(ask.Node, Plan.Partition, ask.Epoch).Tell(
-                    new ReplicaProtocol.ReadReplica(ask.Epoch, Plan.Partition, key, timeout) { Repeats = Repeats }, Self);
+            case GetEffect.SendRead read:
+                var term = Mandate is { } mandate && Plan.IsPrimary(read.Node) ? mandate.Term : Term.None;
+                context.ReplicaOf(read.Node, Plan.Partition, read.Epoch).Tell(
+                    new ReplicaProtocol.ReadReplica(read.Epoch, Plan.Partition, key, timeout) { Repeats = Repeats, Term = term },
+                    Self);
                 break;
             case GetEffect.Repair repair:
                 RequestCounters.OnRepair();

@@ -10,6 +10,8 @@ internal sealed class RequestCapacity(int count)
 {
     private int _taken;
 
+    public int Limit => count;
+
     public bool IsFull => _taken >= count;
 
     public void Take() => _taken++;

@@ -67,5 +67,10 @@ internal sealed record RequestContext(
     /// <summary>Returns the actor that accepts requests for the replicas of a local or remote node.</summary>
     public IActorRef ReplicasOf(NodeId node) => node == Self ? Replicas : Peers.Link(node);
 
+    /// <summary>
+    /// Tests whether a node, which may be this one, is slow. A delegate, so that requests need not allocate one.
+    /// </summary>
+    public Func<NodeId, bool> IsSlow { get; } = Peers.Health.IsSlow;
+
     public bool IsReachable(NodeId node) => node == Self || (Peers.IsLinkUsable(node) && Reachability.IsReachable(node));
 }

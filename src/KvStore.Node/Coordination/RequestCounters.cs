@@ -41,13 +41,26 @@ public sealed class RequestCounters
     private static readonly Counter<long> Repairs = Meter.CreateCounter<long>(
         "kv.read_repairs", "{replica}", "Replicas that a read found stale and repaired");
 
+    private static readonly Counter<long> WonElections = Meter.CreateCounter<long>(
+        "kv.leader.elections", "{term}", "Terms that this node has won: after a start, a ring change or a failover");
+
     private long _started;
+    private long _elections;
 
     /// <summary>The request latencies of the whole process, which is also the scope of the meter.</summary>
     internal static LatencyBuckets Times { get; } = new();
 
     /// <summary>The number of request actors started.</summary>
     public long Started => Interlocked.Read(ref _started);
+
+    /// <summary>The number of terms that this node has won.</summary>
+    internal long Elections => Interlocked.Read(ref _elections);
+
+    internal void OnElected()
+    {
+        Interlocked.Increment(ref _elections);
+        WonElections.Add(1);
+    }
 
     internal void OnStarted(string kind)
     {

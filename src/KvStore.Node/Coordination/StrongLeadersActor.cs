@@ -127,7 +127,12 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         {
             leader = _idle.Take(key)
                 ?? new StrongLeader(
-                    key, new RegisterLeader(_context.Ballots, new RegisterOptions()) { IsReachable = _isReachable });
+                    key,
+                    new RegisterLeader(_context.Ballots, new RegisterOptions())
+                    {
+                        IsReachable = _isReachable,
+                        IsSlow = _context.IsSlow,
+                    });
             _busy.Add(key, leader);
         }
         leader.Copies = bucket.Quorum.N;

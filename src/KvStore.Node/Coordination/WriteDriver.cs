@@ -2,8 +2,10 @@ using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Replication;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Membership;
 using KvStore.Node.Replication;
@@ -16,11 +18,14 @@ namespace KvStore.Node.Coordination;
 /// <see cref="PutOperation"/>, performs the resulting effects in order, and stops when the operation finishes. A subclass
 /// supplies the data to write and replies to the clients.
 /// </summary>
-internal abstract class WriteDriver(RequestContext context, PreferenceList plan, Quorum quorum, BucketName bucket) : UntypedActor
+internal abstract class WriteDriver(
+    RequestContext context, PreferenceList plan, Quorum quorum, BucketName bucket, Mandate? mandate)
+    : UntypedActor
 {
     private readonly List<PutEffect> _effects = [];
     private PutOperation _operation = null!;
     private NodeId _refusedBy;
+    private (IActorRef Replica, Proposal? Proposal) _minted;
     private Alarm? _hedge;
     private Alarm? _deadline;
 
@@ -30,6 +35,11 @@ internal abstract class WriteDriver(RequestContext context, PreferenceList plan,
 
     protected Quorum Quorum => quorum;
 
+    /// <summary>The term in which the write runs; null if it runs without one.</summary>
+    protected Mandate? Mandate => mandate;
+
+    protected Term Term => mandate?.Term ?? Term.None;
+
     /// <summary>The preference list with which the write starts.</summary>
     protected PreferenceList Plan { get; set; } = plan;
 
@@ -38,6 +48,8 @@ internal abstract class WriteDriver(RequestContext context, PreferenceList plan,
         _operation = new PutOperation(context.Self, Plan, quorum, context.IsReachable, timeout, context.Timeouts.Replica)
         {
             PrimariesFirst = primariesFirst,
+            HasTerm = mandate is not null,
+            IsSlow = context.IsSlow,
         };
         _operation.Start(_effects);
         Perform();
@@ -55,6 +67,9 @@ internal abstract class WriteDriver(RequestContext context, PreferenceList plan,
     /// <summary>Replies to the clients. Replication to the remaining primaries may continue afterwards.</summary>
     protected abstract void Reply(PutOutcome outcome);
 
+    /// <summary>Returns the term for a message to another replica. Fallbacks take no part in terms.</summary>
+    protected Term TermOf(PutEffect.Send send) => send.FallbackFor is null ? Term : Term.None;
+
     protected override void PostStop()
     {
         context.Alarms.Cancel(_hedge);
@@ -66,6 +81,7 @@ internal abstract class WriteDriver(RequestContext context, PreferenceList plan,
         switch (message)
         {
             case ReplicaActor.ReplicaMinted m:
+                _minted = (Sender, m.Proposal);
                 _operation.OnMinted(m.Dot, m.Set, _effects);
                 break;
             case ReplicaProtocol.ReplicaStored m:
@@ -73,6 +89,7 @@ internal abstract class WriteDriver(RequestContext context, PreferenceList plan,
                 break;
             case ReplicaProtocol.ReplicaRefused m:
                 _refusedBy = m.Node;
+                if (m.Refusal == Refusal.StaleTerm) mandate?.Revoke();
                 _operation.OnRefused(m.Node, m.Refusal, m.Epoch, _effects);
                 break;
             case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(bucket, Plan.Epoch):
@@ -109,11 +126,18 @@ internal abstract class WriteDriver(RequestContext context, PreferenceList plan,
             case PutEffect.Send send:
                 context.ReplicaOf(send.Node, Plan.Partition, send.Epoch).Tell(MessageOf(send));
                 break;
+            case PutEffect.Decide decide:
+                if (_minted.Proposal is { } proposal) _minted.Replica.Tell(new ReplicaActor.Verdict(proposal, decide.Verdict));
+                break;
             case PutEffect.StartTimer timer:
                 context.Alarms.Set(ref _deadline, timer.After, Self);
                 break;
             case PutEffect.StartHedgeTimer timer:
                 context.Alarms.Set(ref _hedge, timer.After, Self);
+                break;
+            case PutEffect.Reply { Outcome: { Refusal: Refusal.StaleTerm } outcome }:
+                // The origin treats a deposed leader like one that it cannot reach.
+                Reply(outcome with { Refusal = Refusal.Unreachable });
                 break;
             case PutEffect.Reply reply:
                 Reply(reply.Outcome);

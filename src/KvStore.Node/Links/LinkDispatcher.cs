@@ -97,7 +97,7 @@ internal sealed class LinkDispatcher
         ReplicaProtocol.StoreReplica { FallbackFor: not null } => Hints,
         ReplicaProtocol.LeadershipRequest => Coordinator,
         ReplicaProtocol.IReplicaRequest request => _table?.Find(request) ?? Replicas,
-        ClientProtocol.IClientRequest => Coordinator,
+        ClientProtocol.IClientRequest or LeaderProtocol.RoutedRequest or LeaderProtocol.FindLeader => Coordinator,
         GossipProtocol.Gossip => Gossip,
         HealthProtocol.Probe or HealthProtocol.ProbeReply => Health,
         NodeProtocol.HintQuotaRequest or NodeProtocol.RangeDirty => Hints,

@@ -3,6 +3,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Core.Registers;
+using KvStore.Core.Routing;
 using KvStore.Wire;
 
 namespace KvStore.Node.Links;
@@ -30,6 +31,7 @@ internal static class LinkTraffic
         ReplicaProtocol.ReadReplica read => read.Budget,
         ReplicaProtocol.StoreReplica store => store.Budget,
         ReplicaProtocol.ListReplica list => list.Budget,
+        LeaderProtocol.RoutedRequest routed => routed.Budget,
         ClientProtocol.IClientRequest request => request.Budget,
         ReplicaProtocol.FenceReplica or ReplicaProtocol.FillReplica or ReplicaProtocol.ReaffirmKeys => WireLimits.MaxBudget,
         _ => DefaultBudget,
@@ -51,6 +53,9 @@ internal static class LinkTraffic
     public static IWireMessage? Refuse(IWireMessage message, NodeId node, Refusal refusal, bool wasSent) => message switch
     {
         ReplicaProtocol.IReplicaRequest => new ReplicaProtocol.ReplicaRefused(node, refusal, RingEpoch.None),
+        LeaderProtocol.RoutedRequest routed when refusal == Refusal.Busy => new ClientProtocol.Busy(routed.Request.Request),
+        LeaderProtocol.RoutedRequest =>
+            new LeaderProtocol.NotRouted(wasSent ? AttemptFailure.Interrupted : AttemptFailure.Unavailable),
         ClientProtocol.IClientRequest request when refusal == Refusal.Busy => new ClientProtocol.Busy(request.Request),
         ClientProtocol.Put put => new ClientProtocol.PutDone(
             put.Request, wasSent ? RequestResult.Unknown : RequestResult.NotDone, PutReason.Refused, refusal, default, Dot: null),

@@ -4,6 +4,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
@@ -32,6 +33,8 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     /// <summary>The number of pages in which a large partition is listed.</summary>
     private const int PagesOfLarge = 16;
 
+    private static readonly TimeSpan ExpireProposalsEvery = TimeSpan.FromSeconds(1);
+
     private readonly ReplicaContext _context;
     private readonly PartitionId _partition;
     private readonly ReplicaCalls _calls = new();
@@ -46,6 +49,8 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     private readonly ReplicaRetirement _retirement;
     private readonly ReplicaFetches _fetches;
     private readonly CellSources _sources;
+    private PreferenceList? _primaries;
+    private bool _isExpiryScheduled;
 
     public ReplicaActor(ReplicaContext context, PartitionId partition)
     {
@@ -65,6 +70,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         _fetches = new ReplicaFetches(_host, context, Self, _host.WritePages);
         _sources = new CellSources(_host, context.Disk.Store);
         Receive<MintReplica>(OnMint);
+        Receive<Verdict>(OnVerdict);
         Receive<RunBatch>(OnBatch);
         Receive<ReplicaProtocol.StoreReplica>(OnStore);
         Receive<ReplicaProtocol.ReadReplica>(OnRead);
@@ -81,6 +87,9 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         Receive<CountMessage>(_counts.Handle);
         Receive<ReplicaProtocol.AskCells>(OnCellsRequest);
         Receive<ReplicaProtocol.FenceReplica>(OnFence);
+        Receive<LeaderProtocol.RequestPreVote>(OnPreVote);
+        Receive<LeaderProtocol.PromiseTerm>(OnPromise);
+        Receive<ExpireProposals>(_ => OnExpireProposals());
         Receive<HandoffMessages.PrepareSource>(OnPrepareSource);
         Receive<HandoffMessages.StoreStreamed>(OnStoreStreamed);
         Receive<HandoffMessages.MarkFilled>(OnMarkFilled);
@@ -141,6 +150,8 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         _counts.OnOpened(opened.Counts);
         if (_driver.IsStarted) _driver.Reopen(meta);
         else Begin(meta, opened);
+        Replica.CachedReplies.MarkIncomplete(Now.Now);
+        _primaries = PlanIn(_context.Ring);
         Perform();
         // Apply a ring from a disaster recovery (a new generation) that arrived while the replica was not open, because no second
         // notification is sent.
@@ -175,17 +186,17 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     {
         if (!Admits(m, isWrite: true, m.OnlyRemoves || (IsDeleted(m.Set) && m.Others.All(static other => IsDeleted(other.Set)))))
             return;
-        var call = _calls.Add(Sender);
-        if (m.Others.IsEmpty) Replica.OnMerge(call, m.Epoch, m.Key, m.Set, m.FallbackFor, Now, Effects, m.Answers);
+        var (call, from) = (_calls.Add(Sender), new Replicated(m.Term, m.Answers));
+        if (m.Others.IsEmpty) Replica.OnMerge(call, m.Epoch, m.Key, m.Set, m.FallbackFor, Now, Effects, from);
         else
             Replica.OnMergeTogether(
-                call, m.Epoch, [new KeyState(m.Key, m.Set), .. m.Others], m.FallbackFor, m.Answers, Now, Effects);
+                call, m.Epoch, [new KeyState(m.Key, m.Set), .. m.Others], m.FallbackFor, from, Now, Effects);
         Perform();
     }
 
     private void OnRead(ReplicaProtocol.ReadReplica m)
     {
-        if (!Admits(m, isWrite: false)) return;
+        if (!Admits(m, isWrite: false) || !AdmitsTerm(m)) return;
         if (m.Repeats.IsEmpty && Replica.CanReadDirectly(m.Epoch, m.Key) && _disk.TryRead(m.Key) is { } held)
         {
             Sender.Tell(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.ReadReplyOf(held)));
@@ -195,6 +206,49 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         if (!m.Repeats.IsEmpty && !Replica.CachedReplies.RecentConflicts.Contains(m.Key, Now.Now))
             _calls.AddRepeats(call, m.Repeats);
         Replica.OnRead(call, m.Epoch, m.Key, Now, Effects);
+        Perform();
+    }
+
+    /// <summary>
+    /// Returns true if a leader's read may run now. Otherwise it is refused, or repeated when its term has been promised.
+    /// </summary>
+    private bool AdmitsTerm(ReplicaProtocol.ReadReplica read)
+    {
+        if (read.Term.IsNone || Replica.IsConfirmed(read.Term)) return true;
+        if (read.Term < Replica.Promised) return Refuse(Refusal.StaleTerm);
+        var (self, sender) = (Self, Sender);
+        Replica.OnPromise(_calls.Add(_ => self.Tell(read, sender)), read.Term, Effects);
+        Perform();
+        return false;
+    }
+
+    private void OnPreVote(LeaderProtocol.RequestPreVote m)
+    {
+        if (!Admits(m, isWrite: false)) return;
+        var view = new PartitionView(PlanIn(_context.Ring), _context.IsReachable, _context.Peers.Health.IsSlow, Now.Now);
+        Sender.Tell(new LeaderProtocol.PreVoteCast(_context.Self, _partition, m.Round, PreVote.Of(Replica.Promised, view)));
+    }
+
+    private void OnPromise(LeaderProtocol.PromiseTerm m)
+    {
+        if (!Admits(m, isWrite: false)) return;
+        Replica.OnPromise(_calls.Add(Sender), m.Term, Effects);
+        Perform();
+    }
+
+    /// <summary>Also runs while the replica closes or deletes buckets, because both wait for the proposals to end.</summary>
+    private void OnVerdict(Verdict m)
+    {
+        if (_lifecycle.IsOpening) return;
+        Replica.OnVerdict(m.Proposal, m.Value, Now, Effects);
+        Perform();
+    }
+
+    private void OnExpireProposals()
+    {
+        _isExpiryScheduled = false;
+        if (_lifecycle.IsOpening) return;
+        Replica.ExpireProposals(Now, Effects);
         Perform();
     }
 
@@ -358,8 +412,17 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         Perform();
     }
 
-    private void RaiseFence(Ring ring) => Replica.OnFence(
-        CallId.None, ring.Epoch, ring.RoleOf(_partition, _context.Self), Effects, ring.IsOnlyPrimary(_partition, _context.Self));
+    private void RaiseFence(Ring ring)
+    {
+        // A departed primary may be the only one that has accepted a command.
+        if (_primaries?.HasSamePrimaries(PlanIn(ring)) != true) Replica.CachedReplies.MarkIncomplete(Now.Now);
+        _primaries = PlanIn(ring);
+        Replica.OnFence(
+            CallId.None, ring.Epoch, ring.RoleOf(_partition, _context.Self), Effects,
+            ring.IsOnlyPrimary(_partition, _context.Self));
+    }
+
+    private PreferenceList PlanIn(Ring ring) => ring.PreferenceList(_partition, ring.Replicas);
 
     private void OnBucketsDeleted()
     {
@@ -436,6 +499,11 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     private void Perform()
     {
         _driver.Perform();
+        if (Replica.HasProposals && !_isExpiryScheduled)
+        {
+            _isExpiryScheduled = true;
+            Timers.StartSingleTimer(ExpireProposals.Instance, ExpireProposals.Instance, ExpireProposalsEvery);
+        }
         _reporter.Report(Replica, isReady: !_disk.HasUnsyncedMeta);
         if (_lifecycle.IsOpen || Replica.PendingCalls > 0) return;
         if (_lifecycle.TakeDeletion() is { } gone)
@@ -461,7 +529,14 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     public sealed record RunBatch(RingEpoch Epoch, PartitionId Partition, CommandBatch Batch) : ILocalMessage;
 
     /// <summary>The dot of a write and the key's resulting state, which is to be sent to the other replicas.</summary>
-    public sealed record ReplicaMinted(Dot Dot, SiblingSet Set) : ILocalMessage;
+    public sealed record ReplicaMinted(Dot Dot, SiblingSet Set) : ILocalMessage
+    {
+        /// <summary>The write, if the replica holds it back until it gets a <see cref="Verdict"/>.</summary>
+        public Proposal? Proposal { get; init; }
+    }
+
+    /// <summary>From a write's coordinator: whether another primary has stored the proposed write.</summary>
+    public sealed record Verdict(Proposal Proposal, ProposalVerdict Value) : ILocalMessage;
 
     /// <summary>To the parent, once: the replica now accepts all kinds of requests.</summary>
     public sealed record ReplicaReady(PartitionId Partition) : ILocalMessage;
@@ -488,4 +563,9 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
 
     /// <summary>Drops a copy that was stored for a primary, unless it has changed since it was delivered.</summary>
     public sealed record DropCopy(PartitionId Partition, BucketKey Key, ulong Hash) : ILocalMessage;
+
+    private sealed class ExpireProposals : ILocalMessage
+    {
+        public static readonly ExpireProposals Instance = new();
+    }
 }

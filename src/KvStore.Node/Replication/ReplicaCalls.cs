@@ -53,6 +53,8 @@ internal sealed class ReplicaCalls
         if (_callers.Remove(call, out var caller)) caller.Tell(reply);
     }
 
+    public bool HasRepeats(CallId read) => _repeats.Count > 0 && _repeats.ContainsKey(read);
+
     /// <summary>
     /// Returns the cached replies to the retried commands that a read lists. They match the state that the read returns.
     /// </summary>

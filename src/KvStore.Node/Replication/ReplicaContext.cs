@@ -30,6 +30,9 @@ internal sealed record ReplicaContext(
     /// <summary>The other nodes.</summary>
     public required Peers Peers { get; init; }
 
+    /// <summary>This node's current view of reachability, which the replicas report in their pre-votes.</summary>
+    public Func<NodeId, bool> IsReachable { get; init; } = static _ => true;
+
     /// <summary>Lets requests reach a replica without going through its parent.</summary>
     public ReplicaTable Table { get; init; } = new(Current);
 

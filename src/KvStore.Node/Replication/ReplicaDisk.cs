@@ -146,7 +146,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <summary>The tag of the last <see cref="SaveMeta"/>.</summary>
     public long LastMeta { get; private set; }
 
-    /// <summary>Makes an incarnation, a lease or a fence durable, regardless of the sync setting.</summary>
+    /// <summary>Makes an incarnation, a lease, a fence or a promise durable, regardless of the sync setting.</summary>
     public void SyncMeta(ReplicaEffect effect, ReplicaMeta meta)
     {
         if (effect is ReplicaEffect.BeginIncarnation begin)

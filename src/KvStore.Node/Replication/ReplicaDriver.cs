@@ -67,7 +67,7 @@ internal sealed class ReplicaDriver(
         Effects.Clear();
     }
 
-    /// <summary>Notifies the replica if the commit made an incarnation, a lease of dot counters or a fence durable.</summary>
+    /// <summary>Notifies the replica if the commit made an incarnation, a lease, a fence or a promise durable.</summary>
     public void OnMetaSynced(long tag)
     {
         switch (disk.TakeSynced(tag))
@@ -80,6 +80,9 @@ internal sealed class ReplicaDriver(
                 break;
             case ReplicaEffect.SaveFence fence:
                 Replica.OnFenceSaved(fence.Epoch, Effects);
+                break;
+            case ReplicaEffect.SaveTerm promise:
+                Replica.OnTermSaved(promise.Term, Effects);
                 break;
         }
     }
@@ -141,28 +144,12 @@ internal sealed class ReplicaDriver(
             case ReplicaEffect.SaveMeta save:
                 disk.SaveMeta(save.Meta);
                 break;
-            case ReplicaEffect.BeginIncarnation or ReplicaEffect.ExtendLease or ReplicaEffect.SaveFence:
+            case ReplicaEffect.BeginIncarnation or ReplicaEffect.ExtendLease or ReplicaEffect.SaveFence or ReplicaEffect.SaveTerm:
                 disk.SyncMeta(effect, Replica.Meta);
                 break;
             case ReplicaEffect.RebuildTree rebuild:
                 var scan = disk.Scan(rebuild.Tree, _lastIncarnation);
                 if (_recoveryScan == 0) _recoveryScan = scan;
-                break;
-            case ReplicaEffect.Minted minted:
-                calls.Notify(minted.Call, new ReplicaActor.ReplicaMinted(minted.Dot, minted.Set));
-                break;
-            case ReplicaEffect.Stored stored:
-                if (calls.TryCallBack(stored.Call, effect)) break;
-                calls.Reply(stored.Call, new ReplicaProtocol.ReplicaStored(context.Self, context.Disk.AcknowledgesDurable));
-                break;
-            case ReplicaEffect.Answered read:
-                if (calls.TryCallBack(read.Call, effect)) break;
-                var cached = calls.CachedReplies(read.Call, Replica.CachedReplies);
-                calls.Reply(read.Call, new ReplicaProtocol.ReplicaRead(context.Self, read.Answer) { Answers = cached });
-                break;
-            case ReplicaEffect.Refused refused:
-                if (calls.TryCallBack(refused.Call, effect)) break;
-                calls.Reply(refused.Call, new ReplicaProtocol.ReplicaRefused(context.Self, refused.Refusal, refused.Fence));
                 break;
             case ReplicaEffect.Damaged damaged:
                 counts.Invalidate();
@@ -170,8 +157,44 @@ internal sealed class ReplicaDriver(
                 log.Error(
                     "The key {Key} in {Partition} cannot be read. The copies on other nodes replace it", damaged.Key, partition);
                 break;
+            case ReplicaEffect.Minted minted:
+                calls.Notify(minted.Call, new ReplicaActor.ReplicaMinted(minted.Dot, minted.Set) { Proposal = minted.Proposal });
+                break;
+            default:
+                Complete(effect);
+                break;
+        }
+    }
+
+    /// <summary>Delivers the result of a call.</summary>
+    private void Complete(ReplicaEffect result)
+    {
+        switch (result)
+        {
+            case ReplicaEffect.Stored stored:
+                if (calls.TryCallBack(stored.Call, result)) break;
+                calls.Reply(stored.Call, new ReplicaProtocol.ReplicaStored(context.Self, context.Disk.AcknowledgesDurable));
+                break;
+            case ReplicaEffect.Answered read:
+                if (calls.TryCallBack(read.Call, result)) break;
+                calls.Reply(read.Call, new ReplicaProtocol.ReplicaRead(context.Self, read.Answer)
+                {
+                    Answers = calls.CachedReplies(read.Call, Replica.CachedReplies),
+                    IntactFor = calls.HasRepeats(read.Call) && !Replica.Promised.IsNone
+                        ? Replica.CachedReplies.IntactFor(Now.Now)
+                        : TimeSpan.Zero,
+                });
+                break;
+            case ReplicaEffect.Refused refused:
+                if (calls.TryCallBack(refused.Call, result)) break;
+                calls.Reply(refused.Call, new ReplicaProtocol.ReplicaRefused(context.Self, refused.Refusal, refused.Fence));
+                break;
             case ReplicaEffect.Fenced fenced:
                 calls.Reply(fenced.Call, new ReplicaProtocol.ReplicaFenced(context.Self, partition, fenced.Epoch));
+                break;
+            case ReplicaEffect.Promised promised:
+                if (calls.TryCallBack(promised.Call, result)) break;
+                calls.Reply(promised.Call, new LeaderProtocol.TermPromised(context.Self, partition, promised.Term));
                 break;
             default:
                 throw new UnreachableException();

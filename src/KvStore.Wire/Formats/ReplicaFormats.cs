@@ -26,6 +26,7 @@ internal static class ReplicaFormats
                 writer.LaterReplies(message.Answers);
                 writer.KeyStates(message.Others.IsEmpty ? Array.Empty<KeyState>() : message.Others);
                 writer.Flag(message.OnlyRemoves);
+                writer.LaterTerm(message.Term);
             },
             ReadStore),
         new MessageFormat<ReplicaProtocol.ReadReplica>(
@@ -37,10 +38,12 @@ internal static class ReplicaFormats
                 writer.Key(message.Key);
                 writer.Budget(message.Budget);
                 writer.LaterRequests(message.Repeats);
+                writer.LaterTerm(message.Term);
             },
             static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Budget())
             {
                 Repeats = reader.LaterRequests(),
+                Term = reader.LaterTerm(),
             }),
         new MessageFormat<ReplicaProtocol.ReplicaStored>(
             3,
@@ -59,8 +62,13 @@ internal static class ReplicaFormats
                 writer.Flag(message.Answer.Provisional);
                 writer.State(message.Answer.Set);
                 writer.LaterReplies(message.Answers);
+                if (message.IntactFor > TimeSpan.Zero) writer.Duration(message.IntactFor);
             },
-            static (ref WireReader reader) => new(reader.Node(), ReadReply(ref reader)) { Answers = reader.LaterReplies() }),
+            static (ref WireReader reader) => new(reader.Node(), ReadReply(ref reader))
+            {
+                Answers = reader.LaterReplies(),
+                IntactFor = reader.HasMore ? reader.Duration() : TimeSpan.Zero,
+            }),
         new MessageFormat<ReplicaProtocol.ReplicaRefused>(
             5,
             static (writer, message) =>
@@ -200,10 +208,11 @@ internal static class ReplicaFormats
             reader.Epoch(), reader.Partition(), reader.Key(), reader.State(), reader.NodeOrNone(), reader.Budget());
         if (!reader.HasMore) return store;
         var (answers, others, onlyRemoves) = (reader.LaterReplies(), reader.KeyStates(), reader.HasMore && reader.Flag());
-        if (answers.IsEmpty && others.IsEmpty && !onlyRemoves) return store;
+        var term = reader.LaterTerm();
+        if (answers.IsEmpty && others.IsEmpty && !onlyRemoves && term.IsNone) return store;
         if (!others.IsEmpty && others.Select(static other => other.Key).Append(store.Key).Distinct().Count() <= others.Length)
             throw new WireFormatException("A key is stored twice in one batch.");
-        return store with { Answers = answers, Others = others, OnlyRemoves = onlyRemoves };
+        return store with { Answers = answers, Others = others, OnlyRemoves = onlyRemoves, Term = term };
     }
 
     private static ReadReply ReadReply(ref WireReader reader)

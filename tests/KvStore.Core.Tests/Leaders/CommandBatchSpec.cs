@@ -136,7 +136,9 @@ public sealed class CommandBatchSpec
     private void Merge(Replica replica, CommandBatch batch)
     {
         _effects.Clear();
-        replica.OnMerge(new CallId(++_calls), Epoch, SomeKey, batch.States[0].Set, null, Now, _effects, batch.Answers);
+        replica.OnMerge(
+            new CallId(++_calls), Epoch, SomeKey, batch.States[0].Set, null, Now, _effects,
+            new Replicated(Term.None, batch.Answers));
         Carry(replica);
     }
 

@@ -1,0 +1,36 @@
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Elections;
+
+/// <summary>
+/// A term that this node has won, and the primaries that elected it. Promises are not handed over with a partition, so a change
+/// of primaries needs a new term. Shared by all requests that run in the term; thread-safe.
+/// </summary>
+internal sealed class Mandate(Term term, PreferenceList electedBy)
+{
+    /// <summary>With fewer primaries, no majority remains when the leader fails.</summary>
+    private const int MinPrimaries = 3;
+
+    private volatile bool _isRevoked;
+
+    public Term Term => term;
+
+    /// <summary>
+    /// Whether a higher term is known to exist. Safety does not depend on this: the replicas refuse a superseded term.
+    /// </summary>
+    public bool IsRevoked => _isRevoked;
+
+    /// <summary>
+    /// Whether requests with this quorum run in terms. A term fences off its predecessors at a majority, which stops only writes
+    /// that need a majority of the same primaries.
+    /// </summary>
+    public static bool IsRequired(Ring ring, PreferenceList plan, Quorum quorum) =>
+        ring.Level >= ClusterVersion.V4 && quorum.N == ring.Replicas && quorum.W > quorum.N / 2
+        && plan.OldPrimaries.Length >= MinPrimaries && plan.NewPrimaries.Length >= MinPrimaries;
+
+    public bool IsValidFor(PreferenceList plan) => !_isRevoked && plan.HasSamePrimaries(electedBy);
+
+    public void Revoke() => _isRevoked = true;
+}

@@ -1,0 +1,29 @@
+using System.Collections.Immutable;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Elections;
+
+/// <summary>One node's view of a partition's primaries at the time of an event.</summary>
+/// <param name="Plan">The partition's preference list in the current ring.</param>
+/// <param name="IsReachable">Tests whether a node is reachable. This node always is.</param>
+/// <param name="IsSlow">Tests whether a node is slow. This node may be.</param>
+/// <param name="Now">The node's monotonic clock.</param>
+internal readonly record struct PartitionView(
+    PreferenceList Plan, Func<NodeId, bool> IsReachable, Func<NodeId, bool> IsSlow, TimeSpan Now)
+{
+    public bool ReachesMajority => IsMajority(IsReachable);
+
+    public bool IsHealthy(NodeId node) => IsReachable(node) && !IsSlow(node);
+
+    /// <summary>Whether the matching nodes are a majority of the primaries; during a move, of both sets.</summary>
+    public bool IsMajority(Func<NodeId, bool> matches) =>
+        IsMajority(Plan.OldPrimaries, matches) && (!Plan.IsMoving || IsMajority(Plan.NewPrimaries, matches));
+
+    private static bool IsMajority(ImmutableArray<NodeId> primaries, Func<NodeId, bool> matches)
+    {
+        var count = 0;
+        foreach (var primary in primaries) count += matches(primary) ? 1 : 0;
+        return count > primaries.Length / 2;
+    }
+}

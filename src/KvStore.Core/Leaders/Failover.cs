@@ -1,0 +1,33 @@
+using System.Collections.Immutable;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Leaders;
+
+/// <summary>
+/// The earlier attempts of a command that its origin repeats in a higher term. A leader stores a change only after another
+/// primary has, and each of them caches the reply. So an attempt had no effect, and never will, if its leader or all other
+/// primaries have promised the higher term and lack the reply.
+/// </summary>
+/// <param name="EarlierLeaders">The leaders of the attempts whose outcome is unknown.</param>
+/// <param name="FirstSentAt">The start of the first attempt, on this node's monotonic clock.</param>
+internal sealed record Failover(ImmutableArray<NodeId> EarlierLeaders, TimeSpan FirstSentAt)
+{
+    /// <summary>Covers the transit time that <see cref="FirstSentAt"/> may omit.</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Whether one of these primaries would have the reply if an earlier attempt had taken effect.</summary>
+    public bool IsCoveredBy(IReadOnlyList<Witness> witnesses, PreferenceList plan, TimeSpan now)
+    {
+        var needed = now - FirstSentAt + Margin;
+        return EarlierLeaders.All(
+            leader => Remembers(leader) || plan.WriteTargets.All(node => node == leader || Remembers(node)));
+
+        bool Remembers(NodeId node) => witnesses.Any(witness => witness.Node == node && witness.IntactFor >= needed);
+    }
+}
+
+/// <summary>A primary that has promised the batch's term, and has reported its cached replies to the repeated commands.</summary>
+/// <param name="Node">The primary.</param>
+/// <param name="IntactFor">The time for which its cache has lost no reply.</param>
+internal readonly record struct Witness(NodeId Node, TimeSpan IntactFor);

@@ -1,0 +1,190 @@
+using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Routing;
+
+/// <summary>
+/// Routes the requests that this node receives from clients to the leader of one partition. It remembers the leader's term, and
+/// binds each attempt to it. Whenever the leader is not the first healthy primary, it asks that primary to lead, while requests
+/// continue on the old route. Once there is a new route, it repeats the attempts that are stuck at an unhealthy node. If the
+/// other primaries keep a leader that this node cannot use, one of them relays the requests. Owned by the coordinator; not
+/// thread-safe.
+/// <para>Invariants: (1) a call has at most one open attempt, and the replies to others are ignored; (2) after an attempt with
+/// an unknown outcome, the next one has a higher term, in which the earlier one can no longer take effect; (3) an attempt is
+/// abandoned only when there is another route, so a slow cluster is not slowed further by repetitions.</para>
+/// </summary>
+internal sealed class PartitionRoute
+{
+    /// <summary>The interval between ticks while <see cref="NeedsTick"/> holds, and between the first lookups.</summary>
+    public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(40);
+
+    /// <summary>Enough for a failover, after which the client learns that the disks are full.</summary>
+    public const int MaxBusyAttempts = 6;
+
+    /// <summary>The number of lookups after which their interval doubles, up to <see cref="MaxLookupInterval"/>.</summary>
+    private const int FastLookups = 16;
+
+    private static readonly TimeSpan MaxLookupInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DeclinedFor = TimeSpan.FromSeconds(1);
+    private static readonly RetrySchedule Retries = new(MaxAttempts: int.MaxValue, ImmediateRetries: 1, MaxDoublings: 3);
+
+    /// <summary>The attempts in the order of sending. Those that have ended are removed when they reach the head.</summary>
+    private readonly Queue<(RoutedCall Call, int Attempt)> _sent = new();
+
+    private readonly Queue<RoutedCall> _waiting = new();
+    private readonly Dictionary<NodeId, TimeSpan> _declinedUntil = [];
+    private Term _term;
+    private NodeId _via;
+
+    /// <summary>The lowest term that may still be used.</summary>
+    private Term _atLeast = Term.None.Above();
+
+    private int _lookups;
+    private TimeSpan _nextLookup;
+
+    /// <summary>The number of calls that wait for a route or a retry.</summary>
+    public int Waiting => _waiting.Count;
+
+    public bool NeedsTick { get; private set; }
+
+    public void OnCall(RoutedCall call, in PartitionView view, List<RouteEffect> effects)
+    {
+        if (IsUsable(view)) Send(call, effects);
+        else _waiting.Enqueue(call);
+        Advance(view, effects, releases: false);
+    }
+
+    /// <summary>Handles an attempt that the driver has ended, and whose reply is not final.</summary>
+    public void OnAttemptFailed(RoutedCall call, AttemptFailure failure, in PartitionView view, List<RouteEffect> effects)
+    {
+        if (failure == AttemptFailure.Interrupted) call.OnInterrupted();
+        if (failure is AttemptFailure.NotLeader or AttemptFailure.Interrupted) Retire(call.Term);
+        else call.NotBefore = view.Now + Retries.PauseAfter(++call.Refusals);
+        if (call.Deadline <= view.Now || (failure == AttemptFailure.Busy && call.Refusals >= MaxBusyAttempts))
+            effects.Add(new RouteEffect.Fail(call));
+        else if (IsUsable(view) && call.NotBefore <= view.Now) Send(call, effects);
+        else _waiting.Enqueue(call);
+        Advance(view, effects, releases: false);
+    }
+
+    /// <summary>Handles the reply to a <see cref="RouteEffect.Lookup"/> with this candidate and first hop.</summary>
+    public void OnLookupResult(
+        NodeId candidate, NodeId via, ElectionResult result, in PartitionView view, List<RouteEffect> effects)
+    {
+        var (term, leader) = (result.Term, result.Term.Leader);
+        if (result.Status == Candidacy.Declined)
+        {
+            _declinedUntil[candidate] = view.Now + DeclinedFor;
+            if (candidate == _term.Leader) Retire(_term);
+            LookUpSoon();
+        }
+        else if (result.Status == Candidacy.Outvoted)
+        {
+            // Only the preferred candidate's referral is followed, so referrals cannot form a cycle.
+            var hop = view.IsHealthy(leader) ? leader : view.IsReachable(result.Relay) ? result.Relay : candidate;
+            if (candidate == Preferred(view) && (term != _term || hop != _via || !IsUsable(view)))
+                effects.Add(new RouteEffect.Lookup(leader, hop, _atLeast));
+        }
+        else if (term >= _atLeast && (term != _term || view.IsHealthy(via) || !view.IsReachable(_via)))
+        {
+            (_term, _atLeast, _via) = (term, term, via);
+            RescueStuck(view);
+        }
+        Advance(view, effects, releases: true);
+    }
+
+    /// <summary>Handles a change in the health or reachability of any node.</summary>
+    public void OnAvailabilityChanged(in PartitionView view, List<RouteEffect> effects)
+    {
+        LookUpSoon();
+        RescueStuck(view);
+        Advance(view, effects, releases: true);
+    }
+
+    public void OnTick(in PartitionView view, List<RouteEffect> effects) => Advance(view, effects, releases: true);
+
+    private bool IsUsable(in PartitionView view) => _term >= _atLeast && view.IsReachable(_via);
+
+    private void Send(RoutedCall call, List<RouteEffect> effects)
+    {
+        call.BeginAttempt(_term, _via);
+        _sent.Enqueue((call, call.Attempts));
+        effects.Add(new RouteEffect.Send(call));
+    }
+
+    /// <summary>Stops using a term and all lower ones.</summary>
+    private void Retire(Term term)
+    {
+        if (term < _atLeast) return;
+        _atLeast = term.Above();
+        LookUpSoon();
+    }
+
+    private void LookUpSoon() => (_lookups, _nextLookup) = (0, TimeSpan.Zero);
+
+    /// <summary>
+    /// Abandons the attempts that went to an unhealthy node, or through a relay to one, if the route has changed since.
+    /// </summary>
+    private void RescueStuck(in PartitionView view)
+    {
+        if (!IsUsable(view)) return;
+        foreach (var (call, attempt) in _sent)
+        {
+            var isStuck = (call.Via != _via && !view.IsHealthy(call.Via))
+                || (call.Term.Leader != _term.Leader && !view.IsHealthy(call.Term.Leader));
+            if (!isStuck || !call.MayOverlap || call.Deadline <= view.Now || !call.TryEndAttempt(attempt)) continue;
+            call.OnInterrupted();
+            Retire(call.Term);
+            _waiting.Enqueue(call);
+        }
+    }
+
+    private void Advance(in PartitionView view, List<RouteEffect> effects, bool releases)
+    {
+        while (_sent.TryPeek(out var head) && (!head.Call.IsOpen(head.Attempt) || head.Call.Deadline <= view.Now))
+            _sent.Dequeue();
+        var preferred = Preferred(view);
+        if (releases || preferred is null) ReleaseWaiting(hasCandidate: preferred is not null, view, effects);
+        var isSettled = IsUsable(view) && _via == preferred && _term.Leader == preferred;
+        var needsLookup = !isSettled && preferred is not null && _sent.Count + _waiting.Count > 0;
+        if (isSettled) LookUpSoon();
+        if (needsLookup && view.Now >= _nextLookup)
+        {
+            var interval = TickInterval * (1 << Math.Clamp(++_lookups - FastLookups, 0, 8));
+            _nextLookup = view.Now + (interval < MaxLookupInterval ? interval : MaxLookupInterval);
+            effects.Add(new RouteEffect.Lookup(preferred!.Value, preferred.Value, _atLeast));
+        }
+        NeedsTick = needsLookup || _waiting.Count > 0;
+    }
+
+    private void ReleaseWaiting(bool hasCandidate, in PartitionView view, List<RouteEffect> effects)
+    {
+        var isUsable = IsUsable(view);
+        for (var left = _waiting.Count; left > 0; left--)
+        {
+            var call = _waiting.Dequeue();
+            if (call.Deadline <= view.Now) effects.Add(new RouteEffect.Fail(call));
+            else if (!hasCandidate) effects.Add(new RouteEffect.NoLeader(call));
+            else if (isUsable && call.NotBefore <= view.Now) Send(call, effects);
+            else _waiting.Enqueue(call);
+        }
+    }
+
+    /// <summary>
+    /// Returns the node that should lead: the first healthy primary or, if all are slow, the present leader. Returns null if no
+    /// election can succeed.
+    /// </summary>
+    private NodeId? Preferred(in PartitionView view)
+    {
+        if (!view.ReachesMajority) return null;
+        NodeId? slow = null;
+        foreach (var node in view.Plan.WriteTargets)
+        {
+            if (!view.IsReachable(node) || view.Now < _declinedUntil.GetValueOrDefault(node)) continue;
+            if (!view.IsSlow(node)) return node;
+            if (slow is null || node == _term.Leader) slow = node;
+        }
+        return slow;
+    }
+}

@@ -1,0 +1,59 @@
+using System.Collections.Immutable;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Routing;
+
+/// <summary>
+/// A client's request at the node that received it (its origin), until the client has a reply. Owned by a
+/// <see cref="PartitionRoute"/>. Only <see cref="TryEndAttempt"/> is thread-safe, so that a reply can go straight to the client.
+/// </summary>
+/// <param name="arrivedAt">The arrival time, on the origin's monotonic clock.</param>
+/// <param name="deadline">The time at which the client stops waiting.</param>
+internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
+{
+    private int _openAttempt;
+
+    public TimeSpan ArrivedAt => arrivedAt;
+
+    public TimeSpan Deadline => deadline;
+
+    /// <summary>Whether a repetition is safe while an earlier attempt may still run.</summary>
+    public bool MayOverlap { get; init; } = true;
+
+    /// <summary>The number of attempts so far, which is also the number of the last one.</summary>
+    public int Attempts { get; private set; }
+
+    /// <summary>The term of the last attempt.</summary>
+    public Term Term { get; private set; }
+
+    /// <summary>The node to which the last attempt was sent: the leader, or a relay.</summary>
+    public NodeId Via { get; private set; }
+
+    /// <summary>The leaders of the attempts whose outcome is unknown.</summary>
+    public ImmutableArray<NodeId> EarlierLeaders { get; private set; } = [];
+
+    public bool MayHaveRun => !EarlierLeaders.IsEmpty;
+
+    /// <summary>The number of attempts that were refused for a temporary reason.</summary>
+    public int Refusals { get; set; }
+
+    /// <summary>The time before which the next attempt is not sent.</summary>
+    public TimeSpan NotBefore { get; set; }
+
+    public bool IsOpen(int attempt) => Volatile.Read(ref _openAttempt) == attempt;
+
+    /// <summary>Returns true once for each attempt: to the handler of its reply, or to the route that abandons it.</summary>
+    public bool TryEndAttempt(int attempt) => Interlocked.CompareExchange(ref _openAttempt, 0, attempt) == attempt;
+
+    public void BeginAttempt(Term term, NodeId via)
+    {
+        (Term, Via) = (term, via);
+        Volatile.Write(ref _openAttempt, ++Attempts);
+    }
+
+    /// <summary>Records that the outcome of the last attempt is unknown.</summary>
+    public void OnInterrupted()
+    {
+        if (!EarlierLeaders.Contains(Term.Leader)) EarlierLeaders = EarlierLeaders.Add(Term.Leader);
+    }
+}

@@ -1,0 +1,17 @@
+using Akka.Actor;
+using KvStore.Core.Elections;
+using KvStore.Core.Leaders;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>How a write, a command or a strong request reached the coordinator.</summary>
+/// <param name="ReplyTo">The recipient of the reply.</param>
+/// <param name="MayRoute">Whether this node is its origin, and sends it to an elected leader if its bucket has one.</param>
+internal readonly record struct Arrival(IActorRef ReplyTo, bool MayRoute = true)
+{
+    /// <summary>The term in which this node must run it; null if it is not bound to a term.</summary>
+    public Mandate? Mandate { get; init; }
+
+    /// <summary>Its attempts in earlier terms whose outcome is unknown; null if there are none.</summary>
+    public Failover? Failover { get; init; }
+}

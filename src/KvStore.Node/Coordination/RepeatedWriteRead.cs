@@ -1,0 +1,34 @@
+using Akka.Actor;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
+using KvStore.Core.Placement;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>
+/// Precedes a plain write that is repeated after a failover. If another primary has the earlier attempt, it is merged into the
+/// local replica, which then recognizes the request instead of giving it a second dot. Owned by a <see cref="QuorumWrite"/>.
+/// </summary>
+internal sealed class RepeatedWriteRead(RequestContext context, PreferenceList plan, ClientProtocol.Put put, Mandate mandate)
+    : ReadDriver(context, plan, put.Key, put.Budget)
+{
+    /// <summary>Whether the write may begin. It does so even if the read has failed, and then fails by itself.</summary>
+    public bool IsDone { get; private set; }
+
+    protected override Mandate Mandate => mandate;
+
+    public void Start(IActorRef self) =>
+        StartRead(self, Quorum.OfMajorities(Plan.N, sloppy: false), initialFanout: int.MaxValue, monotonic: false);
+
+    protected override void OnOutcome(GetOutcome outcome)
+    {
+        if (States.FirstOrDefault(state => SiblingView.FindRequest(state, put.Request) is not null) is { } applied)
+            Shared.ReplicaOf(Shared.Self, Plan.Partition, Plan.Epoch).Tell(
+                new ReplicaProtocol.StoreReplica(Plan.Epoch, Plan.Partition, put.Key, applied, FallbackFor: null, put.Budget),
+                Self);
+        IsDone = true;
+        Stop();
+    }
+}

@@ -1,0 +1,133 @@
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Registers;
+using KvStore.Core.Routing;
+using KvStore.Node.Coordination;
+using KvStore.Node.Links;
+using KvStore.Wire;
+
+namespace KvStore.Node.Routing;
+
+/// <summary>
+/// Performs the effects of each partition's <see cref="PartitionRoute"/>. Owned by the coordinator actor, and used only on its
+/// thread.
+/// </summary>
+/// <param name="context">The coordinator's context.</param>
+/// <param name="coordinator">The coordinator, which passes the replies and the alarm back.</param>
+/// <param name="runHere">Runs an attempt of which this node is the leader.</param>
+/// <param name="runWithoutTerm">Handles a client's request for which no leader can be elected.</param>
+internal sealed class RequestRouter(
+    RequestContext context, IActorRef coordinator, Action<LeaderProtocol.RoutedRequest, IActorRef> runHere,
+    Action<ClientProtocol.IClientRequest, TimeSpan, IActorRef> runWithoutTerm)
+{
+    private readonly PartitionRoute?[] _routes = new PartitionRoute?[context.Ring.PartitionCount];
+    private readonly SortedSet<int> _ticking = [];
+    private readonly List<RouteEffect> _effects = [];
+    private readonly PartitionViews _views = new(context);
+    private Alarm? _alarm;
+
+    /// <summary>The number of requests that wait for a leader or a retry.</summary>
+    public int Waiting => _ticking.Count == 0 ? 0 : _ticking.Sum(partition => _routes[partition]!.Waiting);
+
+    public void Route(ClientProtocol.IClientRequest request, PartitionId partition, IActorRef client)
+    {
+        var view = _views.Of(partition);
+        var deadline = (request as ClientProtocol.Put)?.Until ?? view.Now + request.Budget;
+        var call = new ClientCall(request, partition, client, view.Now, deadline)
+        {
+            // A register recognizes a late plain write only among its last few changes.
+            MayOverlap = request is not ClientProtocol.DoRegister { Command: not RegisterCommand.Get },
+        };
+        (_routes[partition.Value] ??= new PartitionRoute()).OnCall(call, view, _effects);
+        Perform(partition, view.Now);
+    }
+
+    public void OnAttemptFailed(AttemptRef.Failed failed)
+    {
+        var (partition, view) = (failed.Call.Partition, _views.Of(failed.Call.Partition));
+        failed.Call.LastReply = failed.Reply;
+        // A call from before a restart of the coordinator has no route.
+        (_routes[partition.Value] ??= new PartitionRoute()).OnAttemptFailed(failed.Call, failed.Failure, view, _effects);
+        Perform(partition, view.Now);
+    }
+
+    public void OnLeaderFound(LeaderProtocol.LeaderFound found)
+    {
+        if (_routes.ElementAtOrDefault(found.Partition.Value) is not { } route) return;
+        var view = _views.Of(found.Partition);
+        route.OnLookupResult(found.Candidate, found.Via, found.Result, view, _effects);
+        Perform(found.Partition, view.Now);
+    }
+
+    public void OnAvailabilityChanged()
+    {
+        foreach (var partition in context.Ring.Partitions)
+        {
+            if (_routes[partition.Value] is not { } route) continue;
+            var view = _views.Of(partition);
+            route.OnAvailabilityChanged(view, _effects);
+            Perform(partition, view.Now);
+        }
+    }
+
+    public void OnAlarm(Alarm alarm)
+    {
+        if (alarm != _alarm) return;
+        _alarm = null;
+        foreach (var partition in _ticking.Select(static number => new PartitionId(number)).ToArray())
+        {
+            var view = _views.Of(partition);
+            _routes[partition.Value]!.OnTick(view, _effects);
+            Perform(partition, view.Now);
+        }
+    }
+
+    public void Stop() => context.Alarms.Cancel(_alarm);
+
+    private void Perform(PartitionId partition, TimeSpan now)
+    {
+        foreach (var effect in _effects) Perform(effect, partition, now);
+        _effects.Clear();
+        if (_routes[partition.Value]!.NeedsTick) _ticking.Add(partition.Value);
+        else _ticking.Remove(partition.Value);
+        if (_ticking.Count > 0 && _alarm is null) context.Alarms.Set(ref _alarm, PartitionRoute.TickInterval, coordinator);
+    }
+
+    private void Perform(RouteEffect effect, PartitionId partition, TimeSpan now)
+    {
+        switch (effect)
+        {
+            case RouteEffect.Send { Call: ClientCall call }:
+                Send(call, now);
+                break;
+            case RouteEffect.Lookup lookup:
+                (lookup.Via == context.Self ? coordinator : context.Peers.Link(lookup.Via)).Tell(
+                    new LeaderProtocol.FindLeader(context.Ring.Epoch, partition, lookup.Candidate, lookup.Via, lookup.AtLeast),
+                    coordinator);
+                break;
+            case RouteEffect.NoLeader { Call: ClientCall { MayHaveRun: false } call }:
+                runWithoutTerm(call.Request, call.Deadline - now, call.Client);
+                break;
+            case RouteEffect.NoLeader { Call: ClientCall call }:
+                // As after a lost connection, the client may repeat the request, and is then told what is known of it.
+                call.Reply(LinkTraffic.Refuse(call.Request, context.Self, Refusal.Unreachable, wasSent: true)!);
+                break;
+            case RouteEffect.Fail { Call: ClientCall call }:
+                call.Reply(RoutedReplies.Failed(call));
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    private void Send(ClientCall call, TimeSpan now)
+    {
+        var routed = new LeaderProtocol.RoutedRequest(
+            call.Term, call.EarlierLeaders, call.Deadline - call.ArrivedAt, call.Deadline - now, call.Request);
+        var replyTo = new AttemptRef(coordinator, call, call.Attempts);
+        if (call.Via == context.Self) runHere(routed, replyTo);
+        else context.Peers.Link(call.Via).Tell(routed, replyTo);
+    }
+}
