@@ -211,7 +211,7 @@ internal sealed class SimulatedCluster
     public void Wipe(int index) => _nodes[index].Files = new MemoryFileSystem();
 
     /// <summary>Makes the node's replicas treat its disk as full.</summary>
-    public void ReportFullDisk(int index) => Node(index)!.Disk.IsFull = Node(index)!.Disk.IsBehind = true;
+    public void ReportFullDisk(int index, bool isFull = true) => Node(index)!.Disk.IsFull = Node(index)!.Disk.IsBehind = isFull;
 
     public void Isolate(int index) => _world.Network.Isolate(Machine(index));
 

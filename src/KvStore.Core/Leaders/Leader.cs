@@ -7,9 +7,9 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Leaders;
 
 /// <summary>
-/// Serializes the commands on one partition at its first reachable primary. The commands that wait for a key run as one batch.
-/// This class decides when a batch may begin and whether it needs a quorum read first; its driver does the rest, and calls it one
-/// event at a time. Not thread-safe.
+/// Serializes the commands that run without a term, on one partition, at its first reachable primary. The commands that wait for
+/// a key run as one batch. This class decides when a batch may begin and whether it needs a quorum read first; its driver does
+/// the rest, and calls it one event at a time. Not thread-safe.
 /// <para>Leadership is handed over explicitly. Before its first batch, a leader asks every other reachable primary to yield. A
 /// primary yields once its own batches have ended, and must itself ask before it runs another. The request lists the primaries
 /// that the leader cannot reach; a recipient that can reach them asks them first, so that one broken connection does not produce

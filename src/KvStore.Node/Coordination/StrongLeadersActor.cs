@@ -13,9 +13,9 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// /user/kv/coordinator/strong-N: runs all requests on the strong keys for which this node is the first reachable primary. It
-/// performs the effects of each key's <see cref="RegisterLeader"/>. A child of the coordinator. If it fails, its requests time
-/// out at their senders, and the next request starts a new actor.
+/// /user/kv/coordinator/strong-N: runs all requests on the strong keys that this node leads. It performs the effects of each
+/// key's <see cref="RegisterLeader"/>. A child of the coordinator. If it fails, its requests time out at their senders, and the
+/// next request starts a new actor.
 /// <para>Invariants: (1) a key has one leader on this node; (2) an acceptor's reply is passed to that leader only if it answers
 /// the leader's latest prepare, accept or read.</para>
 /// </summary>

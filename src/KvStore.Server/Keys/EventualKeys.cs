@@ -19,9 +19,9 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
         Read(gateway.Get(key) with { Monotonic = true }, cancelled);
 
     /// <summary>
-    /// Runs a command. Read-modify-write commands and commands on collections run on the key's leader, its first reachable
-    /// primary. The others are evaluated on this node: a read uses the result of a quorum read, and an unconditional write,
-    /// such as a plain SET, becomes a quorum write.
+    /// Runs a command. Read-modify-write commands and commands on collections run on the key's leader. The others are evaluated
+    /// on this node: a read uses the result of a quorum read, and an unconditional write, such as a plain SET, becomes a quorum
+    /// write.
     /// </summary>
     public async Task<Outcome<Reply>> Run(BucketKey key, KeyCommand command, Invocation invocation, CancellationToken cancelled)
     {

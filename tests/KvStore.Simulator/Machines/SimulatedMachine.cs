@@ -29,6 +29,12 @@ internal sealed class SimulatedMachine
     /// <summary>The extra time that each later sync of the commit log takes.</summary>
     public TimeSpan SyncDelay { get; set; }
 
+    /// <summary>The extra time that each later run of a disk reader takes.</summary>
+    public TimeSpan ReadDelay { get; set; }
+
+    /// <summary>The share of the packets to and from this machine that are lost, and sent again later.</summary>
+    public double PacketLoss { get; set; }
+
     public bool IsUp => !Process.IsDead;
 
     /// <summary>The current or most recent process.</summary>

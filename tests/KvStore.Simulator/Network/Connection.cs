@@ -148,7 +148,7 @@ internal sealed class Connection(World world, SimulatedNetwork network, Simulate
     /// <param name="frame">The frame, or null for the end of the stream.</param>
     private void Enqueue(Frame? frame)
     {
-        _inFlight.Enqueue((frame, world.Now + network.DrawDelay()));
+        _inFlight.Enqueue((frame, world.Now + network.DrawDelay(From.Machine, target)));
         PlanArrival();
     }
 

@@ -83,7 +83,7 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
 
     private void Enqueue(byte[]? frame)
     {
-        _coming.Enqueue((frame, world.Now + network.DrawDelay()));
+        _coming.Enqueue((frame, world.Now + network.DrawDelay(Other.Process.Machine, process.Machine)));
         PlanArrival();
     }
 

@@ -8,6 +8,9 @@ namespace KvStore.Simulator.Network;
 /// <summary>The network between all machines, and the faults that can be injected into it.</summary>
 internal sealed class SimulatedNetwork
 {
+    /// <summary>Linux's minimum TCP retransmission timeout.</summary>
+    private static readonly TimeSpan RetransmitAfter = TimeSpan.FromMilliseconds(200);
+
     private readonly World _world;
     private readonly SimulationRandom _random;
     private readonly HashSet<(SimulatedMachine From, SimulatedMachine To)> _cut = [];
@@ -35,6 +38,14 @@ internal sealed class SimulatedNetwork
             _cut.Add((one, other));
             _cut.Add((other, one));
         }
+        Each(connection => connection.OnConnectionChanged());
+    }
+
+    /// <summary>Blocks the traffic from one machine to others, but not the reverse.</summary>
+    public void CutOneWay(SimulatedMachine from, IEnumerable<SimulatedMachine> others)
+    {
+        _world.TraceFault(from.Index, "one-way cut");
+        _cut.UnionWith(others.Where(other => other != from).Select(other => (from, other)));
         Each(connection => connection.OnConnectionChanged());
     }
 
@@ -106,6 +117,14 @@ internal sealed class SimulatedNetwork
         + (_world.Options.MeanDelay > _world.Options.MinDelay
             ? _random.Exponential(_world.Options.MeanDelay - _world.Options.MinDelay)
             : TimeSpan.Zero);
+
+    /// <summary>Draws the delay of a message, including its retransmissions if either machine loses packets.</summary>
+    internal TimeSpan DrawDelay(SimulatedMachine from, SimulatedMachine to)
+    {
+        var (delay, loss) = (DrawDelay(), Math.Max(from.PacketLoss, to.PacketLoss));
+        for (var timeout = RetransmitAfter; loss > 0 && _random.Chance(loss); timeout *= 2) delay += timeout;
+        return delay;
+    }
 
     /// <summary>Draws the length of a prefix, from zero up to and including the given count.</summary>
     internal int DrawCount(int of) => _random.Next(of + 1);

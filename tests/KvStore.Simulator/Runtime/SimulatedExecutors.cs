@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Akka.Dispatch;
+using KvStore.Node.Settings;
 using KvStore.Simulator.Machines;
 
 namespace KvStore.Simulator.Runtime;
@@ -14,7 +15,9 @@ internal sealed class SimulatedExecutors(Config config, IDispatcherPrerequisites
     {
         public override void Execute(IRunnable run)
         {
-            if (run is Mailbox { MessageQueue: SimulatedQueue queue }) process.Soon(queue.Path, queue.DrawNext(), run.Run);
+            if (Id == StorageSettings.ReaderDispatcher && process.Machine.ReadDelay > TimeSpan.Zero)
+                process.After(process.Machine.ReadDelay, run.Run);
+            else if (run is Mailbox { MessageQueue: SimulatedQueue queue }) process.Soon(queue.Path, queue.DrawNext(), run.Run);
             else process.Soon(Id, drawn: 0, run.Run);
         }
 

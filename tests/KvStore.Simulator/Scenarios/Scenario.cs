@@ -119,6 +119,15 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
             IsSloppy = true,
             HasCommands = true,
         },
+        new("commands-sick", "counters and strong keys are changed while nodes stall and leaders fail over", 3, Sickness.Many)
+        {
+            HasCommands = true,
+            HasStrongKeys = true,
+        },
+        new("deletes-sick", "keys are deleted and forgotten while nodes stall and leaders fail over", 5, Sickness.Many)
+        {
+            HasDeletes = true,
+        },
         new("deletes", "keys are deleted and forgotten while nodes crash and are cut off", 3, CrashesAndPartitions)
         {
             HasDeletes = true,

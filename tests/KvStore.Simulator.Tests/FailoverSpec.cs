@@ -1,0 +1,237 @@
+using Akka.Actor;
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Worlds;
+using KvStore.Wire;
+
+namespace KvStore.Simulator.Tests;
+
+/// <summary>Event sequences in which a simpler failover goes wrong. A, B and C are the primaries of a key, and A leads.</summary>
+public sealed class FailoverSpec : IDisposable
+{
+    private const int A = 0, B = 1, C = 2;
+
+    /// <summary>Instants after the start of a request that cover each of its steps.</summary>
+    private static readonly TimeSpan[] Instants = [.. Enumerable.Range(0, 12).Select(i => TimeSpan.FromMicroseconds(i * i * 50))];
+
+    private readonly World _world = new(new SimulationOptions());
+    private SimulatedCluster _cluster = null!;
+    private SingleAttempts _client = null!;
+    private int _keys;
+
+    public enum Fault
+    {
+        Freeze,
+        CannotSend,
+        CannotReceive,
+    }
+
+    private long Elections => Enumerable.Range(0, _cluster.Count).Sum(node => _cluster.Node(node)?.Requests.Elections ?? 0);
+
+    [Theory]
+    [InlineData(Fault.Freeze)]
+    [InlineData(Fault.CannotSend)]
+    [InlineData(Fault.CannotReceive)]
+    public void Requests_in_flight_at_a_failover_take_effect_once_although_the_old_leader_resumes(Fault fault) => Run(async () =>
+    {
+        var keys = new List<(BucketKey Value, BucketKey Deleted, BucketKey Counter, BucketKey Text)>();
+        foreach (var instant in Instants)
+        {
+            var (value, deleted, counter, text) = (KeyOfA(), KeyOfA(), KeyOfA(), KeyOfA());
+            keys.Add((value, deleted, counter, text));
+            foreach (var key in new[] { value, deleted, counter, text }) (await _client.Run(B, key, "STRLEN")).Done();
+            var inFlight = Task.WhenAll(
+                _client.Set(B, value, "1"), _client.Set(C, deleted, "1"), _client.Run(B, counter, "INCR"),
+                _client.Run(C, text, "APPEND", "a"));
+            await _world.Delay(instant);
+            Inflict(fault);
+            Assert.Equal([[], [], ["1"], ["1"]], (await inFlight).Select(attempt => attempt.Done()));
+            (await _client.Set(B, value, "2")).Done();
+            Assert.Equal(["1"], (await _client.Run(B, deleted, "DEL")).Done());
+            Assert.Equal(["2"], (await _client.Run(B, text, "APPEND", "b")).Done());
+            Heal();
+            await Wait(1);
+            await RestartA();
+        }
+
+        Assert.Empty(await Convergence.Check(
+            _world, _cluster, keys.SelectMany(set => new[] { set.Value, set.Deleted, set.Counter, set.Text })));
+        foreach (var (value, deleted, counter, text) in keys)
+        {
+            Assert.Equal(["2"], (await _client.Get(A, value)).Done());
+            Assert.Empty((await _client.Get(A, deleted)).Done());
+            Assert.Equal(["1"], (await _client.Run(A, counter, "INCRBY", "0")).Done());
+            Assert.Equal(["ab"], (await _client.Get(A, text)).Done());
+        }
+    });
+
+    [Fact]
+    public void A_deposed_leader_does_not_reply_from_its_own_copy() => Run(async () =>
+    {
+        var list = KeyOfA();
+        Assert.Empty((await _client.Run(A, list, "LPOP")).Done());
+        _cluster.Isolate(A);
+        Assert.Equal(["1"], (await _client.Run(B, list, "RPUSH", "job")).Done());
+
+        var pop = _client.Run(A, list, "LPOP");
+        await Wait(0.2);
+        _cluster.HealAll();
+        Assert.Equal(["job"], (await pop).Done());
+    });
+
+    [Fact]
+    public void A_promise_survives_a_restart() => Run(async () =>
+    {
+        var key = KeyOfA();
+        (await _client.Set(A, key, "0")).Done();
+        _cluster.Machine(A).Pause();
+        (await _client.Set(B, key, "1")).Done();
+        _cluster.Crash(C, CrashKind.Silent);
+        await _cluster.Start(C);
+
+        var oldest = new LeaderProtocol.PromiseTerm(_cluster.Ring(C)!.PartitionOf(key), new Term(1, NodeId.None));
+        var promised = await _cluster.Replicas(C).Ask<LeaderProtocol.TermPromised>(oldest, Timeout.InfiniteTimeSpan);
+        Assert.NotEqual(A, IndexOf(promised.Term.Leader));
+    });
+
+    [Fact]
+    public void A_bucket_that_needs_no_majority_is_writable_on_a_single_node() => Run(
+        async () =>
+        {
+            _cluster.Isolate(B);
+            await Wait(10);
+            Assert.Equal(["1"], (await _client.Run(B, KeyOfA(), "INCR")).Done());
+            Assert.Equal(0, Elections);
+        },
+        settings: "kv-store.quorum { r = 1, w = 1 }");
+
+    [Fact]
+    public void The_minority_side_of_a_sloppy_bucket_stays_writable() => Run(
+        async () =>
+        {
+            var key = KeyOfA();
+            (await _client.Set(A, key, "0")).Done();
+            var fallback = IndexOf(_cluster.Ring(A)!.PreferenceList(key, 3).Fallbacks[0]);
+            await Wait(5);
+            _cluster.Split([A, fallback]);
+            (await _client.Set(fallback, key, "1")).Done();
+            await Wait(10);
+            Assert.Equal(["2"], (await _client.Run(fallback, key, "INCR")).Done());
+        },
+        nodes: 5, settings: "kv-store.quorum.sloppy = on");
+
+    [Fact]
+    public void One_lost_link_starts_no_duel_and_the_third_primary_relays() => Run(async () =>
+    {
+        var counter = KeyOfA();
+        (await _client.Run(B, counter, "INCR")).Done();
+        _world.Network.Partition([_cluster.Machine(A)], [_cluster.Machine(B)]);
+        Assert.Equal(["2"], (await _client.Run(B, counter, "INCR")).Done());
+        var elections = Elections;
+
+        for (var count = 3; count < 60; count++)
+        {
+            Assert.Equal([$"{count}"], (await _client.Run(count % 3, counter, "INCR")).Done());
+            await Wait(0.2);
+        }
+        Assert.Equal(elections, Elections);
+        Assert.Equal(0, _cluster.Node(B)!.Requests.Elections);
+    });
+
+    [Fact]
+    public void When_all_disks_stall_no_node_is_slow_and_the_leader_stays() => Run(async () =>
+    {
+        var counter = KeyOfA();
+        (await _client.Run(B, counter, "INCR")).Done();
+        for (var node = A; node <= C; node++) _cluster.Machine(node).SyncDelay = TimeSpan.FromSeconds(1);
+
+        for (var count = 2; count < 6; count++) Assert.Equal([$"{count}"], (await _client.Run(B, counter, "INCR")).Done());
+        Assert.Equal(1, Elections);
+        Assert.Equal(SlowReason.None, _cluster.Node(B)!.SlowReasonOf(_cluster.Node(A)!.Settings.Id));
+    });
+
+    [Fact]
+    public void Leadership_returns_after_a_period_of_good_health() => Run(async () =>
+    {
+        var counter = KeyOfA();
+        (await _client.Run(B, counter, "INCR")).Done();
+        _cluster.Machine(A).Pause();
+        (await _client.Run(B, counter, "INCR")).Done();
+        _cluster.Machine(A).Resume();
+
+        await KeepBusy(counter, NodeHealth.MinRecovery - TimeSpan.FromSeconds(1));
+        Assert.Equal(1, _cluster.Node(A)!.Requests.Elections);
+        await KeepBusy(counter, TimeSpan.FromSeconds(3));
+        Assert.Equal(2, _cluster.Node(A)!.Requests.Elections);
+        Assert.Equal(3, Elections);
+    });
+
+    [Fact]
+    public void Below_cluster_version_4_there_are_no_terms() => Run(
+        async () =>
+        {
+            Assert.Equal(["1"], (await _client.Run(B, KeyOfA(), "INCR")).Done());
+            Assert.Equal(0, Elections);
+        },
+        oldest: ClusterVersion.Objects);
+
+    public void Dispose() => _world.Dispose();
+
+    private void Run(Func<Task> test, int nodes = 3, string settings = "", int oldest = ClusterVersion.Highest)
+    {
+        _cluster = new SimulatedCluster(_world, nodes, settings);
+        _client = new SingleAttempts(_world, _cluster);
+        _cluster.Install(C, oldest);
+        _world.Run(async () =>
+        {
+            await _cluster.StartAll();
+            await _cluster.Connected();
+            await Wait(2);
+            await test();
+        });
+    }
+
+    private Task Wait(double seconds) => _world.Delay(TimeSpan.FromSeconds(seconds));
+
+    private int IndexOf(NodeId node) => Enumerable.Range(0, _cluster.Count).Single(i => _cluster.Node(i)!.Settings.Id == node);
+
+    /// <summary>Returns a new key whose first primary is A.</summary>
+    private BucketKey KeyOfA()
+    {
+        while (true)
+        {
+            var key = SingleAttempts.KeyOf($"key{++_keys}");
+            if (IndexOf(_cluster.Ring(B)!.PreferenceList(key, 3).Primaries[0]) == A) return key;
+        }
+    }
+
+    /// <summary>A new process has no record of being slow, so it leads again at once.</summary>
+    private async Task RestartA()
+    {
+        await _cluster.Stop(A);
+        await _cluster.Start(A);
+        await _cluster.Connected();
+        await Wait(2);
+    }
+
+    private async Task KeepBusy(BucketKey counter, TimeSpan time)
+    {
+        for (var end = _world.Now + time; _world.Now < end; await Wait(0.1)) (await _client.Run(B, counter, "INCR")).Done();
+    }
+
+    private void Inflict(Fault fault)
+    {
+        var (a, others) = (_cluster.Machine(A), new[] { _cluster.Machine(B), _cluster.Machine(C) });
+        if (fault == Fault.Freeze) a.Pause();
+        else if (fault == Fault.CannotSend) _world.Network.CutOneWay(a, others);
+        else foreach (var other in others) _world.Network.CutOneWay(other, [a]);
+    }
+
+    private void Heal()
+    {
+        _cluster.Machine(A).Resume();
+        _cluster.HealAll();
+    }
+}

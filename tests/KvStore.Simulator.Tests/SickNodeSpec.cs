@@ -1,0 +1,103 @@
+using KvStore.Core.Health;
+using KvStore.Simulator.Scenarios;
+using KvStore.Simulator.Worlds;
+
+namespace KvStore.Simulator.Tests;
+
+/// <summary>A cluster under load keeps serving the clients of its healthy nodes while one node is sick.</summary>
+public sealed class SickNodeSpec
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    public static TheoryData<string> Faults => [.. Sickness.All.Select(sickness => sickness.Name)];
+
+    [Theory]
+    [MemberData(nameof(Faults))]
+    public void No_request_fails_or_takes_a_second_on_three_nodes(string fault) => Serve(fault, nodes: 3, seed: 1);
+
+    [Theory]
+    [InlineData("frozen")]
+    [InlineData("one link lost")]
+    [InlineData("hanging syncs")]
+    public void No_request_fails_or_takes_a_second_on_five_nodes(string fault) => Serve(fault, nodes: 5, seed: 1);
+
+    [Theory]
+    [Trait("Run", "Long")]
+    [MemberData(nameof(Faults))]
+    public void No_request_fails_or_takes_a_second_with_further_seeds(string fault)
+    {
+        for (ulong seed = 2; seed <= 5; seed++) Serve(fault, nodes: seed % 2 == 0 ? 5 : 3, seed);
+    }
+
+    [Theory]
+    [InlineData("frozen", SlowReason.NoReply)]
+    [InlineData("stalls 100/100", SlowReason.SlowReplies)]
+    [InlineData("slow syncs", SlowReason.SlowWrites)]
+    [InlineData("hanging reads", SlowReason.SlowReads)]
+    [InlineData("full disk", SlowReason.DiskFull)]
+    internal void The_healthy_nodes_name_the_sick_one_and_the_reason(string fault, SlowReason reason) =>
+        Run(nodes: 3, seed: 1, settings: "", async (world, cluster, load) =>
+        {
+            await load.RunUntil(world.Delay(2 * Second), [1, 2]);
+            var running = load.RunUntil(Sickness.Named(fault).Inflict(world, cluster, 0, 2 * Second), [1, 2]);
+            await world.Delay(1.9 * Second);
+            var ids = Enumerable.Range(0, 3).Select(node => cluster.Node(node)!.Settings.Id).ToArray();
+            Assert.Equal([reason, SlowReason.None, SlowReason.None], ids.Select(cluster.Node(1)!.SlowReasonOf));
+            Assert.Equal([reason, SlowReason.None, SlowReason.None], ids.Select(cluster.Node(2)!.SlowReasonOf));
+            await running;
+        });
+
+    [Fact]
+    public void False_failovers_produce_no_second_winner_and_no_doubled_change()
+    {
+        for (ulong seed = 1; seed <= 4; seed++) FailOverFalsely(seed);
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void False_failovers_are_safe_with_further_seeds()
+    {
+        for (ulong seed = 5; seed <= 100; seed++) FailOverFalsely(seed);
+    }
+
+    private static void Serve(string fault, int nodes, ulong seed) => Run(nodes, seed, "", async (world, cluster, load) =>
+    {
+        int[] healthy = [.. Enumerable.Range(1, nodes - 1)];
+        await load.RunUntil(world.Delay(2 * Second), healthy);
+        // The load continues through the recovery, when leadership returns.
+        await load.RunUntil(Suffer(), healthy);
+        await load.Check();
+        Assert.Empty(load.Violations);
+        Assert.Empty(load.History.Where(attempt => !attempt.IsDone || attempt.Took > Second).Select(attempt => $"{attempt}"));
+
+        async Task Suffer()
+        {
+            await Sickness.Named(fault).Inflict(world, cluster, 0, 5 * Second);
+            await world.Delay(7 * Second);
+        }
+    });
+
+    /// <summary>The shortest limit makes every hiccup a failover. The sick nodes have clients too.</summary>
+    private static void FailOverFalsely(ulong seed) =>
+        Run(nodes: 3, seed, "kv-store.timeouts.slow-node = 50ms", async (world, cluster, load) =>
+        {
+            await load.RunUntil(Sickness.Many(world, cluster), [0, 1, 2]);
+            await world.Delay(20 * Second);
+            await load.Check();
+            Assert.True(load.Violations.Count == 0, $"seed {seed}: {string.Join('\n', load.Violations)}");
+            Assert.True(
+                Enumerable.Range(0, 3).Sum(node => cluster.Node(node)!.Requests.Elections) > cluster.Ring(0)!.PartitionCount);
+        });
+
+    private static void Run(int nodes, ulong seed, string settings, Func<World, SimulatedCluster, MixedLoad, Task> test)
+    {
+        using var world = new World(new SimulationOptions { Seed = seed });
+        var cluster = new SimulatedCluster(world, nodes, settings, Scenario.Named("strong")!.Buckets);
+        world.Run(async () =>
+        {
+            await cluster.StartAll();
+            await cluster.Connected();
+            await test(world, cluster, new MixedLoad(world, cluster));
+        });
+    }
+}
