@@ -19,6 +19,9 @@ internal static class Program
         new(
             "backup", "a full and a second backup of a cluster of its own, beside cp -r of the data directories",
             Load.BackupBenchmark.Run),
+        new(
+            "faults", "latency, rate and errors while one node is frozen, cut off, stalling or has a failing disk",
+            Faults.FaultsBenchmark.Run),
         new("tables", "one SSTable: build, point reads, scans", Engine.TablesCommand.Run),
         new(
             "core", "the protocols by themselves: cost of exchanges, gossip of up to 1,000 nodes, the codec",
@@ -29,6 +32,8 @@ internal static class Program
     {
         if (arguments is [Actors.RoundTripPeer.Command, ..])
             return Actors.RoundTripPeer.Run(arguments[1..]);
+        if (arguments is [Faults.Sandbox.Command, var directory, .. var options])
+            return Faults.FaultsBenchmark.RunChild(directory, options);
         var chosen = Benchmarks.FirstOrDefault(benchmark => benchmark.Name == arguments.FirstOrDefault());
         if (chosen is not null)
             return chosen.Run(arguments[1..]);

@@ -25,6 +25,21 @@ internal sealed class RespConnection : ILoadClient
 
     public bool Blocks => true;
 
+    /// <summary>The time after which a command that has no reply throws a <see cref="SocketException"/>. Zero: never.</summary>
+    public TimeSpan ReplyWithin
+    {
+        get => TimeSpan.FromMilliseconds(_socket.ReceiveTimeout);
+        init => _socket.ReceiveTimeout = (int)value.TotalMilliseconds;
+    }
+
+    /// <summary>Runs any command whose reply is not an array.</summary>
+    public Answer Call(params ReadOnlySpan<string> words)
+    {
+        Begin(words.Length);
+        foreach (var word in words) Argument(Encoding.UTF8.GetBytes(word));
+        return Exchange();
+    }
+
     public ValueTask<Answer> Get(ReadOnlyMemory<byte> key)
     {
         Begin(2);

@@ -1,0 +1,84 @@
+using System.Diagnostics;
+using System.Net;
+using KvStore.Benchmarks.Load;
+
+namespace KvStore.Benchmarks.Faults;
+
+/// <summary>A new cluster with a strong bucket. Its nodes are killed when it is disposed, or when this process exits.</summary>
+internal sealed class BenchCluster : IDisposable
+{
+    public const string StrongBucket = "strong";
+
+    private static readonly TimeSpan BucketWithin = TimeSpan.FromSeconds(30);
+
+    private readonly string _app;
+    private readonly string _directory;
+
+    /// <param name="shim">The library to preload into the nodes, or null.</param>
+    public BenchCluster(string app, int size, string parentDirectory, int portOffset, string? shim)
+    {
+        (_app, _directory) = (app, Path.Combine(parentDirectory, "cluster"));
+        Nodes = [.. Enumerable.Range(1, size).Select(n => new BenchNode(n, app, $"{_directory}/node-{n}", portOffset, shim))];
+        AppDomain.CurrentDomain.ProcessExit += KillNodes;
+    }
+
+    public IReadOnlyList<BenchNode> Nodes { get; }
+
+    public IReadOnlyList<IPEndPoint> Endpoints => [.. Nodes.Select(node => node.Redis)];
+
+    public int SlowReports => Nodes.Sum(node => node.SlowReports);
+
+    public void Start()
+    {
+        foreach (var node in Nodes) node.Configure(Nodes.Select(member => member.Member));
+        foreach (var node in Nodes) node.Start(init: true);
+        foreach (var node in Nodes) node.WaitUntilReady();
+        CreateBucket();
+    }
+
+    public void Dispose()
+    {
+        AppDomain.CurrentDomain.ProcessExit -= KillNodes;
+        KillNodes(this, EventArgs.Empty);
+        if (Directory.Exists(_directory)) Directory.Delete(_directory, recursive: true);
+    }
+
+    private static string? BucketError(BenchNode node)
+    {
+        using var connection = new RespConnection(node.Redis);
+        return connection.Use(StrongBucket).Error ?? connection.Increment("ready"u8).Error;
+    }
+
+    /// <summary>Tries until every node serves the bucket, because nodes that are ready may not have met yet.</summary>
+    private void CreateBucket()
+    {
+        var (waited, failure) = (Stopwatch.StartNew(), TryCreateBucket());
+        while (Nodes.Select(BucketError).OfType<string>().FirstOrDefault() is { } error)
+        {
+            if (waited.Elapsed > BucketWithin) throw new IOException($"The strong bucket is unavailable: {failure ?? error}");
+            Thread.Sleep(200);
+            if (failure is not null) failure = TryCreateBucket();
+        }
+    }
+
+    /// <summary>Returns the reason for a failure, or null.</summary>
+    private string? TryCreateBucket()
+    {
+        try
+        {
+            ChildProcess.Execute(
+                "dotnet", Path.Combine(_app, "KvStore.Cli.dll"), "bucket", "create", StrongBucket, "--policy", "strong",
+                "--node", $"{Nodes[0].Web}");
+            return null;
+        }
+        catch (IOException cause)
+        {
+            return cause.Message;
+        }
+    }
+
+    private void KillNodes(object? sender, EventArgs arguments)
+    {
+        foreach (var node in Nodes) node.Dispose();
+    }
+}

@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using System.Net;
+using KvStore.Benchmarks.Load;
+
+namespace KvStore.Benchmarks.Faults;
+
+/// <summary>Loads in which each connection sends its next request as soon as the previous one has ended.</summary>
+internal static class ClosedLoad
+{
+    private const int Connections = 64;
+    private const int BlockBytes = 4096, FillerBytes = 64 * 1024, MemtableBytes = 32 << 20, Replicas = 3;
+
+    /// <summary>Runs the mix of commands at full speed, and counts the outcomes.</summary>
+    public static (long Succeeded, long Failed) Run(IReadOnlyList<IPEndPoint> endpoints, int seconds)
+    {
+        var (succeeded, failed, clock) = (0L, 0L, Stopwatch.StartNew());
+        OnEachConnection(endpoints, (index, plain, strong) =>
+        {
+            var random = new Random(index);
+            for (var number = index; clock.Elapsed.TotalSeconds < seconds; number++)
+            {
+                var request = Request.Choose(number, "full", random);
+                request.Send(request.IsStrong ? strong : plain);
+                Interlocked.Increment(ref request.Error is null ? ref succeeded : ref failed);
+            }
+        });
+        return (succeeded, failed);
+    }
+
+    /// <summary>
+    /// Writes the load's strings, each large enough for a block of its own, and then enough other data to flush them from every
+    /// node's memtable. The first access to each string then reads from disk.
+    /// </summary>
+    public static void PutStringsOnDisk(IReadOnlyList<IPEndPoint> endpoints, string prefix)
+    {
+        Fill(Request.Strings, index => Request.StringKey(prefix, index), BlockBytes);
+        var fillers = (int)(1.2 * MemtableBytes / FillerBytes * endpoints.Count / Math.Min(Replicas, endpoints.Count));
+        Fill(fillers, index => $"{prefix}:filler{index}", FillerBytes);
+
+        void Fill(int count, Func<int, string> keyOf, int bytes)
+        {
+            var value = new string('x', bytes);
+            ForEach(endpoints, count, (index, plain, _) =>
+            {
+                var waited = Stopwatch.StartNew();
+                // A node refuses writes while its flushes are behind.
+                while (plain.Call("SET", keyOf(index), value).Error is { } error)
+                {
+                    if (waited.Elapsed.TotalSeconds > 30) throw new IOException($"The keys could not be written: {error}");
+                    Thread.Sleep(100);
+                }
+            });
+        }
+    }
+
+    /// <summary>
+    /// Calls the action for each index below the count, with a connection to the default and to the strong bucket.
+    /// </summary>
+    public static void ForEach(
+        IReadOnlyList<IPEndPoint> endpoints, int count, Action<int, RespConnection, RespConnection> action) =>
+        OnEachConnection(endpoints, (first, plain, strong) =>
+        {
+            for (var index = first; index < count; index += Connections) action(index, plain, strong);
+        });
+
+    private static void OnEachConnection(IReadOnlyList<IPEndPoint> endpoints, Action<int, RespConnection, RespConnection> loop) =>
+        Task.WhenAll(Enumerable.Range(0, Connections).Select(index => ClusterRun.OnThread(() =>
+        {
+            using var plain = Request.Connect(endpoints[index % endpoints.Count], isStrong: false);
+            using var strong = Request.Connect(endpoints[index % endpoints.Count], isStrong: true);
+            loop(index, plain, strong);
+            return Task.FromResult(index);
+        }))).GetAwaiter().GetResult();
+}

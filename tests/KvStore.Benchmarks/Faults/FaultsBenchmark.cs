@@ -1,0 +1,71 @@
+using System.ComponentModel;
+using System.Net.Sockets;
+
+namespace KvStore.Benchmarks.Faults;
+
+/// <summary>
+/// `./kv bench faults`: what the clients of the healthy nodes experience while one node has a fault. Each row is printed as soon
+/// as it has been measured.
+/// </summary>
+internal static class FaultsBenchmark
+{
+    internal static int Run(string[] arguments) => WithPlan(arguments, _ => OperatingSystem.IsLinux()
+        ? Sandbox.Run(arguments)
+        : throw new UsageException("This benchmark needs Linux."));
+
+    /// <summary>The entry point of the process that <see cref="Sandbox"/> starts.</summary>
+    internal static int RunChild(string directory, string[] arguments) => WithPlan(arguments, plan =>
+    {
+        Sandbox.FollowParent();
+        var (filter, filterProblem) = PacketFilter.Open();
+        var machine = MachineFacts.Collect();
+        Console.WriteLine($"{machine["cpu"]}, {machine["processors"]} processors, the nodes and the load on the same machine");
+        if (plan.Faults.Count > 0) PrintFaults(plan, directory, filter, filterProblem);
+        if (plan.Healthy > 0) HealthyRun.Print(plan, directory);
+        return 0;
+    });
+
+    private static void PrintFaults(FaultPlan plan, string directory, PacketFilter? filter, string? filterProblem)
+    {
+        var (shim, shimProblem) = FaultShim.Compile(directory);
+        foreach (var size in plan.Sizes)
+        {
+            using var cluster = new BenchCluster(plan.App, size, directory, plan.PortOffset, shim);
+            cluster.Start();
+            ClosedLoad.Run(cluster.Endpoints, plan.WarmUp);
+            Console.WriteLine($"\n{size} nodes, {plan.Rate} requests per second, each fault for {plan.Seconds} s:\n");
+            Console.WriteLine(FaultResult.TableHead);
+            var run = new FaultRun(plan, cluster, filter);
+            foreach (var fault in plan.Faults)
+            {
+                var problem = fault.Injection switch
+                {
+                    Injection.Network => filterProblem ?? shimProblem,
+                    Injection.Disk => shimProblem,
+                    _ => null,
+                };
+                Console.WriteLine(problem is null ? run.Measure(fault) : FaultResult.NotRun(fault, problem));
+            }
+        }
+    }
+
+    private static int WithPlan(string[] arguments, Func<FaultPlan, int> run)
+    {
+        if (Options.Parse("faults", FaultPlan.Known, arguments, out var exitCode) is not { } options)
+            return exitCode;
+        try
+        {
+            return run(new FaultPlan(options));
+        }
+        catch (UsageException cause)
+        {
+            Console.Error.WriteLine($"{cause.Message} Nothing was run.");
+            return 2;
+        }
+        catch (Exception cause) when (cause is IOException or SocketException or Win32Exception)
+        {
+            Console.Error.WriteLine($"The run ended early: {cause.Message}");
+            return 1;
+        }
+    }
+}

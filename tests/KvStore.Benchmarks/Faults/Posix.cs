@@ -1,0 +1,26 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace KvStore.Benchmarks.Faults;
+
+/// <summary>Signals, and a sleep that is more precise than a millisecond.</summary>
+internal static partial class Posix
+{
+    public const int SigTerm = 15, SigCont = 18, SigStop = 19;
+
+    public static void Signal(Process process, int signal)
+    {
+        if (!process.HasExited) _ = Kill(process.Id, signal);
+    }
+
+    public static void SleepUntil(Stopwatch clock, double seconds)
+    {
+        while (seconds - clock.Elapsed.TotalSeconds is > 0 and var left) _ = Sleep((uint)Math.Ceiling(Math.Min(left, 0.5) * 1e6));
+    }
+
+    [LibraryImport("libc", EntryPoint = "kill")]
+    private static partial int Kill(int pid, int signal);
+
+    [LibraryImport("libc", EntryPoint = "usleep")]
+    private static partial int Sleep(uint microseconds);
+}

@@ -1,0 +1,71 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using KvStore.Benchmarks.Load;
+
+namespace KvStore.Benchmarks.Faults;
+
+/// <summary>
+/// Runs the fault benchmark in a child process with a temporary directory and, if the system permits it, with private network and
+/// process namespaces. Packet filters then cannot affect the machine, and the kernel ends every node when the child ends.
+/// </summary>
+internal static class Sandbox
+{
+    /// <summary>The child's first argument. The directory and the benchmark's options follow.</summary>
+    public const string Command = "faults-child";
+
+    private static readonly string[] Unshare = ["--map-root-user", "--net", "--pid", "--mount-proc", "--kill-child"];
+
+    /// <summary>Whether this process is the first of its process namespace, as the child of unshare is.</summary>
+    public static bool IsIsolated => Environment.ProcessId == 1;
+
+    public static int Run(string[] arguments)
+    {
+        var directory = Directory.CreateTempSubdirectory("kv-bench-");
+        string[] command = ["dotnet", typeof(Sandbox).Assembly.Location, Command, directory.FullName, .. arguments];
+        if (CanIsolate()) command = ["unshare", .. Unshare, .. command];
+        try
+        {
+            using var child = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardInput = true })!;
+            using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+            using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
+            child.WaitForExit();
+            return child.ExitCode;
+
+            void Stop(PosixSignalContext signal)
+            {
+                signal.Cancel = true;
+                child.StandardInput.Close();
+            }
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Makes the child exit when its input closes, which also happens if the parent is killed.</summary>
+    public static void FollowParent()
+    {
+        Console.CancelKeyPress += (_, key) => key.Cancel = true;
+        new Thread(() =>
+        {
+            Console.OpenStandardInput().CopyTo(Stream.Null);
+            Environment.Exit(1);
+        }) { IsBackground = true }.Start();
+    }
+
+    private static bool CanIsolate()
+    {
+        try
+        {
+            ChildProcess.Execute("unshare", [.. Unshare, "ip", "link", "set", "lo", "up"]);
+            return true;
+        }
+        catch (Exception cause) when (cause is IOException or Win32Exception)
+        {
+            Console.Error.WriteLine($"Network faults cannot run without a private network namespace: {cause.Message.Trim()}");
+            return false;
+        }
+    }
+}
