@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Node.Coordination;
 using KvStore.Node.Links;
@@ -20,7 +21,8 @@ internal static class ClientListener
     /// <summary>The send buffer limit for a slow client, in bytes: two replies of the maximum size.</summary>
     private const int BufferBytes = 64 << 20;
 
-    public static void Open(ActorSystem system, IActorRef coordinator, ClusterId cluster, NodeId node)
+    public static void Open(
+        ActorSystem system, IActorRef coordinator, ClusterId cluster, NodeId node, Func<StorageHealth> storage)
     {
         var transport = SocketTransport.Of(system);
         if (transport is null && !system.Settings.HasCluster) return;
@@ -39,8 +41,8 @@ internal static class ClientListener
         // for a timeout.
         async Task Serve(DirectConnection connection, Func<IWireMessage, bool> accepts)
         {
-            if (await Task.WhenAny(new ClientConnection(connection, coordinator, accepts, log).Read(), stopped) == stopped)
-                connection.End();
+            var client = new ClientConnection(connection, coordinator, accepts, system.Scheduler, storage, log);
+            if (await Task.WhenAny(client.Read(), stopped) == stopped) connection.End();
         }
     }
 

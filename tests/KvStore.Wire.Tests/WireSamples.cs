@@ -138,6 +138,11 @@ internal static class WireSamples
 
     private static IEnumerable<(string Name, IWireMessage Message)> Client() =>
     [
+        ("client-ping", new ClientConnectionProtocol.Ping(TimeSpan.FromSeconds(1))),
+        ("client-pong", new ClientConnectionProtocol.Pong(
+            TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), new(TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(4), true))),
+        ("client-timed", new ClientConnectionProtocol.Timed(TimeSpan.FromSeconds(2), Data)),
+        ("client-expired", new ClientConnectionProtocol.Expired(Request, TimeSpan.FromSeconds(2))),
         ("get", new ClientProtocol.Get(Request, Key, Budget)),
         ("get-options", new ClientProtocol.Get(Request, Key, Budget)
         {

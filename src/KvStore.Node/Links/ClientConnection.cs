@@ -1,6 +1,7 @@
 using System.Buffers;
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Health;
 using KvStore.Node.Coordination;
 using KvStore.Transport.Connections;
 using KvStore.Wire;
@@ -9,14 +10,17 @@ namespace KvStore.Node.Links;
 
 /// <summary>
 /// The node's end of a client's direct connection. Forwards requests to the coordinator, and sends messages told to this ref back
-/// to the client. Thread-safe.
+/// to the client. It answers pings itself, and refuses the requests that it reads after their deadline. Thread-safe.
 /// </summary>
 /// <param name="connection">The connection.</param>
 /// <param name="coordinator">The actor that handles the requests.</param>
 /// <param name="accepts">Selects the messages that are allowed on this connection.</param>
+/// <param name="time">The node's clock.</param>
+/// <param name="storage">Returns the state of the node's storage.</param>
 /// <param name="log">The node's log.</param>
 internal sealed class ClientConnection(
-    DirectConnection connection, IActorRef coordinator, Func<IWireMessage, bool> accepts, ILoggingAdapter log)
+    DirectConnection connection, IActorRef coordinator, Func<IWireMessage, bool> accepts, ITimeProvider time,
+    Func<StorageHealth> storage, ILoggingAdapter log)
     : MinimalActorRef
 {
     public override ActorPath Path { get; } = coordinator.Path / "line";
@@ -28,23 +32,37 @@ internal sealed class ClientConnection(
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is IWireMessage reply) WireCodec.EncodeNumbered(reply, connection.Send);
+        if (message is IWireMessage reply) Reply(reply);
     }
+
+    private void Reply(IWireMessage reply) => WireCodec.EncodeNumbered(reply, connection.Send);
 
     /// <summary>Decodes a copy of the pooled frame, because a written value stays in memory for a long time.</summary>
     private void OnFrame(ArraySegment<byte> frame)
     {
-        var bytes = frame.ToArray();
+        ReadOnlyMemory<byte> bytes = frame.ToArray();
         ArrayPool<byte>.Shared.Return(frame.Array!);
         try
         {
-            var request = WireCodec.DecodeNumbered(bytes);
-            if (accepts(request)) coordinator.Tell(request, this);
-            else log.Warning("A client has sent {0}, which is not a request. It was dropped", request.GetType().Name);
+            var message = WireCodec.DecodeNumbered(bytes);
+            var timed = message as ClientConnectionProtocol.Timed;
+            if (timed is not null) message = WireCodec.DecodeNumbered(bytes = timed.Request);
+            var now = time.MonotonicClock;
+            if (message is ClientConnectionProtocol.Ping ping)
+                Reply(new ClientConnectionProtocol.Pong(ping.SentAt, now, storage()));
+            else if (!accepts(message))
+                log.Warning("A client has sent {0}, which is not a request. It was dropped", message.GetType().Name);
+            else if (timed is null) coordinator.Tell(message, this);
+            else if (now < timed.StartBy) coordinator.Tell(ClientDeadline.Apply(message, timed.StartBy, now), this);
+            else
+            {
+                RequestCounters.OnRefused("expired");
+                Reply(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
+            }
         }
         catch (WireFormatException problem)
         {
-            if (ClientFilter.NotUnderstood(bytes) is { } reply) Tell(reply, ActorRefs.NoSender);
+            if (ClientFilter.NotUnderstood(bytes) is { } reply) Reply(reply);
             else log.Warning("A client's message was dropped: {0}", problem.Message);
         }
     }

@@ -1,0 +1,43 @@
+using KvStore.Core.Health;
+
+namespace KvStore.Wire.Formats;
+
+/// <summary>Pings and deadlines on a client's connection: numbers 130 to 133.</summary>
+internal static class ClientConnectionFormats
+{
+    public static readonly MessageFormat[] All =
+    [
+        new MessageFormat<ClientConnectionProtocol.Ping>(
+            130,
+            static (writer, message) => writer.Duration(message.SentAt),
+            static (ref WireReader reader) => new(reader.Duration())),
+        new MessageFormat<ClientConnectionProtocol.Pong>(
+            131,
+            static (writer, message) =>
+            {
+                writer.Duration(message.SentAt);
+                writer.Duration(message.NodeTime);
+                writer.Duration(message.Storage.WriteDelay);
+                writer.Duration(message.Storage.ReadDelay);
+                writer.Flag(message.Storage.IsFull);
+            },
+            static (ref WireReader reader) => new(
+                reader.Duration(), reader.Duration(), new StorageHealth(reader.Duration(), reader.Duration(), reader.Flag()))),
+        new MessageFormat<ClientConnectionProtocol.Timed>(
+            132,
+            static (writer, message) =>
+            {
+                writer.Duration(message.StartBy);
+                writer.Bytes(message.Request.Span);
+            },
+            static (ref WireReader reader) => new(reader.Duration(), reader.Bytes(WireLimits.MaxMessage))),
+        new MessageFormat<ClientConnectionProtocol.Expired>(
+            133,
+            static (writer, message) =>
+            {
+                writer.Request(message.Request);
+                writer.Duration(message.NodeTime);
+            },
+            static (ref WireReader reader) => new(reader.Request(), reader.Duration())),
+    ];
+}
