@@ -26,7 +26,10 @@ public sealed record KvClientOptions
     /// <summary>The default timeout of a request, including all its attempts. At most one minute.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time to wait for one node before trying another. A late reply still counts.</summary>
+    /// <summary>
+    /// The time to wait for one node before trying another. A late reply still counts, but the node does not start a write after
+    /// this time.
+    /// </summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromMilliseconds(1500);
 
     /// <summary>The maximum number of attempts per request, including the first one and hedged reads.</summary>

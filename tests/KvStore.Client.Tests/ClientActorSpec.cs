@@ -234,7 +234,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     {
         var (ring, client) = Connected(Options with { RingRefresh = TimeSpan.FromMilliseconds(100) });
         var later = Rings.Later(ring);
-        AllAnswer(message => message is ClientProtocol.GetRing ? new ClientProtocol.RingReply(later) : null);
+        foreach (var node in _nodes) node.Ring = later;
 
         await AwaitAssertAsync(async () => Assert.Equal(later.Epoch, (await RingOf(client)).Epoch), TimeSpan.FromSeconds(10));
         client.Tell(

@@ -11,6 +11,7 @@ internal sealed class OneWayRouter : IAsyncDisposable
     private readonly ConcurrentBag<TcpClient> _open = [];
     private readonly Task _serving;
     private volatile int _target;
+    private volatile TaskCompletionSource? _pause;
 
     public OneWayRouter(int target)
     {
@@ -28,6 +29,11 @@ internal sealed class OneWayRouter : IAsyncDisposable
         Cut();
     }
 
+    /// <summary>Holds all traffic and keeps the connections open, as a frozen node does.</summary>
+    public void Pause() => _pause = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public void Resume() => _pause?.TrySetResult();
+
     /// <summary>Closes all connections.</summary>
     public void Cut()
     {
@@ -38,6 +44,7 @@ internal sealed class OneWayRouter : IAsyncDisposable
     {
         _port.Dispose();
         await _serving;
+        Resume();
         Cut();
     }
 
@@ -61,8 +68,7 @@ internal sealed class OneWayRouter : IAsyncDisposable
         try
         {
             await node.ConnectAsync(IPAddress.Loopback, _target);
-            await Task.WhenAny(
-                caller.GetStream().CopyToAsync(node.GetStream()), node.GetStream().CopyToAsync(caller.GetStream()));
+            await Task.WhenAny(Copy(caller.GetStream(), node.GetStream()), Copy(node.GetStream(), caller.GetStream()));
         }
         catch (Exception end) when (end is SocketException or IOException or ObjectDisposedException or InvalidOperationException)
         {
@@ -70,5 +76,15 @@ internal sealed class OneWayRouter : IAsyncDisposable
         }
         caller.Dispose();
         node.Dispose();
+    }
+
+    private async Task Copy(Stream from, Stream to)
+    {
+        var buffer = new byte[64 << 10];
+        while (await from.ReadAsync(buffer) is > 0 and var count)
+        {
+            if (_pause is { } pause) await pause.Task;
+            await to.WriteAsync(buffer.AsMemory(0, count));
+        }
     }
 }

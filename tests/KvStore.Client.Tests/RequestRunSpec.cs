@@ -16,7 +16,6 @@ public sealed class RequestRunSpec
     private static readonly RequestId Id = new(7, 1);
 
     private readonly List<RunEffect> _effects = [];
-    private readonly NodeHealth _health = new();
 
     [Fact]
     public void A_final_reply_ends_the_request()
@@ -38,7 +37,6 @@ public sealed class RequestRunSpec
         run.OnDue(At(100), _effects);
 
         Assert.Equal([Two], Asked());
-        Assert.True(_health.IsSuspect(One, At(101)));
         run.OnReply(Done, Two, At(120), _effects);
         Assert.Equal(Done, Finished());
     }
@@ -236,7 +234,7 @@ public sealed class RequestRunSpec
             var random = new Random(seed);
             var effects = new List<RunEffect>();
             var limits = new RunLimits(At(500), At(100), MaxAttempts: 4, random.Next(2) == 0 ? At(20) : null);
-            var run = new RequestRun([One, Two, Three], limits, new RetryBudget(1), new NodeHealth(), random.NextDouble());
+            var run = new RequestRun([One, Two, Three], limits, new RetryBudget(1), static _ => false, random.NextDouble());
             run.Start(TimeSpan.Zero, effects);
             var now = TimeSpan.Zero;
             for (var step = 0; step < 100; step++)
@@ -283,7 +281,7 @@ public sealed class RequestRunSpec
     private RequestRun Started(int deadline = 1000, int? hedgeAfter = null, RetryBudget? budget = null)
     {
         var limits = new RunLimits(At(deadline), At(100), MaxAttempts: 4, hedgeAfter is { } after ? At(after) : null);
-        var run = new RequestRun([One, Two, Three], limits, budget ?? new RetryBudget(0.2), _health, jitter: 0.5);
+        var run = new RequestRun([One, Two, Three], limits, budget ?? new RetryBudget(0.2), static _ => false, jitter: 0.5);
         run.Start(TimeSpan.Zero, _effects);
         Assert.Equal([One], Asked());
         return run;

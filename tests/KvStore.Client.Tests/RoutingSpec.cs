@@ -19,7 +19,7 @@ public sealed class RoutingSpec
         Assert.Equal(primaries, Enumerable.Range(0, 3).Select(rotation => First(isRead: true, (ulong)rotation)));
 
         NodeId First(bool isRead, ulong rotation) =>
-            CoordinatorOrder.Of(ring, Rings.SomeKey, isRead, rotation, new NodeHealth(), TimeSpan.Zero)[0];
+            CoordinatorOrder.Of(ring, Rings.SomeKey, isRead, rotation, static _ => false)[0];
     }
 
     [Fact]
@@ -27,28 +27,21 @@ public sealed class RoutingSpec
     {
         var ring = Rings.Of(5);
 
-        var order = CoordinatorOrder.Of(ring, Rings.SomeKey, isRead: true, 4, new NodeHealth(), TimeSpan.Zero);
+        var order = CoordinatorOrder.Of(ring, Rings.SomeKey, isRead: true, 4, static _ => false);
 
         Assert.Equal(5, order.Distinct().Count());
         Assert.Equal(ring.PreferenceList(Rings.SomeKey, 3).Primaries.Order(), order.Take(3).Order());
     }
 
     [Fact]
-    public void A_silent_node_comes_last_for_a_period_that_grows_each_time()
+    public void A_slow_primary_comes_last_and_the_next_primary_takes_its_place()
     {
-        var ring = Rings.Of(3);
-        var health = new NodeHealth();
-        var first = Order(TimeSpan.Zero)[0];
+        var ring = Rings.Of(5);
+        var primaries = ring.PreferenceList(Rings.SomeKey, 3).Primaries;
 
-        health.OnSilence(first, TimeSpan.Zero);
-        Assert.Equal(first, Order(Second / 2)[^1]);
-        Assert.Equal(first, Order(Second)[0]);
-        health.OnSilence(first, Second);
-        Assert.Equal(first, Order(Second * 2.5)[^1]);
-        health.OnAnswer(first);
-        Assert.Equal(first, Order(Second * 2.5)[0]);
+        var order = CoordinatorOrder.Of(ring, Rings.SomeKey, isRead: false, 0, node => node == primaries[0]);
 
-        List<NodeId> Order(TimeSpan now) => CoordinatorOrder.Of(ring, Rings.SomeKey, isRead: false, 0, health, now);
+        Assert.Equal((primaries[1], primaries[0]), (order[0], order[^1]));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Wire;
 
 namespace KvStore.Client.Tests;
@@ -27,6 +28,9 @@ internal sealed class ScriptedNode : IAsyncDisposable
     /// <summary>Produces the reply to a request; null for no reply. Set it before the first request.</summary>
     public Func<IWireMessage, IWireMessage?> Answer { get; set; } = static _ => null;
 
+    /// <summary>The ring that it serves; null for no reply.</summary>
+    public Ring? Ring { get; set; }
+
     /// <summary>The ids of the requests that it received.</summary>
     public System.Collections.Concurrent.ConcurrentQueue<RequestId> Asked { get; } = new();
 
@@ -43,7 +47,10 @@ internal sealed class ScriptedNode : IAsyncDisposable
         {
             var message = asked is ClientProtocol.Addressed addressed ? WireCodec.DecodeNumbered(addressed.Request) : asked;
             if (message is ClientProtocol.IClientRequest request) node.Asked.Enqueue(request.Request);
-            if (node.Answer(message) is { } answer) Sender.Tell(answer);
+            var answer = message is not ClientProtocol.GetRing ? node.Answer(message)
+                : node.Ring is { } ring ? new ClientProtocol.RingReply(ring)
+                : null;
+            if (answer is not null) Sender.Tell(answer);
         });
     }
 }

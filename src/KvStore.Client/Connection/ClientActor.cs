@@ -37,7 +37,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly string _clusterName;
     private readonly string _protocol;
     private readonly ClientRoutes _nodeRoutes;
-    private readonly NodeHealth _health = new();
+    private readonly SlowNodes _slow = new();
+    private readonly Func<NodeId, bool> _isSlow;
+    private readonly List<NodeId> _probes = [];
     private readonly LatencyWindow _latencies = new();
     private readonly RetryBudget _budget;
     private readonly Dictionary<RequestId, PendingCall> _calls = [];
@@ -59,18 +61,22 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private ulong _sequence;
     private ulong _round;
+    private bool _isWatching;
 
     public ClientActor(KvClientOptions options, IReadOnlyList<Address> contacts)
     {
         (_options, _clusterName, _protocol) = (options, contacts[0].System, contacts[0].Protocol);
         _random = new Random((int)(_session ^ _session >> 32));
+        _isSlow = _slow.Contains;
         _budget = new RetryBudget(options.RetryShare);
         _nodeRoutes = new ClientRoutes(Context, contacts, options.AttemptTimeout);
         Receive<ClientCall>(OnCall);
         Receive<NodeRoute.Changed>(changed => changed.Route.On(changed));
         Receive<ClientProtocol.RingReply>(m => OnRing(m.Ring));
+        Receive<ClientConnectionProtocol.Pong>(OnPong);
         Receive<IWireMessage>(OnAnswer);
         Receive<Wake>(_ => OnWake());
+        Receive<CheckNodes>(_ => OnCheckNodes());
         Receive<LookForRing>(_ => Look());
         Receive<AwaitRing>(_ => OnAwaitRing());
         Receive<AskRing>(_ => OnAskRing());
@@ -80,6 +86,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    private NodeId? SendingNode => _routes?.NodeAt(Sender.Path.Address);
 
     public static Props Props(KvClientOptions options, IReadOnlyList<Address> contacts) =>
         Akka.Actor.Props.Create(() => new ClientActor(options, contacts)).WithDeploy(Deploy.Local);
@@ -129,7 +137,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             ? new RequestId(_commandSession, ++_commands)
             : (call as WriteCall)?.Id ?? new RequestId(_session, ++_sequence);
         var deadline = now + call.Timeout;
-        var pending = new PendingCall(call, id, Sender, now, deadline, NewRun(call, deadline, now));
+        var pending = new PendingCall(call, id, Sender, now, deadline, NewRun(call, deadline));
         _calls.Add(id, pending);
         Do(pending, effects => pending.Run.Start(now, effects));
     }
@@ -165,31 +173,37 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _ => BucketResults.Of(last: null),
     };
 
-    private RequestRun NewRun(ClientCall call, TimeSpan deadline, TimeSpan now)
+    private RequestRun NewRun(ClientCall call, TimeSpan deadline)
     {
+        var limits = new RunLimits(deadline, call.Timeout, MaxAttempts: 1, HedgeAfter: null)
+        {
+            IsRead = call is ReadCall or ListCall or CommandCall { IsRead: true } or StrongCall { Command: RegisterCommand.Get },
+            HasDeadlines = _routes!.HasDeadlines,
+        };
         if (call is not KeyCall key)
         {
             // A bucket change is not safe to repeat and may take long, so it gets one attempt on one node. A listing may also
             // take long.
-            var all = _routes!.Ring.Members.Select(member => member.Id).ToArray();
+            var all = _routes.Ring.Members.Select(member => member.Id).ToArray();
             var first = call is ListCall list ? list.Rotation % all.Length : 0;
-            var members = all[first..].Concat(all[..first]).OrderBy(node => _health.IsSuspect(node, now)).ToList();
-            return new RequestRun(
-                members, new RunLimits(deadline, call.Timeout, 1, null), _budget, _health, _random.NextDouble());
+            var members = all[first..].Concat(all[..first]).OrderBy(_isSlow).ToList();
+            return new RequestRun(members, limits, _budget, _isSlow, _random.NextDouble());
         }
         var isRead = call is ReadCall;
-        var order = CoordinatorOrder.Of(_routes!.Ring, key.Key, isRead, _sequence, _health, now);
+        var order = CoordinatorOrder.Of(_routes.Ring, key.Key, isRead, _sequence, _isSlow);
         var hedge = isRead && _options.HedgeReads ? (TimeSpan?)_latencies.Slow : null;
-        var limits = new RunLimits(deadline, _options.AttemptTimeout, _options.MaxAttempts, hedge);
-        return new RequestRun(order, limits, _budget, _health, _random.NextDouble());
+        limits = limits with { AttemptTimeout = _options.AttemptTimeout, MaxAttempts = _options.MaxAttempts, HedgeAfter = hedge };
+        return new RequestRun(order, limits, _budget, _isSlow, _random.NextDouble());
     }
 
     private void OnAnswer(IWireMessage answer)
     {
         (Sender as NodeRoute)?.OnHeard();
-        if (ReplyVerdict.Of(answer) is not { } verdict || !_calls.TryGetValue(IdOf(answer), out var pending)) return;
-        var from = _routes!.NodeAt(Sender.Path.Address);
-        Do(pending, effects => pending.Run.OnReply(verdict, from, Now, effects));
+        if (ReplyVerdict.Of(answer) is not { } verdict) return;
+        var (from, now) = (SendingNode, Now);
+        if (from is { } node) _slow.OnReply(node, now);
+        if (_calls.TryGetValue(IdOf(answer), out var pending))
+            Do(pending, effects => pending.Run.OnReply(verdict, from, now, effects));
     }
 
     private static RequestId IdOf(IWireMessage answer) => answer switch
@@ -203,6 +217,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         ClientProtocol.Busy busy => busy.Request,
         ClientProtocol.BadRequest bad => bad.Request,
         ClientProtocol.OtherCluster other => other.Request,
+        ClientConnectionProtocol.Expired expired => expired.Request,
         _ => RequestId.None,
     };
 
@@ -224,15 +239,18 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void Send(PendingCall pending, RunEffect.Send send)
     {
-        object request = pending.Call.RequestOf(pending.Id, send.Budget, pending.Run.MayBeApplied);
+        var request = pending.Call.RequestOf(pending.Id, send.Budget, pending.Run.MayBeApplied);
         if (request is ClientProtocol.RunCommand command)
         {
             while (!_calls.ContainsKey(new RequestId(_commandSession, _settled + 1))) _settled++;
-            var revocable = new RevocableRequest(command with { Settled = _settled });
-            pending.Run.Withdraw = () => revocable.Take() is not null;
-            request = revocable;
+            request = command with { Settled = _settled };
         }
-        _routes!.Coordinator(send.Node)?.Tell(request);
+        var revocable = new RevocableRequest(request, _routes!.HasDeadlines ? send.StartBy : null);
+        if (_routes.HasDeadlines || request is ClientProtocol.RunCommand)
+            pending.Run.SetWithdraw(() => revocable.Take() is not null);
+        _routes.Coordinator(send.Node)?.Tell(revocable);
+        _slow.OnRequest(send.Node, Now);
+        WatchNodes();
     }
 
     private void Finish(PendingCall pending, ReplyVerdict? last)
@@ -295,7 +313,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (now + pause >= pending.Deadline) return false;
         pending.AttemptsBefore = pending.Attempts;
         pending.Call = call;
-        pending.Run = NewRun(call, pending.Deadline, now);
+        pending.Run = NewRun(call, pending.Deadline);
         if (pause == TimeSpan.Zero) pending.Run.Start(now, _effects);
         else pending.Run.StartLater(now, pause);
         return true;
@@ -333,6 +351,30 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         Timers.StartSingleTimer(Wake.Instance, Wake.Instance, wait > TimeSpan.Zero ? wait : TimeSpan.FromTicks(1));
     }
 
+    private void WatchNodes()
+    {
+        if (!_isWatching) Timers.StartSingleTimer(CheckNodes.Instance, CheckNodes.Instance, _slow.TickInterval);
+        _isWatching = true;
+    }
+
+    private void OnCheckNodes()
+    {
+        var now = Now;
+        _probes.Clear();
+        foreach (var node in _slow.OnTick(now, _probes))
+        {
+            foreach (var pending in _calls.Values.ToList()) Do(pending, effects => pending.Run.OnSlow(node, now, effects));
+        }
+        foreach (var node in _probes) _routes!.Coordinator(node)?.Probe(hasPings: _routes.HasDeadlines);
+        _isWatching = false;
+        if (!_slow.IsIdle) WatchNodes();
+    }
+
+    private void OnPong(ClientConnectionProtocol.Pong pong)
+    {
+        if (SendingNode is { } node) _slow.OnPong(node, pong.SentAt, pong.Storage, Now);
+    }
+
     private void Look()
     {
         var ask = new ClientProtocol.GetRing(_routes?.Ring.Epoch ?? RingEpoch.None);
@@ -345,6 +387,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     {
         (Sender as NodeRoute)?.OnHeard();
         if (_routes is { } known && ring.Cluster != known.Ring.Cluster) return;
+        if (SendingNode is { } node) _slow.OnRing(node, Now);
         if (_routes is null || ring.Epoch > _routes.Ring.Epoch) Follow(ring);
         foreach (var waiting in _askRing) waiting.Tell(new RingKnown(_routes!.Ring));
         _askRing.Clear();
@@ -357,6 +400,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _routes = new CoordinatorRefs(ring, _nodeRoutes.Follow(
             ring,
             member => ContactPoint.TryParse(member.Address, _clusterName, _protocol, out var address, out _) ? address : null));
+        _slow.Follow(ring.Members.Select(member => member.Id));
         foreach (var waiting in _awaitRing) waiting.Tell(new RingKnown(ring));
         _awaitRing.Clear();
     }
@@ -410,6 +454,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private sealed class Wake : ILocalMessage
     {
         public static readonly Wake Instance = new();
+    }
+
+    private sealed class CheckNodes : ILocalMessage
+    {
+        public static readonly CheckNodes Instance = new();
     }
 
     private sealed class LookForRing : ILocalMessage

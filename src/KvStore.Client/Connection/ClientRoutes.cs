@@ -33,7 +33,7 @@ internal sealed class ClientRoutes(IActorContext context, IReadOnlyList<Address>
     /// <summary>Returns the routes to the members of a ring, and closes those to nodes that have left it.</summary>
     /// <param name="ring">The new ring.</param>
     /// <param name="addressOf">Returns a member's address, or null if it is invalid.</param>
-    public IReadOnlyDictionary<NodeId, IActorRef> Follow(Ring ring, Func<RingMember, Address?> addressOf)
+    public IReadOnlyDictionary<NodeId, NodeRoute> Follow(Ring ring, Func<RingMember, Address?> addressOf)
     {
         var places = ring.Members.Select(member => (Address: addressOf(member)!, Node: member.Id))
             .Where(place => place.Address is not null).ToHashSet();
@@ -49,7 +49,7 @@ internal sealed class ClientRoutes(IActorContext context, IReadOnlyList<Address>
                 place.Address, ClientHandshake.For(ring.Cluster, place.Node),
                 message => remote.Tell(AddressedTo(ring.Cluster, message), context.Self));
         }
-        return _nodes.ToDictionary(known => known.Key.Node, known => (IActorRef)known.Value);
+        return _nodes.ToDictionary(known => known.Key.Node, known => known.Value);
     }
 
     public void End()

@@ -7,13 +7,13 @@ namespace KvStore.Client.Connection;
 /// <summary>The coordinators of one ring's members, as references that remain valid after a node restarts. Immutable.</summary>
 internal sealed class CoordinatorRefs
 {
-    private readonly IReadOnlyDictionary<NodeId, IActorRef> _coordinators;
+    private readonly IReadOnlyDictionary<NodeId, NodeRoute> _coordinators;
     private readonly Dictionary<Address, NodeId> _nodes = [];
     private readonly NodeId[] _order;
 
     /// <param name="ring">The ring.</param>
     /// <param name="coordinators">The coordinators of the members that have a valid address.</param>
-    public CoordinatorRefs(Ring ring, IReadOnlyDictionary<NodeId, IActorRef> coordinators)
+    public CoordinatorRefs(Ring ring, IReadOnlyDictionary<NodeId, NodeRoute> coordinators)
     {
         (Ring, _coordinators) = (ring, coordinators);
         foreach (var (node, coordinator) in coordinators) _nodes[coordinator.Path.Address] = node;
@@ -22,11 +22,14 @@ internal sealed class CoordinatorRefs
 
     public Ring Ring { get; }
 
+    /// <summary>Whether all members answer pings and enforce the deadlines of attempts.</summary>
+    public bool HasDeadlines => Ring.Level >= ClusterVersion.V4;
+
     /// <summary>Returns a member's coordinator, or null if its address is invalid.</summary>
-    public IActorRef? Coordinator(NodeId node) => _coordinators.GetValueOrDefault(node);
+    public NodeRoute? Coordinator(NodeId node) => _coordinators.GetValueOrDefault(node);
 
     /// <summary>Returns a member's coordinator in round-robin order.</summary>
-    public IActorRef? Any(ulong rotation) => _order.Length == 0 ? null : _coordinators[_order[rotation % (ulong)_order.Length]];
+    public NodeRoute? Any(ulong rotation) => _order.Length == 0 ? null : _coordinators[_order[rotation % (ulong)_order.Length]];
 
     public NodeId? NodeAt(Address address) => _nodes.TryGetValue(address, out var node) ? node : null;
 }

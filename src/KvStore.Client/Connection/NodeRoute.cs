@@ -11,6 +11,8 @@ namespace KvStore.Client.Connection;
 /// decides, and the node's replies reach the client's actor with this reference as their sender.
 /// <para>Owned by the client's actor, which passes <see cref="Changed"/> to <see cref="On"/>. Only the connection's read loop
 /// runs on other threads.</para>
+/// <para>Invariant: a request with a deadline is sent on a connection only when the node's clock is known from that
+/// connection.</para>
 /// </summary>
 /// <param name="client">The client's actor.</param>
 /// <param name="node">The path of the node's coordinator.</param>
@@ -29,11 +31,14 @@ internal sealed class NodeRoute(
     /// </summary>
     private const int Room = 64 << 20;
 
-    /// <summary>The maximum number of messages that wait for a connection attempt. Further ones are dropped.</summary>
+    /// <summary>The maximum number of messages that wait for a connection or a pong. Further ones are dropped.</summary>
     private const int MaxWaiting = 4096;
+
+    private static readonly ClientProtocol.GetRing AnyRing = new(RingEpoch.None);
 
     private readonly Queue<object> _waiting = new();
     private DirectConnection? _connection;
+    private RemoteClock _nodeClock = new();
     private bool _hasEnded;
 
     public override ActorPath Path => node;
@@ -50,6 +55,10 @@ internal sealed class NodeRoute(
     /// <summary>Records that the node has replied.</summary>
     public void OnHeard() => state.OnHeard();
 
+    /// <summary>Sends a ping or, if the node or the route has no pings, requests the ring.</summary>
+    public void Probe(bool hasPings) =>
+        TellInternal(hasPings ? new ClientConnectionProtocol.Ping(clock()) : AnyRing, ActorRefs.NoSender);
+
     public void On(Changed change)
     {
         switch (change)
@@ -57,7 +66,7 @@ internal sealed class NodeRoute(
             case Changed.Answered { Answer.DirectConnection: { } connection }:
                 if (_hasEnded) connection.End();
                 else state.OnConnection();
-                _connection = connection;
+                (_connection, _nodeClock) = (connection, new RemoteClock());
                 _ = Read(connection);
                 break;
             case Changed.Answered { Answer.Unsupported: true }:
@@ -66,6 +75,10 @@ internal sealed class NodeRoute(
             case Changed.Answered:
                 state.OnUnreachable(clock());
                 break;
+            case Changed.ClockRead read when read.DirectConnection == _connection:
+                state.OnHeard();
+                _nodeClock.OnReading(read.NodeTime, read.PingedAt, clock());
+                break;
             case Changed.Lost lost when lost.DirectConnection == _connection:
                 _connection = null;
                 state.OnLost(clock());
@@ -73,7 +86,8 @@ internal sealed class NodeRoute(
             default:
                 return;
         }
-        while (_waiting.TryDequeue(out var message)) Say(message);
+        // A message may be queued again, to wait for the node's clock.
+        for (var left = _waiting.Count; left > 0; left--) Say(_waiting.Dequeue());
     }
 
     protected override void TellInternal(object message, IActorRef sender)
@@ -81,14 +95,12 @@ internal sealed class NodeRoute(
         if (message is IWireMessage or RevocableRequest && !_hasEnded) Say(message);
     }
 
-    private static IWireMessage? Leaving(object message) =>
-        message is RevocableRequest revocable ? revocable.Take() : (IWireMessage)message;
-
     private void Say(object message)
     {
+        if (message is RevocableRequest { IsTaken: true }) return;
         if (connections is null)
         {
-            if (Leaving(message) is { } said) byRemoting(said);
+            SendByRemoting(message);
             return;
         }
         switch (state.OnSend(clock(), isAnswered: message is not ClientProtocol.GetRing))
@@ -100,39 +112,71 @@ internal sealed class NodeRoute(
                 _ = OpenConnection(connections);
                 break;
             case RouteStep.Wait:
-                if (_waiting.Count < MaxWaiting) _waiting.Enqueue(message);
+                Hold(message);
                 break;
-            case RouteStep.ByConnection when Leaving(message) is { } said:
-                WireCodec.EncodeNumbered(said, _connection!.Send);
+            case RouteStep.ByConnection:
+                SendByConnection(message);
                 break;
             case RouteStep.ByDoubtedConnection:
-                if (Leaving(message) is { } doubted) WireCodec.EncodeNumbered(doubted, _connection!.Send);
-                WireCodec.EncodeNumbered(new ClientProtocol.GetRing(RingEpoch.None), _connection!.Send);
+                SendByConnection(message);
+                Write(AnyRing);
                 break;
-            case RouteStep.ByRemoting when Leaving(message) is { } said:
-                byRemoting(said);
+            case RouteStep.ByRemoting:
+                SendByRemoting(message);
                 break;
             default:
                 break;
         }
     }
 
+    private void Hold(object message)
+    {
+        if (_waiting.Count < MaxWaiting) _waiting.Enqueue(message);
+    }
+
+    private void SendByConnection(object message)
+    {
+        if (message is not RevocableRequest { StartBy: { } startBy })
+        {
+            // A ping that waited for the connection would overstate the round trip.
+            Write(message is ClientConnectionProtocol.Ping ? new ClientConnectionProtocol.Ping(clock()) : Leaving(message));
+            return;
+        }
+        var now = clock();
+        if (_nodeClock.TakePing(now)) Write(new ClientConnectionProtocol.Ping(now));
+        if (!_nodeClock.IsKnown(now)) Hold(message);
+        else Write(new ClientConnectionProtocol.Timed(_nodeClock.Translate(startBy), WireCodec.EncodeNumbered(Leaving(message))));
+    }
+
+    private void SendByRemoting(object message) =>
+        byRemoting(message is ClientConnectionProtocol.Ping ? AnyRing : Leaving(message));
+
+    private static IWireMessage Leaving(object message) =>
+        message is RevocableRequest revocable ? revocable.Take()! : (IWireMessage)message;
+
+    private void Write(IWireMessage message) => WireCodec.EncodeNumbered(message, _connection!.Send);
+
     private async Task OpenConnection(Connector connector) =>
         client.Tell(new Changed.Answered(this, await connector.OpenConnection(node.Address, call, Room)), ActorRefs.NoSender);
 
     private async Task Read(DirectConnection connection)
     {
-        await connection.Read(Take);
+        await connection.Read(frame => Take(connection, frame));
         client.Tell(new Changed.Lost(this, connection), ActorRefs.NoSender);
     }
 
-    private void Take(ArraySegment<byte> frame)
+    private void Take(DirectConnection connection, ArraySegment<byte> frame)
     {
         var bytes = frame.ToArray();
         ArrayPool<byte>.Shared.Return(frame.Array!);
         try
         {
-            client.Tell(WireCodec.DecodeNumbered(bytes), this);
+            var message = WireCodec.DecodeNumbered(bytes);
+            if (message is ClientConnectionProtocol.Pong pong)
+                client.Tell(new Changed.ClockRead(this, connection, pong.NodeTime, pong.SentAt), ActorRefs.NoSender);
+            else if (message is ClientConnectionProtocol.Expired expired)
+                client.Tell(new Changed.ClockRead(this, connection, expired.NodeTime, PingedAt: null), ActorRefs.NoSender);
+            client.Tell(message, this);
         }
         catch (WireFormatException)
         {
@@ -144,6 +188,9 @@ internal sealed class NodeRoute(
     internal abstract record Changed(NodeRoute Route) : INoSerializationVerificationNeeded
     {
         public sealed record Answered(NodeRoute Route, ConnectResult Answer) : Changed(Route);
+
+        public sealed record ClockRead(NodeRoute Route, DirectConnection DirectConnection, TimeSpan NodeTime, TimeSpan? PingedAt)
+            : Changed(Route);
 
         public sealed record Lost(NodeRoute Route, DirectConnection DirectConnection) : Changed(Route);
     }

@@ -17,6 +17,11 @@ internal static class BucketResults
             Status = WriteStatus.NotDone,
             Problem = "The node has too many requests. Nothing was changed. Try again a little later.",
         },
+        ClientConnectionProtocol.Expired => new BucketResult
+        {
+            Status = WriteStatus.NotDone,
+            Problem = "The node received the request after its timeout. Nothing was changed. Try again.",
+        },
         ClientProtocol.BadRequest bad => new BucketResult { Status = WriteStatus.NotDone, Problem = bad.Text },
         _ => new BucketResult
         {

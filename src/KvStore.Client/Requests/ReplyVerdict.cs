@@ -10,6 +10,14 @@ namespace KvStore.Client.Requests;
 /// <param name="MayBeApplied">Whether the write may have been applied although it is not reported as done.</param>
 internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayBeApplied)
 {
+    /// <summary>
+    /// Whether the node may have forwarded the write to another node at which it has yet to start. A write with a dot has
+    /// started, and a repeat that no node remembers is not run.
+    /// </summary>
+    public bool MayStillStart => MayBeApplied && !IsFinal
+        && Answer is not (ClientProtocol.PutDone { Dot: not null }
+            or ClientProtocol.CommandDone { Failure: CommandFailure.Forgotten });
+
     /// <summary>Classifies a message. Returns null if it is not a reply to a request.</summary>
     public static ReplyVerdict? Of(IWireMessage answer) => answer switch
     {
@@ -25,6 +33,7 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
             bucket, IsFinal: true, bucket.Outcome == ClientProtocol.BucketOutcome.Unknown),
         ClientProtocol.KeysListed listed => new ReplyVerdict(listed, IsFinal: true, MayBeApplied: false),
         ClientProtocol.Busy busy => new ReplyVerdict(busy, IsFinal: false, MayBeApplied: false),
+        ClientConnectionProtocol.Expired expired => new ReplyVerdict(expired, IsFinal: false, MayBeApplied: false),
         ClientProtocol.OtherCluster other => new ReplyVerdict(other, IsFinal: false, MayBeApplied: false),
         ClientProtocol.BadRequest bad => new ReplyVerdict(bad, IsFinal: !bad.IsTemporary, MayBeApplied: false),
         _ => null,

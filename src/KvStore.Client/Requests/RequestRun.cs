@@ -10,22 +10,25 @@ namespace KvStore.Client.Requests;
 /// <para>Invariants:
 /// 1. It finishes exactly once, no later than its deadline.
 /// 2. All attempts carry the same request id, so that a write is applied once however often it is sent.
-/// 3. An attempt after the first is made only if the retry budget allows it.
+/// 3. An attempt after the first is made only if the retry budget allows it, or if it replaces one that was never sent.
 /// 4. A write that was sent and got no reply is never reported as not done.
-/// 5. An attempt that has timed out may still finish the request, because its node may only be slow.</para>
+/// 5. An attempt that has timed out may still finish the request, because its node may only be slow.
+/// 6. If the nodes enforce deadlines, a write is neither sent again nor finished while an earlier attempt can still start. That
+///    attempt could otherwise overwrite the application's next write.</para>
 /// </summary>
 internal sealed class RequestRun(
-    IReadOnlyList<NodeId> order, RunLimits limits, RetryBudget budget, NodeHealth health, double jitter)
+    IReadOnlyList<NodeId> order, RunLimits limits, RetryBudget budget, Func<NodeId, bool> isSlow, double jitter)
 {
     /// <summary>The part of the remaining time that a node gets. The rest lets its error arrive before the deadline.</summary>
     private const double NodeShare = 0.9;
 
     private readonly RetrySchedule _schedule = new(limits.MaxAttempts, ImmediateRetries: 0, MaxDoublings: 6);
     private readonly List<NodeId> _overdue = [];
-    private readonly List<(NodeId Node, TimeSpan Until)> _open = [];
+    private readonly List<Attempt> _open = [];
     private ReplyVerdict? _last;
     private TimeSpan? _nextAt;
     private TimeSpan? _hedgeAt;
+    private int _position;
     private bool _finished;
 
     /// <summary>The number of attempts made.</summary>
@@ -33,11 +36,6 @@ internal sealed class RequestRun(
 
     /// <summary>Whether an attempt may have applied the write without confirming it.</summary>
     public bool MayBeApplied { get; private set; }
-
-    /// <summary>
-    /// Withdraws the attempt that timed out, and returns true if it was never sent. Null if that cannot be known.
-    /// </summary>
-    public Func<bool>? Withdraw { get; set; }
 
     public bool IsFinished => _finished;
 
@@ -47,10 +45,16 @@ internal sealed class RequestRun(
         get
         {
             var due = limits.Deadline;
-            foreach (var (_, until) in _open) due = Earlier(due, until);
+            foreach (var attempt in _open) due = Earlier(due, attempt.Until);
             return Earlier(Earlier(due, _nextAt ?? due), _hedgeAt ?? due);
         }
     }
+
+    /// <summary>Whether invariant 6 applies.</summary>
+    private bool IsExclusive => limits is { HasDeadlines: true, IsRead: false };
+
+    /// <summary>Whether a final reply has arrived.</summary>
+    private bool IsDecided => _last is { IsFinal: true };
 
     public void Start(TimeSpan now, List<RunEffect> effects)
     {
@@ -67,6 +71,9 @@ internal sealed class RequestRun(
         _nextAt = now + pause;
     }
 
+    /// <summary>Sets the function that withdraws the newest attempt, and returns true if that was never sent.</summary>
+    public void SetWithdraw(Func<bool> withdraw) => _open[^1].Withdraw = withdraw;
+
     /// <param name="verdict">The classified reply.</param>
     /// <param name="from">The node that replied, if known.</param>
     /// <param name="now">The monotonic time.</param>
@@ -78,19 +85,13 @@ internal sealed class RequestRun(
         var late = from is { } slow ? _overdue.IndexOf(slow) : -1;
         // A reply from a node that was not contacted is attributed to the oldest attempt.
         if (index < 0 && late < 0) (index, late) = (_open.Count > 0 ? 0 : -1, _overdue.Count > 0 ? 0 : -1);
-        if (index >= 0)
-        {
-            health.OnAnswer(_open[index].Node);
-            _open.RemoveAt(index);
-        }
-        else if (late >= 0)
-        {
-            health.OnAnswer(_overdue[late]);
-            _overdue.RemoveAt(late);
-        }
-        _last = verdict;
+        // A node with two attempts may have answered the older one.
+        if (late >= 0 && (index < 0 || IsExclusive)) _overdue.RemoveAt(late);
+        else if (index >= 0 && IsExclusive && verdict.MayStillStart) _open[index].IsAnswered = true;
+        else if (index >= 0) _open.RemoveAt(index);
+        if (!IsDecided) _last = verdict;
         MayBeApplied |= verdict.MayBeApplied;
-        if (verdict.IsFinal) Finish(effects);
+        if (IsDecided) FinishWhenSafe(effects);
         // The jitter keeps clients from retrying in step.
         else TryNext(now, effects, _schedule.PauseAfter(Attempts, 0.5 + jitter));
     }
@@ -98,24 +99,29 @@ internal sealed class RequestRun(
     public void OnDue(TimeSpan now, List<RunEffect> effects)
     {
         if (_finished) return;
-        var silent = _open.RemoveAll(attempt =>
+        var ended = _open.RemoveAll(attempt =>
         {
             if (now < attempt.Until) return false;
-            health.OnSilence(attempt.Node, now);
+            if (attempt.IsAnswered || attempt.TryWithdraw()) return true;
             _overdue.Add(attempt.Node);
+            MayBeApplied = true;
             return true;
         });
-        var isWithdrawn = silent > 0 && Withdraw?.Invoke() == true;
-        if (isWithdrawn) _overdue.RemoveAt(_overdue.Count - 1);
-        MayBeApplied |= silent > 0 && !isWithdrawn;
-        if (now >= limits.Deadline)
-        {
-            MayBeApplied |= _open.Count > 0;
-            Finish(effects);
-        }
+        if (now >= limits.Deadline) Finish(effects);
+        else if (IsDecided) FinishWhenSafe(effects);
         else if (_nextAt <= now) Ask(now, effects);
-        else if (silent > 0) TryNext(now, effects, TimeSpan.Zero);
+        else if (ended > 0) TryNext(now, effects, TimeSpan.Zero);
         else if (_hedgeAt <= now) Hedge(now, effects);
+    }
+
+    /// <summary>Turns to the next node if the request waits only for a slow one, unless it is a write that was sent.</summary>
+    public void OnSlow(NodeId node, TimeSpan now, List<RunEffect> effects)
+    {
+        if (_finished || _open is not [var attempt] || attempt.Node != node) return;
+        if (order.All(isSlow) || !_schedule.Allows(Attempts, limits.Deadline - now)) return;
+        if (attempt.TryWithdraw()) _open.Clear();
+        else if (!limits.IsRead || !budget.TrySpend(now)) return;
+        Ask(now, effects);
     }
 
     private void TryNext(TimeSpan now, List<RunEffect> effects, TimeSpan pause)
@@ -138,11 +144,32 @@ internal sealed class RequestRun(
     private void Ask(TimeSpan now, List<RunEffect> effects)
     {
         _nextAt = null;
-        var node = order[Attempts++ % order.Count];
-        var until = Earlier(now + limits.AttemptTimeout, limits.Deadline);
-        _open.Add((node, until));
+        var node = NextNode();
+        Attempts++;
+        // No attempt waits for the last one, so it may start until the deadline.
+        var until = IsExclusive && Attempts == limits.MaxAttempts
+            ? limits.Deadline
+            : Earlier(now + limits.AttemptTimeout, limits.Deadline);
+        _open.Add(new Attempt(node, until));
         var share = (limits.Deadline - now) * NodeShare;
-        effects.Add(new RunEffect.Send(node, share > until - now ? share : until - now));
+        var least = Earlier(limits.AttemptTimeout, limits.Deadline - now);
+        effects.Add(new RunEffect.Send(node, share > least ? share : least, limits.IsRead ? limits.Deadline : until));
+    }
+
+    /// <summary>Returns the next node of the order. A slow node is tried only once, unless all nodes are slow.</summary>
+    private NodeId NextNode()
+    {
+        if (_position >= order.Count && !order.All(isSlow))
+        {
+            while (isSlow(order[_position % order.Count])) _position++;
+        }
+        return order[_position++ % order.Count];
+    }
+
+    private void FinishWhenSafe(List<RunEffect> effects)
+    {
+        if (IsExclusive) _open.RemoveAll(static attempt => attempt.TryWithdraw());
+        if (!IsExclusive || _open.Count == 0) Finish(effects);
     }
 
     private void Finish(List<RunEffect> effects)
@@ -152,4 +179,19 @@ internal sealed class RequestRun(
     }
 
     private static TimeSpan Earlier(TimeSpan a, TimeSpan b) => a < b ? a : b;
+
+    /// <summary>An attempt that the run is waiting for.</summary>
+    private sealed class Attempt(NodeId node, TimeSpan until)
+    {
+        public NodeId Node => node;
+
+        public TimeSpan Until => until;
+
+        /// <summary>Whether the node has replied that it does not know the outcome.</summary>
+        public bool IsAnswered { get; set; }
+
+        public Func<bool>? Withdraw { get; set; }
+
+        public bool TryWithdraw() => Withdraw?.Invoke() == true;
+    }
 }

@@ -5,4 +5,11 @@ namespace KvStore.Client.Requests;
 /// <param name="AttemptTimeout">The timeout of one attempt.</param>
 /// <param name="MaxAttempts">The maximum number of attempts, including hedged reads.</param>
 /// <param name="HedgeAfter">The delay before the request is also sent to a second node; null for never.</param>
-internal sealed record RunLimits(TimeSpan Deadline, TimeSpan AttemptTimeout, int MaxAttempts, TimeSpan? HedgeAfter);
+internal sealed record RunLimits(TimeSpan Deadline, TimeSpan AttemptTimeout, int MaxAttempts, TimeSpan? HedgeAfter)
+{
+    /// <summary>Whether the request changes nothing, so that its attempts may overlap.</summary>
+    public bool IsRead { get; init; }
+
+    /// <summary>Whether the nodes enforce the deadlines of attempts, as they do from cluster version 4.</summary>
+    public bool HasDeadlines { get; init; }
+}

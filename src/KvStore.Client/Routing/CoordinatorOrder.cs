@@ -6,8 +6,8 @@ namespace KvStore.Client.Routing;
 /// <summary>
 /// The order in which nodes are tried as a request's coordinator. Pure.
 /// <para>A write starts at the first primary, which would coordinate it anyway. Reads rotate through the primaries, since all
-/// serve them equally well. The fallbacks come next, and recently unresponsive nodes last. Any node accepts any request, at the
-/// cost of one extra hop.</para>
+/// serve them equally well. The fallbacks come next, and slow nodes last. Any node accepts any request, at the cost of one
+/// extra hop.</para>
 /// </summary>
 internal static class CoordinatorOrder
 {
@@ -15,15 +15,13 @@ internal static class CoordinatorOrder
     /// <param name="key">The request's key.</param>
     /// <param name="isRead">Whether it is a read.</param>
     /// <param name="rotation">A counter that increases with each request.</param>
-    /// <param name="health">The record of recently unresponsive nodes.</param>
-    /// <param name="now">The monotonic time.</param>
-    public static List<NodeId> Of(Ring ring, BucketKey key, bool isRead, ulong rotation, NodeHealth health, TimeSpan now)
+    /// <param name="isSlow">Selects the slow nodes.</param>
+    public static List<NodeId> Of(Ring ring, BucketKey key, bool isRead, ulong rotation, Func<NodeId, bool> isSlow)
     {
         var copies = ring.Buckets.Find(key.Bucket)?.Quorum.N ?? Math.Min(3, ring.Replicas);
         var list = ring.PreferenceList(key, copies);
         var primaries = list.Primaries;
         var first = isRead ? (int)(rotation % (ulong)primaries.Length) : 0;
-        return [.. primaries[first..].Concat(primaries[..first]).Concat(list.Fallbacks)
-            .OrderBy(node => health.IsSuspect(node, now))];
+        return [.. primaries[first..].Concat(primaries[..first]).Concat(list.Fallbacks).OrderBy(isSlow)];
     }
 }

@@ -23,4 +23,7 @@ internal sealed class MessageAge(double maxDrift)
         (_hasSample, _sampledAt) = (true, now);
         return difference - _minDelay;
     }
+
+    /// <summary>Returns a time that the peer's clock has certainly reached at a local time. It needs one message.</summary>
+    public TimeSpan EarliestPeerTime(TimeSpan at) => at - _minDelay - (at - _sampledAt).Duration() * maxDrift;
 }

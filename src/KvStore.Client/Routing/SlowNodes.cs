@@ -1,0 +1,84 @@
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
+
+namespace KvStore.Client.Routing;
+
+/// <summary>
+/// The nodes that are slow for this client. It runs the <see cref="HealthTable"/> that the nodes use for each other, with the
+/// client as a node without storage. A wrong verdict only costs an extra hop. Pure; has a single owner.
+/// </summary>
+internal sealed class SlowNodes
+{
+    /// <summary>The delay at which a node is slow. It equals the nodes' default.</summary>
+    private static readonly TimeSpan SlowAfter = TimeSpan.FromMilliseconds(250);
+
+    private readonly HealthTable _table = new(NodeId.None, SlowAfter);
+    private readonly List<PeerActivity> _peers = [];
+    private Dictionary<NodeId, Traffic> _members = [];
+
+    public TimeSpan TickInterval => _table.TickInterval;
+
+    /// <summary>Whether no tick is needed until the next request.</summary>
+    public bool IsIdle => _table.IsIdle;
+
+    public bool Contains(NodeId node) => _table.Slow.ContainsKey(node);
+
+    /// <summary>Sets the members to watch.</summary>
+    public void Follow(IEnumerable<NodeId> members) =>
+        _members = members.ToDictionary(node => node, node => _members.GetValueOrDefault(node) ?? new Traffic());
+
+    public void OnRequest(NodeId node, TimeSpan now)
+    {
+        if (_members.TryGetValue(node, out var traffic) && traffic.Unanswered++ == 0) traffic.SilentSince = now;
+    }
+
+    public void OnReply(NodeId node, TimeSpan now)
+    {
+        if (_members.TryGetValue(node, out var traffic) && traffic.Unanswered > 0)
+            (traffic.Unanswered, traffic.SilentSince) = (traffic.Unanswered - 1, now);
+    }
+
+    public void OnPong(NodeId node, TimeSpan sentAt, StorageHealth storage, TimeSpan now)
+    {
+        if (!_members.TryGetValue(node, out var traffic)) return;
+        // Some requests never get a reply, and would keep a healthy node under watch for ever.
+        if (sentAt > traffic.SilentSince) traffic.Unanswered = 0;
+        traffic.ProbedAt = null;
+        _table.OnProbeReply(node, sentAt, storage, now);
+    }
+
+    /// <summary>Records a node's ring, which is the reply to a probe on a route that has no pings.</summary>
+    public void OnRing(NodeId node, TimeSpan now)
+    {
+        if (_members.GetValueOrDefault(node)?.ProbedAt is { } sentAt) OnPong(node, sentAt, storage: default, now);
+    }
+
+    /// <summary>Updates the verdicts, and returns the nodes that have become slow.</summary>
+    /// <param name="now">The monotonic clock.</param>
+    /// <param name="probes">Receives the nodes to probe.</param>
+    public IReadOnlyList<NodeId> OnTick(TimeSpan now, List<NodeId> probes)
+    {
+        _peers.Clear();
+        foreach (var (node, traffic) in _members)
+        {
+            _peers.Add(new PeerActivity(
+                node, Process: 0, IsReachable: true, traffic.Unanswered > 0 ? traffic.SilentSince : null, HasRefused: false));
+        }
+        var before = _table.Slow;
+        _table.OnTick(own: default, _peers, now, probes);
+        foreach (var node in probes) _members[node].ProbedAt ??= now;
+        return _table.Slow == before ? [] : [.. _table.Slow.Keys.Except(before.Keys)];
+    }
+
+    /// <summary>The requests to one node. They count even after another node has answered them, as in a hedged read.</summary>
+    private sealed class Traffic
+    {
+        public int Unanswered { get; set; }
+
+        /// <summary>The time of the last reply, or of the first request after all were answered.</summary>
+        public TimeSpan SilentSince { get; set; }
+
+        /// <summary>The send time of the oldest unanswered probe.</summary>
+        public TimeSpan? ProbedAt { get; set; }
+    }
+}
