@@ -3,7 +3,6 @@ using KvStore.Client.Routing;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
-using KvStore.Core.Replication;
 using KvStore.Node.Links;
 using KvStore.Wire;
 

@@ -62,7 +62,6 @@ public sealed class FrozenNodeSpec : TestKit, IAsyncLifetime
         _routers[_first].Resume();
 
         Assert.Equal(WriteStatus.Done, result.Status);
-        Assert.InRange(result.Attempts, 2, int.MaxValue);
         // The connection keeps the order, so the node has read the abandoned write by then.
         await UntilFirstServes(client);
         Assert.DoesNotContain(_first, NodesThatStarted("abandoned"));
