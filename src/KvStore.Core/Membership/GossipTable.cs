@@ -6,8 +6,7 @@ namespace KvStore.Core.Membership;
 
 /// <summary>
 /// One node's view of all members' heartbeats and reachability. Heartbeat counters spread by push-pull gossip (van Renesse,
-/// Minsky, Hayden 1998). A phi accrual detector and a circuit breaker fed by real requests determine whether each peer is
-/// reachable.
+/// Minsky, Hayden 1998). A phi accrual detector and the state of its connection determine whether each peer is reachable.
 /// <para>Owned by the gossip actor; not thread-safe. It tracks only members of the ring.</para>
 /// <para>Invariants: (1) a stored heartbeat is replaced only by a newer one; (2) gossip never overwrites this node's own
 /// heartbeat; (3) a suspicion is local to this node and never changes ownership.</para>
@@ -16,20 +15,17 @@ internal sealed class GossipTable
 {
     private readonly SortedDictionary<NodeId, Peer> _peers = [];
     private readonly GossipOptions _options;
-    private readonly BreakerOptions _breakers;
     private Heartbeat _own;
     private Reachability _reachability = Reachability.All;
     private ImmutableDictionary<NodeId, NodeDescription> _descriptions;
 
     /// <param name="self">This node's initial heartbeat: its id, start number and address.</param>
     /// <param name="options">Timing.</param>
-    /// <param name="breakers">The thresholds at which failed requests make a peer unreachable.</param>
-    public GossipTable(Heartbeat self, GossipOptions options, BreakerOptions breakers)
+    public GossipTable(Heartbeat self, GossipOptions options)
     {
         _own = self;
         _descriptions = ImmutableDictionary<NodeId, NodeDescription>.Empty.Add(self.Node, self.Description);
         _options = options;
-        _breakers = breakers;
     }
 
     /// <summary>The cluster; messages of another are ignored.</summary>
@@ -53,7 +49,7 @@ internal sealed class GossipTable
             _peers.Remove(gone);
         _descriptions = _descriptions.RemoveRange(_descriptions.Keys.Where(node => node != _own.Node && !ring.Contains(node)));
         foreach (var member in ring.Members.Where(member => member.Id != _own.Node && !_peers.ContainsKey(member.Id)))
-            _peers.Add(member.Id, new Peer(new PhiDetector(_options), new PeerBreaker(_breakers), now));
+            _peers.Add(member.Id, new Peer(new PhiDetector(_options), now));
     }
 
     /// <summary>Sets the description that this node reports.</summary>
@@ -100,7 +96,7 @@ internal sealed class GossipTable
                 effects.Add(new GossipEffect.Send(from, Compare(offer)));
                 break;
             case GossipMessage.Exchange exchange:
-                OnRequestAnswered(from, now, effects);
+                OnReply(from, now, effects);
                 Merge(exchange.Newer, now, effects);
                 var wanted = exchange.Requested.Select(Find).OfType<Heartbeat>();
                 effects.Add(new GossipEffect.Send(from, new GossipMessage.Rest(Cluster, [.. wanted])));
@@ -109,26 +105,6 @@ internal sealed class GossipTable
                 Merge(rest.Newer, now, effects);
                 break;
         }
-    }
-
-    /// <summary>Records that a peer replied to a request.</summary>
-    public void OnRequestAnswered(NodeId peer, TimeSpan now, List<GossipEffect> effects)
-    {
-        if (!_peers.TryGetValue(peer, out var known))
-            return;
-        known.Breaker.OnSuccess(now);
-        if (!_reachability.IsReachable(peer))
-            UpdateReachability(now, effects);
-    }
-
-    /// <summary>Records that a request to a peer got no reply or could not be sent.</summary>
-    public void OnRequestFailed(NodeId peer, TimeSpan now, List<GossipEffect> effects)
-    {
-        if (!_peers.TryGetValue(peer, out var known))
-            return;
-        known.Breaker.OnFailure(now);
-        if (!known.Breaker.Allows(now) && _reachability.IsReachable(peer))
-            UpdateReachability(now, effects);
     }
 
     /// <summary>Records a new connection to a peer. This proves that the peer is alive, and clears any suspicion.</summary>
@@ -140,18 +116,18 @@ internal sealed class GossipTable
             known.Since = now;
         else
             known.Detector.OnBeat(now);
-        OnRequestAnswered(peer, now, effects);
+        OnReply(peer, now, effects);
     }
 
     /// <summary>
     /// Records that the connection to a peer broke or could not be opened. The peer is unreachable immediately, until it replies
-    /// or its breaker allows a trial.
+    /// or its backoff ends.
     /// </summary>
     public void OnConnectionLost(NodeId peer, TimeSpan now, List<GossipEffect> effects)
     {
         if (!_peers.TryGetValue(peer, out var known))
             return;
-        known.Breaker.Trip(now);
+        known.Backoff.OnConnectionLost(now);
         if (_reachability.IsReachable(peer))
             UpdateReachability(now, effects);
     }
@@ -159,12 +135,21 @@ internal sealed class GossipTable
     /// <summary>Returns a peer's current phi value, for diagnostics.</summary>
     public double Phi(NodeId peer, TimeSpan now) => _peers.TryGetValue(peer, out var known) ? known.Detector.Phi(now) : 0;
 
+    private void OnReply(NodeId peer, TimeSpan now, List<GossipEffect> effects)
+    {
+        if (!_peers.TryGetValue(peer, out var known))
+            return;
+        known.Backoff.OnReply();
+        if (!_reachability.IsReachable(peer))
+            UpdateReachability(now, effects);
+    }
+
     private void UpdateReachability(TimeSpan now, List<GossipEffect> effects)
     {
         var unreachable = ImmutableHashSet.CreateBuilder<NodeId>();
         foreach (var (node, peer) in _peers)
         {
-            if (IsSilent(peer, now) || !peer.Breaker.Allows(now))
+            if (IsSilent(peer, now) || peer.Backoff.IsActive(now))
                 unreachable.Add(node);
         }
 
@@ -258,11 +243,11 @@ internal sealed class GossipTable
         }
     }
 
-    private sealed class Peer(PhiDetector detector, PeerBreaker breaker, TimeSpan since)
+    private sealed class Peer(PhiDetector detector, TimeSpan since)
     {
         public PhiDetector Detector { get; set; } = detector;
 
-        public PeerBreaker Breaker { get; } = breaker;
+        public ConnectionBackoff Backoff { get; } = new();
 
         public TimeSpan Since { get; set; } = since;
 

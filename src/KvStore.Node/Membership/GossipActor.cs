@@ -43,7 +43,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         {
             Description = _descriptions.Own,
         };
-        _table = new GossipTable(heartbeat, new GossipOptions { Interval = _interval }, new BreakerOptions());
+        _table = new GossipTable(heartbeat, new GossipOptions { Interval = _interval });
         _table.OnRing(ring, Now);
         Receive<CurrentRing.RingChanged>(changed => _table.OnRing(changed.Ring, Now));
         Receive<Beat>(_ => Do(() =>

@@ -132,33 +132,34 @@ public sealed class GossipSpec
     }
 
     [Fact]
-    public void Failing_requests_open_the_breaker_and_a_trial_after_the_pause_closes_it()
+    public void The_backoff_after_a_lost_connection_doubles_up_to_30_seconds_and_a_reply_resets_it()
     {
-        var breaker = new PeerBreaker(new BreakerOptions());
-        for (var failure = 0; failure < 5; failure++)
+        var (backoff, now) = (new ConnectionBackoff(), TimeSpan.Zero);
+        foreach (var seconds in (int[])[1, 2, 4, 8, 16, 30, 30])
         {
-            Assert.True(breaker.Allows(TimeSpan.Zero));
-            breaker.OnFailure(TimeSpan.Zero);
+            Assert.False(backoff.IsActive(now));
+            backoff.OnConnectionLost(now);
+            now += TimeSpan.FromSeconds(seconds);
+            backoff.OnConnectionLost(now - TimeSpan.FromTicks(1));
+            Assert.True(backoff.IsActive(now - TimeSpan.FromTicks(1)));
         }
 
-        Assert.False(breaker.Allows(TimeSpan.FromSeconds(0.9)));
-        Assert.True(breaker.Allows(TimeSpan.FromSeconds(1)));
-        breaker.OnFailure(TimeSpan.FromSeconds(1));
-        Assert.False(breaker.Allows(TimeSpan.FromSeconds(2.9)));
-        breaker.OnSuccess(TimeSpan.FromSeconds(3));
-        Assert.True(breaker.Allows(TimeSpan.FromSeconds(3)));
+        backoff.OnConnectionLost(now);
+        backoff.OnReply();
+        Assert.False(backoff.IsActive(now));
+        backoff.OnConnectionLost(now);
+        Assert.False(backoff.IsActive(now + TimeSpan.FromSeconds(1)));
     }
 
     [Fact]
-    public void Failing_requests_make_a_peer_unreachable_locally_despite_its_heartbeats()
+    public void A_lost_connection_makes_a_peer_unreachable_despite_its_heartbeats_until_the_backoff_ends()
     {
         var table = Table();
         var effects = new List<GossipEffect>();
+        table.OnConnectionLost(new NodeId(0, 2), TimeSpan.Zero, effects);
         Hear(table, Beat(1, 1), effects);
-        for (var failure = 0; failure < 5; failure++)
-            table.OnRequestFailed(new NodeId(0, 2), TimeSpan.Zero, effects);
         Assert.False(table.Reachability.IsReachable(new NodeId(0, 2)));
-        table.OnRequestAnswered(new NodeId(0, 2), TimeSpan.FromSeconds(1), effects);
+        table.OnTick(TimeSpan.FromSeconds(1), random: 1, effects);
         Assert.True(table.Reachability.IsReachable(new NodeId(0, 2)));
     }
 
@@ -190,8 +191,7 @@ public sealed class GossipSpec
 
     private static GossipTable Table()
     {
-        var table = new GossipTable(
-            new Heartbeat(new NodeId(0, 1), 1, 0, "a:1", RingEpoch.None, 0, []), Options, new BreakerOptions());
+        var table = new GossipTable(new Heartbeat(new NodeId(0, 1), 1, 0, "a:1", RingEpoch.None, 0, []), Options);
         var members = new[] { new NodeId(0, 1), new NodeId(0, 2) }.Select(id => Core.Placement.RingMember.Of(id, "x"));
         table.OnRing(Core.Placement.RingPlanner.Create(new ClusterId(1, 1), members, 64), TimeSpan.Zero);
         return table;

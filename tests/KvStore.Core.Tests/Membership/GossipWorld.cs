@@ -24,7 +24,7 @@ internal sealed class GossipWorld
         foreach (var id in ids)
         {
             var own = new Heartbeat(id, 1, 0, $"{id.Low}:4053", RingEpoch.None, 0, []);
-            _tables[id] = new GossipTable(own, new GossipOptions(), new BreakerOptions());
+            _tables[id] = new GossipTable(own, new GossipOptions());
             _tables[id].OnRing(ring, TimeSpan.Zero);
             Schedule(id, TimeSpan.FromMilliseconds(_random.Next(1_000)), () => Beat(id));
         }
