@@ -4,6 +4,7 @@ using System.Reflection;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Remote;
+using KvStore.Core.Health;
 using KvStore.Data.Backups;
 using KvStore.Node;
 using KvStore.Node.Clocks;
@@ -158,7 +159,8 @@ internal static class NodeHost
             () => Facts(node)));
         builder.Services.AddSingleton(new SlotDirectory(
             node.Settings.Id, listeners.Resp.Bucket, () => node.Ring,
-            other => node.IsReachable(other) ? node.DescriptionOf(other)?.RedisCluster : null, TimeProvider.System));
+            other => node.IsReachable(other) ? node.DescriptionOf(other)?.RedisCluster : null,
+            other => node.SlowReasonOf(other) != SlowReason.None, TimeProvider.System));
         if (!node.Settings.Storage.InMemory)
             builder.Services.AddSingleton(
                 _ => new NodeCheckpoints(node.Disk.Data, node.Settings.Storage.Directory, () => node.Ring, TimeProvider.System));

@@ -5,11 +5,11 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Placement;
 
 /// <summary>
-/// Maps each slot of one bucket to the node that Redis Cluster clients should contact: the first node in the partition's
-/// preference list that serves such clients.
+/// Maps each slot of one bucket to the node that Redis Cluster clients should contact: the partition's first primary
+/// that serves such clients and is not slow, or else the first node in the preference list that serves them.
 /// <para>Immutable and thread-safe.</para>
-/// <para>Invariants: (1) every slot has a node; (2) nodes that agree on the ring and on the serving nodes have the same
-/// map.</para>
+/// <para>Invariants: (1) every slot has a node; (2) nodes that agree on the ring and on the serving and slow nodes have
+/// the same map.</para>
 /// </summary>
 internal sealed class SlotMap
 {
@@ -18,7 +18,8 @@ internal sealed class SlotMap
     /// <param name="ring">The current ring.</param>
     /// <param name="bucket">The bucket. If it is placed by key, slots only balance the clients' load.</param>
     /// <param name="serving">The reachable nodes that serve cluster clients; at least one.</param>
-    public SlotMap(Ring ring, BucketName bucket, IReadOnlySet<NodeId> serving)
+    /// <param name="slow">The nodes that are slow.</param>
+    public SlotMap(Ring ring, BucketName bucket, IReadOnlySet<NodeId> serving, IReadOnlyCollection<NodeId> slow)
     {
         PartitionId? only = ring.Buckets.Find(bucket)?.Placement == KeyPlacement.Together
             ? ring.PartitionOf(HashSlot.StartOf(HashSlot.Of(bucket)))
@@ -27,7 +28,8 @@ internal sealed class SlotMap
         _leaders =
         [
             .. ring.Partitions.Select(partition => ring.PreferenceList(only ?? partition, ring.Replicas))
-                .Select(list => list.WriteTargets.Concat(list.Fallbacks).FirstOrDefault(serving.Contains, lastResort)),
+                .Select(list => list.WriteTargets.OrderBy(slow.Contains).Concat(list.Fallbacks)
+                    .FirstOrDefault(serving.Contains, lastResort)),
         ];
     }
 

@@ -8,15 +8,17 @@ namespace KvStore.Server.Resp.Slots;
 /// Keeps the cluster port's <see cref="SlotView"/> up to date, and decides when to redirect a client. Any node can serve any key,
 /// so MOVED only updates the client's slot map: most clients have no other way to learn of a new leader. Thread-safe.
 /// <para>Invariants: (1) no client is redirected to an unreachable node; (2) a view younger than <see cref="Settles"/> causes no
-/// redirection, because the other node may not have it yet and redirect back, and some clients follow only one.</para>
+/// redirection, because the other node may not have it yet and redirect back, and some clients follow only one; (3) different
+/// views of which nodes are slow never cause a second redirection.</para>
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="bucket">The cluster port's bucket.</param>
 /// <param name="ring">The current ring.</param>
 /// <param name="addressOf">Returns a node's announced cluster port address; null while it is unreachable.</param>
+/// <param name="isSlow">Returns whether this node considers a node slow.</param>
 /// <param name="time">The clock.</param>
 internal sealed class SlotDirectory(
-    NodeId self, BucketName bucket, Func<Ring> ring, Func<NodeId, string?> addressOf, TimeProvider time)
+    NodeId self, BucketName bucket, Func<Ring> ring, Func<NodeId, string?> addressOf, Func<NodeId, bool> isSlow, TimeProvider time)
 {
     /// <summary>A few rounds of gossip.</summary>
     public static readonly TimeSpan Settles = TimeSpan.FromSeconds(3);
@@ -33,7 +35,7 @@ internal sealed class SlotDirectory(
     {
         var slot = HashSlot.Of(key);
         if (_last is { } last && last.View.Map.LeaderOf(slot) == self && time.GetElapsedTime(last.At) < LooksEvery) return null;
-        return Look() is { } snapshot && snapshot.View.LeaderOf(slot) is var leader && leader.Id != self
+        return Look() is { } snapshot && snapshot.View.RedirectionOf(slot) is { } leader
             && time.GetElapsedTime(snapshot.Since) >= Settles
             ? new RespReply.Error("MOVED", string.Create(CultureInfo.InvariantCulture, $"{slot} {leader.Address}"))
             : null;
@@ -42,7 +44,8 @@ internal sealed class SlotDirectory(
     private Snapshot? Look()
     {
         var (current, now) = (ring(), time.GetTimestamp());
-        var nodes = current.Members.Select(member => SlotNode.Of(member.Id, addressOf(member.Id))).OfType<SlotNode>().ToList();
+        var nodes = current.Members.Select(member => SlotNode.Of(member.Id, addressOf(member.Id), isSlow(member.Id)))
+            .OfType<SlotNode>().ToList();
         if (!nodes.Exists(node => node.Id == self)) return _last = null;
         return _last = _last is { } last && last.View.Epoch == current.Epoch && last.View.Nodes.SequenceEqual(nodes)
             ? last with { At = now }

@@ -4,12 +4,15 @@ using KvStore.Core.Placement;
 namespace KvStore.Server.Resp.Slots;
 
 /// <summary>
-/// The cluster as this node presents it to Redis Cluster clients. Valid until the ring or the set of reachable nodes changes.
-/// Immutable.
+/// The cluster as this node presents it to Redis Cluster clients. Valid until the ring or the set of reachable or slow nodes
+/// changes. Immutable.
 /// </summary>
 internal sealed class SlotView
 {
     private readonly Dictionary<NodeId, SlotNode> _byId;
+
+    /// <summary>The map as it would be if no node were slow.</summary>
+    private readonly SlotMap _usual;
 
     /// <param name="ring">The current ring.</param>
     /// <param name="bucket">The cluster port's bucket.</param>
@@ -19,8 +22,10 @@ internal sealed class SlotView
     {
         _byId = nodes.ToDictionary(node => node.Id);
         (Epoch, Nodes, Self) = (ring.Epoch, nodes, _byId[self]);
-        Map = new SlotMap(ring, bucket, _byId.Keys.ToHashSet());
-        Share = Map.ShareOf(self);
+        var (serving, slow) = (_byId.Keys.ToHashSet(), nodes.Where(node => node.IsSlow).Select(node => node.Id).ToList());
+        _usual = new SlotMap(ring, bucket, serving, slow: []);
+        Map = slow.Count == 0 ? _usual : new SlotMap(ring, bucket, serving, slow);
+        Share = Map.ShareOf(self).Union(_usual.ShareOf(self)).ToHashSet();
     }
 
     public RingEpoch Epoch { get; }
@@ -31,8 +36,19 @@ internal sealed class SlotView
 
     public SlotMap Map { get; }
 
-    /// <summary>The partitions whose keys this node lists and counts.</summary>
+    /// <summary>
+    /// The partitions whose keys this node lists and counts. A slow node keeps its usual ones, because the other nodes may not
+    /// know that it is slow.
+    /// </summary>
     public IReadOnlySet<PartitionId> Share { get; }
 
     public SlotNode LeaderOf(int slot) => _byId[Map.LeaderOf(slot)];
+
+    /// <summary>
+    /// Returns the node to which a client is redirected for a slot, or null if this node serves it. That is only ever the slot's
+    /// usual leader, which accepts the client whatever it considers slow. A node that leads in place of a slow one might
+    /// disagree, and send the client back.
+    /// </summary>
+    public SlotNode? RedirectionOf(int slot) =>
+        Map.LeaderOf(slot) is var leader && leader != Self.Id && leader == _usual.LeaderOf(slot) ? _byId[leader] : null;
 }

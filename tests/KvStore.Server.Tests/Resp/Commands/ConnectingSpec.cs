@@ -44,7 +44,8 @@ public sealed class ConnectingSpec : IDisposable
     public async Task The_cluster_port_has_one_database()
     {
         _session.Slots = new SlotClient(
-            new SlotDirectory(NodeId.None, BucketName.Default, () => Listener().Spaces.Ring, _ => null, TimeProvider.System));
+            new SlotDirectory(
+                NodeId.None, BucketName.Default, () => Listener().Spaces.Ring, _ => null, _ => false, TimeProvider.System));
         Assert.Equal("SELECT is not allowed in cluster mode", Assert.IsType<RespReply.Error>(await Ask("SELECT 1")).Text);
         Assert.Equal("1", Text(Assert.IsType<RespReply.Map>(await Ask("CONFIG GET databases")).Entries[0].Value));
     }

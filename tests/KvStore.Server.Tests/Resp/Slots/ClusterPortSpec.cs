@@ -28,6 +28,7 @@ public sealed class ClusterPortSpec
         ]);
 
     private readonly Dictionary<NodeId, string> _there = new() { [A] = "a:1", [B] = "[::1]:2", [C] = "c:3" };
+    private readonly HashSet<NodeId> _slow = [];
     private readonly Clock _clock = new();
     private readonly RespSession _session = new(1, "test", needsPassword: false);
     private readonly SlotDirectory _directory;
@@ -35,7 +36,7 @@ public sealed class ClusterPortSpec
 
     public ClusterPortSpec()
     {
-        _directory = new SlotDirectory(A, BucketName.Default, () => _ring, _there.GetValueOrDefault, _clock);
+        _directory = new SlotDirectory(A, BucketName.Default, () => _ring, _there.GetValueOrDefault, _slow.Contains, _clock);
         _session.Slots = new SlotClient(_directory);
     }
 
@@ -71,6 +72,48 @@ public sealed class ClusterPortSpec
         Assert.Equal("OK", await Ask($"GET {KeyOfB}"));
         _clock.Now += SlotDirectory.Settles;
         Assert.Equal($"MOVED {SlotOf(KeyOfB)} c:3", await Ask($"GET {KeyOfB}"));
+    }
+
+    [Fact]
+    public void A_slot_moves_to_the_first_primary_that_is_not_slow_and_back_if_all_are_slow()
+    {
+        var leaders = new List<NodeId>();
+        foreach (var node in new[] { B, C, A })
+        {
+            _slow.Add(node);
+            leaders.Add(_directory.View()!.Map.LeaderOf(SlotOf(KeyOfB)));
+        }
+        Assert.Equal([C, A, B], leaders);
+    }
+
+    [Fact]
+    public async Task A_client_is_redirected_to_a_slow_node_only_after_it_has_recovered()
+    {
+        _slow.Add(B);
+        _directory.View();
+        _clock.Now += SlotDirectory.Settles;
+        Assert.Equal("OK", await Ask($"GET {KeyOfB}"));
+        _slow.Clear();
+        Assert.Equal("OK", await Ask($"GET {KeyOfB}"));
+        _clock.Now += SlotDirectory.Settles;
+        Assert.Equal($"MOVED {SlotOf(KeyOfB)} ::1:2", await Ask($"GET {KeyOfB}"));
+    }
+
+    [Fact]
+    public void Nodes_that_disagree_on_the_slow_nodes_redirect_a_client_at_most_once_and_together_list_every_key()
+    {
+        NodeId[] nodes = [A, B, C];
+        NodeId[][] opinions = [[], [A], [B], [C], [A, B], [A, C], [B, C], [A, B, C]];
+        var views = nodes.ToDictionary(self => self, self => opinions.Select(slow => new SlotView(
+            _ring, BucketName.Default, [.. nodes.Select(node => SlotNode.Of(node, _there[node], slow.Contains(node))!)],
+            self)).ToList());
+        foreach (var slot in Keys.Select(SlotOf))
+        {
+            var targets = views.Values.SelectMany(own => own).Select(view => view.RedirectionOf(slot)?.Id).OfType<NodeId>();
+            Assert.All(views[Assert.Single(targets.Distinct())], view => Assert.Null(view.RedirectionOf(slot)));
+        }
+        Assert.All(_ring.Partitions, partition =>
+            Assert.Contains(views.Values, own => own.TrueForAll(view => view.Share.Contains(partition))));
     }
 
     [Theory]
