@@ -28,12 +28,13 @@ internal static class StatusEndpoints
     }
 
     /// <summary>
-    /// The readiness check. Listeners open once the replicas have started, so the node is ready if other nodes can reach it and
-    /// its cluster version is high enough.
+    /// The readiness check. Listeners open once the replicas have started, so the node is ready if other nodes can reach it, its
+    /// cluster version is high enough, and it has no fault that the other nodes lack.
     /// </summary>
-    private static IResult Ready(KvNode node, Address address) => WhyNotReady(node, address) is { } why
-        ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable)
-        : Results.Text("ok");
+    private static IResult Ready(KvNode node, Address address) =>
+        (WhyNotReady(node, address) ?? node.Readiness.DescribeFault()) is { } why
+            ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable)
+            : Results.Text("ok");
 
     internal static IResult Status(KvNode node, Address address) => Results.Json(new
     {
@@ -43,7 +44,9 @@ internal static class StatusEndpoints
         address = address.ToString(),
         runtime = NodeHost.ActorRuntime,
         version = NodeHost.Version,
+        // Every release of kv shows a node that is not ready as "waiting" or "unheard", so a fault has its own field.
         ready = WhyNotReady(node, address) is null,
+        fault = node.Readiness.DescribeFault(),
         ring_epoch = node.Ring.Epoch.ToString(),
         level = node.Ring.Level,
         can_do = ClusterVersion.Highest,

@@ -1,0 +1,53 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Health;
+
+/// <summary>
+/// Decides whether a load balancer should send a node's clients to the other nodes. Owned by one node; not thread-safe.
+/// <para>Invariants: (1) a node reports a fault only if the other nodes may have a quorum without it; (2) a node does not wait
+/// for peers that have not started yet; (3) a node that is checked regularly reports <see cref="ReadinessFault.CutOff"/> for at
+/// most <see cref="MaxCutOff"/>.</para>
+/// </summary>
+/// <param name="self">This node.</param>
+/// <param name="slowAfter">The delay at which a node is slow. A disk operation hangs if it takes four times as long.</param>
+internal sealed class ReadinessCheck(NodeId self, TimeSpan slowAfter)
+{
+    /// <summary>
+    /// A node cannot tell whether it is cut off or its peers have stopped. In the second case, an orchestrator may be waiting
+    /// for this node to be ready before it starts them.
+    /// </summary>
+    public static readonly TimeSpan MaxCutOff = TimeSpan.FromMinutes(5);
+
+    private (TimeSpan First, TimeSpan Last)? _seenCutOff;
+
+    /// <param name="ring">The current ring.</param>
+    /// <param name="conditionOf">Returns the condition of a member, which may be this node.</param>
+    /// <param name="own">The state of this node's storage.</param>
+    /// <param name="now">The monotonic clock.</param>
+    public ReadinessFault Check(Ring ring, Func<NodeId, NodeCondition> conditionOf, StorageHealth own, TimeSpan now)
+    {
+        var peers = ring.Members.Where(member => member.Id != self).ToLookup(member => conditionOf(member.Id));
+        var healthy = peers[NodeCondition.Healthy].Count();
+        var usual = ring.InForce(ring.Buckets.Find(BucketName.Default)!.Quorum);
+        var needed = Math.Max(usual.R, usual.W);
+        if (1 + healthy + peers[NodeCondition.Slow].Count() < SmallestQuorum(ring) && peers[NodeCondition.Lost].Count() >= needed)
+            return CutOffFor(now) < MaxCutOff ? ReadinessFault.CutOff : ReadinessFault.None;
+        _seenCutOff = null;
+        // A node with a full disk still serves reads and deletes. Being slow means being much worse than the others.
+        return own.Delay >= 4 * slowAfter && !own.IsFull && conditionOf(self) == NodeCondition.Slow && healthy >= needed
+            ? ReadinessFault.DiskHangs
+            : ReadinessFault.None;
+    }
+
+    private static int SmallestQuorum(Ring ring) =>
+        ring.Buckets.Definitions.Select(bucket => ring.InForce(bucket.Quorum)).Min(quorum => Math.Min(quorum.R, quorum.W));
+
+    /// <summary>After a long gap between checks the time starts again, because the node may have had a quorum in it.</summary>
+    private TimeSpan CutOffFor(TimeSpan now)
+    {
+        var first = _seenCutOff is { } seen && now - seen.Last < MaxCutOff ? seen.First : now;
+        _seenCutOff = (first, now);
+        return now - first;
+    }
+}
