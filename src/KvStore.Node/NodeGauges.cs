@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using KvStore.Core.Clocks;
 using KvStore.Core.Placement;
+using KvStore.Node.Health;
 
 namespace KvStore.Node;
 
@@ -36,12 +37,20 @@ internal static class NodeGauges
                 ? [new Measurement<double>(target.Clock.Cluster.Offset / 1000.0, tag)]
                 : NoSeconds,
             "s", "How far this node's clock is ahead of the cluster's median; negative if behind");
+        meter.CreateObservableGauge<long>(
+            "kv.members.slow", () => observed.TryGetTarget(out var target) ? Slow(target, tag) : Nothing, "{node}",
+            "1 for each reachable member that this node considers slow, with the reason");
         return meter;
 
         void Gauge(string name, string unit, string description, Func<NodeContext, long> value) => meter.CreateObservableGauge(
             name, () => observed.TryGetTarget(out var target) ? [new Measurement<long>(value(target), tag)] : Nothing, unit,
             description);
     }
+
+    private static IEnumerable<Measurement<long>> Slow(NodeContext node, KeyValuePair<string, object?> tag) =>
+        from slow in node.Peers.Health.Slow
+        where node.IsReachable(slow.Key)
+        select new Measurement<long>(1, tag, new("member", slow.Key.ToString()), new("reason", slow.Value.Label()));
 
     private static long Moving(Ring? ring) =>
         ring?.Phases.Count(phase => phase is MovePhase.WriteBothReadOld or MovePhase.WriteBothReadNew) ?? 0;

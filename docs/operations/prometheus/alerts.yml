@@ -13,6 +13,13 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} cannot reach {{ $value }} other nodes" }
 
+      - alert: KvNodeSlow
+        # The reason can change while the node stays slow. The window keeps that from restarting the wait.
+        expr: max by (member, reason) (max_over_time(kv_members_slow[1m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "node {{ $labels.member }} is slow: {{ $labels.reason }}" }
+
       - alert: KvRequestsFail
         expr: >
           sum by (instance) (rate(kv_requests_duration_seconds_count{outcome!~"done|mismatch"}[5m]))

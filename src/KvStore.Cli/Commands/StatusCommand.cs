@@ -9,7 +9,8 @@ namespace KvStore.Cli.Commands;
 
 /// <summary>
 /// kv status: shows the status that each node of the local cluster reports. With --node, shows that node's view of itself and the
-/// others. The exit code is 1 if a member does not respond, is unreachable from that node, or is not ready.
+/// others. The exit code is 1 if a member does not respond, is unreachable from that node, or is not ready. Slow nodes and
+/// readiness faults are reported on standard error, and do not affect the exit code.
 /// </summary>
 internal static class StatusCommand
 {
@@ -21,10 +22,11 @@ internal static class StatusCommand
     {
         var answers = await context.Cluster.AskAll(HttpMethod.Get, "/v1/status", context.Cancelled);
         var healthy = answers.All(answer => answer.Answer is { } status ? IsReady(status) : !answer.Node.Local!.IsAdmitted);
+        var statuses = answers.Select(answer => answer.Answer).OfType<JsonElement>().ToList();
         if (context.WantsJson)
         {
             var nodes = answers.Select(a => new { index = a.Node.Local!.Index, up = a.Answer is not null, status = a.Answer });
-            Json.Write(new { schema = 1, healthy, nodes });
+            Json.Write(new { schema = 1, healthy, nodes, slow_nodes = SlowNodesOf(statuses) });
             return healthy ? ExitCode.Done : ExitCode.Failed;
         }
         var table = NewTable();
@@ -32,7 +34,7 @@ internal static class StatusCommand
             if (status is { } s) AddUp(table, node.Name, s);
             else AddDown(table, node.Name, StateOf(node.Local!), node.Local!.Id, $"127.0.0.1:{node.Local.RemotingPort}");
         table.Write(Console.Out);
-        if (answers.Select(answer => answer.Answer).FirstOrDefault(status => status is not null) is { } first) Remark(first);
+        Remark(context, statuses);
         return healthy ? ExitCode.Done : ExitCode.Failed;
     }
 
@@ -43,7 +45,8 @@ internal static class StatusCommand
         var healthy = IsReady(status) && status.Items("members").All(member => member.Is("reachable"));
         if (context.WantsJson)
         {
-            Json.Write(new { schema = 1, healthy, nodes = new[] { new { node = endpoint.Place, up = true, status } } });
+            var nodes = new[] { new { node = endpoint.Place, up = true, status } };
+            Json.Write(new { schema = 1, healthy, nodes, slow_nodes = SlowNodesOf([status]) });
             return healthy ? ExitCode.Done : ExitCode.Failed;
         }
         var table = NewTable();
@@ -52,14 +55,22 @@ internal static class StatusCommand
             AddDown(
                 table, "", member.Is("reachable") ? "in reach" : "out of reach", member.Text("node_id"), member.Text("address"));
         table.Write(Console.Out);
-        Remark(status);
+        Remark(context, [status]);
         return healthy ? ExitCode.Done : ExitCode.Failed;
     }
 
-    private static void Remark(JsonElement status)
+    private static IEnumerable<object> SlowNodesOf(List<JsonElement> statuses) =>
+        SlowNode.In(statuses).Select(node => node.ToJson());
+
+    private static void Remark(VerbContext context, List<JsonElement> statuses)
     {
-        RemarkCopies(status);
-        RemarkVersion(status);
+        if (statuses.Count == 0) return;
+        RemarkCopies(statuses[0]);
+        RemarkVersion(statuses[0]);
+        foreach (var node in SlowNode.In(statuses)) HttpVerb.Remark(node.Describe(context.Cluster.NameOf));
+        foreach (var status in statuses.Where(status => status.Text("fault").Length > 0))
+            HttpVerb.Remark(
+                $"node {context.Cluster.NameOf(status.Text("node_id"))} fails its readiness check: {status.Text("fault")}");
     }
 
     /// <summary>Prints the nodes that keep the cluster version from being raised. Older nodes do not report it.</summary>

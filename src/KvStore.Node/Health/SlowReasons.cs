@@ -5,6 +5,17 @@ namespace KvStore.Node.Health;
 /// <summary>Describes a <see cref="SlowReason"/> to operators.</summary>
 internal static class SlowReasons
 {
+    /// <summary>Returns the name in metrics and JSON, which must not change.</summary>
+    public static string Label(this SlowReason reason) => reason switch
+    {
+        SlowReason.NoReply => "no_reply",
+        SlowReason.SlowReplies => "slow_replies",
+        SlowReason.SlowWrites => "slow_writes",
+        SlowReason.SlowReads => "slow_reads",
+        SlowReason.DiskFull => "disk_full",
+        _ => throw new ArgumentOutOfRangeException(nameof(reason)),
+    };
+
     /// <summary>Returns a clause that completes "The node is slow: ...".</summary>
     public static string Describe(this SlowReason reason) => reason switch
     {

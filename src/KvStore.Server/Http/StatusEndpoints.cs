@@ -5,6 +5,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.Clocks;
+using KvStore.Node.Health;
 using KvStore.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -69,6 +70,8 @@ internal static class StatusEndpoints
             highest_level = node.DescriptionOf(member.Id)?.Level,
             redis = node.DescriptionOf(member.Id)?.Redis,
             http = node.DescriptionOf(member.Id)?.Http,
+            slow = node.ReportedSlowReasonOf(member.Id)?.Label(),
+            slow_because = node.ReportedSlowReasonOf(member.Id)?.Describe(),
         }),
     });
 

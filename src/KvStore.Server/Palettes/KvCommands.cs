@@ -6,7 +6,7 @@ namespace KvStore.Server.Palettes;
 internal static class KvCommands
 {
     public static readonly CommandDefinition Status = Plain(
-        "status", "Show this node: its id, address, ring epoch, data, and the nodes that it can reach.");
+        "status", "Show this node: its id, address, ring epoch, data, and which nodes are reachable or slow.");
 
     public static readonly CommandDefinition Ring = new CommandDefinitionBuilder().WithName("ring")
         .WithDescription("Show the nodes of the ring, how many partitions each has, and what is staged on this node.")

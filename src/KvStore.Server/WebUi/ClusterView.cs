@@ -3,6 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
+using KvStore.Node.Health;
 using KvStore.Server.WebUi.Playing;
 using Microsoft.AspNetCore.Http;
 using static KvStore.Wire.ReportProtocol;
@@ -47,6 +48,7 @@ internal sealed class ClusterView
         {
             reachable = _node.IsReachable(member),
             silent,
+            slow = _node.ReportedSlowReasonOf(member)?.Describe() ?? "",
             http = _node.DescriptionOf(member)?.Http ?? "",
             report = report is Report whole && !withHeartbeats ? whole with { Heartbeats = [] } : report,
         };

@@ -16,7 +16,7 @@ const snapshot = (beat, focus) => ({
     members: ids.map((id, place) => ({ id, address: `192.0.2.${place + 1}:4053`, rack: `rack ${place % 5 + 1}`, status: 'valid' })),
     moves: [11, 727, 1443, 2160, 2872].map(partition => ({ partition, begun: true, from: owners[partition], to: [...owners[partition].slice(1), 2] })),
   },
-  nodes: ids.map(id => ({ reachable: true, silent: false, http: '', report: {
+  nodes: ids.map(id => ({ reachable: true, silent: false, slow: '', http: '', report: {
     start: 1, milliseconds: 1000 * beat, epoch: `1.${beat}`, staged: 0, unreachable: [],
     requests: { failed: 0, times: Array.from({ length: 48 }, (_, step) => step === 20 ? 50 * beat : 0) },
     disk: { keys: 1e6, bytes: 1e9, free: 5e10, total: 1e11, isFull: false, damaged: 0, incomplete: 0 },

@@ -22,6 +22,8 @@ export function record(before, now) {
     const name = capital(member.name);
     if (!was) note('note', `${name} has entered the ring.`);
     else if (was.state !== member.state) note(member.state === 'up' ? 'good' : 'warn', `${name} is ${member.state}.`);
+    if (member.slow && member.slow !== was?.slow) note('warn', `${name} is slow: ${member.slow}.`);
+    else if (was?.slow && !member.slow && member.state === 'up') note('good', `${name} is no longer slow.`);
     if (was?.owed === 0 && member.owed > 0) note('note', `Other nodes keep hints for ${member.name}.`);
     if (was?.report && member.report?.start === was.report.start && !member.silent) compare(member, was.report, member.report);
     else rates.delete(member.id);

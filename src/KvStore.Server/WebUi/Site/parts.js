@@ -27,7 +27,9 @@ export const callout = (tone, ...content) => h(`p.callout.${tone}`, {}, content)
 export const nodeName = member => h('span.node', { '--colour': member.colour }, member.name);
 
 /** @param {Member} member */
-export const nodeState = member => badge(TONES[member.state], member.status === 'valid' ? member.state : `${member.state}, ${member.status}`);
+export const nodeState = member => badge(
+  member.state === 'up' && member.slow ? 'warn' : TONES[member.state],
+  [member.state, member.slow && 'slow', member.status !== 'valid' && member.status].filter(Boolean).join(', '));
 
 /** A decorative bar. The caller shows the value as text next to it. @param {number} part @param {string} [colour] */
 export const bar = (part, colour) => h('span.bar', { '--part': part.toFixed(3), '--colour': colour });

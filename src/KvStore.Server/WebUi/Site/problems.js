@@ -54,6 +54,11 @@ function* ofNodes(cluster) {
     const nodes = cluster.members.filter(member => member.status !== 'removing' && applies(member, cluster));
     if (nodes.length > 0) yield { tone, what: `${capital(names(nodes))} ${what.replace(/^(\w+)\/(\w+)/, nodes.length === 1 ? '$1' : '$2')}`, advice };
   }
+  // A full disk has its own entry.
+  for (const node of cluster.members.filter(member => member.slow && !member.report?.disk.isFull)) {
+    const advice = 'Other nodes lead its partitions if they can. Check its disk, its load and the network.';
+    yield { tone: 'warn', what: `${capital(node.name)} is slow: ${node.slow}.`, advice };
+  }
 }
 
 /** @param {Cluster} cluster @returns {Generator<Problem>} */

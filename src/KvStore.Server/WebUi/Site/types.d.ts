@@ -46,7 +46,8 @@ interface Ring {
   moves: { partition: number; begun: boolean; from: number[]; to: number[] }[];
   moved: number;
 }
-interface Contact { reachable: boolean; silent: boolean; http: string; report: NodeReport | null }
+/** `slow` is the reason that the node is slow, or empty. */
+interface Contact { reachable: boolean; silent: boolean; slow: string; http: string; report: NodeReport | null }
 interface PlayNode { id: string; number: number; process: 'running' | 'frozen' | 'stopped'; apart: boolean }
 interface Snapshot { self: string; version: string; ring: Ring | null; nodes: Contact[]; playground: PlayNode[] | null }
 

@@ -1,0 +1,28 @@
+using System.Text.Json;
+using KvStore.Cli.Nodes;
+
+namespace KvStore.Cli.Tests;
+
+public sealed class SlowNodeSpec
+{
+    private const string Slow = """{ "node_id": "c", "slow": "slow_writes", "slow_because": "its disk writes are slow" }""";
+
+    [Fact]
+    public void A_slow_node_is_listed_once_with_the_nodes_that_report_it()
+    {
+        var node = Assert.Single(SlowNode.In([Status("a", Slow), Status("b", Slow)]));
+        Assert.Equal("node C is slow: its disk writes are slow (seen by node A, node B)", node.Describe(id => id.ToUpperInvariant()));
+        Assert.Equal(
+            """{"node_id":"c","slow":"slow_writes","slow_because":"its disk writes are slow","seen_by":["a","b"]}""",
+            JsonSerializer.Serialize(node.ToJson()));
+    }
+
+    [Theory]
+    [InlineData("""{ "node_id": "c", "slow": null, "slow_because": null }""")]
+    [InlineData("""{ "node_id": "c" }""")]
+    public void A_healthy_member_or_one_reported_by_an_earlier_release_is_not_listed(string member) =>
+        Assert.Empty(SlowNode.In([Status("a", member)]));
+
+    private static JsonElement Status(string node, string member) =>
+        JsonSerializer.Deserialize<JsonElement>($$"""{ "node_id": "{{node}}", "members": [{{member}}] }""");
+}
