@@ -64,6 +64,9 @@ internal static class NodeHost
         NodeConfiguration configuration, NodeSettings settings, ListenerSettings listeners, TlsSettings? tls, NodeStartup startup,
         PlayFolder? play, Task stop, Action created)
     {
+        if (!IPAddress.IsLoopback(listeners.Http.Endpoint.Address)) play = null;
+        if (play is not null && !settings.Storage.InMemory)
+            startup = startup with { FileSystem = new SlowDisk(play, settings.Id, TimeProvider.System).NewFileSystem() };
         using var system = NewSystem(configuration, settings.Cluster.Name, ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(ConsoleListener.WithPassword(configuration.Settings, listeners)),
             new KvSetup { Settings = settings, Startup = startup }, Kv.LogFilter()));
@@ -83,9 +86,7 @@ internal static class NodeHost
         var node = await starting;
         var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
-        using var playground = play is not null && IPAddress.IsLoopback(listeners.Http.Endpoint.Address)
-            ? new Playground(node, play, tls is not null, listeners.Http.Password)
-            : null;
+        using var playground = play is null ? null : new Playground(node, play, tls is not null, listeners.Http.Password);
         await using var app = BuildListeners(node, address, listeners, tls);
         WebUiEndpoints.Map(app, node, app.Services.GetRequiredService<KeySpaces>(), playground);
         await app.StartAsync();

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text;
+using System.Text.RegularExpressions;
 using Xunit.Abstractions;
 
 namespace KvStore.EndToEnd;
@@ -33,13 +34,40 @@ public sealed class PageSpec(ITestOutputHelper output)
         Assert.True(ended.ExitCode == 0, $"{ended.Output}\n{ended.Errors}");
     }
 
+    [Theory]
+    [InlineData("slow", "no_reply|slow_replies")]
+    [InlineData("slow-disk", "slow_writes")]
+    public async Task A_node_that_the_playground_slows_down_is_reported_until_it_is_sped_up(string action, string reasons)
+    {
+        await using var cluster = await RealCluster.UpWithDefaults(nodes: 3, Offset);
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{cluster.HttpPort(1)}/page/") };
+        var id = (await cluster.Api(3).Get("status")).GetProperty("node_id").GetString();
+        Assert.Equal(HttpStatusCode.OK, await Ask(http, "POST", $"api/playground/{action}?node=3"));
+        await Waiting.Until(
+            async () =>
+            {
+                await cluster.Redis(1, "SET", "fruit", "apple");
+                return Regex.IsMatch(await Metrics(), $"kv_members_slow.*member=\"{id}\".*reason=\"({reasons})\"");
+            },
+            "node 3 is slow");
+        var status = await cluster.Kv("status");
+        Assert.Equal(0, status.ExitCode);
+        Assert.Contains("node 3 is slow: ", status.Errors, StringComparison.Ordinal);
+
+        Assert.Equal(HttpStatusCode.OK, await Ask(http, "POST", "api/playground/speed-up?node=3"));
+        await Waiting.Until(
+            async () => !(await Metrics()).Contains($"member=\"{id}\"", StringComparison.Ordinal), "node 3 has recovered");
+
+        Task<string> Metrics() => http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
+    }
+
     [Fact]
     public async Task The_playground_controls_only_processes_that_kv_up_started()
     {
         await using var cluster = await RealCluster.UpWithDefaults(nodes: 1, Offset);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{cluster.HttpPort(1)}/page/") };
         Assert.Equal(HttpStatusCode.OK, await Ask(http, "POST", "api/playground/heal"));
-        foreach (var own in (string[])["stop?node=1", "freeze?node=1", "split?node=1", "start?node=1"])
+        foreach (var own in (string[])["stop?node=1", "freeze?node=1", "slow?node=1", "split?node=1", "start?node=1"])
             Assert.Equal(HttpStatusCode.Conflict, await Ask(http, "POST", $"api/playground/{own}"));
         foreach (var wrong in
             (string[])["stop", "stop?node=2", "thaw?node=--help", "split?node=x", $"freeze?node={cluster.Pid(1)}"])
@@ -50,6 +78,9 @@ public sealed class PageSpec(ITestOutputHelper output)
         File.Copy(Path.Combine(cluster.Folder, "cluster.json"), Path.Combine(copy, "cluster.json"));
         Assert.Contains(
             "does not run from", (await Programs.Kv("play", "stop", "1", "--data", copy)).Errors, StringComparison.Ordinal);
+        foreach (var slowdown in (string[])["slow", "slow-disk"])
+            Assert.Contains(
+                "does not run from", (await Programs.Kv("play", slowdown, "1", "--data", copy)).Errors, StringComparison.Ordinal);
         Assert.Equal("node 1 is frozen", (await cluster.Kv("play", "freeze", "1")).Output);
         Assert.Equal(new Ended(0, "1 nodes stopped", ""), await cluster.Kv("down"));
 

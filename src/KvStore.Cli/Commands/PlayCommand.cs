@@ -18,14 +18,15 @@ internal static class PlayCommand
         var action = new Argument<string>("action")
         {
             Description = "stop kills the node, freeze suspends it, start and thaw undo these. "
+                + "slow keeps stalling it, slow-disk delays its syncs, speed-up undoes both. "
                 + "join starts a new node with this one as its seed",
         };
-        action.AcceptOnlyFromAmong("stop", "start", "freeze", "thaw", "join");
+        action.AcceptOnlyFromAmong("stop", "start", "freeze", "thaw", "slow", "slow-disk", "speed-up", "join");
         var number = new Argument<int>("node") { Description = "its number in kv status" };
         var data = DataOption.Create();
         var json = new Option<bool>("--json") { Description = "print the result as a JSON object" };
         var command = new Command(
-            "play", "Stop, start or freeze one node of the cluster on this machine, as the web UI's playground does.")
+            "play", "Stop, start, freeze or slow down one node of the cluster on this machine, as the web UI's playground does.")
         {
             action, number, data, json,
         };
@@ -46,6 +47,9 @@ internal static class PlayCommand
                 "join" => await Join(directory, cluster, node, cancelled),
                 "freeze" => Signal(directory, node, NodeProcess.SigStop, "is frozen"),
                 "thaw" => Signal(directory, node, NodeProcess.SigCont, "runs again"),
+                "slow" => Apply(directory, node, Slowdowns.BeginStalls, "is suspended for 0.3 s of every 0.5 s"),
+                "slow-disk" => Apply(directory, node, Slowdowns.BeginSlowDisk, "has a slow disk; writes will reveal it"),
+                "speed-up" => Apply(directory, node, Slowdowns.EndAll, "is no longer slowed down"),
                 _ => Stop(directory, node),
             };
             if (parsed.GetValue(json)) Json.Write(new { schema = 1, outcome = "done", message });
@@ -73,11 +77,25 @@ internal static class PlayCommand
 
     private static string Signal(ClusterDirectory directory, LocalNode node, int signal, string result)
     {
+        RequireRunning(directory, node);
+        Slowdowns.EndStalls(directory, node);
+        NodeProcess.Signal(node.Pid, signal);
+        return $"node {node.Index} {result}";
+    }
+
+    private static string Apply(
+        ClusterDirectory directory, LocalNode node, Action<ClusterDirectory, LocalNode> change, string result)
+    {
+        RequireRunning(directory, node);
+        change(directory, node);
+        return $"node {node.Index} {result}";
+    }
+
+    private static void RequireRunning(ClusterDirectory directory, LocalNode node)
+    {
         if (!NodeProcess.RunsFrom(directory, node))
             throw new CliException(
                 ExitCode.Failed, $"node {node.Index} does not run from {directory.Path}; nothing was done. Start it first.");
-        NodeProcess.Signal(node.Pid, signal);
-        return $"node {node.Index} {result}";
     }
 
     private static async Task<string> Join(

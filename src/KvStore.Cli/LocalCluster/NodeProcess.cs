@@ -21,6 +21,7 @@ internal static partial class NodeProcess
         if (!OperatingSystem.IsLinux())
             throw new CliException(ExitCode.Failed,
                 "kv up works only on Linux; nothing was started. On this system, kv node runs one node in memory.");
+        Slowdowns.EndAll(directory, node);
         // sh and setsid both exec, so the process id is the node's.
         var start = new ProcessStartInfo("/bin/sh",
         [

@@ -5,7 +5,8 @@ namespace KvStore.Server.WebUi.Playing;
 
 /// <summary>
 /// The folder of a cluster started by kv up. It contains cluster.json, which only kv writes, and split.json, which lists the
-/// numbers of the nodes that are partitioned from the rest. Thread-safe.
+/// numbers of the nodes that are partitioned from the rest. kv also writes ID.slow and ID.slow-disk while it slows down a node or
+/// its disk. Thread-safe.
 /// </summary>
 /// <param name="Location">The folder.</param>
 /// <param name="Kv">The path of the kv program.</param>
@@ -31,6 +32,10 @@ internal sealed record PlayFolder(string Location, string Kv)
     public IReadOnlyList<PlayNode>? NodesAround(NodeId self) =>
         Read<Layout>(Path.Combine(Location, "cluster.json"))?.Nodes is { } nodes
         && nodes.Any(node => node.Pid == Environment.ProcessId && node.Member() == self) ? nodes : null;
+
+    public bool IsStalling(NodeId node) => File.Exists(Path.Combine(Location, $"{node}.slow"));
+
+    public bool HasSlowDisk(NodeId node) => File.Exists(Path.Combine(Location, $"{node}.slow-disk"));
 
     public int[] ReadNetworkPartition() => Read<int[]>(NetworkPartitionFile) ?? [];
 

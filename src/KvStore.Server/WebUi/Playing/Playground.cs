@@ -9,8 +9,8 @@ namespace KvStore.Server.WebUi.Playing;
 /// <summary>
 /// Injects faults into a cluster started by kv up. Thread-safe.
 /// <para>Invariants: (1) every request first checks that this process is in cluster.json; (2) this process sends no signals: it
-/// runs <c>kv play</c> with an action from a fixed list and a node number from that file; (3) it never stops or freezes itself,
-/// because its web UI could not undo that.</para>
+/// runs <c>kv play</c> with an action from a fixed list and a node number from that file; (3) it never stops, freezes or stalls
+/// itself, because its web UI must be able to undo that.</para>
 /// </summary>
 internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, string password) : IDisposable
 {
@@ -33,14 +33,16 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
         {
             id = other.Id,
             number = other.Index,
-            process = answers(other.Member()) ? PlayNode.Running : other.State(),
+            process = answers(other.Member()) ? PlayNode.Running : StateOf(other),
             apart = apart.Contains(other.Index),
+            stalls = folder.IsStalling(other.Member()),
+            slowDisk = folder.HasSlowDisk(other.Member()),
         });
     }
 
     public async Task<object?> ReportAcrossNetworkPartition(NodeId member) =>
         _partitionEnforcer.IsAcross(member) && Nodes?.FirstOrDefault(other => other.Member() == member) is { } across
-        && across.State() == PlayNode.Running
+        && StateOf(across) == PlayNode.Running
             ? await _endpoints.Value.Ask(across, HttpMethod.Get, "page/api/report")
             : null;
 
@@ -50,7 +52,7 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
         if (Nodes is not { } nodes) return Absent;
         if (Find(nodes, request.RouteValues["node"] as string) is not { } other) return NoSuchNode();
         if (request.RouteValues["path"] is not string path || path is not ("v1/keys" or "v1/explain")) return Results.NotFound();
-        return other.State() == PlayNode.Running
+        return StateOf(other) == PlayNode.Running
             ? await _endpoints.Value.Pass(other, path, request)
             : NotNow($"Node {other.Index} is not running. Nothing was changed. Choose another node.");
     }
@@ -75,7 +77,7 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
                 "split" => named.Count == 0 || named.Contains(null)
                     ? NoSuchNode()
                     : await Split(nodes, [.. named.Select(other => other!.Index).Distinct()]),
-                "stop" or "start" or "freeze" or "thaw" or "join" =>
+                "stop" or "start" or "freeze" or "thaw" or "slow" or "slow-disk" or "speed-up" or "join" =>
                     named is [{ } other] ? await Play(action, other) : NoSuchNode(),
                 _ => Results.NotFound(),
             };
@@ -106,7 +108,7 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
         else folder.WriteNetworkPartition(apart);
         _partitionEnforcer.Look();
         await Task.WhenAll(
-            nodes.Where(other => other.Pid != Environment.ProcessId && other.State() == PlayNode.Running).Select(HaveLook));
+            nodes.Where(other => other.Pid != Environment.ProcessId && StateOf(other) == PlayNode.Running).Select(HaveLook));
         return WebUiResponses.Done(
             apart.Length == 0 ? "The network partition is healed. The nodes are reconnecting." : "The network is partitioned.");
     }
@@ -115,7 +117,7 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
 
     private async Task<IResult> Play(string action, PlayNode other)
     {
-        if (action is "stop" or "freeze" && other.Pid == Environment.ProcessId)
+        if (action is "stop" or "freeze" or "slow" && other.Pid == Environment.ProcessId)
             return NotNow($"Node {other.Index} serves this page. Nothing was changed. Do it on the page of another node.");
         var start = new ProcessStartInfo(
             Environment.ProcessPath!, [folder.Kv, "play", action, $"{other.Index}", "--data", folder.Location, "--json"])
@@ -132,6 +134,10 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
         var sentence = $"{char.ToUpperInvariant(said[0])}{said[1..].TrimEnd('.')}.";
         return kv.ExitCode == 0 ? WebUiResponses.Done(sentence) : NotNow(sentence);
     }
+
+    /// <summary>A node that keeps stalling counts as running, even at a moment when it is suspended.</summary>
+    private string StateOf(PlayNode other) =>
+        other.State() is var state && state == PlayNode.Frozen && folder.IsStalling(other.Member()) ? PlayNode.Running : state;
 
     private static PlayNode? Find(IReadOnlyList<PlayNode> nodes, string? number) =>
         nodes.FirstOrDefault(other => $"{other.Index}" == number);

@@ -28,7 +28,7 @@ export const playground = {
     callout('note', h('b', {}, 'Try this: '), nextStep(cluster)),
     h('div.play', {},
       card('The cluster', ringPicture(cluster, { key: copies.found })),
-      card('Break something', processes(cluster), split(cluster), h('h2', {}, 'Write and read'), requests(cluster)),
+      card('Break something', processes(cluster), slowDown(cluster), split(cluster), h('h2', {}, 'Write and read'), requests(cluster)),
       copies.render(cluster),
       eventsCard()),
   ],
@@ -61,6 +61,16 @@ function processes({ members, self }) {
         : [offer(process === 'stopped' ? 'Start' : 'Stop'), ' ', offer(process === 'frozen' ? 'Thaw' : 'Freeze', process === 'stopped')],
     ];
   }));
+}
+
+/** @param {Cluster} cluster */
+function slowDown({ members, self }) {
+  const running = members.filter(member => member.play?.process === 'running');
+  const slowed = running.filter(member => member.play?.stalls || member.play?.slowDisk);
+  return form(({ verb, slowed: node }) => play(verb, node), {},
+    select('Slow down', 'slowed', [...running.filter(member => member !== self), self].map(member => [member.label, member.name])),
+    h('button', { name: 'verb', value: 'slow' }, 'Its process'), h('button', { name: 'verb', value: 'slow-disk' }, 'Its disk'),
+    slowed.map(member => button(`Speed up ${member.name}`, () => play('speed-up', member.label))));
 }
 
 /** @param {Cluster} cluster */

@@ -48,7 +48,7 @@ interface Ring {
 }
 /** `slow` is the reason that the node is slow, or empty. */
 interface Contact { reachable: boolean; silent: boolean; slow: string; http: string; report: NodeReport | null }
-interface PlayNode { id: string; number: number; process: 'running' | 'frozen' | 'stopped'; apart: boolean }
+interface PlayNode { id: string; number: number; process: 'running' | 'frozen' | 'stopped'; apart: boolean; stalls: boolean; slowDisk: boolean }
 interface Snapshot { self: string; version: string; ring: Ring | null; nodes: Contact[]; playground: PlayNode[] | null }
 
 interface Version {
