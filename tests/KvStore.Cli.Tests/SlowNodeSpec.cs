@@ -11,7 +11,8 @@ public sealed class SlowNodeSpec
     public void A_slow_node_is_listed_once_with_the_nodes_that_report_it()
     {
         var node = Assert.Single(SlowNode.In([Status("a", Slow), Status("b", Slow)]));
-        Assert.Equal("node C is slow: its disk writes are slow (seen by node A, node B)", node.Describe(id => id.ToUpperInvariant()));
+        Assert.Equal(
+            "node C is slow: its disk writes are slow (seen by node A, node B)", node.Describe(id => id.ToUpperInvariant()));
         Assert.Equal(
             """{"node_id":"c","slow":"slow_writes","slow_because":"its disk writes are slow","seen_by":["a","b"]}""",
             JsonSerializer.Serialize(node.ToJson()));

@@ -14,7 +14,7 @@ groups:
         annotations: { summary: "{{ $labels.instance }} cannot reach {{ $value }} other nodes" }
 
       - alert: KvNodeSlow
-        # The reason can change while the node stays slow. The window keeps that from restarting the wait.
+        # The window bridges short recoveries, and short changes of the reason.
         expr: max by (member, reason) (max_over_time(kv_members_slow[1m])) > 0
         for: 5m
         labels: { severity: warning }

@@ -18,7 +18,8 @@ namespace KvStore.Server.Resp.Slots;
 /// <param name="isSlow">Returns whether this node considers a node slow.</param>
 /// <param name="time">The clock.</param>
 internal sealed class SlotDirectory(
-    NodeId self, BucketName bucket, Func<Ring> ring, Func<NodeId, string?> addressOf, Func<NodeId, bool> isSlow, TimeProvider time)
+    NodeId self, BucketName bucket, Func<Ring> ring, Func<NodeId, string?> addressOf, Func<NodeId, bool> isSlow,
+    TimeProvider time)
 {
     /// <summary>A few rounds of gossip.</summary>
     public static readonly TimeSpan Settles = TimeSpan.FromSeconds(3);
