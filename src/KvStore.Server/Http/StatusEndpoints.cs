@@ -5,6 +5,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.Clocks;
+using KvStore.Node.Health;
 using KvStore.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -28,12 +29,13 @@ internal static class StatusEndpoints
     }
 
     /// <summary>
-    /// The readiness check. Listeners open once the replicas have started, so the node is ready if other nodes can reach it and
-    /// its cluster version is high enough.
+    /// The readiness check. Listeners open once the replicas have started, so the node is ready if other nodes can reach it, its
+    /// cluster version is high enough, and it has no fault that the other nodes lack.
     /// </summary>
-    private static IResult Ready(KvNode node, Address address) => WhyNotReady(node, address) is { } why
-        ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable)
-        : Results.Text("ok");
+    private static IResult Ready(KvNode node, Address address) =>
+        (WhyNotReady(node, address) ?? node.Readiness.DescribeFault()) is { } why
+            ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable)
+            : Results.Text("ok");
 
     internal static IResult Status(KvNode node, Address address) => Results.Json(new
     {
@@ -43,7 +45,9 @@ internal static class StatusEndpoints
         address = address.ToString(),
         runtime = NodeHost.ActorRuntime,
         version = NodeHost.Version,
+        // Every release of kv shows a node that is not ready as "waiting" or "unheard", so a fault has its own field.
         ready = WhyNotReady(node, address) is null,
+        fault = node.Readiness.DescribeFault(),
         ring_epoch = node.Ring.Epoch.ToString(),
         level = node.Ring.Level,
         can_do = ClusterVersion.Highest,
@@ -66,6 +70,8 @@ internal static class StatusEndpoints
             highest_level = node.DescriptionOf(member.Id)?.Level,
             redis = node.DescriptionOf(member.Id)?.Redis,
             http = node.DescriptionOf(member.Id)?.Http,
+            slow = node.ReportedSlowReasonOf(member.Id)?.Label(),
+            slow_because = node.ReportedSlowReasonOf(member.Id)?.Describe(),
         }),
     });
 

@@ -46,8 +46,9 @@ interface Ring {
   moves: { partition: number; begun: boolean; from: number[]; to: number[] }[];
   moved: number;
 }
-interface Contact { reachable: boolean; silent: boolean; http: string; report: NodeReport | null }
-interface PlayNode { id: string; number: number; process: 'running' | 'frozen' | 'stopped'; apart: boolean }
+/** `slow` is the reason that the node is slow, or empty. */
+interface Contact { reachable: boolean; silent: boolean; slow: string; http: string; report: NodeReport | null }
+interface PlayNode { id: string; number: number; process: 'running' | 'frozen' | 'stopped'; apart: boolean; stalls: boolean; slowDisk: boolean }
 interface Snapshot { self: string; version: string; ring: Ring | null; nodes: Contact[]; playground: PlayNode[] | null }
 
 interface Version {
