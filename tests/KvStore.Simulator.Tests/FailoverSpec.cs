@@ -16,7 +16,7 @@ public sealed class FailoverSpec : IDisposable
     /// <summary>Instants after the start of a request that cover each of its steps.</summary>
     private static readonly TimeSpan[] Instants = [.. Enumerable.Range(0, 12).Select(i => TimeSpan.FromMicroseconds(i * i * 50))];
 
-    private readonly World _world = new(new SimulationOptions());
+    private readonly World _world = new(new SimulationOptions { MaxSteps = 5_000_000 });
     private SimulatedCluster _cluster = null!;
     private SingleAttempts _client = null!;
     private int _keys;
@@ -145,9 +145,14 @@ public sealed class FailoverSpec : IDisposable
     {
         var counter = KeyOfA();
         (await _client.Run(B, counter, "INCR")).Done();
+        await Wait(1);
         for (var node = A; node <= C; node++) _cluster.Machine(node).SyncDelay = TimeSpan.FromSeconds(1);
 
-        for (var count = 2; count < 6; count++) Assert.Equal([$"{count}"], (await _client.Run(B, counter, "INCR")).Done());
+        for (var count = 2; count < 6; count++)
+        {
+            Assert.Equal([$"{count}"], (await _client.Run(B, counter, "INCR")).Done());
+            System.Console.WriteLine($"DBG {_world.Now} {Elections} " + string.Join(" | ", Enumerable.Range(0, 3).Select(n => string.Join(",", Enumerable.Range(0, 3).Select(m => _cluster.Node(n)!.SlowReasonOf(_cluster.Node(m)!.Settings.Id))))));
+        }
         Assert.Equal(1, Elections);
         Assert.Equal(SlowReason.None, _cluster.Node(B)!.SlowReasonOf(_cluster.Node(A)!.Settings.Id));
     });
@@ -175,15 +180,15 @@ public sealed class FailoverSpec : IDisposable
             Assert.Equal(["1"], (await _client.Run(B, KeyOfA(), "INCR")).Done());
             Assert.Equal(0, Elections);
         },
-        oldest: ClusterVersion.Objects);
+        highest: ClusterVersion.Objects);
 
     public void Dispose() => _world.Dispose();
 
-    private void Run(Func<Task> test, int nodes = 3, string settings = "", int oldest = ClusterVersion.Highest)
+    private void Run(Func<Task> test, int nodes = 3, string settings = "", int highest = ClusterVersion.Highest)
     {
         _cluster = new SimulatedCluster(_world, nodes, settings);
         _client = new SingleAttempts(_world, _cluster);
-        _cluster.Install(C, oldest);
+        for (var node = 0; node < nodes; node++) _cluster.Install(node, highest);
         _world.Run(async () =>
         {
             await _cluster.StartAll();

@@ -91,7 +91,7 @@ public sealed class SickNodeSpec
 
     private static void Run(int nodes, ulong seed, string settings, Func<World, SimulatedCluster, MixedLoad, Task> test)
     {
-        using var world = new World(new SimulationOptions { Seed = seed });
+        using var world = new World(new SimulationOptions { Seed = seed, MaxSteps = 5_000_000 });
         var cluster = new SimulatedCluster(world, nodes, settings, Scenario.Named("strong")!.Buckets);
         world.Run(async () =>
         {

@@ -70,6 +70,15 @@ internal sealed class PutOperation
     /// <summary>This node's current view of which nodes are slow.</summary>
     public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
 
+    /// <summary>The node that sent the write to this leader, and that repeats it elsewhere if it loses the leader.</summary>
+    public NodeId Origin { get; init; }
+
+    /// <summary>
+    /// Whether a majority must confirm the term between minting and sending. With more than three primaries, one that has not
+    /// learned of a newer term could otherwise store a write whose timestamp is later than those of that term.
+    /// </summary>
+    public bool NeedsTermCheck => _proposal is not null && _slots.Count > 3;
+
     /// <summary>The counts of the acknowledgments so far.</summary>
     public OperationTally Tally => new(
         MinAcrossSets(static (_, slot) => slot.PrimaryAcked), Count(static slot => !slot.PrimaryAcked && slot.FallbackAcked),
@@ -108,13 +117,19 @@ internal sealed class PutOperation
 
     /// <summary>
     /// Replicates the write once the local replica has minted it, and has logged or proposed it. The local acknowledgment follows
-    /// when the write is as durable as configured.
+    /// when the write is as durable as configured. A proposal is withdrawn unsent if <paramref name="isOutdated"/>.
     /// </summary>
-    public void OnMinted(Dot dot, SiblingSet set, List<PutEffect> effects)
+    public void OnMinted(Dot dot, SiblingSet set, List<PutEffect> effects, bool isOutdated = false)
     {
         if (_finished || _set is not null)
             return;
         (_dot, _set) = (dot, set);
+        if (isOutdated)
+        {
+            _proposal!.Withdraw(effects);
+            return;
+        }
+
         foreach (var slot in _slots)
             Replicate(slot, effects);
         if (_hedgeAfter > TimeSpan.Zero && (_quorum.Sloppy || _proposal is not null))
@@ -234,12 +249,16 @@ internal sealed class PutOperation
     {
         if (_finished || _replied || _set is null)
             return;
-        if (_proposal is { } proposal)
-            ReviewProposal(proposal, effects);
+        var wasProposed = _proposal is not null;
+        if (wasProposed)
+            ReviewProposal(_proposal!, effects);
         if (_proposal is not null || _finished || !_quorum.Sloppy)
             return;
         foreach (var slot in _slots)
         {
+            // The local store of a proposal has only just begun.
+            if (wasProposed && slot.Primary == _self)
+                continue;
             if (!slot.Filled && slot.Fallback is null && NextFallback() is { } node)
                 SendToFallback(slot, node, effects);
         }
@@ -348,10 +367,11 @@ internal sealed class PutOperation
 
     /// <summary>
     /// Whether a plain write proceeds without another primary, because this node appears to be on the minority side of a network
-    /// partition, where a sloppy quorum stays writable.
+    /// partition, where a sloppy quorum stays writable. The origin must be on this side, or it may have repeated the write.
     /// </summary>
     private bool MayStoreWithFallbacks(ProposalRound proposal) =>
         _quorum.Sloppy && !PrimariesFirst && proposal is { IsOutdated: false, IsWithdrawn: false }
+        && (Origin == _self || (_isReachable(Origin) && !IsSlow(Origin)))
         && proposal.Awaited.All(node => IsSlow(node) || !_isReachable(node))
         && _plan.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node));
 
@@ -387,15 +407,20 @@ internal sealed class PutOperation
         effects.Add(new PutEffect.Send(node, _plan.Epoch, _set!, slot.Primary));
     }
 
+    /// <summary>Returns the first unused, reachable fallback, a slow one only if there is no other.</summary>
     private NodeId? NextFallback()
     {
+        NodeId? slow = null;
         foreach (var node in _plan.Fallbacks)
         {
-            if (node != _self && !_failed.Contains(node) && _isReachable(node) && !_slots.Exists(slot => slot.Fallback == node))
+            if (node == _self || _failed.Contains(node) || !_isReachable(node) || _slots.Exists(slot => slot.Fallback == node))
+                continue;
+            if (!IsSlow(node))
                 return node;
+            slow ??= node;
         }
 
-        return null;
+        return slow;
     }
 
     private void Fail(WriteSlot slot, NodeId from, List<PutEffect> effects)

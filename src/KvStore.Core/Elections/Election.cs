@@ -76,7 +76,7 @@ internal sealed class Election(NodeId self)
         if (!_votes.ContainsKey(self) || !view.IsMajority(_votes.ContainsKey)) return;
         var highest = _votes.Values.Max(static known => known.Promised);
         var incumbent = highest.Leader;
-        if (incumbent == self || !view.Plan.IsPrimary(incumbent) || HasYielded(incumbent, view.Plan)
+        if (incumbent == self || !view.Plan.IsPrimary(incumbent) || HasYielded(incumbent, view)
             || view.IsMajority(node => _votes.GetValueOrDefault(node)?.Prefers(self, incumbent) == true))
         {
             Propose(highest, view, effects);
@@ -115,12 +115,13 @@ internal sealed class Election(NodeId self)
     }
 
     /// <summary>
-    /// Whether the incumbent itself wants this node to lead: because the incumbent is slow, or this node is earlier in the
-    /// preference list and has recovered.
+    /// Whether the incumbent itself wants this node to lead: because the incumbent is slow or reaches no majority, or this node
+    /// is earlier in the preference list and has recovered.
     /// </summary>
-    private bool HasYielded(NodeId incumbent, PreferenceList plan) =>
+    private bool HasYielded(NodeId incumbent, PartitionView view) =>
         _votes.TryGetValue(incumbent, out var vote) && vote.FindsHealthy(self)
-        && (vote.Slow.Contains(incumbent) || plan.WriteTargets.First(node => node == self || node == incumbent) == self);
+        && (vote.Slow.Contains(incumbent) || !view.IsMajority(node => !vote.Unreachable.Contains(node))
+            || view.Plan.WriteTargets.First(node => node == self || node == incumbent) == self);
 
     private void Propose(Term highest, in PartitionView view, List<ElectionEffect> effects)
     {

@@ -6,7 +6,7 @@ namespace KvStore.Core.Elections;
 
 /// <summary>
 /// Confirms that a majority of the primaries have promised no higher term. A batch that neither reads from them nor changes
-/// anything needs this, or a deposed leader would reply from its outdated copy. Owned by that batch; not thread-safe.
+/// anything needs this, or a deposed leader would reply from its outdated copy. Owned by one write; not thread-safe.
 /// </summary>
 internal sealed class TermCheck(Term term, PreferenceList plan)
 {

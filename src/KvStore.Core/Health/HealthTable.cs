@@ -103,7 +103,8 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         var middle = (others.Count - 1) / 2;
         health.Judge(
             others.Select(static other => other.LateShare).Order().ElementAt(middle),
-            others.Select(static other => other.PeakDelay).Order().ElementAt(middle), now);
+            others.Select(static other => other.PeakDelay).Order().ElementAt(middle),
+            others.Min(static other => other.PeakDelay), now);
     }
 
     private void Publish(NodeId node, SlowReason reason)

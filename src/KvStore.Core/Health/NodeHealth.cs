@@ -122,13 +122,15 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
             : SlowReason.SlowReads;
     }
 
-    /// <summary>Updates the verdict, given the typical values of the other nodes.</summary>
-    public void Judge(double typicalLateShare, TimeSpan typicalDelay, TimeSpan now)
+    /// <summary>Updates the verdict, given the median values of the other nodes and their lowest delay.</summary>
+    public void Judge(double typicalLateShare, TimeSpan typicalDelay, TimeSpan lowestDelay, TimeSpan now)
     {
         // A slow node must do clearly better than the limits to recover.
         var limit = Reason == SlowReason.None ? 1 : 0.5;
         var isBad = Storage.IsFull
             || (_delay >= limit * (slowAfter + RoundTrip) && _delay >= OutlierFactor * typicalDelay)
+            // On the minority side of a network partition, most nodes are silent.
+            || (_delay >= 3 * (slowAfter + RoundTrip) && _delay >= OutlierFactor * lowestDelay)
             || (LateShare >= limit * MaxLateShare && LateShare >= OutlierFactor * typicalLateShare);
         if (isBad)
         {

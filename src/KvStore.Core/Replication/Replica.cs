@@ -240,11 +240,14 @@ internal sealed class Replica
 
     // Terms.
 
-    /// <summary>Promises to refuse lower terms. Replies with Promised.</summary>
+    /// <summary>Promises to refuse lower terms. Replies with Promised or Refused.</summary>
     public void OnPromise(CallId call, Term term, List<ReplicaEffect> effects)
     {
         _state.Promise(term, effects);
-        _state.Terms.Await(call, term, effects);
+        if (_state.Terms.IsFull)
+            effects.Add(new ReplicaEffect.Refused(call, Refusal.Busy, Fence));
+        else
+            _state.Terms.Await(call, term, effects);
     }
 
     /// <summary>Whether a leader may read in this term: it is promised, and nothing of a lower term is in flight.</summary>

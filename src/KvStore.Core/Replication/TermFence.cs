@@ -9,12 +9,17 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal sealed class TermFence(Term stored)
 {
+    /// <summary>Bounds the calls that pile up while the disk hangs.</summary>
+    private const int MaxWaiting = 1024;
+
     private readonly List<CallId> _waiting = [];
     private Term _durable = stored;
     private int _currentCalls;
     private int _olderCalls;
 
     public Term Promised { get; private set; } = stored;
+
+    public bool IsFull => _waiting.Count >= MaxWaiting;
 
     /// <summary>Whether a call of this term must be refused.</summary>
     public bool Refuses(Term term) => !term.IsNone && term < Promised;

@@ -61,7 +61,8 @@ internal sealed class PartitionRoute
         if (failure == AttemptFailure.Interrupted) call.OnInterrupted();
         if (failure is AttemptFailure.NotLeader or AttemptFailure.Interrupted) Retire(call.Term);
         else call.NotBefore = view.Now + Retries.PauseAfter(++call.Refusals);
-        if (call.Deadline <= view.Now || (failure == AttemptFailure.Busy && call.Refusals >= MaxBusyAttempts))
+        if (call.Deadline <= view.Now || (failure == AttemptFailure.Busy && call.Refusals >= MaxBusyAttempts)
+            || (call.MayHaveRun && !call.MayOverlap))
             effects.Add(new RouteEffect.Fail(call));
         else if (IsUsable(view) && call.NotBefore <= view.Now) Send(call, effects);
         else _waiting.Enqueue(call);
@@ -75,9 +76,9 @@ internal sealed class PartitionRoute
         var (term, leader) = (result.Term, result.Term.Leader);
         if (result.Status == Candidacy.Declined)
         {
+            if (view.Now >= _declinedUntil.GetValueOrDefault(candidate)) LookUpSoon();
             _declinedUntil[candidate] = view.Now + DeclinedFor;
             if (candidate == _term.Leader) Retire(_term);
-            LookUpSoon();
         }
         else if (result.Status == Candidacy.Outvoted)
         {

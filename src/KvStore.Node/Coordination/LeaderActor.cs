@@ -159,10 +159,13 @@ internal sealed class LeaderActor : UntypedActor
 
     /// <summary>
     /// Starts a batch, unless its bucket was dropped or emptied meanwhile: its commands must not change the new contents.
+    /// Commands that were queued without a term during a network partition must not compete with an elected leader after it.
     /// </summary>
     private void Begin(CommandBatch commandBatch, bool reads)
     {
-        if (_ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
+        var needsTerm = commandBatch.Mandate is null && Mandate.IsRequired(_ring!, _plan, commandBatch.Bucket.Quorum)
+            && new PartitionView(_plan, _isReachable, _context.IsSlow, Now).ReachesMajority;
+        if (!needsTerm && _ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
         {
             _context.Requests.OnStarted("turn");
             Context.ActorOf(

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
-using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
@@ -26,7 +25,6 @@ internal sealed class QuorumBatch : WriteDriver
     private TimeSpan? _readAt;
     private TimeSpan _sentAt;
     private bool _hasReplied;
-    private TermCheck? _check;
     private bool _changesNothing;
     private bool _isReplicaDone;
 
@@ -66,7 +64,7 @@ internal sealed class QuorumBatch : WriteDriver
     {
         switch (message)
         {
-            case Tagged tagged:
+            case Tagged { Tag: >= 0 } tagged:
                 // A primary may reply after the read quorum was reached.
                 if (_read is null) break;
                 _read.OnMessage(tagged);
@@ -79,15 +77,6 @@ internal sealed class QuorumBatch : WriteDriver
                 // The replica's final message for a batch that changes nothing.
                 _isReplicaDone = true;
                 if (_hasReplied) Context.Stop(Self);
-                break;
-            case LeaderProtocol.TermPromised promised when _check is { } check:
-                if (promised.Term > Term) Mandate!.Revoke();
-                check.OnPromised(promised.Node, promised.Term);
-                ContinueCheck(check);
-                break;
-            case ReplicaProtocol.ReplicaRefused refused when _check is { } check && refused.Node != Shared.Self:
-                check.OnRefused(refused.Node);
-                ContinueCheck(check);
                 break;
             default:
                 base.OnReceive(message);
@@ -127,25 +116,15 @@ internal sealed class QuorumBatch : WriteDriver
     private void OnUnchanged()
     {
         _changesNothing = true;
-        if (Mandate is null || _reads)
-        {
-            Succeed(_readAt);
-            return;
-        }
-        _check = new TermCheck(Term, Plan);
-        foreach (var node in _check.Others)
-        {
-            if (Shared.IsReachable(node)) Shared.ReplicasOf(node).Tell(new LeaderProtocol.PromiseTerm(Plan.Partition, Term));
-            else _check.OnRefused(node);
-        }
-        ContinueCheck(_check);
+        if (Mandate is null || _reads) Succeed(_readAt);
+        else CheckTerm(OnTermChecked);
     }
 
-    private void ContinueCheck(TermCheck check)
+    private void OnTermChecked(bool isCurrent)
     {
-        if (check.Result == true) Succeed(readAt: null);
-        else if (check.Result == false || Mandate!.IsRevoked) Fail(RequestResult.NotDone, CommandFailure.Unreachable);
-        if (_hasReplied && _isReplicaDone) Context.Stop(Self);
+        if (isCurrent) Succeed(readAt: null);
+        else Fail(RequestResult.NotDone, CommandFailure.Unreachable);
+        if (_isReplicaDone) Context.Stop(Self);
     }
 
     private void ContinueRead(BatchRead read)
@@ -172,7 +151,7 @@ internal sealed class QuorumBatch : WriteDriver
             return;
         }
         _sentAt = Now;
-        StartWrite(Remaining, primariesFirst: true);
+        StartWrite(Remaining, primariesFirst: true, origin: Shared.Self);
     }
 
     private CommandFailure FailureOf(PutOutcome outcome) => outcome.Refusal switch

@@ -32,7 +32,7 @@ internal sealed class QuorumWrite(
     {
         if (write is not { IsRepeat: true, Mandate: { } mandate })
         {
-            StartWrite(_put.Budget, primariesFirst: false);
+            Start(_put.Budget);
             return;
         }
         _read = new RepeatedWriteRead(Shared, Plan, _put, mandate);
@@ -42,7 +42,7 @@ internal sealed class QuorumWrite(
 
     protected override void OnReceive(object message)
     {
-        if (message is not Tagged tagged) base.OnReceive(message);
+        if (message is not Tagged { Tag: 0 } tagged) base.OnReceive(message);
         else if (_read is { IsDone: false } read)
         {
             read.OnMessage(tagged.Answer);
@@ -74,9 +74,12 @@ internal sealed class QuorumWrite(
         client.Tell(ReplyOf(outcome));
     }
 
+    private void Start(TimeSpan timeout) =>
+        StartWrite(timeout, primariesFirst: false, origin: (client as Links.ReplyRef)?.Node ?? Shared.Self);
+
     private void WriteIfRead(RepeatedWriteRead read)
     {
-        if (read.IsDone) StartWrite(TimeSpan.FromTicks(Math.Max(0, (_put.Until!.Value - Now).Ticks)), primariesFirst: false);
+        if (read.IsDone) Start(TimeSpan.FromTicks(Math.Max(0, (_put.Until!.Value - Now).Ticks)));
     }
 
     private WriteRequest Request() => new()

@@ -12,15 +12,20 @@ namespace KvStore.Node.Coordination;
 /// local replica, which then recognizes the request instead of giving it a second dot. Owned by a <see cref="QuorumWrite"/>.
 /// </summary>
 internal sealed class RepeatedWriteRead(RequestContext context, PreferenceList plan, ClientProtocol.Put put, Mandate mandate)
-    : ReadDriver(context, plan, put.Key, put.Budget)
+    : ReadDriver(context, plan, put.Key, context.Timeouts.Replica)
 {
     /// <summary>Whether the write may begin. It does so even if the read has failed, and then fails by itself.</summary>
     public bool IsDone { get; private set; }
 
     protected override Mandate Mandate => mandate;
 
-    public void Start(IActorRef self) =>
-        StartRead(self, Quorum.OfMajorities(Plan.N, sloppy: false), initialFanout: int.MaxValue, monotonic: false);
+    /// <summary>Reads from all healthy primaries, because the earlier attempt may have reached only one.</summary>
+    public void Start(IActorRef self)
+    {
+        var healthy = Plan.Primaries.Count(node => Shared.IsReachable(node) && !Shared.IsSlow(node));
+        var quorum = Quorum.Create(Plan.N, Math.Max(1, healthy), Plan.N, sloppy: false).ReadingMajority;
+        StartRead(self, quorum, quorum.R, monotonic: false);
+    }
 
     protected override void OnOutcome(GetOutcome outcome)
     {

@@ -22,10 +22,14 @@ internal abstract class WriteDriver(
     RequestContext context, PreferenceList plan, Quorum quorum, BucketName bucket, Mandate? mandate)
     : UntypedActor
 {
+    /// <summary>The tag of the replies to a check of the term. Subclasses use the tags from 0.</summary>
+    private const long CheckTag = -1;
+
     private readonly List<PutEffect> _effects = [];
     private PutOperation _operation = null!;
     private NodeId _refusedBy;
     private (IActorRef Replica, Proposal? Proposal) _minted;
+    private (TermCheckDriver Driver, Action<bool> Done)? _check;
     private Alarm? _hedge;
     private Alarm? _deadline;
 
@@ -43,13 +47,14 @@ internal abstract class WriteDriver(
     /// <summary>The preference list with which the write starts.</summary>
     protected PreferenceList Plan { get; set; } = plan;
 
-    protected void StartWrite(TimeSpan timeout, bool primariesFirst)
+    protected void StartWrite(TimeSpan timeout, bool primariesFirst, NodeId origin)
     {
         _operation = new PutOperation(context.Self, Plan, quorum, context.IsReachable, timeout, context.Timeouts.Replica)
         {
             PrimariesFirst = primariesFirst,
             HasTerm = mandate is not null,
             IsSlow = context.IsSlow,
+            Origin = origin,
         };
         _operation.Start(_effects);
         Perform();
@@ -70,8 +75,20 @@ internal abstract class WriteDriver(
     /// <summary>Returns the term for a message to another replica. Fallbacks take no part in terms.</summary>
     protected Term TermOf(PutEffect.Send send) => send.FallbackFor is null ? Term : Term.None;
 
+    /// <summary>Asks a majority whether the term is still current, and passes the result to the callback.</summary>
+    protected void CheckTerm(Action<bool> done)
+    {
+        var driver = new TermCheckDriver(context, Plan, mandate!, new TaggedRef(Self, CheckTag));
+        _check = (driver, done);
+        driver.Start();
+        EndCheck(driver.Result);
+    }
+
     protected override void PostStop()
     {
+        _check?.Driver.Stop();
+        if (_check is not null && _minted.Proposal is { } unsent)
+            _minted.Replica.Tell(new ReplicaActor.Verdict(unsent, ProposalVerdict.Rejected));
         context.Alarms.Cancel(_hedge);
         context.Alarms.Cancel(_deadline);
     }
@@ -82,9 +99,16 @@ internal abstract class WriteDriver(
         {
             case ReplicaActor.ReplicaMinted m:
                 _minted = (Sender, m.Proposal);
-                _operation.OnMinted(m.Dot, m.Set, _effects);
+                if (m.Proposal is null || !_operation.NeedsTermCheck) _operation.OnMinted(m.Dot, m.Set, _effects);
+                else CheckTerm(isCurrent => _operation.OnMinted(m.Dot, m.Set, _effects, isOutdated: !isCurrent));
+                break;
+            case Tagged { Tag: CheckTag } reply:
+                _check?.Driver.OnMessage(reply.Answer);
+                EndCheck(_check?.Driver.Result);
                 break;
             case ReplicaProtocol.ReplicaStored m:
+                // During a check, this shows that a write that shares the proposal was accepted.
+                EndCheck(isCurrent: true);
                 _operation.OnAck(m.Node, m.Durable, _effects);
                 break;
             case ReplicaProtocol.ReplicaRefused m:
@@ -108,6 +132,14 @@ internal abstract class WriteDriver(
                 break;
         }
         Perform();
+    }
+
+    private void EndCheck(bool? isCurrent)
+    {
+        if (isCurrent is null || _check is not var (driver, done)) return;
+        _check = null;
+        driver.Stop();
+        done(isCurrent.Value);
     }
 
     private void Perform()

@@ -217,7 +217,12 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         if (read.Term.IsNone || Replica.IsConfirmed(read.Term)) return true;
         if (read.Term < Replica.Promised) return Refuse(Refusal.StaleTerm);
         var (self, sender) = (Self, Sender);
-        Replica.OnPromise(_calls.Add(_ => self.Tell(read, sender)), read.Term, Effects);
+        var call = _calls.Add(result =>
+        {
+            if (result is not ReplicaEffect.Refused refused) self.Tell(read, sender);
+            else sender.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, refused.Refusal, refused.Fence));
+        });
+        Replica.OnPromise(call, read.Term, Effects);
         Perform();
         return false;
     }
