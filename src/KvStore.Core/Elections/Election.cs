@@ -116,10 +116,10 @@ internal sealed class Election(NodeId self)
 
     /// <summary>
     /// Whether the incumbent itself wants this node to lead: because the incumbent is slow, or this node is earlier in the
-    /// preference list and has recovered.
+    /// preference list and has recovered. A node that finds itself slow does not take over, because it would yield again at once.
     /// </summary>
     private bool HasYielded(NodeId incumbent, PreferenceList plan) =>
-        _votes.TryGetValue(incumbent, out var vote) && vote.FindsHealthy(self)
+        _votes.TryGetValue(incumbent, out var vote) && vote.FindsHealthy(self) && _votes[self].FindsHealthy(self)
         && (vote.Slow.Contains(incumbent) || plan.WriteTargets.First(node => node == self || node == incumbent) == self);
 
     private void Propose(Term highest, in PartitionView view, List<ElectionEffect> effects)
