@@ -83,9 +83,7 @@ internal sealed class Election(NodeId self)
         }
         else if (view.Plan.WriteTargets.All(node => _votes.ContainsKey(node) || !view.IsHealthy(node)))
         {
-            var relay = view.Plan.WriteTargets.FirstOrDefault(
-                node => node != incumbent && _votes.GetValueOrDefault(node)?.FindsHealthy(incumbent) == true, incumbent);
-            End(new ElectionResult(Candidacy.Outvoted, highest, relay), effects);
+            End(new ElectionResult(Candidacy.Outvoted, highest, RelayTo(incumbent, view)), effects);
         }
     }
 
@@ -121,6 +119,19 @@ internal sealed class Election(NodeId self)
     private bool HasYielded(NodeId incumbent, PreferenceList plan) =>
         _votes.TryGetValue(incumbent, out var vote) && vote.FindsHealthy(self) && _votes[self].FindsHealthy(self)
         && (vote.Slow.Contains(incumbent) || plan.WriteTargets.First(node => node == self || node == incumbent) == self);
+
+    /// <summary>Returns a voter that finds the incumbent healthy or, if this node cannot reach it, any voter that can.</summary>
+    private NodeId RelayTo(NodeId incumbent, in PartitionView view)
+    {
+        var relay = incumbent;
+        foreach (var node in view.Plan.WriteTargets)
+        {
+            if (node == incumbent || !_votes.TryGetValue(node, out var vote)) continue;
+            if (vote.FindsHealthy(incumbent)) return node;
+            if (!view.IsReachable(incumbent) && !vote.Unreachable.Contains(incumbent)) relay = node;
+        }
+        return relay;
+    }
 
     private void Propose(Term highest, in PartitionView view, List<ElectionEffect> effects)
     {

@@ -18,5 +18,5 @@ internal enum Candidacy : byte
 /// <summary>A candidate's reply to a node that looks for the partition's leader.</summary>
 /// <param name="Status">The candidate's standing.</param>
 /// <param name="Term">Its own term or the incumbent's; none if it declined.</param>
-/// <param name="Relay">If it was outvoted, a primary that finds the incumbent healthy and can relay requests to it.</param>
+/// <param name="Relay">If it was outvoted, a primary that can relay requests to the incumbent, or the incumbent itself.</param>
 internal readonly record struct ElectionResult(Candidacy Status, Term Term = default, NodeId Relay = default);
