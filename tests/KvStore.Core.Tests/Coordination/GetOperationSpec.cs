@@ -290,6 +290,16 @@ public sealed class GetOperationSpec
         Assert.True(outcome.State.IsEmpty);
     }
 
+    [Fact]
+    public void A_slow_primary_is_asked_last_even_if_it_is_the_nearest()
+    {
+        var get = Started(
+            Quorum.Default.Strict, options: Plain with { InitialFanout = 2, Nearest = A, IsSlow = node => node == A });
+        Assert.Equal([B, C], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
+        get.OnRefused(B, Refusal.Busy, new RingEpoch(1, 1), _effects);
+        Assert.Equal([B, C, A], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
+    }
+
     private static ReadReply Found(SiblingSet set) => ReadReply.Found(set, provisional: false);
 
     private GetOperation Started(Quorum quorum, Func<NodeId, bool>? isReachable = null, ReadOptions? options = null)

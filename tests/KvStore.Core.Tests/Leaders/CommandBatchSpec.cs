@@ -50,7 +50,7 @@ public sealed class CommandBatchSpec
         _effects.Clear();
 
         var next = Ready(B);
-        next.OnMerge(new CallId(++_calls), Epoch, SomeKey, stored, null, Now, _effects, answers);
+        next.OnMerge(new CallId(++_calls), Epoch, SomeKey, stored, null, Now, _effects, new Replicated(Term.None, answers));
         Carry(next);
         var again = Run(next, [new BatchCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
         Assert.Equal((RequestResult.Done, 1), (again.Calls[0].Result, again.Calls[0].Answer.Span[0]));

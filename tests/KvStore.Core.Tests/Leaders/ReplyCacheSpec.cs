@@ -61,6 +61,36 @@ public sealed class ReplyCacheSpec
         Assert.Equal(1, _memory.Count);
     }
 
+    [Fact]
+    public void Settled_replies_do_not_count_as_lost()
+    {
+        Remember(session: 1, 1, at: 2);
+        _memory.Settle(session: 1, upTo: 1);
+        Assert.Equal(8, IntactFor(at: 10));
+    }
+
+    [Fact]
+    public void A_new_or_cleared_cache_knows_nothing_of_earlier_commands()
+    {
+        Assert.Equal((0, 5), (IntactFor(at: 10), IntactFor(at: 15)));
+        _memory.Clear();
+        Assert.Equal((0, 5), (IntactFor(at: 20), IntactFor(at: 25)));
+        _memory.MarkIncomplete(TimeSpan.FromSeconds(28));
+        Assert.Equal(2, IntactFor(at: 30));
+    }
+
+    [Fact]
+    public void The_cache_is_intact_only_since_the_newest_reply_that_it_has_evicted_unsettled()
+    {
+        Remember(session: 1, 1, at: 0);
+        Remember(session: 2, 1, at: 30);
+        for (var number = 1UL; number <= ReplyCache.MaxReplies; number++) Remember(session: 3, number, at: 40);
+        Assert.False(_memory.TryFind(new RequestId(2, 1), out _));
+        Assert.Equal(11, IntactFor(at: 41));
+    }
+
+    private int IntactFor(int at) => (int)_memory.IntactFor(TimeSpan.FromSeconds(at)).TotalSeconds;
+
     private void Remember(ulong session, ulong number, double at) =>
         _memory.Remember([new CachedReply(new RequestId(session, number), new[] { (byte)number })], TimeSpan.FromSeconds(at));
 }

@@ -5,6 +5,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
@@ -102,11 +103,14 @@ internal sealed class TestReplica : IPageStore
     public SiblingSet Run(params Func<KeyContent, KeyContent?>[] commands) =>
         Batch(commands).States is [var sent] ? sent.Set : State;
 
-    public CommandBatch Batch(params Func<KeyContent, KeyContent?>[] commands)
+    public CommandBatch Batch(params Func<KeyContent, KeyContent?>[] commands) => Batch(mandate: null, commands);
+
+    public CommandBatch Batch(Mandate? mandate, params Func<KeyContent, KeyContent?>[] commands)
     {
         var commandBatch = new CommandBatch(
             [new(SomeKey)], Bucket,
-            [.. commands.Select(one => new BatchCall(NextRequest(), new Function(one), TimeSpan.MaxValue))]);
+            [.. commands.Select(
+                one => new BatchCall(NextRequest(), new Function(one), TimeSpan.MaxValue) { Mandate = mandate })]);
         Step(call => Replica.OnBatch(call, Epoch, commandBatch, Now, Effects));
         return commandBatch;
     }

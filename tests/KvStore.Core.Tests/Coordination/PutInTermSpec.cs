@@ -1,0 +1,190 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using static KvStore.Core.Tests.Nodes;
+
+namespace KvStore.Core.Tests.Coordination;
+
+/// <summary>Tests a write that leader A proposes to the primaries B and C. D and E are fallbacks.</summary>
+public sealed class PutInTermSpec
+{
+    private static readonly RingEpoch Epoch = new(1, 1);
+    private static readonly SiblingSet Set = Single(A, 1);
+
+    private readonly List<PutEffect> _effects = [];
+    private readonly HashSet<NodeId> _unreachable = [];
+    private readonly HashSet<NodeId> _slow = [];
+
+    [Fact]
+    public void The_first_acknowledgment_accepts_the_proposal_and_the_local_one_completes_the_quorum()
+    {
+        var put = Proposed();
+        Assert.Equal([B, C], Recipients());
+        Assert.Empty(Verdicts());
+        put.OnAck(B, durable: true, _effects);
+        Assert.Equal([ProposalVerdict.Accepted], Verdicts());
+        Assert.Empty(Replies());
+        put.OnAck(A, durable: true, _effects);
+        put.OnAck(C, durable: true, _effects);
+        Assert.Equal((RequestResult.Done, 1), (Assert.Single(Replies()).Result, Verdicts().Count));
+    }
+
+    [Fact]
+    public void A_fallback_gets_the_write_only_after_acceptance()
+    {
+        _unreachable.Add(C);
+        var put = Proposed();
+        put.OnHedge(_effects);
+        Assert.Equal([B], Recipients());
+        put.OnAck(B, durable: true, _effects);
+        Assert.Equal([B, D], Recipients());
+    }
+
+    [Fact]
+    public void A_hint_is_left_only_after_acceptance()
+    {
+        var put = Proposed(Quorum.Default.Strict);
+        put.OnRefused(C, Refusal.Busy, Epoch, _effects);
+        Assert.Empty(_effects.OfType<PutEffect.LeaveHint>());
+        put.OnAck(B, durable: true, _effects);
+        Assert.Equal(C, Assert.Single(_effects.OfType<PutEffect.LeaveHint>()).Primary);
+    }
+
+    [Fact]
+    public void A_deposed_leaders_write_is_rejected_and_spreads_nowhere()
+    {
+        var put = Proposed();
+        put.OnRefused(B, Refusal.StaleTerm, Epoch, _effects);
+        Assert.Empty(Verdicts());
+        put.OnRefused(C, Refusal.StaleTerm, Epoch, _effects);
+        Assert.Equal([ProposalVerdict.Rejected], Verdicts());
+        Assert.Empty(Replies());
+        put.OnRefused(A, Refusal.NotReady, Epoch, _effects);
+        var outcome = Assert.Single(Replies());
+        Assert.Equal((RequestResult.NotDone, Refusal.StaleTerm), (outcome.Result, outcome.Refusal));
+        AssertEndedWithoutSpreading();
+    }
+
+    [Fact]
+    public void A_write_whose_acknowledgment_may_have_been_lost_is_unanswered_and_its_outcome_is_unknown()
+    {
+        var put = Proposed();
+        put.OnRefused(B, Refusal.StaleTerm, Epoch, _effects);
+        put.OnRefused(C, Refusal.Unreachable, Epoch, _effects);
+        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
+        put.OnRefused(A, Refusal.StorageLost, Epoch, _effects);
+        Assert.Equal(RequestResult.Unknown, Assert.Single(Replies()).Result);
+        AssertEndedWithoutSpreading();
+    }
+
+    [Fact]
+    public void A_deposed_leader_does_not_wait_for_a_silent_primary()
+    {
+        var put = Proposed();
+        put.OnRefused(B, Refusal.StaleTerm, Epoch, _effects);
+        put.OnHedge(_effects);
+        put.OnHedge(_effects);
+        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
+    }
+
+    [Fact]
+    public void A_proposal_that_times_out_is_unanswered_and_spreads_nowhere()
+    {
+        Proposed().OnTimeout(_effects);
+        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
+        Assert.Equal(RequestResult.Unknown, Assert.Single(Replies()).Result);
+        AssertEndedWithoutSpreading();
+    }
+
+    [Fact]
+    public void A_rejected_write_is_replicated_if_another_write_gets_their_shared_proposal_stored()
+    {
+        var put = Proposed(Quorum.Default.Strict);
+        put.OnRefused(B, Refusal.Busy, Epoch, _effects);
+        put.OnRefused(C, Refusal.Busy, Epoch, _effects);
+        put.OnAck(A, durable: true, _effects);
+        Assert.DoesNotContain(Replies(), outcome => outcome.Result == RequestResult.NotDone);
+        Assert.Equal([B, C], _effects.OfType<PutEffect.LeaveHint>().Select(hint => hint.Primary));
+    }
+
+    [Fact]
+    public void A_local_refusal_before_the_proposal_is_not_done()
+    {
+        var put = Started(Quorum.Default, primariesFirst: false);
+        put.OnRefused(A, Refusal.StaleTerm, Epoch, _effects);
+        var outcome = Assert.Single(Replies());
+        Assert.Equal((RequestResult.NotDone, Refusal.StaleTerm, 0), (outcome.Result, outcome.Refusal, Recipients().Count));
+    }
+
+    [Fact]
+    public void A_plain_write_uses_fallbacks_once_all_other_primaries_are_slow_or_unreachable()
+    {
+        var put = Proposed();
+        _unreachable.Add(B);
+        put.OnHedge(_effects);
+        Assert.Empty(Verdicts());
+        Assert.Equal(2, _effects.OfType<PutEffect.StartHedgeTimer>().Count());
+        _slow.Add(C);
+        put.OnHedge(_effects);
+        Assert.Equal([ProposalVerdict.Accepted], Verdicts());
+        Assert.Equal([B, C, D, E], Recipients());
+    }
+
+    [Fact]
+    public void A_batch_is_never_stored_with_fallbacks_alone()
+    {
+        var put = Proposed(primariesFirst: true);
+        _slow.UnionWith([B, C]);
+        put.OnHedge(_effects);
+        Assert.Empty(Verdicts());
+        _unreachable.UnionWith([B, C]);
+        put.OnHedge(_effects);
+        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
+        Assert.Equal([B, C], Recipients());
+    }
+
+    [Fact]
+    public void A_new_primary_gets_the_write_only_after_acceptance()
+    {
+        var put = Proposed();
+        put.OnPlan(Moving(2, MovePhase.WriteBothReadOld), _effects);
+        Assert.Equal([B, C], Recipients());
+        put.OnAck(B, durable: true, _effects);
+        Assert.Contains(D, Recipients());
+    }
+
+    private void AssertEndedWithoutSpreading()
+    {
+        Assert.Equal([B, C], Recipients());
+        Assert.DoesNotContain(_effects, effect => effect is PutEffect.LeaveHint or PutEffect.MarkDirty);
+        Assert.IsType<PutEffect.Finish>(_effects[^1]);
+    }
+
+    private PutOperation Started(Quorum quorum, bool primariesFirst)
+    {
+        var put = new PutOperation(
+            A, Settled(), quorum, node => !_unreachable.Contains(node), TimeSpan.FromSeconds(5), TimeSpan.FromMilliseconds(50))
+        {
+            HasTerm = true,
+            IsSlow = _slow.Contains,
+            PrimariesFirst = primariesFirst,
+        };
+        put.Start(_effects);
+        return put;
+    }
+
+    private PutOperation Proposed(Quorum? quorum = null, bool primariesFirst = false)
+    {
+        var put = Started(quorum ?? Quorum.Default, primariesFirst);
+        put.OnMinted(Dot(A, 1), Set, _effects);
+        return put;
+    }
+
+    private List<ProposalVerdict> Verdicts() => [.. _effects.OfType<PutEffect.Decide>().Select(decide => decide.Verdict)];
+
+    private List<PutOutcome> Replies() => [.. _effects.OfType<PutEffect.Reply>().Select(reply => reply.Outcome)];
+
+    private List<NodeId> Recipients() => [.. _effects.OfType<PutEffect.Send>().Select(send => send.Node)];
+}

@@ -1,0 +1,129 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using static KvStore.Core.Tests.Nodes;
+
+namespace KvStore.Core.Tests.Leaders;
+
+/// <summary>Tests a command that was first sent to leader A a second ago, and is repeated in a higher term.</summary>
+public sealed class FailoverSpec
+{
+    private static readonly ReplicaTime Now = new(TimeSpan.FromSeconds(10), 1_000_000);
+    private static readonly Failover FromA = new([A], FirstSentAt: TimeSpan.FromSeconds(9));
+    private static readonly RequestId Request = new(4, 1);
+    private static readonly CachedReply Earlier = new(Request, new byte[] { 7 });
+
+    private readonly ReplyCache _cache = new();
+    private readonly CountingCommand _command = new();
+
+    [Fact]
+    public void The_witnesses_must_include_the_earlier_leader_or_all_other_primaries()
+    {
+        Assert.True(IsCovered(FromA, Settled(), B, C));
+        Assert.True(IsCovered(FromA, Settled(), A));
+        Assert.False(IsCovered(FromA, Settled(), B));
+        Assert.False(IsCovered(FromA, Settled(), B, D));
+    }
+
+    [Fact]
+    public void Each_earlier_leader_needs_its_own_witnesses()
+    {
+        var twice = FromA with { EarlierLeaders = [A, B] };
+        Assert.False(IsCovered(twice, Settled(), C));
+        Assert.False(IsCovered(twice, Settled(), B));
+        Assert.True(IsCovered(twice, Settled(), B, C));
+    }
+
+    [Fact]
+    public void In_a_moving_partition_the_new_primary_must_be_a_witness_too()
+    {
+        Assert.False(IsCovered(FromA, Moving(2, MovePhase.WriteBothReadOld), B, C));
+        Assert.True(IsCovered(FromA, Moving(2, MovePhase.WriteBothReadOld), B, C, D));
+    }
+
+    [Theory]
+    [InlineData(900, false)]
+    [InlineData(1100, false)]
+    [InlineData(1500, true)]
+    public void A_witness_counts_only_if_it_has_lost_no_reply_since_well_before_the_first_attempt(int intactFor, bool counts) =>
+        Assert.Equal(counts, FromA.IsCoveredBy([new(A, TimeSpan.FromMilliseconds(intactFor))], Settled(), Now.Now));
+
+    [Fact]
+    public void A_repeat_that_provably_had_no_effect_runs_and_its_reply_is_replicated()
+    {
+        var batch = Run(FromA, Proved(0));
+        Assert.Equal((1, RequestResult.Done), (_command.Runs, batch.Calls[0].Result));
+        Assert.Equal(Request, Assert.Single(batch.Answers).Request);
+    }
+
+    [Fact]
+    public void A_repeat_without_witnesses_does_not_run() => AssertUnknown(Run(FromA, Unproved(0)));
+
+    [Fact]
+    public void A_repeat_on_several_keys_needs_witnesses_for_each() => AssertUnknown(Run(FromA, Proved(0), Unproved(1)));
+
+    [Fact]
+    public void A_clients_own_repeat_does_not_run_because_its_first_attempt_may_still_arrive() =>
+        AssertUnknown(Run(failover: null, Proved(0)));
+
+    [Fact]
+    public void A_repeat_does_not_run_at_or_after_its_deadline() => AssertUnknown(Run(FromA, Now.Now, [Proved(0)]));
+
+    [Fact]
+    public void A_repeat_whose_reply_was_cached_after_the_read_gets_that_reply()
+    {
+        _cache.Remember([Earlier], Now.Now);
+        AssertEarlierReply(Run(FromA, Proved(0)));
+    }
+
+    [Fact]
+    public void A_repeat_whose_reply_another_primary_has_cached_gets_that_reply()
+    {
+        var key = Unproved(0);
+        key.PeerReplies.Add(Earlier);
+        AssertEarlierReply(Run(FromA, key));
+    }
+
+    private static bool IsCovered(Failover failover, PreferenceList plan, params NodeId[] witnesses) =>
+        failover.IsCoveredBy([.. witnesses.Select(node => new Witness(node, TimeSpan.FromMinutes(1)))], plan, Now.Now);
+
+    private static BatchKey Unproved(int key) => new(new BucketKey(BucketName.Default, Key.Of($"k{key}")));
+
+    private static BatchKey Proved(int key) => new(Unproved(key).Name) { NeverApplied = [Request] };
+
+    private void AssertUnknown(CommandBatch batch) => Assert.Equal(
+        (0, RequestResult.Unknown, CommandFailure.Forgotten), (_command.Runs, batch.Calls[0].Result, batch.Calls[0].Failure));
+
+    private void AssertEarlierReply(CommandBatch batch)
+    {
+        Assert.Equal((0, RequestResult.Done, true), (_command.Runs, batch.Calls[0].Result, batch.HasCachedReplies));
+        Assert.Equal([7], batch.Calls[0].Answer.ToArray());
+    }
+
+    private CommandBatch Run(Failover? failover, params BatchKey[] keys) => Run(failover, TimeSpan.MaxValue, keys);
+
+    private CommandBatch Run(Failover? failover, TimeSpan deadline, BatchKey[] keys)
+    {
+        var call = new BatchCall(Request, _command, deadline)
+        {
+            IsRepeat = true,
+            Failover = failover,
+            KeyIndexes = [.. Enumerable.Range(0, keys.Length)],
+        };
+        var batch = new CommandBatch([.. keys], BucketDefinition.Default(3), [call]);
+        batch.Run([.. keys.Select(_ => SiblingSet.Empty)], _cache, Now);
+        return batch;
+    }
+
+    private sealed class CountingCommand : IKeyFunction
+    {
+        public int Runs { get; private set; }
+
+        public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time) =>
+            new[] { (byte)++Runs };
+    }
+}
