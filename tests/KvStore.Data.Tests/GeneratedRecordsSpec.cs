@@ -20,6 +20,7 @@ public sealed class GeneratedRecordsSpec
     public void Any_bytes_are_a_replicas_meta_or_none() => AreRead(
         bytes => ReplicaMetaCodec.TryRead(bytes, out _),
         ReplicaMetaCodec.Write(ReplicaMeta.New),
+        ReplicaMetaCodec.Write(ReplicaMeta.New with { Term = new Term(7, new NodeId(5, 6)) }),
         ReplicaMetaCodec.Write(new ReplicaMeta(
             ReplicaRole.Primary, Tenure, 65_536, VersionVector.Of(new Dot(Tenure, 9)), VersionVector.Of(new Dot(Tenure, 12)),
             new RingEpoch(2, 300), IsWhole: true)));

@@ -17,7 +17,20 @@ public sealed class RecordsSpec
         new ReplicaMeta(
             ReplicaRole.Primary, Tenure, 65_536, VersionVector.Of(new Dot(Tenure, 9)), VersionVector.Of(new Dot(Tenure, 12)),
             new RingEpoch(2, 300), IsWhole: true),
+        ReplicaMeta.New with { Term = new Term(1, new NodeId(5, 6)) },
+        ReplicaMeta.StandIn with { Tenure = Tenure, MustCompare = true, Term = new Term(long.MaxValue, new NodeId(5, 6)) },
     };
+
+    [Fact]
+    public void A_term_adds_a_flag_and_its_own_bytes_to_a_replicas_meta_and_changes_nothing_else()
+    {
+        var meta = ReplicaMeta.New with { Fence = new RingEpoch(1, 9) };
+        Assert.Equal("010201090000", Convert.ToHexStringLower(ReplicaMetaCodec.Write(meta)));
+        var bytes = ReplicaMetaCodec.Write(meta with { Term = new Term(7, new NodeId(5, 6)) });
+        Assert.Equal("0112010907000000000000000500000000000000060000", Convert.ToHexStringLower(bytes));
+        bytes[4] = 0;
+        Assert.False(ReplicaMetaCodec.TryRead(bytes, out _));
+    }
 
     [Theory]
     [MemberData(nameof(Metas))]

@@ -23,7 +23,16 @@ public sealed class LaterReleaseSpec
     public void Fields_at_the_end_of_a_message_that_this_release_does_not_know_are_skipped(string name)
     {
         var message = WireSamples.All.Single(sample => sample.Name == name).Message;
-        var decoded = WireCodec.Decode(WireCodec.ManifestOf(message), (byte[])[.. WireCodec.Encode(message), .. Later]);
+        // A release that appends a field also writes the empty fields before it, which this release omits.
+        var omitted = new byte[message switch
+        {
+            ReplicaProtocol.StoreReplica { Term.IsNone: true } or ReplicaProtocol.ReadReplica { Term.IsNone: true } =>
+                1 + NodeId.Size,
+            ReplicaProtocol.ReplicaRead { IntactFor.Ticks: 0 } => 1,
+            _ => 0,
+        }];
+        var decoded =
+            WireCodec.Decode(WireCodec.ManifestOf(message), (byte[])[.. WireCodec.Encode(message), .. omitted, .. Later]);
         Assert.Equal(Structure.Of(message), Structure.Of(decoded));
     }
 

@@ -49,8 +49,11 @@ public sealed class WireCodecSpec
     [MemberData(nameof(Names))]
     public void A_message_that_is_cut_short_anywhere_is_refused_unless_an_earlier_release_ends_it_there(string name)
     {
-        var message = Sample(name);
-        var bytes = WireCodec.Encode(message);
+        var message = WithoutTermFields(Sample(name));
+        var (bytes, whole) = (WireCodec.Encode(message), WireCodec.Encode(Sample(name)));
+        Assert.Equal(bytes, whole[..bytes.Length]);
+        for (var length = bytes.Length + 1; length < whole.Length; length++)
+            Assert.Throws<WireFormatException>(() => WireCodec.Decode(WireCodec.ManifestOf(message), whole.AsMemory(0, length)));
         var ends = EndsInEarlierReleases(message);
         for (var length = 0; length < bytes.Length; length++)
         {
@@ -122,6 +125,13 @@ public sealed class WireCodecSpec
     }
 
     [Fact]
+    public void A_routed_request_encloses_only_a_write_a_command_or_a_request_on_a_strong_key()
+    {
+        var routed = (LeaderProtocol.RoutedRequest)Sample("routed-put") with { Request = (ClientProtocol.Get)Sample("get") };
+        Assert.Throws<WireFormatException>(() => WireCodec.DecodeNumbered(WireCodec.EncodeNumbered(routed)));
+    }
+
+    [Fact]
     public void A_put_of_a_kilobyte_makes_no_garbage_beyond_its_payload()
     {
         var put = WireSamples.Kilobyte();
@@ -151,6 +161,15 @@ public sealed class WireCodecSpec
         Assert.Equal(
             File.ReadAllText(GoldenFile("ring.txt")).Trim(),
             Convert.ToHexStringLower(WireCodec.EncodeRing(WireSamples.Changing())));
+
+    /// <summary>Returns the message without the trailing fields that are omitted when they are empty.</summary>
+    private static IWireMessage WithoutTermFields(IWireMessage message) => message switch
+    {
+        ReplicaProtocol.StoreReplica store => store with { Term = Term.None },
+        ReplicaProtocol.ReadReplica read => read with { Term = Term.None },
+        ReplicaProtocol.ReplicaRead read => read with { IntactFor = TimeSpan.Zero },
+        _ => message,
+    };
 
     /// <summary>Returns the number of bytes of a sample that an earlier release does not write; 0 for none.</summary>
     private static int EndsInEarlierReleases(IWireMessage message) => AsEarlier(message) is { } earlier

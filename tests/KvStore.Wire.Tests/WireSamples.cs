@@ -6,7 +6,9 @@ using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
+using KvStore.Core.Elections;
 using KvStore.Core.Handoff;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Core.Membership;
@@ -14,6 +16,7 @@ using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
+using KvStore.Core.Routing;
 
 namespace KvStore.Wire.Tests;
 
@@ -50,7 +53,7 @@ internal static class WireSamples
     private static readonly HandoffId Handoff = new(Partition, A, B, Epoch);
 
     public static IEnumerable<(string Name, IWireMessage Message)> All =>
-        [.. Replica(), .. Client(), .. Registers(), .. Exchanges(), .. Nodes(), .. RingLogs(), .. Transfers()];
+        [.. Replica(), .. Client(), .. Registers(), .. Exchanges(), .. Nodes(), .. RingLogs(), .. Transfers(), .. Leaders()];
 
     /// <summary>A ring with a change in progress and a removed node.</summary>
     public static Ring Changing()
@@ -354,4 +357,32 @@ internal static class WireSamples
         ]))),
         ("acknowledgement", new NodeProtocol.Batch(new LinkBatch(0xFEED, 0xBEEF, 0, 9, WantsAck: false, TimeSpan.Zero, []))),
     ];
+
+    private static IEnumerable<(string Name, IWireMessage Message)> Leaders()
+    {
+        var (term, timeout) = (new Term(130, B), TimeSpan.FromSeconds(5));
+        return
+        [
+            ("probe", new HealthProtocol.Probe(A, timeout)),
+            ("probe-reply", new HealthProtocol.ProbeReply(B, timeout, new StorageHealth(Budget, TimeSpan.FromTicks(7), true))),
+            ("routed-put",
+                new LeaderProtocol.RoutedRequest(term, [], timeout, Budget, new ClientProtocol.Put(Request, Key, Data, timeout))),
+            ("routed-command", new LeaderProtocol.RoutedRequest(
+                term, [A, B], timeout, Budget, new ClientProtocol.RunCommand(Request, Key, Data, timeout) { Settled = 6 })),
+            ("routed-register", new LeaderProtocol.RoutedRequest(
+                term, [A], timeout, Budget, new ClientProtocol.DoRegister(Request, Key, new RegisterCommand.Get(), timeout))),
+            ("not-routed", new LeaderProtocol.NotRouted(AttemptFailure.Interrupted)),
+            ("find-leader", new LeaderProtocol.FindLeader(Epoch, Partition, A, B, term.Above())),
+            ("leader-found", new LeaderProtocol.LeaderFound(Partition, A, B, new ElectionResult(Candidacy.Outvoted, term, A))),
+            ("leader-declined", new LeaderProtocol.LeaderFound(Partition, A, A, new ElectionResult(Candidacy.Declined))),
+            ("request-pre-vote", new LeaderProtocol.RequestPreVote(Partition, 300)),
+            ("pre-vote-cast", new LeaderProtocol.PreVoteCast(A, Partition, 300, new PreVote(term, [B], [A, B]))),
+            ("promise-term", new LeaderProtocol.PromiseTerm(Partition, term)),
+            ("term-promised", new LeaderProtocol.TermPromised(A, Partition, term)),
+            ("store-in-term", new ReplicaProtocol.StoreReplica(Epoch, Partition, Key, State, null, Budget) { Term = term }),
+            ("read-in-term", new ReplicaProtocol.ReadReplica(Epoch, Partition, Key, Budget) { Term = term }),
+            ("answer-of-witness", new ReplicaProtocol.ReplicaRead(A, ReadReply.NotFound) { IntactFor = timeout }),
+            ("refused-stale-term", new ReplicaProtocol.ReplicaRefused(A, Refusal.StaleTerm, Epoch)),
+        ];
+    }
 }
