@@ -83,9 +83,7 @@ internal sealed class Election(NodeId self)
         }
         else if (view.Plan.WriteTargets.All(node => _votes.ContainsKey(node) || !view.IsHealthy(node)))
         {
-            var relay = view.Plan.WriteTargets.FirstOrDefault(
-                node => node != incumbent && _votes.GetValueOrDefault(node)?.FindsHealthy(incumbent) == true, incumbent);
-            End(new ElectionResult(Candidacy.Outvoted, highest, relay), effects);
+            End(new ElectionResult(Candidacy.Outvoted, highest, RelayTo(incumbent, view)), effects);
         }
     }
 
@@ -116,12 +114,26 @@ internal sealed class Election(NodeId self)
 
     /// <summary>
     /// Whether the incumbent itself wants this node to lead: because the incumbent is slow or reaches no majority, or this node
-    /// is earlier in the preference list and has recovered.
+    /// is earlier in the preference list and has recovered. A node that finds itself slow does not take over, because it would
+    /// yield again at once.
     /// </summary>
     private bool HasYielded(NodeId incumbent, PartitionView view) =>
-        _votes.TryGetValue(incumbent, out var vote) && vote.FindsHealthy(self)
+        _votes.TryGetValue(incumbent, out var vote) && vote.FindsHealthy(self) && _votes[self].FindsHealthy(self)
         && (vote.Slow.Contains(incumbent) || !view.IsMajority(node => !vote.Unreachable.Contains(node))
             || view.Plan.WriteTargets.First(node => node == self || node == incumbent) == self);
+
+    /// <summary>Returns a voter that finds the incumbent healthy or, if this node cannot reach it, any voter that can.</summary>
+    private NodeId RelayTo(NodeId incumbent, in PartitionView view)
+    {
+        var relay = incumbent;
+        foreach (var node in view.Plan.WriteTargets)
+        {
+            if (node == incumbent || !_votes.TryGetValue(node, out var vote)) continue;
+            if (vote.FindsHealthy(incumbent)) return node;
+            if (!view.IsReachable(incumbent) && !vote.Unreachable.Contains(incumbent)) relay = node;
+        }
+        return relay;
+    }
 
     private void Propose(Term highest, in PartitionView view, List<ElectionEffect> effects)
     {
