@@ -151,7 +151,10 @@ public sealed class FailoverSpec : IDisposable
         for (var count = 2; count < 6; count++)
         {
             Assert.Equal([$"{count}"], (await _client.Run(B, counter, "INCR")).Done());
-            System.Console.WriteLine($"DBG {_world.Now} {Elections} " + string.Join(" | ", Enumerable.Range(0, 3).Select(n => string.Join(",", Enumerable.Range(0, 3).Select(m => _cluster.Node(n)!.SlowReasonOf(_cluster.Node(m)!.Settings.Id))))));
+            System.Console.WriteLine(
+                $"DBG {_world.Now} {Elections} "
+                + string.Join(" | ", Enumerable.Range(0, 3).Select(n => string.Join(
+                    ",", Enumerable.Range(0, 3).Select(m => _cluster.Node(n)!.SlowReasonOf(_cluster.Node(m)!.Settings.Id))))));
         }
         Assert.Equal(1, Elections);
         Assert.Equal(SlowReason.None, _cluster.Node(B)!.SlowReasonOf(_cluster.Node(A)!.Settings.Id));

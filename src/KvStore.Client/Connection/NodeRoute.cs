@@ -90,7 +90,7 @@ internal sealed class NodeRoute(
         for (var left = _waiting.Count; left > 0; left--) Say(_waiting.Dequeue());
     }
 
-    protected override void TellInternal(object message, IActorRef sender)
+    protected override void TellInternal(object message, IActorRef? sender)
     {
         if (message is IWireMessage or RevocableRequest && !_hasEnded) Say(message);
     }
