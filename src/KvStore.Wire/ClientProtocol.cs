@@ -25,6 +25,16 @@ internal static class ClientProtocol
         TimeSpan Budget { get; }
     }
 
+    /// <summary>A request that runs at the leader of its key, and may change it.</summary>
+    public interface ILeaderRequest : IClientRequest
+    {
+        /// <summary>
+        /// The time after which it must not start, on the local node's monotonic clock. It is never sent: it is set on arrival,
+        /// so that time spent in a queue counts. A request that has started may use its whole budget.
+        /// </summary>
+        TimeSpan? Until { get; set; }
+    }
+
     /// <summary>Reads a key. The reply is <see cref="GetDone"/>.</summary>
     public sealed record Get(RequestId Request, BucketKey Key, TimeSpan Budget) : IClientRequest
     {
@@ -51,7 +61,7 @@ internal static class ClientProtocol
     /// holds at that time; see <see cref="Mode"/>. A retry carries the same <paramref name="Request"/>. The reply is
     /// <see cref="PutDone"/>.
     /// </summary>
-    public sealed record Put(RequestId Request, BucketKey Key, ReadOnlyMemory<byte>? Value, TimeSpan Budget) : IClientRequest
+    public sealed record Put(RequestId Request, BucketKey Key, ReadOnlyMemory<byte>? Value, TimeSpan Budget) : ILeaderRequest
     {
         /// <summary>The quorum for this write; null uses the bucket's.</summary>
         public Quorum? Quorum { get; init; }
@@ -79,10 +89,6 @@ internal static class ClientProtocol
         /// </summary>
         public RingEpoch ForwardedAtEpoch { get; init; }
 
-        /// <summary>
-        /// The deadline on the local node's monotonic clock. It is never sent: the link sets it on arrival, so that time spent in
-        /// a queue counts against the budget.
-        /// </summary>
         public TimeSpan? Until { get; set; }
     }
 
@@ -139,7 +145,7 @@ internal static class ClientProtocol
     }
 
     /// <summary>An operation on a strong key. The reply is <see cref="RegisterDone"/>.</summary>
-    public sealed record DoRegister(RequestId Request, BucketKey Key, RegisterCommand Command, TimeSpan Budget) : IClientRequest
+    public sealed record DoRegister(RequestId Request, BucketKey Key, RegisterCommand Command, TimeSpan Budget) : ILeaderRequest
     {
         /// <summary>
         /// Whether an earlier attempt with the same <paramref name="Request"/> may have made the change, or still may.
@@ -148,6 +154,8 @@ internal static class ClientProtocol
 
         /// <summary>The ring epoch under which the request was forwarded, as in <see cref="Put"/>.</summary>
         public RingEpoch ForwardedAtEpoch { get; init; }
+
+        public TimeSpan? Until { get; set; }
     }
 
     /// <summary>The result of an operation on a strong key.</summary>
@@ -162,7 +170,7 @@ internal static class ClientProtocol
     /// <param name="Invocation">The encoded command name and arguments.</param>
     /// <param name="Budget">The client's remaining time.</param>
     public sealed record RunCommand(RequestId Request, BucketKey Key, ReadOnlyMemory<byte> Invocation, TimeSpan Budget)
-        : IClientRequest
+        : ILeaderRequest
     {
         /// <summary>
         /// Whether an earlier attempt with the same <paramref name="Request"/> may have run, or still may. If it did, this
@@ -175,6 +183,8 @@ internal static class ClientProtocol
 
         /// <summary>The ring epoch under which the request was forwarded, as in <see cref="Put"/>.</summary>
         public RingEpoch ForwardedAtEpoch { get; init; }
+
+        public TimeSpan? Until { get; set; }
     }
 
     /// <summary>The result of a command.</summary>

@@ -14,15 +14,18 @@ internal static class LeaderProtocol
     /// </summary>
     /// <param name="Term">The term.</param>
     /// <param name="EarlierLeaders">The leaders of the earlier attempts whose outcome is unknown.</param>
-    /// <param name="Timeout">The time that the request had when its origin received it.</param>
-    /// <param name="Budget">The rest of that time. It replaces the budget of <paramref name="Request"/>.</param>
+    /// <param name="Timeout">The time that the request had to start when its origin received it.</param>
+    /// <param name="Budget">The rest of that time.</param>
     /// <param name="Request">A put, a command or a request on a strong key.</param>
     public sealed record RoutedRequest(
         Term Term, ImmutableArray<NodeId> EarlierLeaders, TimeSpan Timeout, TimeSpan Budget,
-        ClientProtocol.IClientRequest Request)
+        ClientProtocol.ILeaderRequest Request)
         : IWireMessage
     {
-        /// <inheritdoc cref="ClientProtocol.Put.Until"/>
+        /// <summary>The further time that the request has to finish once it has started.</summary>
+        public TimeSpan Overtime => Request.Budget > Timeout ? Request.Budget - Timeout : TimeSpan.Zero;
+
+        /// <summary>The end of the budget on the local node's monotonic clock. The link sets it on arrival.</summary>
         public TimeSpan? Until { get; set; }
     }
 

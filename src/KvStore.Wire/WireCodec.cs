@@ -103,11 +103,11 @@ internal static class WireCodec
 
     /// <summary>Reads the request inside a <see cref="LeaderProtocol.RoutedRequest"/>.</summary>
     /// <exception cref="WireFormatException">It is not a valid put, command or request on a strong key.</exception>
-    public static ClientProtocol.IClientRequest ReadRoutable(ref WireReader reader) =>
+    public static ClientProtocol.ILeaderRequest ReadRoutable(ref WireReader reader) =>
         ByNumber[reader.Byte()] is { } format
             and (MessageFormat<ClientProtocol.Put> or MessageFormat<ClientProtocol.RunCommand>
                 or MessageFormat<ClientProtocol.DoRegister>)
-            ? (ClientProtocol.IClientRequest)format.Read(ref reader)
+            ? (ClientProtocol.ILeaderRequest)format.Read(ref reader)
             : throw new WireFormatException("Only writes, commands and requests on strong keys are routed to a leader.");
 
     /// <summary>

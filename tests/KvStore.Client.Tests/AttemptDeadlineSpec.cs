@@ -152,16 +152,18 @@ public sealed class AttemptDeadlineSpec
     public void The_node_passes_the_remaining_time_on_with_every_kind_of_request()
     {
         var (key, budget) = (Rings.SomeKey, At(900));
-        ClientProtocol.IClientRequest[] requests =
+        IWireMessage[] reads =
+            [new ClientProtocol.Get(Id, key, budget), new ClientProtocol.ListKeys(Id, key.Bucket, default, 1, budget)];
+        ClientProtocol.ILeaderRequest[] changes =
         [
-            new ClientProtocol.Get(Id, key, budget), new ClientProtocol.DoRegister(Id, key, new RegisterCommand.Get(), budget),
-            new ClientProtocol.RunCommand(Id, key, default, budget),
-            new ClientProtocol.ListKeys(Id, key.Bucket, default, 1, budget),
+            new ClientProtocol.Put(Id, key, null, budget), new ClientProtocol.RunCommand(Id, key, default, budget),
+            new ClientProtocol.DoRegister(Id, key, new RegisterCommand.Get(), budget),
         ];
 
-        Assert.All(requests, request => Assert.Equal(At(70), Applied(request, startBy: 100).Budget));
-        Assert.All(requests, request => Assert.Equal(budget, Applied(request, startBy: 5000).Budget));
-        Assert.Equal(At(100), ((ClientProtocol.Put)Applied(new ClientProtocol.Put(Id, key, null, budget), startBy: 100)).Until);
+        Assert.All(reads, request => Assert.Equal(At(70), Applied(request, startBy: 100).Budget));
+        Assert.All(reads, request => Assert.Equal(budget, Applied(request, startBy: 5000).Budget));
+        Assert.All(changes, request => Assert.Equal(budget, Applied(request, startBy: 100).Budget));
+        Assert.All(changes, request => Assert.Equal(At(100), request.Until));
 
         static ClientProtocol.IClientRequest Applied(IWireMessage request, int startBy) =>
             (ClientProtocol.IClientRequest)ClientDeadline.Apply(request, At(startBy), now: At(30));

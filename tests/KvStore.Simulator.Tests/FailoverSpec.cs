@@ -148,14 +148,7 @@ public sealed class FailoverSpec : IDisposable
         await Wait(1);
         for (var node = A; node <= C; node++) _cluster.Machine(node).SyncDelay = TimeSpan.FromSeconds(1);
 
-        for (var count = 2; count < 6; count++)
-        {
-            Assert.Equal([$"{count}"], (await _client.Run(B, counter, "INCR")).Done());
-            System.Console.WriteLine(
-                $"DBG {_world.Now} {Elections} "
-                + string.Join(" | ", Enumerable.Range(0, 3).Select(n => string.Join(
-                    ",", Enumerable.Range(0, 3).Select(m => _cluster.Node(n)!.SlowReasonOf(_cluster.Node(m)!.Settings.Id))))));
-        }
+        for (var count = 2; count < 6; count++) Assert.Equal([$"{count}"], (await _client.Run(B, counter, "INCR")).Done());
         Assert.Equal(1, Elections);
         Assert.Equal(SlowReason.None, _cluster.Node(B)!.SlowReasonOf(_cluster.Node(A)!.Settings.Id));
     });

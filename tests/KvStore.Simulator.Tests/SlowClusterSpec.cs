@@ -146,8 +146,11 @@ public sealed class SlowClusterSpec : IDisposable
     }
 
     /// <summary>An election may use up the time of the request that starts it, and finishes regardless.</summary>
-    private Task Elect(int node, BucketName bucket, string key) =>
-        Task.WhenAll(Ask(node, bucket, "STRLEN", key), _world.Delay(RequestTimeout));
+    private Task Elect(int node, BucketName bucket, string key)
+    {
+        _ = Ask(node, bucket, "STRLEN", key);
+        return _world.Delay(RequestTimeout);
+    }
 
     private Task<ClientProtocol.CommandDone> Ask(int node, BucketName bucket, string name, string key)
     {

@@ -127,8 +127,12 @@ public sealed class WireCodecSpec
     [Fact]
     public void A_routed_request_encloses_only_a_write_a_command_or_a_request_on_a_strong_key()
     {
-        var routed = (LeaderProtocol.RoutedRequest)Sample("routed-put") with { Request = (ClientProtocol.Get)Sample("get") };
-        Assert.Throws<WireFormatException>(() => WireCodec.DecodeNumbered(WireCodec.EncodeNumbered(routed)));
+        var routed = (LeaderProtocol.RoutedRequest)Sample("routed-put");
+        var bytes = WireCodec.EncodeNumbered(routed);
+        bytes[^WireCodec.EncodeNumbered(routed.Request).Length] = WireCodec.EncodeNumbered(Sample("get"))[0];
+        Assert.StartsWith(
+            "Only writes", Assert.Throws<WireFormatException>(() => WireCodec.DecodeNumbered(bytes)).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]

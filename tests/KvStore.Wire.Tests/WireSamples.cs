@@ -369,7 +369,8 @@ internal static class WireSamples
         return
         [
             ("probe", new HealthProtocol.Probe(A, timeout)),
-            ("probe-reply", new HealthProtocol.ProbeReply(B, timeout, new StorageHealth(Budget, TimeSpan.FromTicks(7), true))),
+            ("probe-reply", new HealthProtocol.ProbeReply(
+                B, timeout, new StorageHealth(Budget, TimeSpan.FromTicks(7), true) { RecentWrite = TimeSpan.FromTicks(9) })),
             ("routed-put",
                 new LeaderProtocol.RoutedRequest(term, [], timeout, Budget, new ClientProtocol.Put(Request, Key, Data, timeout))),
             ("routed-command", new LeaderProtocol.RoutedRequest(

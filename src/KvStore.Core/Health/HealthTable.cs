@@ -43,8 +43,8 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         var observed = wasPaused ? TimeSpan.Zero : elapsed;
         _tickedAt = now;
         // A pause of this process also delays its disk operations.
-        _own.Storage = wasPaused ? new StorageHealth(default, default, own.IsFull) : own;
-        _own.Measure(elapsed, observed, now);
+        _own.Storage = wasPaused ? own with { WriteDelay = default, ReadDelay = default } : own;
+        _own.Measure(elapsed, observed, TypicalWrite(_own), now);
         IsIdle = own.Delay <= TickInterval && !_own.IsWatched(now);
         var hasSuspect = _own.IsSuspect(now) || _reachable.Exists(health => health.IsSuspect(now));
         _reachable.Clear();
@@ -57,7 +57,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
                 continue;
             }
             if (wasPaused) health.OnLocalPause(now);
-            health.Measure(elapsed, observed, now);
+            health.Measure(elapsed, observed, TypicalWrite(health), now);
             if (health.TakeProbe(peer, isReference: hasSuspect, now)) probes.Add(peer.Node);
             IsIdle &= peer.OldestRequestAt is null && !health.IsWatched(now);
             _reachable.Add(health);
@@ -73,6 +73,17 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         _peers.TryGetValue(peer.Node, out var known) && known.Process == peer.Process
             ? known
             : _peers[peer.Node] = new NodeHealth(peer.Process, slowAfter);
+
+    /// <summary>
+    /// Returns the median duration of the other nodes' recent writes, or zero if this node's writes are prompt.
+    /// </summary>
+    private TimeSpan TypicalWrite(NodeHealth health)
+    {
+        if (health.Storage.WriteDelay <= TickInterval) return TimeSpan.Zero;
+        var others = _peers.Values.Append(_own).Where(other => other != health).Select(static other => other.Storage.RecentWrite)
+            .Where(static duration => duration > TimeSpan.Zero).Order().ToList();
+        return others.ElementAtOrDefault(others.Count / 2);
+    }
 
     private void RemoveFormerMembers(IReadOnlyList<PeerActivity> peers)
     {
@@ -100,11 +111,11 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         if (!health.IsWatched(now)) return;
         var others = _reachable.FindAll(other => other != health);
         if (others.Count == 0) others.Add(_own);
-        var middle = (others.Count - 1) / 2;
+        var middle = others.Count / 2;
         health.Judge(
             others.Select(static other => other.LateShare).Order().ElementAt(middle),
             others.Select(static other => other.PeakDelay).Order().ElementAt(middle),
-            others.Min(static other => other.PeakDelay), now);
+            others.Min(static other => other.PeakDelay + other.RoundTrip), now);
     }
 
     private void Publish(NodeId node, SlowReason reason)

@@ -52,7 +52,8 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
 
     private bool HasRoundTrip => _shortest.Current != TimeSpan.MaxValue;
 
-    private TimeSpan RoundTrip => !HasRoundTrip ? TimeSpan.Zero
+    /// <summary>The normal round trip; zero until it is known.</summary>
+    public TimeSpan RoundTrip => !HasRoundTrip ? TimeSpan.Zero
         : _shortest.Current < _shortest.Previous ? _shortest.Current
         : _shortest.Previous;
 
@@ -105,33 +106,37 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <summary>Updates the averages with the current delay.</summary>
     /// <param name="elapsed">The time since the last tick.</param>
     /// <param name="observed">The part of it to which the current delay applies.</param>
+    /// <param name="typicalWrite">The duration of a write on the other nodes. A comparable one is no delay.</param>
     /// <param name="now">The monotonic clock.</param>
-    public void Measure(TimeSpan elapsed, TimeSpan observed, TimeSpan now)
+    public void Measure(TimeSpan elapsed, TimeSpan observed, TimeSpan typicalWrite, TimeSpan now)
     {
+        var storage = Storage.WriteDelay < OutlierFactor * typicalWrite ? Storage with { WriteDelay = default } : Storage;
         var silence = now - _unansweredSince - RoundTrip ?? TimeSpan.Zero;
         var decay = Math.Exp(-elapsed / Memory);
-        _delay = silence > Storage.Delay ? silence : Storage.Delay;
+        _delay = silence > storage.Delay ? silence : storage.Delay;
         LateShare *= decay;
         PeakDelay = _delay > PeakDelay * decay ? _delay : PeakDelay * decay;
         if (_delay <= LateAfter && !Storage.IsFull) return;
         LateShare += 1 - Math.Exp(-observed / Memory);
         _watchedUntil = now + Memory;
         _cause = Storage.IsFull ? SlowReason.DiskFull
-            : silence > Storage.Delay ? (silence >= slowAfter / 2 ? SlowReason.NoReply : SlowReason.SlowReplies)
-            : Storage.WriteDelay >= Storage.ReadDelay ? SlowReason.SlowWrites
+            : silence > storage.Delay ? (silence >= slowAfter / 2 ? SlowReason.NoReply : SlowReason.SlowReplies)
+            : storage.WriteDelay >= storage.ReadDelay ? SlowReason.SlowWrites
             : SlowReason.SlowReads;
     }
 
-    /// <summary>Updates the verdict, given the median values of the other nodes and their lowest delay.</summary>
-    public void Judge(double typicalLateShare, TimeSpan typicalDelay, TimeSpan lowestDelay, TimeSpan now)
+    /// <summary>
+    /// Updates the verdict, given the median values of the other nodes and the shortest time in which one replies.
+    /// </summary>
+    public void Judge(double typicalLateShare, TimeSpan typicalDelay, TimeSpan fastestReply, TimeSpan now)
     {
         // A slow node must do clearly better than the limits to recover.
         var limit = Reason == SlowReason.None ? 1 : 0.5;
         var isBad = Storage.IsFull
             || (_delay >= limit * (slowAfter + RoundTrip) && _delay >= OutlierFactor * typicalDelay)
             // On the minority side of a network partition, most nodes are silent.
-            || (_delay >= 3 * (slowAfter + RoundTrip) && _delay >= OutlierFactor * lowestDelay)
-            || (LateShare >= limit * MaxLateShare && LateShare >= OutlierFactor * typicalLateShare);
+            || (_delay >= 3 * (slowAfter + RoundTrip) && _delay >= OutlierFactor * fastestReply)
+            || (LateShare >= (limit * MaxLateShare) + (2 * typicalLateShare) && LateShare >= OutlierFactor * typicalLateShare);
         if (isBad)
         {
             if (Reason == SlowReason.None)

@@ -6,5 +6,10 @@ namespace KvStore.Core.Health;
 /// <param name="IsFull">Whether the disk is full.</param>
 internal readonly record struct StorageHealth(TimeSpan WriteDelay, TimeSpan ReadDelay, bool IsFull)
 {
+    /// <summary>
+    /// The longest of the last few writes, however long ago they finished. It shows the speed of a disk that is idle now.
+    /// </summary>
+    public TimeSpan RecentWrite { get; init; }
+
     public TimeSpan Delay => WriteDelay > ReadDelay ? WriteDelay : ReadDelay;
 }

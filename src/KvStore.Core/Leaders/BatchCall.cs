@@ -19,6 +19,9 @@ internal class BatchCall(RequestId request, IKeyFunction function, TimeSpan dead
 
     public TimeSpan Deadline { get; } = deadline;
 
+    /// <summary>The time after which it must not join a batch, because the sender may have moved on.</summary>
+    public TimeSpan StartBy { get; init; } = deadline;
+
     /// <summary>Whether an earlier attempt may have run, or may yet.</summary>
     public bool IsRepeat { get; init; }
 

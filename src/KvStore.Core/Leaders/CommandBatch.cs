@@ -186,7 +186,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// Whether a repeated command has had no effect. After its deadline, the sender may have had the cached reply evicted.
     /// </summary>
     private bool MayRunAgain(BatchCall call, ReplyCache replyCache, TimeSpan now) =>
-        call.Failover is not null && now < call.Deadline && !replyCache.TryFind(call.Request, out _)
+        call.Failover is not null && now < call.StartBy && !replyCache.TryFind(call.Request, out _)
         && call.KeyIndexes.All(index => Keys[index].NeverApplied.Contains(call.Request));
 
     private void ReplyFromCache(BatchCall call, ReplyCache replyCache, ReadOnlySpan<CachedReply> ofBatch, TimeSpan now)

@@ -107,7 +107,7 @@ internal sealed class LeaderQueues
     {
         while (key.Waiting.TryPeek(out var first) && first.IsFirst())
         {
-            if (first.Call.Deadline > now) return first;
+            if (first.Call.StartBy > now) return first;
             effects.Add(new LeaderEffect.Refuse(first.Call, CommandFailure.TooFewPrimaries));
             foreach (var left in first.Keys)
             {

@@ -38,7 +38,7 @@ internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
     public bool IsProposal => Kind == CallKind.Coordinate && !Term.IsNone;
 
     /// <summary>The time at which the coordinator of a write or batch stops waiting.</summary>
-    public TimeSpan Deadline => Write?.Until ?? Batch?.Deadline ?? TimeSpan.MaxValue;
+    public TimeSpan Deadline => Write?.Deadline ?? Write?.Until ?? Batch?.Deadline ?? TimeSpan.MaxValue;
 
     /// <summary>The write to coordinate.</summary>
     public WriteRequest? Write { get; init; }

@@ -47,6 +47,9 @@ internal sealed record WriteRequest
     /// </summary>
     public TimeSpan Until { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>The time at which the coordinator stops waiting, if that is after <see cref="Until"/>.</summary>
+    public TimeSpan? Deadline { get; init; }
+
     /// <summary>The leader's term; none if the write runs without one, and is stored at once.</summary>
     public Term Term { get; init; }
 

@@ -8,7 +8,7 @@ namespace KvStore.Core.Routing;
 /// <see cref="PartitionRoute"/>. Only <see cref="TryEndAttempt"/> is thread-safe, so that a reply can go straight to the client.
 /// </summary>
 /// <param name="arrivedAt">The arrival time, on the origin's monotonic clock.</param>
-/// <param name="deadline">The time at which the client stops waiting.</param>
+/// <param name="deadline">The time after which no attempt may start.</param>
 internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
 {
     private int _openAttempt;

@@ -44,9 +44,7 @@ internal sealed class CoordinatorActor : ReceiveActor
     {
         (_context, _requestSlots) = (context, capacity);
         _candidacies = new Candidacies(context, Self);
-        _router = new RequestRouter(
-            context, Self, OnRouted,
-            (request, budget, client) => Dispatch(request, budget, new Arrival(client, MayRoute: false)));
+        _router = new RequestRouter(context, Self, OnRouted, RunWithoutTerm);
         Receive<ClientProtocol.Get>(OnGet);
         Receive<ClientProtocol.Put>(put => OnPut(put, new Arrival(Sender)));
         Receive<LeaderProtocol.RoutedRequest>(routed => OnRouted(routed, Sender));
@@ -129,23 +127,27 @@ internal sealed class CoordinatorActor : ReceiveActor
         else if (_candidacies.Find(_context.Ring.PartitionOf(routed.Request.Key), routed.Term) is not { } mandate)
             replyTo.Tell(new LeaderProtocol.NotRouted(AttemptFailure.NotLeader));
         else
-            Dispatch(routed.Request, budget, new Arrival(replyTo, MayRoute: false)
+            Dispatch(routed.Request, deadline, budget + routed.Overtime, new Arrival(replyTo, MayRoute: false)
             {
                 Mandate = mandate,
                 Failover = routed.EarlierLeaders.IsEmpty ? null : new Failover(routed.EarlierLeaders, deadline - routed.Timeout),
             });
     }
 
-    /// <summary>Handles a write, a command or a strong request that has this much time left.</summary>
-    private void Dispatch(ClientProtocol.IClientRequest request, TimeSpan budget, in Arrival arrival)
+    private void RunWithoutTerm(ClientCall call) =>
+        Dispatch(
+            call.Request, call.Deadline, call.Request.Budget - (Now - call.ArrivedAt), new Arrival(call.Client, MayRoute: false));
+
+    /// <summary>Handles a request that must start by the given time, and finish within the budget.</summary>
+    private void Dispatch(ClientProtocol.ILeaderRequest request, TimeSpan until, TimeSpan budget, in Arrival arrival)
     {
-        if (request is ClientProtocol.Put put) OnPut(put with { Budget = budget, Until = Now + budget }, arrival);
-        else if (request is ClientProtocol.RunCommand command) OnCommand(command with { Budget = budget }, arrival);
-        else OnRegister((ClientProtocol.DoRegister)request with { Budget = budget }, arrival);
+        if (request is ClientProtocol.Put put) OnPut(put with { Budget = budget, Until = until }, arrival);
+        else if (request is ClientProtocol.RunCommand run) OnCommand(run with { Budget = budget, Until = until }, arrival);
+        else OnRegister((ClientProtocol.DoRegister)request with { Budget = budget, Until = until }, arrival);
     }
 
     /// <summary>Returns true if the router has taken the request, or it was refused because too many are waiting there.</summary>
-    private bool TryRoute(ClientProtocol.IClientRequest request, PreferenceList plan, Quorum quorum, in Arrival arrival)
+    private bool TryRoute(ClientProtocol.ILeaderRequest request, PreferenceList plan, Quorum quorum, in Arrival arrival)
     {
         if (!arrival.MayRoute || !Mandate.IsRequired(_context.Ring, plan, quorum)) return false;
         if (_router.Waiting >= _requestSlots.Limit) RefuseAsBusy(request, arrival.ReplyTo);
@@ -179,7 +181,7 @@ internal sealed class CoordinatorActor : ReceiveActor
         else if (put.ForwardedAtEpoch > plan.Epoch && !plan.IsPrimary(_context.Self)) RefuseAsBusy(put, client);
         else if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(put, RequestResult.NotDone));
         else if (node != _context.Self)
-            _context.Peers.Link(node).Tell(put with { ForwardedAtEpoch = plan.Epoch, Budget = RemainingBudget(put) }, client);
+            _context.Peers.Link(node).Tell(put with { ForwardedAtEpoch = plan.Epoch, Budget = TimeToStart(put) }, client);
         else
         {
             var write = new QuorumWrite.Write(put, context, bucket)
@@ -201,7 +203,8 @@ internal sealed class CoordinatorActor : ReceiveActor
         if (TryRoute(request, plan, quorum, arrival)) return;
         var coordinator = arrival.Mandate is null ? CoordinatorOf(plan, request.ForwardedAtEpoch) : _context.Self;
         if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
-        else if (node != _context.Self) _context.Peers.Link(node).Tell(request with { ForwardedAtEpoch = plan.Epoch }, client);
+        else if (node != _context.Self)
+            _context.Peers.Link(node).Tell(request with { ForwardedAtEpoch = plan.Epoch, Budget = TimeToStart(request) }, client);
         else ForwardToStrongLeader(arrival.Failover is null ? request : request with { IsRepeat = true }, client);
     }
 
@@ -227,7 +230,8 @@ internal sealed class CoordinatorActor : ReceiveActor
             : isStrong ? CoordinatorOf(plan, request.ForwardedAtEpoch)
             : LeaderOf(plan, request.ForwardedAtEpoch);
         if (leader is not { } node) client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
-        else if (node != _context.Self) _context.Peers.Link(node).Tell(request with { ForwardedAtEpoch = plan.Epoch }, client);
+        else if (node != _context.Self)
+            _context.Peers.Link(node).Tell(request with { ForwardedAtEpoch = plan.Epoch, Budget = TimeToStart(request) }, client);
         else if (_closeRequester is not null)
             client.Tell(NotRun(request, client is Links.ReplyRef ? CommandFailure.Stopping : CommandFailure.Unreachable));
         // A restarted node receives requests shortly before it can reach its peers. The command would fail with too few
@@ -255,9 +259,10 @@ internal sealed class CoordinatorActor : ReceiveActor
     private bool MayRunWithoutTerm(PreferenceList plan, Quorum quorum) =>
         !Mandate.IsRequired(_context.Ring, plan, quorum) || (quorum.Sloppy && plan.Fallbacks.Any(_context.IsReachable));
 
-    private void ForwardToStrongLeader(ClientProtocol.IClientRequest request, IActorRef client)
+    private void ForwardToStrongLeader(ClientProtocol.ILeaderRequest request, IActorRef client)
     {
-        if (!_context.LeaderCapacity.TryTake()) RefuseAsBusy(request, client);
+        if (request.Until < Now) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
+        else if (!_context.LeaderCapacity.TryTake()) RefuseAsBusy(request, client);
         else
             (_strongLeaders ??= Context.Watch(Context.ActorOf(StrongLeadersActor.Props(_context), $"strong-{++_started}")))
                 .Tell(request, client);
@@ -330,7 +335,8 @@ internal sealed class CoordinatorActor : ReceiveActor
     {
         if (request is ClientProtocol.Get get) OnGet(get with { Budget = budget });
         else if (request is ClientProtocol.ListKeys list) OnList(list with { Budget = budget });
-        else Dispatch(request, budget, new Arrival(Sender));
+        else if (request is ClientProtocol.ILeaderRequest change)
+            Dispatch(change, change.Until ?? Now + budget, budget, new Arrival(Sender));
     }
 
     private bool AdmitValue(ClientProtocol.IClientRequest request, IActorRef client, ReadOnlyMemory<byte>? value)
@@ -385,9 +391,9 @@ internal sealed class CoordinatorActor : ReceiveActor
         if (ask.Known < _context.Ring.Epoch) Sender.Tell(new ClientProtocol.RingReply(_context.Ring));
     }
 
-    private static TimeSpan RemainingBudget(ClientProtocol.Put put)
+    private static TimeSpan TimeToStart(ClientProtocol.ILeaderRequest request)
     {
-        if (put.Until is not { } until) return put.Budget;
+        if (request.Until is not { } until) return request.Budget;
         var left = until - Now;
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }

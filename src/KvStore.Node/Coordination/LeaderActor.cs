@@ -124,6 +124,7 @@ internal sealed class LeaderActor : UntypedActor
             // The client's own earlier attempts are unknown to the origin, so they cannot be ruled out.
             Failover = request.IsRepeat ? null : run.Failover,
             Mandate = run.Mandate,
+            StartBy = request.Until ?? run.Deadline,
             Settled = request.Settled,
         };
         if (run.Mandate is null) _leader.OnCall(keys, run.Bucket, call, View(), _effects);

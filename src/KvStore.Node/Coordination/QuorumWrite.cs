@@ -79,13 +79,14 @@ internal sealed class QuorumWrite(
 
     private void WriteIfRead(RepeatedWriteRead read)
     {
-        if (read.IsDone) Start(TimeSpan.FromTicks(Math.Max(0, (_put.Until!.Value - Now).Ticks)));
+        if (read.IsDone) Start(TimeSpan.FromTicks(Math.Max(0, (_began + _put.Budget - Now).Ticks)));
     }
 
     private WriteRequest Request() => new()
     {
         Request = _put.Request,
         Term = Term,
+        Deadline = _began + _put.Budget,
         Value = _put.Value ?? default,
         IsDelete = _put.Value is null,
         Mode = _put.Mode,

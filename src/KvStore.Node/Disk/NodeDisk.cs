@@ -86,7 +86,10 @@ public sealed class NodeDisk : IExtension
         {
             var readDelay = TimeSpan.Zero;
             foreach (var timer in _readTimers) readDelay = timer.Delay is var delay && delay > readDelay ? delay : readDelay;
-            return new StorageHealth(_writeTimer?.Delay ?? TimeSpan.Zero, readDelay, IsFull);
+            return new StorageHealth(_writeTimer?.Delay ?? TimeSpan.Zero, readDelay, IsFull)
+            {
+                RecentWrite = _writeTimer?.RecentDuration ?? TimeSpan.Zero,
+            };
         }
     }
 

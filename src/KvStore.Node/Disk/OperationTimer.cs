@@ -11,6 +11,7 @@ internal sealed class OperationTimer(ITimeProvider clock)
     private readonly Lock _gate = new();
     private readonly Queue<TimeSpan> _running = new();
     private TimeSpan _lastDuration;
+    private TimeSpan _recentDuration;
     private TimeSpan _lastEnd;
 
     /// <summary>
@@ -30,6 +31,15 @@ internal sealed class OperationTimer(ITimeProvider clock)
         }
     }
 
+    /// <summary>The longest recent duration. It loses a tenth with each later operation.</summary>
+    public TimeSpan RecentDuration
+    {
+        get
+        {
+            lock (_gate) return _recentDuration;
+        }
+    }
+
     public void Begin()
     {
         lock (_gate) _running.Enqueue(clock.MonotonicClock);
@@ -41,6 +51,7 @@ internal sealed class OperationTimer(ITimeProvider clock)
         {
             _lastEnd = clock.MonotonicClock;
             _lastDuration = _lastEnd - _running.Dequeue();
+            _recentDuration = _lastDuration > 0.9 * _recentDuration ? _lastDuration : 0.9 * _recentDuration;
         }
     }
 }

@@ -11,12 +11,10 @@ internal static class ClientDeadline
     public static IWireMessage Apply(IWireMessage request, TimeSpan startBy, TimeSpan now)
     {
         var left = startBy - now;
+        if (request is ClientProtocol.ILeaderRequest change) change.Until = now + (left < change.Budget ? left : change.Budget);
         return request switch
         {
-            ClientProtocol.Put put => put with { Until = now + (left < put.Budget ? left : put.Budget) },
             ClientProtocol.Get get when left < get.Budget => get with { Budget = left },
-            ClientProtocol.DoRegister register when left < register.Budget => register with { Budget = left },
-            ClientProtocol.RunCommand command when left < command.Budget => command with { Budget = left },
             ClientProtocol.ListKeys list when left < list.Budget => list with { Budget = left },
             _ => request,
         };

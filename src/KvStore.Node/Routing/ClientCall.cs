@@ -7,11 +7,11 @@ namespace KvStore.Node.Routing;
 
 /// <summary>A routed request, with the client that awaits the reply.</summary>
 internal sealed class ClientCall(
-    ClientProtocol.IClientRequest request, PartitionId partition, IActorRef client, TimeSpan arrivedAt, TimeSpan deadline)
+    ClientProtocol.ILeaderRequest request, PartitionId partition, IActorRef client, TimeSpan arrivedAt, TimeSpan deadline)
     : RoutedCall(arrivedAt, deadline)
 {
     /// <summary>The request. It is released with the reply, because the route may keep the call for longer.</summary>
-    public ClientProtocol.IClientRequest Request { get; private set; } = request;
+    public ClientProtocol.ILeaderRequest Request { get; private set; } = request;
 
     public PartitionId Partition => partition;
 

@@ -20,7 +20,7 @@ namespace KvStore.Node.Routing;
 /// <param name="runWithoutTerm">Handles a client's request for which no leader can be elected.</param>
 internal sealed class RequestRouter(
     RequestContext context, IActorRef coordinator, Action<LeaderProtocol.RoutedRequest, IActorRef> runHere,
-    Action<ClientProtocol.IClientRequest, TimeSpan, IActorRef> runWithoutTerm)
+    Action<ClientCall> runWithoutTerm)
 {
     private readonly PartitionRoute?[] _routes = new PartitionRoute?[context.Ring.PartitionCount];
     private readonly SortedSet<int> _ticking = [];
@@ -31,10 +31,10 @@ internal sealed class RequestRouter(
     /// <summary>The number of requests that wait for a leader or a retry.</summary>
     public int Waiting => _ticking.Count == 0 ? 0 : _ticking.Sum(partition => _routes[partition]!.Waiting);
 
-    public void Route(ClientProtocol.IClientRequest request, PartitionId partition, IActorRef client)
+    public void Route(ClientProtocol.ILeaderRequest request, PartitionId partition, IActorRef client)
     {
         var view = _views.Of(partition);
-        var deadline = (request as ClientProtocol.Put)?.Until ?? view.Now + request.Budget;
+        var deadline = request.Until ?? view.Now + request.Budget;
         var call = new ClientCall(request, partition, client, view.Now, deadline)
         {
             // A register recognizes a late plain write only among its last few changes.
@@ -108,7 +108,7 @@ internal sealed class RequestRouter(
                     coordinator);
                 break;
             case RouteEffect.NoLeader { Call: ClientCall { MayHaveRun: false } call }:
-                runWithoutTerm(call.Request, call.Deadline - now, call.Client);
+                runWithoutTerm(call);
                 break;
             case RouteEffect.NoLeader { Call: ClientCall call }:
                 // As after a lost connection, the client may repeat the request, and is then told what is known of it.

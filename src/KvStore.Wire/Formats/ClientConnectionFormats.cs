@@ -1,5 +1,3 @@
-using KvStore.Core.Health;
-
 namespace KvStore.Wire.Formats;
 
 /// <summary>Pings and deadlines on a client's connection: numbers 130 to 133.</summary>
@@ -17,12 +15,10 @@ internal static class ClientConnectionFormats
             {
                 writer.Duration(message.SentAt);
                 writer.Duration(message.NodeTime);
-                writer.Duration(message.Storage.WriteDelay);
-                writer.Duration(message.Storage.ReadDelay);
-                writer.Flag(message.Storage.IsFull);
+                writer.Storage(message.Storage);
             },
             static (ref WireReader reader) => new(
-                reader.Duration(), reader.Duration(), new StorageHealth(reader.Duration(), reader.Duration(), reader.Flag()))),
+                reader.Duration(), reader.Duration(), reader.Storage())),
         new MessageFormat<ClientConnectionProtocol.Timed>(
             132,
             static (writer, message) =>

@@ -21,13 +21,22 @@ internal static class HealthFormats
             {
                 writer.Node(message.From);
                 writer.Duration(message.SentAt);
-                writer.Duration(message.Storage.WriteDelay);
-                writer.Duration(message.Storage.ReadDelay);
-                writer.Flag(message.Storage.IsFull);
+                writer.Storage(message.Storage);
             },
             static (ref WireReader reader) => new(
-                reader.Node(), reader.Duration(), new StorageHealth(reader.Duration(), reader.Duration(), reader.Flag()))),
+                reader.Node(), reader.Duration(), reader.Storage())),
     ];
+
+    public static void Storage(this WireWriter writer, StorageHealth storage)
+    {
+        writer.Duration(storage.WriteDelay);
+        writer.Duration(storage.ReadDelay);
+        writer.Flag(storage.IsFull);
+        writer.Duration(storage.RecentWrite);
+    }
+
+    public static StorageHealth Storage(this ref WireReader reader) =>
+        new(reader.Duration(), reader.Duration(), reader.Flag()) { RecentWrite = reader.Duration() };
 
     /// <summary>Writes a non-negative duration in ticks of 100 ns.</summary>
     public static void Duration(this WireWriter writer, TimeSpan value) => writer.Number((ulong)Math.Max(0, value.Ticks));

@@ -30,6 +30,9 @@ public sealed class LinkDispatcherSpec(ITestOutputHelper output) : TestKit(TestN
         typeof(ReplicaProtocol.ReplicaFenced), typeof(ReplicaProtocol.SeenReply), typeof(ReplicaProtocol.OriginsAdopted),
         typeof(ReplicaProtocol.RegisterAnswered), typeof(ReplicaProtocol.ReapAgreed), typeof(ReplicaProtocol.LeadershipYielded),
         typeof(ClientProtocol.CommandDone), typeof(ReplicaProtocol.AcceptorsDone), typeof(ReplicaProtocol.CellsReply),
+        typeof(LeaderProtocol.NotRouted), typeof(LeaderProtocol.LeaderFound), typeof(LeaderProtocol.PreVoteCast),
+        typeof(LeaderProtocol.TermPromised), typeof(ClientConnectionProtocol.Ping), typeof(ClientConnectionProtocol.Pong),
+        typeof(ClientConnectionProtocol.Timed), typeof(ClientConnectionProtocol.Expired),
     ];
 
     [Fact]
@@ -38,8 +41,7 @@ public sealed class LinkDispatcherSpec(ITestOutputHelper output) : TestKit(TestN
         var routes = new LinkDispatcher
         {
             Replicas = TestActor, Coordinator = TestActor, Gossip = TestActor, Ring = TestActor,
-                Handoff = TestActor, Hints = TestActor, ClusterJoin = TestActor,
-            Supervisor = TestActor,
+            Handoff = TestActor, Hints = TestActor, ClusterJoin = TestActor, Supervisor = TestActor, Health = TestActor,
         };
         var messages = typeof(IWireMessage).Assembly.GetTypes()
             .Where(type => typeof(IWireMessage).IsAssignableFrom(type) && type is { IsAbstract: false });
