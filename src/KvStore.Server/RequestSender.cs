@@ -17,7 +17,7 @@ namespace KvStore.Server;
 /// <param name="grace">The extra wait for a reply, beyond the request's budget.</param>
 internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace)
 {
-    /// <summary>A write gets one attempt for each of the usual three primaries, each with the full budget.</summary>
+    /// <summary>A write gets three attempts, one per primary when N is 3. Each attempt has the full time budget.</summary>
     private static readonly RetrySchedule Writes = new(MaxAttempts: 3, ImmediateRetries: 2, MaxDoublings: 0);
 
     /// <summary>A command is retried until its budget runs out.</summary>

@@ -5,7 +5,7 @@ namespace KvStore.Commands.Strings;
 
 /// <summary>
 /// SET with all its options, SETEX and PSETEX. It is a type of its own because its options decide whether it reads the key: a
-/// plain SET does not, and so needs no leader.
+/// plain SET does not, so in a bucket that is not strong it is sent as a quorum write instead of a command.
 /// </summary>
 /// <param name="Value">The new value.</param>
 internal sealed record Set(ReadOnlyMemory<byte> Value) : KeyCommand

@@ -70,12 +70,13 @@ internal sealed class PutOperation
     /// <summary>This node's current view of which nodes are slow.</summary>
     public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
 
-    /// <summary>The node that sent the write to this leader, and that repeats it elsewhere if it loses the leader.</summary>
+    /// <summary>The node that received the write from its client. It may retry at a new leader if it loses this one.</summary>
     public NodeId Origin { get; init; }
 
     /// <summary>
-    /// Whether a majority must confirm the term between minting and sending. With more than three primaries, one that has not
-    /// learned of a newer term could otherwise store a write whose timestamp is later than those of that term.
+    /// Whether a majority must confirm the term before the minted write is sent. With three primaries, the leader and the first
+    /// one to store the write are a majority. With more, a deposed leader could have its write stored by a primary that has not
+    /// seen the newer term, and the write's later timestamp would override the new leader's writes.
     /// </summary>
     public bool NeedsTermCheck => _proposal is not null && _slots.Count > 3;
 
@@ -117,7 +118,8 @@ internal sealed class PutOperation
 
     /// <summary>
     /// Replicates the write once the local replica has minted it, and has logged or proposed it. The local acknowledgment follows
-    /// when the write is as durable as configured. A proposal is withdrawn unsent if <paramref name="isOutdated"/>.
+    /// when the write is as durable as configured. If the term check has failed (<paramref name="isOutdated"/>), the proposal is
+    /// withdrawn and nothing is sent.
     /// </summary>
     public void OnMinted(Dot dot, SiblingSet set, List<PutEffect> effects, bool isOutdated = false)
     {
@@ -213,7 +215,8 @@ internal sealed class PutOperation
             return;
         if (_proposal is not null)
         {
-            // New primaries have promised nothing, so they must not be the first to store the write.
+            // Defer the new plan until the proposal is accepted. New primaries have not promised any term, so they would accept
+            // the write even from a deposed leader.
             _proposal.NextPlan = plan;
             return;
         }
@@ -256,7 +259,7 @@ internal sealed class PutOperation
             return;
         foreach (var slot in _slots)
         {
-            // The local store of a proposal has only just begun.
+            // The local replica is not slow: it began to store the write only now, when the proposal was accepted.
             if (wasProposed && slot.Primary == _self)
                 continue;
             if (!slot.Filled && slot.Fallback is null && NextFallback() is { } node)
@@ -366,8 +369,9 @@ internal sealed class PutOperation
     }
 
     /// <summary>
-    /// Whether a plain write proceeds without another primary, because this node appears to be on the minority side of a network
-    /// partition, where a sloppy quorum stays writable. The origin must be on this side, or it may have repeated the write.
+    /// Whether a proposed plain write may be stored although no other primary has it. This keeps a sloppy quorum writable on the
+    /// minority side of a network partition. The origin must be healthy as seen from this node; otherwise it may already have
+    /// retried the write at a new leader.
     /// </summary>
     private bool MayStoreWithFallbacks(ProposalRound proposal) =>
         _quorum.Sloppy && !PrimariesFirst && proposal is { IsOutdated: false, IsWithdrawn: false }

@@ -5,8 +5,8 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Elections;
 
 /// <summary>
-/// A term that this node has won, and the primaries that elected it. Promises are not handed over with a partition, so a change
-/// of primaries needs a new term. Shared by all requests that run in the term; thread-safe.
+/// A term that this node has won, and the primaries that elected it. A primary's promise to refuse lower terms is not transferred
+/// in a handoff, so a change of primaries needs a new term. Shared by all requests that run in the term; thread-safe.
 /// </summary>
 internal sealed class Mandate(Term term, PreferenceList electedBy)
 {
@@ -23,8 +23,8 @@ internal sealed class Mandate(Term term, PreferenceList electedBy)
     public bool IsRevoked => _isRevoked;
 
     /// <summary>
-    /// Whether requests with this quorum run in terms. A term fences off its predecessors at a majority, which stops only writes
-    /// that need a majority of the same primaries.
+    /// Whether requests with this quorum need an elected leader. An election makes a majority of the primaries refuse lower
+    /// terms. That stops a deposed leader only if its writes need a majority of the same primaries.
     /// </summary>
     public static bool IsRequired(Ring ring, PreferenceList plan, Quorum quorum) =>
         ring.Level >= ClusterVersion.V4 && quorum.N == ring.Replicas && quorum.W > quorum.N / 2

@@ -31,7 +31,7 @@ internal class BatchCall(RequestId request, IKeyFunction function, TimeSpan dead
     /// <summary>The term in which it must run; null if it runs without one.</summary>
     public Mandate? Mandate { get; init; }
 
-    /// <summary>The sender has the answers to all requests of its session up to this number.</summary>
+    /// <summary>The sequence number up to which the sender's requests have finished and will not be retried.</summary>
     public ulong Settled { get; init; }
 
     /// <summary>The indexes of its keys among the keys of its batch.</summary>

@@ -60,8 +60,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public ImmutableArray<KeyState> States { get; private set; } = [];
 
     /// <summary>
-    /// Whether a cached reply was used. Its change may still be unacknowledged, and must be acknowledged before the reply is
-    /// resent.
+    /// Whether a retry was answered from the reply cache. The earlier attempt may not have reached W replicas, so the batch
+    /// replicates all its keys, changed or not, before it replies.
     /// </summary>
     public bool HasCachedReplies { get; private set; }
 
@@ -183,7 +183,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     }
 
     /// <summary>
-    /// Whether a repeated command has had no effect. After its deadline, the sender may have had the cached reply evicted.
+    /// Whether a retried command is proved to have had no effect, and so may run. The proof holds only before the start deadline:
+    /// after it, the sender may have reported the request as finished, which evicts its cached reply.
     /// </summary>
     private bool MayRunAgain(BatchCall call, ReplyCache replyCache, TimeSpan now) =>
         call.Failover is not null && now < call.StartBy && !replyCache.TryFind(call.Request, out _)

@@ -5,9 +5,10 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Leaders;
 
 /// <summary>
-/// The earlier attempts of a command that its origin repeats in a higher term. A leader stores a change only after another
-/// primary has, and each of them caches the reply. So an attempt had no effect, and never will, if its leader or all other
-/// primaries have promised the higher term and lack the reply.
+/// The earlier attempts of a command that its origin retries in a higher term. The new leader must prove that they had no effect
+/// before it runs the command again. A leader stores a change only after another primary has, and both cache the reply. An
+/// attempt therefore had no effect, and never will, if either its leader or every other primary has promised the higher term and
+/// has no cached reply.
 /// </summary>
 /// <param name="EarlierLeaders">The leaders of the attempts whose outcome is unknown.</param>
 /// <param name="FirstSentAt">The start of the first attempt, on this node's monotonic clock.</param>
@@ -29,5 +30,5 @@ internal sealed record Failover(ImmutableArray<NodeId> EarlierLeaders, TimeSpan 
 
 /// <summary>A primary that has promised the batch's term, and has reported its cached replies to the repeated commands.</summary>
 /// <param name="Node">The primary.</param>
-/// <param name="IntactFor">The time for which its cache has lost no reply.</param>
+/// <param name="IntactFor">The time since its reply cache last lost a reply that a retry could need.</param>
 internal readonly record struct Witness(NodeId Node, TimeSpan IntactFor);

@@ -15,7 +15,8 @@ namespace KvStore.Core.Leaders;
 internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Bytes, long ExpiresAt)
 {
     /// <summary>
-    /// A number that differs after each change. It is the stored state's stamp until a command changes the key.
+    /// The change token that conditional operations compare. It starts as a hash of the stored state, and is incremented by each
+    /// command of the batch that changes the key.
     /// </summary>
     public ulong Stamp { get; init; }
 
@@ -31,7 +32,10 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     /// <summary>For a restore: all siblings to write, each with its own expiry.</summary>
     internal RestoredKey? Restored { get; init; }
 
-    /// <summary>The marker of an object that was built from <see cref="RestoredPart"/>s.</summary>
+    /// <summary>
+    /// For a collection restored from <see cref="RestoredPart"/>s: identifies the restore, and whether more parts follow. It is
+    /// stored in place of a request ID.
+    /// </summary>
     internal RequestId Mark { get; init; }
 
     public static KeyContent Of(SiblingSet state, ConflictPolicy policy, long wallMilliseconds) =>
@@ -46,7 +50,10 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
             }
             : new KeyContent { Stamp = ObjectView.StampOf(state), History = ValueHistory.Replaced };
 
-    /// <summary>Returns the new marker. An object that a client changes between two parts stays marked as unfinished.</summary>
+    /// <summary>
+    /// Returns the restore mark after a change. If a client modifies a partly restored collection, the mark is kept, so that the
+    /// collection is still recognized as incomplete.
+    /// </summary>
     internal RequestId MarkAfter(in KeyContent before) =>
         Restored is null && RestoredPart.IsUnfinished(before.Mark) && Members is not null
         && Members.Origin == before.Members!.Origin

@@ -100,8 +100,8 @@ internal sealed class LeaderQueues
     }
 
     /// <summary>
-    /// Returns the next runnable call at a key. Refuses expired calls: their senders were told that the outcome is unknown, and
-    /// they should not run late.
+    /// Returns the next runnable call at a key. Refuses the calls whose start deadline has passed, because their senders may have
+    /// stopped waiting and do not expect them to take effect later.
     /// </summary>
     private WaitingCall? NextRunnable(LeaderKey key, TimeSpan now, List<LeaderEffect> effects)
     {

@@ -134,7 +134,7 @@ internal sealed class RegisterBatch
     }
 
     /// <summary>
-    /// Whether the sender has already confirmed the reply, which makes this request a delayed duplicate.
+    /// Whether the sender has reported this request as finished (settled), which makes this copy a delayed duplicate.
     /// </summary>
     private bool IsSettled(RegisterRequest request)
     {

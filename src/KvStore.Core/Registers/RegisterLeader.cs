@@ -491,7 +491,8 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
         ResetRound();
         (_promisedBallot, _hasRival) = (Ballot.None, round.HasRival);
         var pause = _backoff.After(round, time.Random);
-        // The higher ballot is probably a former leader's, so the first retry needs no backoff.
+        // A first loss to a higher ballot usually means that a former leader left that ballot behind, not that another proposer
+        // is active, so retry without backoff.
         if (_backoff.Losses == 1 && round.Highest > round.Ballot && !_isRingStale)
             BeginBatch(time, effects);
         else
@@ -526,6 +527,6 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
 /// <param name="Now">The monotonic time, on which deadlines are measured.</param>
 /// <param name="Wall">The time, in milliseconds since 1970 (UTC).</param>
 /// <param name="Random">A new random number for each event.</param>
-/// <param name="Majority">The time that the other primaries' clocks have reached. A value expires only when this time has passed
-/// its expiry too.</param>
+/// <param name="Majority">The time reached by the clocks of enough other primaries to form a majority with this node. A value
+/// expires only when this time has also passed its expiry, so that one fast clock cannot expire it early.</param>
 internal readonly record struct LeaderTime(TimeSpan Now, long Wall, ulong Random, MajorityTime Majority = default);

@@ -141,7 +141,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     {
         var batch = call.Batch!;
         if (state.Terms.Refuses(call.Term)) return Refuse(call, Refusal.StaleTerm, effects);
-        // No coordinator would decide on its proposal.
+        // After the deadline the coordinator has stopped, so the proposal would get no verdict and would block its keys.
         if (call.IsProposal && time.Now > batch.Deadline) return Refuse(call, Refusal.Expired, effects);
         // A batch that skipped the quorum read relies on the local copy. If that was lost, the refusal makes the leader read the
         // key from the other primaries.

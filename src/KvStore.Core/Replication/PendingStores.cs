@@ -144,7 +144,10 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         Proposals.Clear();
     }
 
-    /// <summary>Issues the ticket of a storage batch that completes this key's calls, and writes or queues the batch.</summary>
+    /// <summary>
+    /// Assigns a ticket (ID) to the storage write of this key's calls. A write that has minted dots is queued if it is a proposal
+    /// or if proposals are pending, so that dots reach the commit log in order. Any other write goes to storage at once.
+    /// </summary>
     private void Issue(PendingKey pending, ulong mintedBefore, List<ReplicaEffect> effects)
     {
         var ticket = new StoreTicket(++_lastTicket);

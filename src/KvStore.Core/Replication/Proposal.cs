@@ -19,8 +19,8 @@ internal enum ProposalVerdict : byte
 /// A change that a replica has computed and holds back from storage. Its key stays locked meanwhile. Owned by
 /// <see cref="ProposalQueue"/>; to a coordinator it is an opaque handle.
 /// </summary>
-/// <param name="key">The key that carries the calls; for a multi-key change, the last one.</param>
-/// <param name="ticket">The ticket of its store.</param>
+/// <param name="key">The changed key, which holds the calls in flight. For a multi-key change, the last changed key.</param>
+/// <param name="ticket">The ID of the storage write that is issued if the proposal is accepted.</param>
 /// <param name="incarnation">The incarnation of its dots.</param>
 /// <param name="mintedBefore">The last counter that was minted before them.</param>
 internal sealed class Proposal(PendingKey key, StoreTicket ticket, Incarnation? incarnation, ulong mintedBefore)

@@ -18,11 +18,12 @@ namespace KvStore.Core.Replication;
 /// partition.</para>
 /// <para>Invariants: (1) at most one read-merge-write per key is in flight, and calls that arrive meanwhile are applied together
 /// after it; (2) dots reach the log in counter order, so a crash leaves a gapless
-/// prefix of an incarnation; (3) the incarnation, under which the replica numbers its writes, is replaced when data that others
-/// still hold is dropped or a store's outcome is unknown, and no dot is minted until the next one is durable; (4) a call is
-/// acknowledged only after the store that contains it, and reads do not see that store earlier; (5) only a complete primary
-/// replies "not found"; (6) the tree reflects the states that are stored or being stored.</para>
-/// <para>Based on Riak KV's vnode; its issues kv679 and #1643 motivate the rules for incarnations.</para>
+/// prefix of an incarnation; (3) the replica begins a new incarnation when it drops data that other nodes still hold or a store's
+/// outcome is unknown, and mints no dot until the new one is durable; (4) a call is acknowledged only after the store that
+/// contains it, and reads do not see that store earlier; (5) only a complete primary replies "not found"; (6) the tree
+/// reflects the states that are stored or being stored.</para>
+/// <para>Based on Riak KV's vnode. Incarnations prevent a replica that has lost data from minting a dot that it has used before,
+/// which other replicas would discard as already seen (see Riak KV issues kv679 and #1643).</para>
 /// </summary>
 internal sealed class Replica
 {
@@ -346,7 +347,10 @@ internal sealed class Replica
 
     // Incarnations and watermarks.
 
-    /// <summary>A new incarnation and its first lease, counters 1 to <paramref name="leaseEnd"/>, are durable.</summary>
+    /// <summary>
+    /// Called when a new incarnation and its first lease are durable. A lease is a range of dot counters that is reserved on
+    /// disk, here 1 to <paramref name="leaseEnd"/>.
+    /// </summary>
     public void OnIncarnationBegun(Incarnation incarnation, ulong leaseEnd, ReplicaTime time, List<ReplicaEffect> effects)
     {
         _state.OnIncarnationBegun(incarnation, leaseEnd);

@@ -5,11 +5,11 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Routing;
 
 /// <summary>
-/// Routes the requests that this node receives from clients to the leader of one partition. It remembers the leader's term, and
-/// binds each attempt to it. Whenever the leader is not the first healthy primary, it asks that primary to lead, while requests
-/// continue on the old route. Once there is a new route, it repeats the attempts that are stuck at an unhealthy node. If the
-/// other primaries keep a leader that this node cannot use, one of them relays the requests. Owned by the coordinator; not
-/// thread-safe.
+/// Routes the requests that this node receives from clients to the leader of one partition. Each attempt carries the leader's
+/// term and may run only in that term. The preferred leader is the first healthy primary. While another node leads, this class
+/// asks the preferred one to stand for election (a lookup), and keeps using the current leader. When the route changes, it
+/// retries the attempts that are stuck at an unhealthy node. If the other primaries keep a leader that this node finds slow or
+/// unreachable, one of them relays the requests. Owned by the coordinator; not thread-safe.
 /// <para>Invariants: (1) a call has at most one open attempt, and the replies to others are ignored; (2) after an attempt with
 /// an unknown outcome, the next one has a higher term, in which the earlier one can no longer take effect; (3) an attempt is
 /// abandoned only when there is another route, so a slow cluster is not slowed further by repetitions.</para>
@@ -19,7 +19,10 @@ internal sealed class PartitionRoute
     /// <summary>The interval between ticks while <see cref="NeedsTick"/> holds, and between the first lookups.</summary>
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(40);
 
-    /// <summary>Enough for a failover, after which the client learns that the disks are full.</summary>
+    /// <summary>
+    /// The number of refusals after which a busy reply, such as for a full disk, is returned to the client. The retries leave
+    /// time for a failover to another primary.
+    /// </summary>
     public const int MaxBusyAttempts = 6;
 
     /// <summary>The number of lookups after which their interval doubles, up to <see cref="MaxLookupInterval"/>.</summary>
@@ -82,7 +85,8 @@ internal sealed class PartitionRoute
         }
         else if (result.Status == Candidacy.Outvoted)
         {
-            // Only the preferred candidate's referral is followed, so referrals cannot form a cycle.
+            // The candidate lost, and its reply names the current leader. Look that leader up only if the reply came from the
+            // preferred candidate, so that lookups cannot form a cycle.
             var hop = view.IsHealthy(leader) ? leader : view.IsReachable(result.Relay) ? result.Relay : candidate;
             if (candidate == Preferred(view) && (term != _term || hop != _via || !IsUsable(view)))
                 effects.Add(new RouteEffect.Lookup(leader, hop, _atLeast));

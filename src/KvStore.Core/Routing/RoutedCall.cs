@@ -42,7 +42,10 @@ internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
 
     public bool IsOpen(int attempt) => Volatile.Read(ref _openAttempt) == attempt;
 
-    /// <summary>Returns true once for each attempt: to the handler of its reply, or to the route that abandons it.</summary>
+    /// <summary>
+    /// Ends an attempt atomically. The reply handler and the route, which may abandon the attempt, race to call this; only the
+    /// first caller gets true.
+    /// </summary>
     public bool TryEndAttempt(int attempt) => Interlocked.CompareExchange(ref _openAttempt, 0, attempt) == attempt;
 
     public void BeginAttempt(Term term, NodeId via)

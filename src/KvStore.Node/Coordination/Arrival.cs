@@ -6,7 +6,8 @@ namespace KvStore.Node.Coordination;
 
 /// <summary>How a write, a command or a strong request reached the coordinator.</summary>
 /// <param name="ReplyTo">The recipient of the reply.</param>
-/// <param name="MayRoute">Whether this node is its origin, and sends it to an elected leader if its bucket has one.</param>
+/// <param name="MayRoute">Whether the request may still be routed to an elected leader. False once it has passed through the
+/// origin's router.</param>
 internal readonly record struct Arrival(IActorRef ReplyTo, bool MayRoute = true)
 {
     /// <summary>The term in which this node must run it; null if it is not bound to a term.</summary>

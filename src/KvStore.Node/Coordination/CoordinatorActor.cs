@@ -16,12 +16,13 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// /user/kv/coordinator: routes client requests. A plain read or write gets a short-lived child that contacts the replicas,
-/// replies once and stops. A command goes to a <see cref="LeaderActor"/>, and a request on a strong key to the
-/// <see cref="StrongLeadersActor"/>.
+/// /user/kv/coordinator: routes client requests. A plain read or write (a Get or Put message) gets a short-lived child that
+/// contacts the replicas, replies once and stops. A command (a Redis command that is evaluated at the leader) goes to a
+/// <see cref="LeaderActor"/>, and a request on a strong key to the <see cref="StrongLeadersActor"/>.
 /// <para>Writes and commands run at the leader of their partition, so that only replicas assign write IDs (dots), a hot key does
 /// not accumulate siblings, and proposers of a strong key do not compete. The <see cref="RequestRouter"/> takes them to an
-/// elected leader. Where there can be none, they are forwarded to the first reachable primary, and run without a term.</para>
+/// elected leader. If the bucket does not use terms (elections), or no majority of the primaries is reachable, they are forwarded
+/// to the first reachable primary and run without a term.</para>
 /// <para>A failed child is not restarted, and its client times out with an unknown outcome. An invariant violation is
 /// escalated.</para>
 /// Invariants: (1) there are at most <c>requests-in-flight</c> request actors, and further requests are rejected at once with
@@ -116,7 +117,7 @@ internal sealed class CoordinatorActor : ReceiveActor
             StartChild(QuorumRead.Props(_context, PlanOf(get.Key, quorum), quorum, get, Sender), "get");
     }
 
-    /// <summary>Runs an attempt if this node leads in its term, or relays it to the node that does.</summary>
+    /// <summary>Runs a routed request if this node is the leader of the request's term, or relays it to that leader.</summary>
     private void OnRouted(LeaderProtocol.RoutedRequest routed, IActorRef replyTo)
     {
         var now = Now;
@@ -146,7 +147,10 @@ internal sealed class CoordinatorActor : ReceiveActor
         else OnRegister((ClientProtocol.DoRegister)request with { Budget = budget, Until = until }, arrival);
     }
 
-    /// <summary>Returns true if the router has taken the request, or it was refused because too many are waiting there.</summary>
+    /// <summary>
+    /// Passes the request to the router if this node is its origin and it needs an elected leader. Rejects it as busy if the
+    /// router's queue is full. Returns false if the caller must handle the request.
+    /// </summary>
     private bool TryRoute(ClientProtocol.ILeaderRequest request, PreferenceList plan, Quorum quorum, in Arrival arrival)
     {
         if (!arrival.MayRoute || !Mandate.IsRequired(_context.Ring, plan, quorum)) return false;
@@ -253,8 +257,9 @@ internal sealed class CoordinatorActor : ReceiveActor
     }
 
     /// <summary>
-    /// In a bucket that has terms, a command without one can succeed only through fallbacks. Otherwise it must not start: if a
-    /// primary came back meanwhile, it would compete with the elected leader.
+    /// Whether a command may run without an elected leader. In a bucket that uses terms, no majority was reachable, so the
+    /// command can meet its quorum only with fallbacks. If none is usable, it must not start: it could succeed only if a primary
+    /// came back, and would then compete with the elected leader.
     /// </summary>
     private bool MayRunWithoutTerm(PreferenceList plan, Quorum quorum) =>
         !Mandate.IsRequired(_context.Ring, plan, quorum) || (quorum.Sloppy && plan.Fallbacks.Any(_context.IsReachable));

@@ -121,7 +121,8 @@ internal sealed class LeaderActor : UntypedActor
         var call = new LeaderCall(request, function, run.Deadline, Sender)
         {
             IsRepeat = request.IsRepeat || run.Failover is not null,
-            // The client's own earlier attempts are unknown to the origin, so they cannot be ruled out.
+            // Failover lists only the router's attempts. If the client has also retried, its earlier attempts are not listed, so
+            // the leader cannot prove that the command had no effect.
             Failover = request.IsRepeat ? null : run.Failover,
             Mandate = run.Mandate,
             StartBy = request.Until ?? run.Deadline,

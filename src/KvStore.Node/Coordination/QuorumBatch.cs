@@ -108,7 +108,10 @@ internal sealed class QuorumBatch : WriteDriver
         else Succeed(outcome.Tally.Primaries >= Quorum.Among(Plan.Primaries.Length).R ? _sentAt : null);
     }
 
-    /// <summary>A term is effective at a majority, so its reads need one whatever the bucket's R.</summary>
+    /// <summary>
+    /// Returns the batch's quorum. In a term, R is raised to a majority: only a majority is sure to include a primary that has
+    /// promised any newer term.
+    /// </summary>
     private static Quorum QuorumOf(CommandBatch batch, TimeSpan sinceStart) =>
         Leader.QuorumOf(batch.Bucket, sinceStart) is var quorum && batch.Mandate is null ? quorum : quorum.ReadingMajority;
 

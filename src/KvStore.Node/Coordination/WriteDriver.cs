@@ -22,7 +22,7 @@ internal abstract class WriteDriver(
     RequestContext context, PreferenceList plan, Quorum quorum, BucketName bucket, Mandate? mandate)
     : UntypedActor
 {
-    /// <summary>The tag of the replies to a check of the term. Subclasses use the tags from 0.</summary>
+    /// <summary>The correlation tag of the replies to a term check. Subclasses use non-negative tags.</summary>
     private const long CheckTag = -1;
 
     private readonly List<PutEffect> _effects = [];
@@ -107,7 +107,8 @@ internal abstract class WriteDriver(
                 EndCheck(_check?.Driver.Result);
                 break;
             case ReplicaProtocol.ReplicaStored m:
-                // During a check, this shows that a write that shares the proposal was accepted.
+                // Concurrent writes of a key can share a proposal. An acknowledgment during the term check means that another of
+                // them got the proposal accepted, so the check is no longer needed.
                 EndCheck(isCurrent: true);
                 _operation.OnAck(m.Node, m.Durable, _effects);
                 break;
@@ -168,7 +169,7 @@ internal abstract class WriteDriver(
                 context.Alarms.Set(ref _hedge, timer.After, Self);
                 break;
             case PutEffect.Reply { Outcome: { Refusal: Refusal.StaleTerm } outcome }:
-                // The origin treats a deposed leader like one that it cannot reach.
+                // Report a deposed leader as unreachable, so that the origin retries the request.
                 Reply(outcome with { Refusal = Refusal.Unreachable });
                 break;
             case PutEffect.Reply reply:

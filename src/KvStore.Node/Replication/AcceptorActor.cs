@@ -41,7 +41,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
 
     public const int MaxQueries = 4096;
 
-    /// <summary>The time that a vote request may wait before a higher ballot displaces it.</summary>
+    /// <summary>The wait after which a queued prepare or accept is rejected if one with a higher ballot is behind it.</summary>
     private static readonly TimeSpan Round = new RegisterOptions().RoundTimeout;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();

@@ -210,7 +210,8 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Returns true if a leader's read may run now. Otherwise it is refused, or repeated when its term has been promised.
+    /// Returns true if a leader's read may run now. A read of a superseded term is refused. Otherwise the replica first promises
+    /// the term durably and finishes the calls of lower terms, and then handles the read again.
     /// </summary>
     private bool AdmitsTerm(ReplicaProtocol.ReadReplica read)
     {

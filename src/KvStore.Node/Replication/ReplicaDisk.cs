@@ -135,7 +135,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     }
 
     /// <summary>
-    /// Changes the index of deleted and expiring keys in order with the stores; returns the tag of the Committed that follows.
+    /// Adds or removes entries in the index of deleted and expiring keys, in order with the stores. Returns the tag of the
+    /// Committed reply.
     /// </summary>
     public long WriteDue(IEnumerable<DueKey> entries, bool arePresent)
     {

@@ -15,8 +15,8 @@ namespace KvStore.Node.Routing;
 /// thread.
 /// </summary>
 /// <param name="context">The coordinator's context.</param>
-/// <param name="coordinator">The coordinator, which passes the replies and the alarm back.</param>
-/// <param name="runHere">Runs an attempt of which this node is the leader.</param>
+/// <param name="coordinator">The coordinator actor, which receives the router's replies and alarms and passes them to it.</param>
+/// <param name="runHere">Handles an attempt whose first hop is this node.</param>
 /// <param name="runWithoutTerm">Handles a client's request for which no leader can be elected.</param>
 internal sealed class RequestRouter(
     RequestContext context, IActorRef coordinator, Action<LeaderProtocol.RoutedRequest, IActorRef> runHere,
@@ -37,7 +37,8 @@ internal sealed class RequestRouter(
         var deadline = request.Until ?? view.Now + request.Budget;
         var call = new ClientCall(request, partition, client, view.Now, deadline)
         {
-            // A register recognizes a late plain write only among its last few changes.
+            // A strong key deduplicates a DoRegister write only against its last RegisterValue.MaxRecent changes, so a delayed
+            // attempt could be applied a second time.
             MayOverlap = request is not ClientProtocol.DoRegister { Command: not RegisterCommand.Get },
         };
         (_routes[partition.Value] ??= new PartitionRoute()).OnCall(call, view, _effects);
@@ -111,7 +112,8 @@ internal sealed class RequestRouter(
                 runWithoutTerm(call);
                 break;
             case RouteEffect.NoLeader { Call: ClientCall call }:
-                // As after a lost connection, the client may repeat the request, and is then told what is known of it.
+                // An earlier attempt may have taken effect. Report an unknown outcome, as for a lost connection, so that the
+                // client can retry under the same request ID.
                 call.Reply(LinkTraffic.Refuse(call.Request, context.Self, Refusal.Unreachable, wasSent: true)!);
                 break;
             case RouteEffect.Fail { Call: ClientCall call }:

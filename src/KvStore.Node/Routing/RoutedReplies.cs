@@ -5,7 +5,7 @@ using KvStore.Wire;
 
 namespace KvStore.Node.Routing;
 
-/// <summary>Classifies the replies to routed requests, and builds those that the origin gives itself. Pure.</summary>
+/// <summary>Classifies the replies to routed requests, and builds the failure replies that the origin generates. Pure.</summary>
 internal static class RoutedReplies
 {
     /// <summary>Returns why the request needs another attempt, or null if the reply is final.</summary>

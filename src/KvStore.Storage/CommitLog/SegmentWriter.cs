@@ -12,7 +12,8 @@ namespace KvStore.Storage.CommitLog;
 /// 1. When an append returns, the complete record is in the file and survives a process crash.
 /// 2. An append that fails for lack of space leaves no trace, because the file is truncated. If that fails too, its exception
 ///    (operation "ftruncate") is thrown instead, and the store must stop.
-/// 3. A record's "durable" field never claims more than was durable when the record was written.</para>
+/// 3. The durable offset in a record's header never exceeds the offset up to which the segment had been synced when the record
+///    was written. The value 1 means only that all earlier segments are durable.</para>
 /// </summary>
 internal sealed class SegmentWriter : IDisposable
 {
