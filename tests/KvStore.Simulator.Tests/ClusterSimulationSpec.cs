@@ -1,3 +1,4 @@
+using KvStore.Core.Placement;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 
@@ -5,6 +6,9 @@ namespace KvStore.Simulator.Tests;
 
 public sealed class ClusterSimulationSpec
 {
+    /// <summary>The cluster version for bugs in the path without an elected leader, which terms would mask.</summary>
+    private const int WithoutTerms = ClusterVersion.Objects;
+
     private static readonly Lazy<string[]> TracesOfAnotherProcess = new(() => SimulatorProcess.Run("--seed", "1").Split('\n'));
 
     public static TheoryData<string> Scenarios => [.. Scenario.All.Select(scenario => scenario.Name)];
@@ -53,15 +57,15 @@ public sealed class ClusterSimulationSpec
     /// <summary>The general checker must find bugs that lose data, without dedicated tests.</summary>
     [Theory]
     [Trait("Run", "Planted")]
-    [InlineData("AckCountedTwice", "partition")]
+    [InlineData("AckCountedTwice", "partition", WithoutTerms)]
     [InlineData("AckBeforeDurable", "outage")]
     [InlineData("EmptyReplicaVotes", "emptied")]
     [InlineData("MergeKeepsArriving", "crash")]
-    public void A_planted_bug_is_caught(string bug, string scenario)
+    public void A_planted_bug_is_caught(string bug, string scenario, int level = ClusterVersion.Highest)
     {
         using var planted = PlantedBug.Enable(bug);
         var caught = Enumerable.Range(1, 300)
-            .Select(seed => ClusterSimulation.Run(Scenario.Named(scenario)!, (ulong)seed, hasPlantedBug: true))
+            .Select(seed => ClusterSimulation.Run(Scenario.Named(scenario)! with { Level = level }, (ulong)seed, hasPlantedBug: true))
             .FirstOrDefault(
                 result => result.Violations.Any(violation => violation.StartsWith("lost write", StringComparison.Ordinal)));
         Assert.NotNull(caught);
@@ -73,12 +77,12 @@ public sealed class ClusterSimulationSpec
     [InlineData("RepeatRuns", "commands")]
     [InlineData("NoReading", "commands")]
     [InlineData("SendsOneKey", "commands")]
-    [InlineData("NoHandover", "commands-restart")]
-    public void A_planted_bug_of_leaders_is_caught(string bug, string scenario)
+    [InlineData("NoHandover", "commands-restart", WithoutTerms)]
+    public void A_planted_bug_of_leaders_is_caught(string bug, string scenario, int level = ClusterVersion.Highest)
     {
         using var planted = PlantedBug.Enable(bug);
         var caught = Enumerable.Range(1, 100)
-            .Select(seed => ClusterSimulation.Run(Scenario.Named(scenario)!, (ulong)seed, hasPlantedBug: true))
+            .Select(seed => ClusterSimulation.Run(Scenario.Named(scenario)! with { Level = level }, (ulong)seed, hasPlantedBug: true))
             .FirstOrDefault(
                 result => result.Violations.Any(violation => violation.Contains("increment", StringComparison.Ordinal)));
         Assert.NotNull(caught);

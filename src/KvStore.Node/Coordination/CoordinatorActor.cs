@@ -36,9 +36,9 @@ internal sealed class CoordinatorActor : ReceiveActor
     private readonly RequestRouter _router;
     private readonly Candidacies _candidacies;
     private readonly LeaderTable _leaders = new();
-    private IActorRef? _strongLeaders;
+    private readonly HashSet<IActorRef> _closingLeaders = [];
+    private LeaderTable.Entry? _strongLeaders;
     private IActorRef? _closeRequester;
-    private int _openLeaders;
     private long _started;
 
     public CoordinatorActor(RequestContext context, RequestCapacity capacity)
@@ -67,13 +67,14 @@ internal sealed class CoordinatorActor : ReceiveActor
         Receive<LeaderProtocol.TermPromised>(_candidacies.OnPromised);
         Receive<ReplicaProtocol.ReplicaRefused>(_ => { }); // a voter is asked again at the next lookup
         Receive<ReplicaProtocol.LeadershipRequest>(
-            ask => Leader(ask.Partition).Forward(ask), ask => ask.Partition.Value < _context.Ring.PartitionCount);
+            ask => Leader(ask.Partition).Actor.Forward(ask), ask => ask.Partition.Value < _context.Ring.PartitionCount);
         Receive<CloseLeaders>(_ => OnClose());
-        Receive<LeaderActor.LeaderClosed>(_ => OnLeaderClosed());
+        Receive<LeaderActor.LeaderClosed>(_ => OnLeaderClosed(Sender));
         Receive<Terminated>(ended =>
         {
-            if (ended.ActorRef.Equals(_strongLeaders)) _strongLeaders = null;
+            if (ended.ActorRef.Equals(_strongLeaders?.Actor)) _strongLeaders = null;
             else _leaders.Remove(ended.ActorRef);
+            OnLeaderClosed(ended.ActorRef);
         });
     }
 
@@ -245,9 +246,9 @@ internal sealed class CoordinatorActor : ReceiveActor
         else if (isStrong) ForwardToStrongLeader(arrival.Failover is null ? request : request with { IsRepeat = true }, client);
         else if (arrival.Mandate is null && !MayRunWithoutTerm(plan, quorum))
             client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
-        else if (!_context.LeaderCapacity.TryTake()) RefuseAsBusy(request, client);
+        else if (!Leader(plan.Partition).Slots.TryTake()) RefuseAsBusy(request, client);
         else
-            Leader(plan.Partition).Tell(
+            Leader(plan.Partition).Actor.Tell(
                 new LeaderActor.Run(request, bucket, Now + request.Budget)
                 {
                     Mandate = arrival.Mandate,
@@ -266,11 +267,16 @@ internal sealed class CoordinatorActor : ReceiveActor
 
     private void ForwardToStrongLeader(ClientProtocol.ILeaderRequest request, IActorRef client)
     {
+        _strongLeaders ??= StartStrongLeaders();
         if (request.Until < Now) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
-        else if (!_context.LeaderCapacity.TryTake()) RefuseAsBusy(request, client);
-        else
-            (_strongLeaders ??= Context.Watch(Context.ActorOf(StrongLeadersActor.Props(_context), $"strong-{++_started}")))
-                .Tell(request, client);
+        else if (!_strongLeaders.Slots.TryTake()) RefuseAsBusy(request, client);
+        else _strongLeaders.Actor.Tell(request, client);
+    }
+
+    private LeaderTable.Entry StartStrongLeaders()
+    {
+        var slots = _context.LeaderCapacity.NewShare();
+        return new(Context.Watch(Context.ActorOf(StrongLeadersActor.Props(_context, slots), $"strong-{++_started}")), slots);
     }
 
     /// <summary>
@@ -286,11 +292,13 @@ internal sealed class CoordinatorActor : ReceiveActor
         return null;
     }
 
-    private IActorRef Leader(PartitionId partition) =>
-        _leaders.Find(partition)
-        ?? _leaders.Add(
-            partition,
-            Context.Watch(Context.ActorOf(LeaderActor.Props(_context, partition), $"leader-{partition.Value}-{++_started}")));
+    private LeaderTable.Entry Leader(PartitionId partition)
+    {
+        if (_leaders.Find(partition) is { } known) return known;
+        var slots = _context.LeaderCapacity.NewShare();
+        var actor = Context.ActorOf(LeaderActor.Props(_context, partition, slots), $"leader-{partition.Value}-{++_started}");
+        return _leaders.Add(partition, new(Context.Watch(actor), slots));
+    }
 
     private static ClientProtocol.CommandDone NotRun(ClientProtocol.RunCommand request, CommandFailure reason) =>
         new(request.Request, RequestResult.NotDone, reason, default);
@@ -298,14 +306,14 @@ internal sealed class CoordinatorActor : ReceiveActor
     private void OnClose()
     {
         _closeRequester = Sender;
-        foreach (var leader in _leaders.All) leader.Tell(LeaderActor.CloseLeader.Instance);
-        _openLeaders = _leaders.Count;
-        if (_openLeaders == 0) _closeRequester.Tell(new LeadersClosed());
+        _closingLeaders.UnionWith(_leaders.All);
+        foreach (var leader in _closingLeaders) leader.Tell(LeaderActor.CloseLeader.Instance);
+        if (_closingLeaders.Count == 0) _closeRequester.Tell(new LeadersClosed());
     }
 
-    private void OnLeaderClosed()
+    private void OnLeaderClosed(IActorRef leader)
     {
-        if (--_openLeaders == 0) _closeRequester.Tell(new LeadersClosed());
+        if (_closingLeaders.Remove(leader) && _closingLeaders.Count == 0) _closeRequester.Tell(new LeadersClosed());
     }
 
     /// <summary>

@@ -23,6 +23,7 @@ internal sealed class LeaderActor : UntypedActor
 
     private readonly RequestContext _context;
     private readonly PartitionId _partition;
+    private readonly LeaderCapacity.Share _slots;
     private readonly Leader _leader;
     private readonly ElectedLeader _elected = new();
     private readonly List<LeaderEffect> _effects = [];
@@ -32,26 +33,25 @@ internal sealed class LeaderActor : UntypedActor
     private PreferenceList _plan = null!;
     private Alarm? _alarm;
     private ulong _seedCounter;
-    private int _usedCapacity;
     private int _closed;
 
-    public LeaderActor(RequestContext context, PartitionId partition)
+    public LeaderActor(RequestContext context, PartitionId partition, LeaderCapacity.Share slots)
     {
-        (_context, _partition, _isReachable) = (context, partition, context.IsReachable);
+        (_context, _partition, _slots, _isReachable) = (context, partition, slots, context.IsReachable);
         _leader = new Leader(context.Self);
     }
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(RequestContext context, PartitionId partition) =>
-        LocalProps.Of(() => new LeaderActor(context, partition));
+    public static Props Props(RequestContext context, PartitionId partition, LeaderCapacity.Share slots) =>
+        LocalProps.Of(() => new LeaderActor(context, partition, slots));
 
     protected override SupervisorStrategy SupervisorStrategy() => KvSupervision.OfRequests;
 
     protected override void PostStop()
     {
         _context.Alarms.Cancel(_alarm);
-        _context.LeaderCapacity.Release(_usedCapacity);
+        _slots.Close();
     }
 
     protected override void OnReceive(object message)
@@ -91,7 +91,6 @@ internal sealed class LeaderActor : UntypedActor
 
     private void OnRun(Run run)
     {
-        _usedCapacity++;
         var request = run.Request;
         if (RestoreCodec.TryRead(request.Invocation, out var batch))
         {
@@ -134,21 +133,15 @@ internal sealed class LeaderActor : UntypedActor
 
     private void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? readAt)
     {
-        Release(batch.Calls.Count);
+        _slots.Release(batch.Calls.Count);
         if (batch.Mandate is null) _leader.OnBatchEnded(batch, isDone, readAt, View(), _effects);
         else _elected.OnBatchEnded(batch, isDone, readAt, View(), _effects);
     }
 
     private void Refuse(ClientProtocol.RunCommand request, string error)
     {
-        Release(1);
+        _slots.Release(1);
         Sender.Tell(new ClientProtocol.BadRequest(request.Request, error));
-    }
-
-    private void Release(int count)
-    {
-        _usedCapacity -= count;
-        _context.LeaderCapacity.Release(count);
     }
 
     private LeaderView View()
@@ -186,7 +179,7 @@ internal sealed class LeaderActor : UntypedActor
                 Begin(begin.Batch, begin.Reads);
                 break;
             case LeaderEffect.Refuse refuse:
-                Release(1);
+                _slots.Release(1);
                 ((LeaderCall)refuse.Call).Tell(RequestResult.NotDone, refuse.Failure);
                 break;
             case LeaderEffect.RequestYield ask:

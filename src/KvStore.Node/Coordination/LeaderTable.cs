@@ -6,21 +6,22 @@ namespace KvStore.Node.Coordination;
 /// <summary>The leader actors of a coordinator, by partition. Owned by the coordinator actor.</summary>
 internal sealed class LeaderTable
 {
-    private readonly Dictionary<PartitionId, IActorRef> _leaders = [];
+    private readonly Dictionary<PartitionId, Entry> _leaders = [];
 
-    public int Count => _leaders.Count;
+    public IEnumerable<IActorRef> All => _leaders.Values.Select(leader => leader.Actor);
 
-    public IEnumerable<IActorRef> All => _leaders.Values;
+    public Entry? Find(PartitionId partition) => _leaders.GetValueOrDefault(partition);
 
-    public IActorRef? Find(PartitionId partition) => _leaders.GetValueOrDefault(partition);
-
-    public IActorRef Add(PartitionId partition, IActorRef leader) => _leaders[partition] = leader;
+    public Entry Add(PartitionId partition, Entry leader) => _leaders[partition] = leader;
 
     public void Remove(IActorRef leader)
     {
         foreach (var (partition, known) in _leaders)
         {
-            if (known.Equals(leader)) _leaders.Remove(partition);
+            if (known.Actor.Equals(leader)) _leaders.Remove(partition);
         }
     }
+
+    /// <summary>A leader actor. Each request that is sent to it needs a slot of its share.</summary>
+    public sealed record Entry(IActorRef Actor, LeaderCapacity.Share Slots);
 }

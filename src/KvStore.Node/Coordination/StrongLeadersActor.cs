@@ -24,6 +24,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(20);
 
     private readonly RequestContext _context;
+    private readonly LeaderCapacity.Share _slots;
     private readonly Func<NodeId, bool> _isReachable;
     private readonly Dictionary<BucketKey, StrongLeader> _busy = [];
     private readonly Dictionary<long, StrongLeader> _leadersByTag = [];
@@ -33,13 +34,12 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     private readonly ulong _seed;
     private ulong _randomCount;
     private long _lastTag;
-    private int _pendingRequests;
     private bool _isTicking;
     private RingEpoch _ringEpoch;
 
-    public StrongLeadersActor(RequestContext context)
+    public StrongLeadersActor(RequestContext context, LeaderCapacity.Share slots)
     {
-        (_context, _ringEpoch) = (context, context.Ring.Epoch);
+        (_context, _slots, _ringEpoch) = (context, slots, context.Ring.Epoch);
         // Reachability comes from gossip, not from link state, so that a reconnecting link does not fail requests.
         _isReachable = context.Reachability.IsReachable;
         _seed = context.Self.Low ^ (ulong)Now.Ticks;
@@ -49,14 +49,15 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(RequestContext context) => LocalProps.Of(() => new StrongLeadersActor(context));
+    public static Props Props(RequestContext context, LeaderCapacity.Share slots) =>
+        LocalProps.Of(() => new StrongLeadersActor(context, slots));
 
     protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
 
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _context.LeaderCapacity.Release(_pendingRequests);
+        _slots.Close();
     }
 
     protected override void OnReceive(object message)
@@ -110,13 +111,12 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
 
     private void Refuse(ClientProtocol.RunCommand run, string reason)
     {
-        _context.LeaderCapacity.Release(1);
+        _slots.Release(1);
         Sender.Tell(new ClientProtocol.BadRequest(run.Request, reason));
     }
 
     private void Add(BucketKey key, RegisterRequest request)
     {
-        _pendingRequests++;
         // Checks against the current ring, because the coordinator may have admitted the request under an earlier one.
         if (_context.Ring.Buckets.Find(key.Bucket) is not { IsStrong: true } bucket)
         {
@@ -247,8 +247,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
 
     private void Reply(RegisterRequest request, RegisterResult result)
     {
-        _pendingRequests--;
-        _context.LeaderCapacity.Release(1);
+        _slots.Release(1);
         var requester = (Requester)request.Tag!;
         RequestCounters.OnRegister(result, Now - requester.Since);
         if (!requester.IsCommand)
