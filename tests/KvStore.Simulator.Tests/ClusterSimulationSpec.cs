@@ -64,8 +64,9 @@ public sealed class ClusterSimulationSpec
     public void A_planted_bug_is_caught(string bug, string scenario, int level = ClusterVersion.Highest)
     {
         using var planted = PlantedBug.Enable(bug);
+        var faults = Scenario.Named(scenario)! with { Level = level };
         var caught = Enumerable.Range(1, 300)
-            .Select(seed => ClusterSimulation.Run(Scenario.Named(scenario)! with { Level = level }, (ulong)seed, hasPlantedBug: true))
+            .Select(seed => ClusterSimulation.Run(faults, (ulong)seed, hasPlantedBug: true))
             .FirstOrDefault(
                 result => result.Violations.Any(violation => violation.StartsWith("lost write", StringComparison.Ordinal)));
         Assert.NotNull(caught);
@@ -81,8 +82,9 @@ public sealed class ClusterSimulationSpec
     public void A_planted_bug_of_leaders_is_caught(string bug, string scenario, int level = ClusterVersion.Highest)
     {
         using var planted = PlantedBug.Enable(bug);
+        var faults = Scenario.Named(scenario)! with { Level = level };
         var caught = Enumerable.Range(1, 100)
-            .Select(seed => ClusterSimulation.Run(Scenario.Named(scenario)! with { Level = level }, (ulong)seed, hasPlantedBug: true))
+            .Select(seed => ClusterSimulation.Run(faults, (ulong)seed, hasPlantedBug: true))
             .FirstOrDefault(
                 result => result.Violations.Any(violation => violation.Contains("increment", StringComparison.Ordinal)));
         Assert.NotNull(caught);
