@@ -129,6 +129,16 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
             _rejections.Clear();
     }
 
+    /// <summary>
+    /// Loses a rejected round that could reach a majority only with slow acceptors: a higher ballot is faster than their votes.
+    /// </summary>
+    public void AbandonIfDelayed(Func<NodeId, bool> isSlow)
+    {
+        if (_isRejected && Stage is (RoundStage.Preparing or RoundStage.Accepting)
+            && electorate.IsBlockedBy(Missing.Where(isSlow).Concat(_rejections).ToHashSet()))
+            Stage = RoundStage.Lost;
+    }
+
     /// <summary>An acceptor is busy or unreachable: it will not vote unless the message is repeated.</summary>
     public void OnRefused(NodeId from)
     {

@@ -48,7 +48,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// <summary>The driver's current view of reachability. No new round begins while a majority is unreachable.</summary>
     public Func<NodeId, bool> IsReachable { get; init; } = static _ => true;
 
-    /// <summary>The driver's current view of slow nodes, which a read queries only if it needs them.</summary>
+    /// <summary>The driver's current view of slow nodes. Reads query them last, and rejected rounds do not wait for them.</summary>
     public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
 
     /// <summary>The key's preference list, which names the acceptors. Set by the first request.</summary>
@@ -100,6 +100,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
             _versionFloor = Math.Max(_versionFloor, promised.Floor);
         var before = round.Stage;
         round.OnReply(from, reply);
+        round.AbandonIfDelayed(IsSlow);
         // A ballot from a newer ring outranks all ballots of this ring. An acceptor that promised one sends an ordinary
         // rejection, not StaleEpoch, so check the ballot's epoch here.
         OnStaleRing(from, round.Highest.Epoch, effects);
@@ -176,8 +177,11 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
             : _hasRival ? RegisterFailure.Contention
             : RegisterFailure.NoMajority;
         ReplyWhere(request => request.Deadline <= now ? FailureOf(request, reason) : null, effects);
+        _round?.AbandonIfDelayed(IsSlow);
         if (IsIdle)
             ResetRound();
+        else if (_round is { Stage: RoundStage.Lost } lost)
+            OnLost(lost, time, effects);
         else if (now < _timeoutAt)
             return;
         else if (!_unasked.IsEmpty)

@@ -13,12 +13,16 @@ public sealed class RegisterLeaderSpec
         .ToDictionary(node => node, _ => AcceptorState<RegisterValue>.Empty);
 
     private readonly List<RegisterLeaderEffect> _asked = [];
-    private readonly RegisterLeader _leader = new(new BallotSource(A, start: 1), new RegisterOptions());
+    private readonly RegisterLeader _leader;
+    private readonly HashSet<NodeId> _slow = [];
     private readonly HashSet<NodeId> _away = [];
     private TimeSpan _now;
     private long _wall = 1_000;
     private MajorityTime _majority;
     private ulong _requests;
+
+    public RegisterLeaderSpec() =>
+        _leader = new RegisterLeader(new BallotSource(A, start: 1), new RegisterOptions()) { IsSlow = _slow.Contains };
 
     [Fact]
     public void All_waiting_commands_run_in_one_round_and_each_gets_its_own_reply()
@@ -95,6 +99,39 @@ public sealed class RegisterLeaderSpec
         Tick();
         _now += TimeSpan.FromSeconds(5);
         Assert.Equal(RegisterResult.NotDone(RegisterFailure.NoMajority), Ticked());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_rejected_round_does_not_wait_for_a_slow_acceptor(bool isSlowBeforeRejection)
+    {
+        var ballot = Assert.IsType<RegisterLeaderEffect.Prepare>(Assert.Single(Begin(Add()))).Ballot;
+        var rival = ballot with { Round = 9, Node = C };
+        var effects = new List<RegisterLeaderEffect>();
+        if (isSlowBeforeRejection) _slow.Add(C);
+
+        _leader.OnReply(B, new AcceptorReply<RegisterValue>.Rejected(ballot, rival), At(), effects);
+        if (!isSlowBeforeRejection)
+        {
+            Assert.Empty(effects);
+            _slow.Add(C);
+            _leader.OnTick(At(), effects);
+        }
+
+        Assert.True(Assert.IsType<RegisterLeaderEffect.Prepare>(Assert.Single(effects)).Ballot > rival);
+    }
+
+    [Fact]
+    public void A_rejection_by_a_slow_acceptor_does_not_end_the_round()
+    {
+        var ballot = Assert.IsType<RegisterLeaderEffect.Prepare>(Assert.Single(Begin(Add()))).Ballot;
+        var effects = new List<RegisterLeaderEffect>();
+        _slow.Add(C);
+
+        _leader.OnReply(C, new AcceptorReply<RegisterValue>.Rejected(ballot, ballot with { Round = 9, Node = C }), At(), effects);
+
+        Assert.Empty(effects);
     }
 
     [Theory]
