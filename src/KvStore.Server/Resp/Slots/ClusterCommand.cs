@@ -5,8 +5,8 @@ using KvStore.Core.Placement;
 namespace KvStore.Server.Resp.Slots;
 
 /// <summary>
-/// CLUSTER on the cluster port, in the formats of Redis 7. Each node is a master without replicas. Unreachable nodes are omitted:
-/// their slots already have another leader, and clients would wait for them when connecting.
+/// CLUSTER on the cluster port, in the formats of Redis 7. Each node is a master. Unreachable nodes are omitted: their slots
+/// already have another leader, and clients would wait for them when connecting.
 /// </summary>
 internal static class ClusterCommand
 {
@@ -38,12 +38,21 @@ internal static class ClusterCommand
         return directory.View() is { } current ? reply(current) : NoAddress;
     }
 
+    /// <summary>
+    /// Lists slow nodes as replicas of the first range. ioredis closes its connection to a node that is missing here and resends
+    /// the pending commands, which the node may already have executed.
+    /// </summary>
     private static RespReply.Array Slots(SlotView view) => List(
         from range in view.Map.Ranges()
         let leader = view.LeaderOf(range.First)
+        let replicas = view.Nodes.Where(node => range.First == 0 && node.IsSlow && node != leader)
         select List(
-            RespArguments.Integer(range.First), RespArguments.Integer(range.Last),
-            List(RespReply.OfText(leader.Host), RespArguments.Integer(leader.Port), RespReply.OfText(leader.Name), Map())));
+        [
+            RespArguments.Integer(range.First), RespArguments.Integer(range.Last), Endpoint(leader), .. replicas.Select(Endpoint),
+        ]));
+
+    private static RespReply.Array Endpoint(SlotNode node) =>
+        List(RespReply.OfText(node.Host), RespArguments.Integer(node.Port), RespReply.OfText(node.Name), Map());
 
     private static RespReply.Array Shards(SlotView view)
     {

@@ -14,6 +14,7 @@ namespace KvStore.Server.Tests.Resp.Slots;
 public sealed class ClusterPortSpec
 {
     private static readonly NodeId A = new(1, 1), B = new(2, 2), C = new(3, 3);
+    private static readonly RespReply PortOfB = RespArguments.Integer(2);
     private static readonly string[] Keys = [.. Enumerable.Range(0, 500).Select(i => $"k{i}")];
     private static readonly RespCommandTable Table = new(
         [
@@ -84,6 +85,18 @@ public sealed class ClusterPortSpec
             leaders.Add(_directory.View()!.Map.LeaderOf(SlotOf(KeyOfB)));
         }
         Assert.Equal([C, A, B], leaders);
+    }
+
+    [Fact]
+    public void A_slow_node_stays_in_the_slot_list_so_that_clients_keep_their_connections()
+    {
+        _slow.Add(B);
+        var ranges = Items(ClusterCommand.Execute(_directory, ["SLOTS"u8.ToArray()])).Select(Items).ToList();
+
+        Assert.DoesNotContain(PortOfB, ranges.Select(range => Items(range[2])[1]));
+        Assert.Equal([PortOfB], ranges.SelectMany(range => range.Skip(3)).Select(replica => Items(replica)[1]));
+
+        static List<RespReply> Items(RespReply reply) => [.. Assert.IsType<RespReply.Array>(reply).Items];
     }
 
     [Fact]
