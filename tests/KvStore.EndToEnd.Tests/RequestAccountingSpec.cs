@@ -10,9 +10,11 @@ public sealed class RequestAccountingSpec
 {
     private static readonly int Requests = TestLength.Of(500, 5_000);
 
+    private const int Keys = 50;
+
     /// <summary>Minimizes the background traffic between nodes.</summary>
     private const string Quiet = """
-        kv-store.timeouts { gossip-interval = 1m, hedge = 1s }
+        kv-store.timeouts { gossip-interval = 1m, hedge = 1s, slow-node = 1m }
         kv-store.anti-entropy { interval = 7d, reap-interval = 7d }
         """;
 
@@ -21,11 +23,13 @@ public sealed class RequestAccountingSpec
     {
         await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(RequestAccountingSpec)), Quiet);
         using var connection = await RespClient.Connect(group[1].Ports.Resp);
+        // The first write to a partition also elects its leader.
+        for (var i = 0; i < Keys; i++) Assert.Equal("OK", (await connection.Ask("SET", $"k{i}", "v")).Text);
         var before = await Figures.Of(group);
-        for (var i = 0; i < Requests; i++) Assert.Equal("OK", (await connection.Ask("SET", $"k{i}", "v")).Text);
+        for (var i = 0; i < Requests; i++) Assert.Equal("OK", (await connection.Ask("SET", $"k{i % Keys}", "v")).Text);
         var written = await Figures.Of(group);
         var began = Stopwatch.GetTimestamp();
-        for (var i = 0; i < Requests; i++) Assert.Equal("v", (await connection.Ask("GET", $"k{i}")).Text);
+        for (var i = 0; i < Requests; i++) Assert.Equal("v", (await connection.Ask("GET", $"k{i % Keys}")).Text);
         var read = await Figures.Of(group);
 
         Assert.Equal((Requests, Requests), (written.Children - before.Children, read.Children - written.Children));

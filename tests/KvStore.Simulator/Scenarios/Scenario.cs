@@ -124,6 +124,13 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
             HasCommands = true,
             HasStrongKeys = true,
         },
+        new(
+            "commands-sick-change", "counters are incremented while a node joins, one leaves, and leaders fail over", 3,
+            (world, cluster) => Task.WhenAll(Changes(cluster), Sickness.Many(world, cluster)))
+        {
+            HasCommands = true,
+            Heals = false,
+        },
         new("deletes-sick", "keys are deleted and forgotten while nodes stall and leaders fail over", 5, Sickness.Many)
         {
             HasDeletes = true,
