@@ -48,7 +48,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// <summary>The driver's current view of reachability. No new round begins while a majority is unreachable.</summary>
     public Func<NodeId, bool> IsReachable { get; init; } = static _ => true;
 
-    /// <summary>The driver's current view of slow nodes. Reads query them last, and rejected rounds do not wait for them.</summary>
+    /// <summary>The driver's view of slow nodes. Reads query them last, and rejected rounds do not wait for them.</summary>
     public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
 
     /// <summary>The key's preference list, which names the acceptors. Set by the first request.</summary>
