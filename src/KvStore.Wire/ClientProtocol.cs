@@ -32,7 +32,7 @@ internal static class ClientProtocol
         /// The time after which it must not start, on the local node's monotonic clock. It is never sent: it is set on arrival,
         /// so that time spent in a queue counts. A request that has started may use its whole budget.
         /// </summary>
-        TimeSpan? Until { get; set; }
+        TimeSpan? StartBy { get; set; }
     }
 
     /// <summary>Reads a key. The reply is <see cref="GetDone"/>.</summary>
@@ -89,7 +89,7 @@ internal static class ClientProtocol
         /// </summary>
         public RingEpoch ForwardedAtEpoch { get; init; }
 
-        public TimeSpan? Until { get; set; }
+        public TimeSpan? StartBy { get; set; }
     }
 
     /// <summary>The result of a read.</summary>
@@ -155,7 +155,7 @@ internal static class ClientProtocol
         /// <summary>The ring epoch under which the request was forwarded, as in <see cref="Put"/>.</summary>
         public RingEpoch ForwardedAtEpoch { get; init; }
 
-        public TimeSpan? Until { get; set; }
+        public TimeSpan? StartBy { get; set; }
     }
 
     /// <summary>The result of an operation on a strong key.</summary>
@@ -184,7 +184,7 @@ internal static class ClientProtocol
         /// <summary>The ring epoch under which the request was forwarded, as in <see cref="Put"/>.</summary>
         public RingEpoch ForwardedAtEpoch { get; init; }
 
-        public TimeSpan? Until { get; set; }
+        public TimeSpan? StartBy { get; set; }
     }
 
     /// <summary>The result of a command.</summary>

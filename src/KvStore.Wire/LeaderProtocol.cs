@@ -14,29 +14,31 @@ internal static class LeaderProtocol
     /// </summary>
     /// <param name="Term">The term.</param>
     /// <param name="EarlierLeaders">The leaders of the earlier attempts whose outcome is unknown.</param>
-    /// <param name="Timeout">The time that the request had to start when its origin received it.</param>
-    /// <param name="Budget">The rest of that time.</param>
+    /// <param name="StartTimeout">The time that the request had to start when its origin received it.</param>
+    /// <param name="StartTimeLeft">The rest of that time.</param>
     /// <param name="Request">A put, a command or a request on a strong key.</param>
     public sealed record RoutedRequest(
-        Term Term, ImmutableArray<NodeId> EarlierLeaders, TimeSpan Timeout, TimeSpan Budget,
+        Term Term, ImmutableArray<NodeId> EarlierLeaders, TimeSpan StartTimeout, TimeSpan StartTimeLeft,
         ClientProtocol.ILeaderRequest Request)
         : IWireMessage
     {
         /// <summary>The further time that the request has to finish once it has started.</summary>
-        public TimeSpan Overtime => Request.Budget > Timeout ? Request.Budget - Timeout : TimeSpan.Zero;
+        public TimeSpan ExtraTimeToFinish => Request.Budget > StartTimeout ? Request.Budget - StartTimeout : TimeSpan.Zero;
 
-        /// <summary>The end of the budget on the local node's monotonic clock. The link sets it on arrival.</summary>
-        public TimeSpan? Until { get; set; }
+        /// <summary>
+        /// The end of <see cref="StartTimeLeft"/> on the local node's monotonic clock. The link sets it on arrival.
+        /// </summary>
+        public TimeSpan? StartBy { get; set; }
     }
 
     /// <summary>The attempt did not reach the leader of its term, or its reply was lost.</summary>
     public sealed record NotRouted(AttemptFailure Failure) : IWireMessage;
 
     /// <summary>
-    /// Asks a candidate to lead in a term of at least <paramref name="AtLeast"/>. It is sent to <paramref name="Via"/>, which
+    /// Asks a candidate to lead in a term of at least <paramref name="MinTerm"/>. It is sent to <paramref name="Via"/>, which
     /// relays it if it is not the candidate. The reply is <see cref="LeaderFound"/>. The sender repeats it until it has one.
     /// </summary>
-    public sealed record FindLeader(RingEpoch Epoch, PartitionId Partition, NodeId Candidate, NodeId Via, Term AtLeast)
+    public sealed record FindLeader(RingEpoch Epoch, PartitionId Partition, NodeId Candidate, NodeId Via, Term MinTerm)
         : IWireMessage;
 
     /// <summary>The candidate's result. The other fields echo the request.</summary>

@@ -163,7 +163,7 @@ public sealed class AttemptDeadlineSpec
         Assert.All(reads, request => Assert.Equal(At(70), Applied(request, startBy: 100).Budget));
         Assert.All(reads, request => Assert.Equal(budget, Applied(request, startBy: 5000).Budget));
         Assert.All(changes, request => Assert.Equal(budget, Applied(request, startBy: 100).Budget));
-        Assert.All(changes, request => Assert.Equal(At(100), request.Until));
+        Assert.All(changes, request => Assert.Equal(At(100), request.StartBy));
 
         static ClientProtocol.IClientRequest Applied(IWireMessage request, int startBy) =>
             (ClientProtocol.IClientRequest)ClientDeadline.Apply(request, At(startBy), now: At(30));

@@ -86,7 +86,7 @@ public sealed class FrozenNodeSpec : TestKit, IAsyncLifetime
     {
         Assert.Equal(WriteStatus.Done, (await Write(Client(version, attemptTimeout: Patience), "v")).Status);
 
-        Assert.Equal(hasDeadline, Assert.Single(_started).Put.Until is not null);
+        Assert.Equal(hasDeadline, Assert.Single(_started).Put.StartBy is not null);
     }
 
     private static Task<WriteResult> Write(IActorRef client, string value) => client.Ask<WriteResult>(

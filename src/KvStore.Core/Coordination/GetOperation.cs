@@ -71,7 +71,7 @@ internal sealed class GetOperation
         if (_options.HedgeAfter > TimeSpan.Zero)
             effects.Add(new GetEffect.StartHedgeTimer(_options.HedgeAfter));
         ReadFromMore(effects);
-        Decide(effects);
+        CheckQuorum(effects);
     }
 
     /// <summary>A replica answered.</summary>
@@ -85,7 +85,7 @@ internal sealed class GetOperation
             _merged = SiblingSet.Sync(_merged, answer.Set);
         if (!IsAuthoritative(from, answer))
             ReadFromAll(effects);
-        Decide(effects);
+        CheckQuorum(effects);
     }
 
     /// <summary>A replica refused, or could not be reached.</summary>
@@ -105,7 +105,7 @@ internal sealed class GetOperation
         if (StateOf(from) == State.Asked)
             Set(from, State.Failed);
         ReadFromAll(effects);
-        Decide(effects);
+        CheckQuorum(effects);
     }
 
     /// <summary>A replica has merged what it was sent, and holds at least that.</summary>
@@ -114,11 +114,11 @@ internal sealed class GetOperation
         if (_finished || !_repairing.Remove(from))
             return;
         _upToDate.Add(from);
-        Decide(effects);
+        CheckQuorum(effects);
     }
 
     /// <summary>Continues with the plan of a newer ring. Replies from nodes that remain primaries are kept.</summary>
-    public void OnPlan(PreferenceList plan, List<GetEffect> effects)
+    public void OnPreferenceList(PreferenceList plan, List<GetEffect> effects)
     {
         if (_finished || plan.Epoch <= _plan.Epoch)
             return;
@@ -134,7 +134,7 @@ internal sealed class GetOperation
         _repairing.Clear();
         _unrepaired.Clear();
         ReadFromAll(effects);
-        Decide(effects);
+        CheckQuorum(effects);
     }
 
     /// <summary>
@@ -271,7 +271,7 @@ internal sealed class GetOperation
         effects.Add(new GetEffect.SendRead(node, _plan.Epoch));
     }
 
-    private void Decide(List<GetEffect> effects)
+    private void CheckQuorum(List<GetEffect> effects)
     {
         if (_replied)
         {

@@ -63,7 +63,7 @@ internal sealed class ListOperation(
     }
 
     /// <summary>Restarts with the primaries of a newer ring.</summary>
-    public void OnPlan(PreferenceList newer, List<ListEffect> effects)
+    public void OnPreferenceList(PreferenceList newer, List<ListEffect> effects)
     {
         if (_replied || newer.Epoch <= _plan.Epoch)
             return;

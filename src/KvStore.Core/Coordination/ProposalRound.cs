@@ -43,6 +43,7 @@ internal sealed class ProposalRound
             return;
         IsWithdrawn = true;
         effects.Add(
-            new PutEffect.Decide(_mayHaveSpread || _awaited.Count > 0 ? ProposalVerdict.Unanswered : ProposalVerdict.Rejected));
+            new PutEffect.SendVerdict(
+                _mayHaveSpread || _awaited.Count > 0 ? ProposalVerdict.Unanswered : ProposalVerdict.Rejected));
     }
 }

@@ -24,7 +24,7 @@ internal abstract record PutEffect
     public sealed record Send(NodeId Node, RingEpoch Epoch, SiblingSet Set, NodeId? FallbackFor) : PutEffect;
 
     /// <summary>Pass a verdict on the proposed write to the local replica, which then acknowledges or refuses it.</summary>
-    public sealed record Decide(ProposalVerdict Verdict) : PutEffect;
+    public sealed record SendVerdict(ProposalVerdict Verdict) : PutEffect;
 
     /// <summary>Call OnHedge after this long, unless finished.</summary>
     public sealed record StartHedgeTimer(TimeSpan After) : PutEffect;
@@ -38,7 +38,7 @@ internal abstract record PutEffect
     /// <summary>Have anti-entropy compare the partition soon with a primary that did not acknowledge and has no hint.</summary>
     public sealed record MarkDirty(NodeId Primary) : PutEffect;
 
-    /// <summary>Get a ring of at least this epoch and call OnPlan with the plan made from it.</summary>
+    /// <summary>Get a ring of at least this epoch and call OnPreferenceList with the plan made from it.</summary>
     public sealed record RefreshRing(RingEpoch AtLeast) : PutEffect;
 
     /// <summary>Answer the client. Exactly one for each operation.</summary>

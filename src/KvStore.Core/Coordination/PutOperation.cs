@@ -136,7 +136,7 @@ internal sealed class PutOperation
             Replicate(slot, effects);
         if (_hedgeAfter > TimeSpan.Zero && (_quorum.Sloppy || _proposal is not null))
             effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter));
-        Decide(effects);
+        CheckQuorum(effects);
     }
 
     /// <summary>Handles an acknowledgment from a replica, including the local one.</summary>
@@ -163,7 +163,7 @@ internal sealed class PutOperation
         if (_proposal is not null)
             Accept(effects);
         else
-            Decide(effects);
+            CheckQuorum(effects);
     }
 
     /// <summary>
@@ -176,7 +176,7 @@ internal sealed class PutOperation
             return;
         if (_proposal is { } proposal && from == _self)
         {
-            EndUnstored(proposal, refusal, effects);
+            FinishWithoutLocalStore(proposal, refusal, effects);
             return;
         }
 
@@ -187,7 +187,7 @@ internal sealed class PutOperation
             if (epoch > _plan.Epoch && epoch > _awaitedEpoch)
                 effects.Add(new PutEffect.RefreshRing(_awaitedEpoch = epoch));
             if (_proposal is not null)
-                Decide(effects);
+                CheckQuorum(effects);
             return;
         }
 
@@ -205,11 +205,11 @@ internal sealed class PutOperation
             primary.PrimaryRefused = true;
         foreach (var slot in _slots)
             Fail(slot, from, effects);
-        Decide(effects);
+        CheckQuorum(effects);
     }
 
     /// <summary>Continues with the preference list of a newer ring. Earlier acknowledgments still count.</summary>
-    public void OnPlan(PreferenceList plan, List<PutEffect> effects)
+    public void OnPreferenceList(PreferenceList plan, List<PutEffect> effects)
     {
         if (_finished || plan.Epoch <= _plan.Epoch)
             return;
@@ -244,7 +244,7 @@ internal sealed class PutOperation
                 Replicate(slot, effects);
         }
 
-        Decide(effects);
+        CheckQuorum(effects);
     }
 
     /// <summary>Sends the write to a fallback for each slow primary, if the quorum is still unmet.</summary>
@@ -342,7 +342,7 @@ internal sealed class PutOperation
     {
         var nextPlan = _proposal!.NextPlan;
         _proposal = null;
-        effects.Add(new PutEffect.Decide(ProposalVerdict.Accepted));
+        effects.Add(new PutEffect.SendVerdict(ProposalVerdict.Accepted));
         foreach (var slot in _slots)
         {
             if (!slot.Pending && !slot.Filled)
@@ -350,9 +350,9 @@ internal sealed class PutOperation
         }
 
         if (nextPlan is null)
-            Decide(effects);
+            CheckQuorum(effects);
         else
-            OnPlan(nextPlan, effects);
+            OnPreferenceList(nextPlan, effects);
     }
 
     /// <summary>Decides whether to keep waiting for the primaries that have not answered a proposal.</summary>
@@ -380,7 +380,7 @@ internal sealed class PutOperation
         && _plan.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node));
 
     /// <summary>Finishes because the local replica has refused the write, or has discarded the proposal.</summary>
-    private void EndUnstored(ProposalRound proposal, Refusal refusal, List<PutEffect> effects)
+    private void FinishWithoutLocalStore(ProposalRound proposal, Refusal refusal, List<PutEffect> effects)
     {
         if (refusal is Refusal.StorageLost or Refusal.HandedOn)
             Reply(RequestResult.Unknown, PutReason.Refused, Refusal.Unreachable, effects);
@@ -481,7 +481,7 @@ internal sealed class PutOperation
         Finish(effects);
     }
 
-    private void Decide(List<PutEffect> effects)
+    private void CheckQuorum(List<PutEffect> effects)
     {
         if (_proposal is { } proposal)
         {

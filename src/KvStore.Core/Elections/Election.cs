@@ -34,7 +34,7 @@ internal sealed class Election(NodeId self)
     /// <summary>The incumbent, while its promise is awaited before the others are asked.</summary>
     private NodeId? _first;
 
-    private Term _atLeast;
+    private Term _minTerm;
     private ulong _round;
     private TimeSpan _askedAt;
     private TimeSpan _sentAt;
@@ -42,16 +42,16 @@ internal sealed class Election(NodeId self)
     /// <summary>The last term that this node won. It may no longer be valid.</summary>
     public Mandate? Mandate { get; private set; }
 
-    /// <summary>Handles a node that asks this one to lead, in a term of at least <paramref name="atLeast"/>.</summary>
-    public void OnLookup(Term atLeast, in PartitionView view, List<ElectionEffect> effects)
+    /// <summary>Handles a node that asks this one to lead, in a term of at least <paramref name="minTerm"/>.</summary>
+    public void OnLookup(Term minTerm, in PartitionView view, List<ElectionEffect> effects)
     {
         if (!view.Plan.IsPrimary(self) || !view.ReachesMajority)
         {
             End(new ElectionResult(Candidacy.Declined), effects);
             return;
         }
-        _atLeast = Term.Max(_atLeast, atLeast);
-        if (Mandate is { } held && held.IsValidFor(view.Plan) && held.Term >= _atLeast)
+        _minTerm = Term.Max(_minTerm, minTerm);
+        if (Mandate is { } held && held.IsValidFor(view.Plan) && held.Term >= _minTerm)
         {
             End(new ElectionResult(Candidacy.Leads, held.Term), effects);
             return;
@@ -142,7 +142,7 @@ internal sealed class Election(NodeId self)
             ? Mandate is not null
             : _votes.TryGetValue(incumbent, out var vote) && vote.FindsHealthy(incumbent);
         _first = mayHaveWrites ? incumbent : null;
-        _proposed = new Term(Math.Max(highest.Number, _atLeast.Number) + 1, self);
+        _proposed = new Term(Math.Max(highest.Number, _minTerm.Number) + 1, self);
         _promised.Clear();
         Send(view, effects);
     }

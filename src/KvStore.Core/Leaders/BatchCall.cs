@@ -26,7 +26,7 @@ internal class BatchCall(RequestId request, IKeyFunction function, TimeSpan dead
     public bool IsRepeat { get; init; }
 
     /// <summary>The earlier attempts, if they all ran in lower terms; otherwise null.</summary>
-    public Failover? Failover { get; init; }
+    public EarlierAttempts? EarlierAttempts { get; init; }
 
     /// <summary>The term in which it must run; null if it runs without one.</summary>
     public Mandate? Mandate { get; init; }

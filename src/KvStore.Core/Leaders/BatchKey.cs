@@ -24,7 +24,7 @@ internal sealed class BatchKey(BucketKey name)
     public List<CachedReply> PeerReplies { get; } = [];
 
     /// <summary>
-    /// The repeated commands that the read of this key has proved to have had no effect. See <see cref="Failover"/>.
+    /// The repeated commands that the read of this key has proved to have had no effect. See <see cref="EarlierAttempts"/>.
     /// </summary>
     public ImmutableArray<RequestId> NeverApplied { get; set; } = [];
 
@@ -49,7 +49,7 @@ internal sealed class BatchKey(BucketKey name)
         ExpiresAt = Content.ExpiresAt,
         Restored = Content.Restored,
         Members = Content.Members,
-        Mark = Content.Mark,
+        RestoreMark = Content.RestoreMark,
         History = Content.History,
     };
 }

@@ -133,7 +133,12 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
                 : changed.Restored is null ? Bucket.ExpiryOf(changed.ExpiresAt, time.WallMilliseconds)
                 : changed.ExpiresAt;
             key.Content =
-                changed with { ExpiresAt = expiresAt, Stamp = key.Content.Stamp + 1, Mark = changed.MarkAfter(key.Content) };
+                changed with
+                {
+                    ExpiresAt = expiresAt,
+                    ChangeToken = key.Content.ChangeToken + 1,
+                    RestoreMark = changed.MarkAfter(key.Content),
+                };
             key.IsChanged = true;
         }
         (call.Result, call.Answer) = (RequestResult.Done, answer);
@@ -187,7 +192,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// after it, the sender may have reported the request as finished, which evicts its cached reply.
     /// </summary>
     private bool MayRunAgain(BatchCall call, ReplyCache replyCache, TimeSpan now) =>
-        call.Failover is not null && now < call.StartBy && !replyCache.TryFind(call.Request, out _)
+        call.EarlierAttempts is not null && now < call.StartBy && !replyCache.TryFind(call.Request, out _)
         && call.KeyIndexes.All(index => Keys[index].NeverApplied.Contains(call.Request));
 
     private void ReplyFromCache(BatchCall call, ReplyCache replyCache, ReadOnlySpan<CachedReply> ofBatch, TimeSpan now)

@@ -18,7 +18,7 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     /// The change token that conditional operations compare. It starts as a hash of the stored state, and is incremented by each
     /// command of the batch that changes the key.
     /// </summary>
-    public ulong Stamp { get; init; }
+    public ulong ChangeToken { get; init; }
 
     /// <summary>The members of a hash, list, set or sorted set (at least one); null for a string.</summary>
     public Members? Members { get; init; }
@@ -36,29 +36,29 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     /// For a collection restored from <see cref="RestoredPart"/>s: identifies the restore, and whether more parts follow. It is
     /// stored in place of a request ID.
     /// </summary>
-    internal RequestId Mark { get; init; }
+    internal RequestId RestoreMark { get; init; }
 
     public static KeyContent Of(SiblingSet state, ConflictPolicy policy, long wallMilliseconds) =>
         SiblingView.LatestShown(state, policy, wallMilliseconds, out _) is { } shown
             ? new KeyContent(true, shown.Value, shown.ExpiresAt)
             {
-                Stamp = ObjectView.StampOf(state),
+                ChangeToken = ObjectView.StampOf(state),
                 Stored = state,
                 Members = shown.Type == ObjectType.Bytes ? null : Members.Of(shown.Type, state.Cells),
-                Mark = shown.Type == ObjectType.Bytes ? default : shown.Request,
+                RestoreMark = shown.Type == ObjectType.Bytes ? default : shown.Request,
                 History = default,
             }
-            : new KeyContent { Stamp = ObjectView.StampOf(state), History = ValueHistory.Replaced };
+            : new KeyContent { ChangeToken = ObjectView.StampOf(state), History = ValueHistory.Replaced };
 
     /// <summary>
     /// Returns the restore mark after a change. If a client modifies a partly restored collection, the mark is kept, so that the
     /// collection is still recognized as incomplete.
     /// </summary>
     internal RequestId MarkAfter(in KeyContent before) =>
-        Restored is null && RestoredPart.IsUnfinished(before.Mark) && Members is not null
+        Restored is null && RestoredPart.IsUnfinished(before.RestoreMark) && Members is not null
         && Members.Origin == before.Members!.Origin
-            ? before.Mark
-            : Mark;
+            ? before.RestoreMark
+            : RestoreMark;
 }
 
 /// <summary>A command, as a function of its keys' content. It runs once, on the batch's content only.</summary>

@@ -35,7 +35,7 @@ internal sealed class ReplyCache
     public int Count { get; private set; }
 
     /// <summary>The keys whose cached replies must not be used.</summary>
-    public ForkedKeys RecentConflicts { get; } = new();
+    public RecentConflicts RecentConflicts { get; } = new();
 
     /// <summary>Returns the reply as it is cached: empty if it is too long.</summary>
     public static ReadOnlyMemory<byte> Cacheable(ReadOnlyMemory<byte> answer) =>

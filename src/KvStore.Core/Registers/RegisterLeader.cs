@@ -153,7 +153,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// unknown.</param>
     /// <param name="time">The current time.</param>
     /// <param name="effects">Receives the effects.</param>
-    public void OnPlan(PreferenceList newer, bool isEmptied, in LeaderTime time, List<RegisterLeaderEffect> effects)
+    public void OnPreferenceList(PreferenceList newer, bool isEmptied, in LeaderTime time, List<RegisterLeaderEffect> effects)
     {
         if (_list is null || newer.Epoch <= _list.Epoch)
             return;

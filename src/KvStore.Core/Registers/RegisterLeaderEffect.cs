@@ -30,7 +30,7 @@ internal abstract record RegisterLeaderEffect
     /// </summary>
     public sealed record Read(ImmutableArray<NodeId> To, Ballot Known, bool IsContinuation) : RegisterLeaderEffect;
 
-    /// <summary>Get a ring of at least this epoch, which that node has; answer with OnPlan.</summary>
+    /// <summary>Get a ring of at least this epoch, which that node has; answer with OnPreferenceList.</summary>
     public sealed record RefreshRing(NodeId From, RingEpoch AtLeast) : RegisterLeaderEffect;
 
     /// <summary>Reply to the requester.</summary>

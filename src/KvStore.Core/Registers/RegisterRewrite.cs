@@ -98,7 +98,7 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
     }
 
     /// <summary>Starts a new round with the voters of a newer ring.</summary>
-    public void OnPlan(PreferenceList newer, List<RegisterRewriteEffect> effects)
+    public void OnPreferenceList(PreferenceList newer, List<RegisterRewriteEffect> effects)
     {
         if (_replied || newer.Epoch <= _list.Epoch)
             return;

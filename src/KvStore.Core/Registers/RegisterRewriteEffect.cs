@@ -19,7 +19,7 @@ internal abstract record RegisterRewriteEffect
     /// <summary>Call <see cref="RegisterRewrite.OnTimer"/> with this number after the delay.</summary>
     public sealed record StartTimer(int Number, TimeSpan Delay) : RegisterRewriteEffect;
 
-    /// <summary>Get a ring of at least this epoch, which that node has; answer with OnPlan.</summary>
+    /// <summary>Get a ring of at least this epoch, which that node has; answer with OnPreferenceList.</summary>
     public sealed record RefreshRing(NodeId From, RingEpoch AtLeast) : RegisterRewriteEffect;
 
     /// <summary>Report the result, which is done or not done. The rewrite has ended.</summary>

@@ -46,7 +46,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     }
 
     /// <summary>Applies a multi-key call to the states of its keys.</summary>
-    public bool TryApplyTogether(PendingCall call, SiblingSet[] next, ReplicaTime time, List<ReplicaEffect> effects)
+    public bool TryApplyMultiKey(PendingCall call, SiblingSet[] next, ReplicaTime time, List<ReplicaEffect> effects)
     {
         if (call.Kind == CallKind.Discard && next[0].Cells.IsLarge)
         {
@@ -71,7 +71,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     {
         if (merged.HeadCount > 1)
             state.Replies.RecentConflicts.Add(pending.Key, time.Now);
-        writes.Observe(pending.Held!, merged, time);
+        writes.Observe(pending.StoredState!, merged, time);
     }
 
     /// <summary>Undoes what computing a proposal has recorded.</summary>
@@ -87,7 +87,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         switch (call.Kind)
         {
             case CallKind.Read:
-                queues.End(call, new ReplicaEffect.Answered(call.Id, state.Meta.ReplyTo(pending.Held!)), effects);
+                queues.End(call, new ReplicaEffect.Answered(call.Id, state.Meta.ReplyTo(pending.StoredState!)), effects);
                 return false;
             case CallKind.Merge:
                 next = Merge(pending.Key, next, call.Set!, call.SeenBySender, time);

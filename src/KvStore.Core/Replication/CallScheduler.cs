@@ -42,21 +42,21 @@ internal sealed class CallScheduler
     }
 
     /// <summary>Queues an admitted multi-key call, and runs it if its keys are free.</summary>
-    public void EnqueueTogether(IEnumerable<BucketKey> keys, PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
+    public void EnqueueMultiKey(IEnumerable<BucketKey> keys, PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
     {
         _queues.Enter(call);
         call.Keys = [.. keys.Select(key => _queues.Append(key, call, effects))];
-        RunTogether(call, time, effects);
+        RunMultiKey(call, time, effects);
     }
 
     /// <summary>Handles the result of loading a key.</summary>
     public void OnLoaded(BucketKey key, LoadResult result, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        if (_queues.Find(key) is not { Held: null } pending)
+        if (_queues.Find(key) is not { StoredState: null } pending)
             return;
         if (result.Set is { } set)
         {
-            pending.Held = _stores.Open(key, set);
+            pending.StoredState = _stores.Open(key, set);
             Run(pending, time, effects);
         }
         else
@@ -121,7 +121,7 @@ internal sealed class CallScheduler
     /// <summary>Applies a key's waiting calls up to the first multi-key call, and issues one store for them.</summary>
     private void Run(PendingKey pending, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        var (held, incarnation) = (pending.Held!, _state.Incarnation);
+        var (held, incarnation) = (pending.StoredState!, _state.Incarnation);
         var (next, lastMinted) = (held, incarnation.LastMinted);
         var (parked, taken, isSplit) = (0, 0, false);
         LargeMerge? lacking = null;
@@ -150,11 +150,11 @@ internal sealed class CallScheduler
             Fetches.Begin(pending, merge, time, effects);
         else if (isSplit)
             Resume([pending], time, effects);
-        else if (pending.Waiting is [{ Keys: not null } together, ..])
-            RunTogether(together, time, effects);
+        else if (pending.Waiting is [{ Keys: not null } multiKey, ..])
+            RunMultiKey(multiKey, time, effects);
     }
 
-    private void RunTogether(PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
+    private void RunMultiKey(PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
     {
         if (!call.IsFirstInAllQueues())
             return;
@@ -167,18 +167,18 @@ internal sealed class CallScheduler
         var keys = call.Keys!;
         for (var i = 0; i < keys.Length; i++)
         {
-            if (_evaluator.MergeNeedingFetch(call, i, keys[i].Held!) is not { } lacking)
+            if (_evaluator.MergeNeedingFetch(call, i, keys[i].StoredState!) is not { } lacking)
                 continue;
             call.ResetScan();
             Fetches.Begin(keys[i], lacking, time, effects);
             return;
         }
 
-        var (next, lastMinted) = (Array.ConvertAll(keys, static key => key.Held!), _state.Incarnation.LastMinted);
+        var (next, lastMinted) = (Array.ConvertAll(keys, static key => key.StoredState!), _state.Incarnation.LastMinted);
         foreach (var key in keys)
             key.Waiting.RemoveAt(0);
-        if (_evaluator.TryApplyTogether(call, next, time, effects))
-            _stores.StoreTogether(call, next, lastMinted, time, effects);
+        if (_evaluator.TryApplyMultiKey(call, next, time, effects))
+            _stores.StoreMultiKey(call, next, lastMinted, time, effects);
         _state.Incarnation.Extend(effects);
         Resume(keys, time, effects);
     }
@@ -208,7 +208,7 @@ internal sealed class CallScheduler
             return;
         }
 
-        pending.Held = SiblingSet.Empty;
+        pending.StoredState = SiblingSet.Empty;
         Run(pending, time, effects);
     }
 }

@@ -53,7 +53,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
         after = held;
         if (IsRepeated(write.Request, held, out dot))
             return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOn;
-        if (time.Now > write.Until)
+        if (time.Now > write.StartBy)
             return Refusal.Expired;
         if ((write.RefusesObjects || write.Mode != WriteMode.Overwrite)
             && ObjectView.HeadOf(held)?.IsDeadAt(time.ExpiryTime) == false)
@@ -114,7 +114,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
         var stamp = NextStamp(time);
         if (write.Members is { } members)
         {
-            after = ObjectWrites.Write(held, members, write.ExpiresAt, new CellWrite(dot, stamp), write.Mark);
+            after = ObjectWrites.Write(held, members, write.ExpiresAt, new CellWrite(dot, stamp), write.RestoreMark);
             return Refusal.None;
         }
 

@@ -69,7 +69,7 @@ internal sealed class PendingFetches(
     private static void DropStagedPages(PendingKey pending, List<ReplicaEffect> effects)
     {
         if (pending.Fetch!.HasStagedPages)
-            effects.Add(new ReplicaEffect.WritePages(pending.Key, PageBatch.DeletingBeyond(pending.Held!.Cells)));
+            effects.Add(new ReplicaEffect.WritePages(pending.Key, PageBatch.DeletingBeyond(pending.StoredState!.Cells)));
     }
 
     private void RefuseWaiting(PendingKey pending, Predicate<PendingCall> which, ReplicaTime time, List<ReplicaEffect> effects)

@@ -38,7 +38,7 @@ internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
     public bool IsProposal => Kind == CallKind.Coordinate && !Term.IsNone;
 
     /// <summary>The time at which the coordinator of a write or batch stops waiting.</summary>
-    public TimeSpan Deadline => Write?.Deadline ?? Write?.Until ?? Batch?.Deadline ?? TimeSpan.MaxValue;
+    public TimeSpan Deadline => Write?.Deadline ?? Write?.StartBy ?? Batch?.Deadline ?? TimeSpan.MaxValue;
 
     /// <summary>The write to coordinate.</summary>
     public WriteRequest? Write { get; init; }
@@ -124,7 +124,7 @@ internal sealed class PendingKey(BucketKey key)
     public BucketKey Key { get; } = key;
 
     /// <summary>The stored state; null while it is being loaded.</summary>
-    public SiblingSet? Held { get; set; }
+    public SiblingSet? StoredState { get; set; }
 
     /// <summary>The state being written; null if there is no write in flight.</summary>
     public SiblingSet? Storing { get; set; }
@@ -132,13 +132,13 @@ internal sealed class PendingKey(BucketKey key)
     public CellFetch? Fetch { get; set; }
 
     /// <summary>Whether it is not being read, written or fetched.</summary>
-    public bool IsFree => Held is not null && Storing is null && Fetch is null;
+    public bool IsFree => StoredState is not null && Storing is null && Fetch is null;
 
     /// <summary>The other keys of the write in flight.</summary>
     public PendingKey[] StoredWith { get; set; } = [];
 
     /// <summary>Whether the coordinators have received the write in flight, because it is logged or proposed.</summary>
-    public bool IsAnnounced { get; set; }
+    public bool IsMintReported { get; set; }
 
     /// <summary>The calls that the write in flight completes.</summary>
     public List<PendingCall> InFlight { get; } = [];

@@ -38,12 +38,12 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// Stores the changed keys atomically. The call is attached to the last key, whose store effect submits the writes of all
     /// keys as one storage batch.
     /// </summary>
-    public void StoreTogether(
+    public void StoreMultiKey(
         PendingCall call, SiblingSet[] next, ulong mintedBefore, ReplicaTime time, List<ReplicaEffect> effects)
     {
         var keys = call.Keys!;
         int[] changed = [.. Enumerable.Range(0, keys.Length)
-            .Where(i => call.FallbackFor is not null || !ReferenceEquals(next[i], keys[i].Held))];
+            .Where(i => call.FallbackFor is not null || !ReferenceEquals(next[i], keys[i].StoredState))];
         var last = keys[changed.LastOrDefault()];
         last.InFlight.Add(call);
         if (changed.Length == 0)
@@ -72,7 +72,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         PendingKey[] keys = [.. pending.StoredWith, pending];
         _stores.Remove(proposal.Ticket);
         state.Incarnation.OnStored(proposal.Ticket);
-        (pending.IsAnnounced, pending.StoredWith) = (false, []);
+        (pending.IsMintReported, pending.StoredWith) = (false, []);
         foreach (var key in keys)
             key.Storing = null;
         foreach (var call in pending.InFlight)
@@ -87,8 +87,8 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         foreach (var call in pending.InFlight)
         {
             if (call.Kind == CallKind.Coordinate)
-                effects.Add(new ReplicaEffect.Minted(call.Id, call.Result, pending.Held!));
-            Acknowledge(call, pending.Held!, time, effects);
+                effects.Add(new ReplicaEffect.Minted(call.Id, call.Result, pending.StoredState!));
+            Acknowledge(call, pending.StoredState!, time, effects);
         }
 
         pending.InFlight.Clear();
@@ -99,13 +99,13 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
 
     /// <summary>Whether a store contains a coordinated write, which is replicated as soon as it is logged.</summary>
     public bool AwaitsLogged(StoreTicket ticket) =>
-        _stores.TryGetValue(ticket, out var pending) && !pending.IsAnnounced
+        _stores.TryGetValue(ticket, out var pending) && !pending.IsMintReported
         && pending.InFlight.Exists(call => call.Kind == CallKind.Coordinate);
 
     /// <summary>A store is in the log, and will be as durable as configured unless the node dies first.</summary>
     public void OnLogged(StoreTicket ticket, List<ReplicaEffect> effects)
     {
-        if (_stores.TryGetValue(ticket, out var pending) && !pending.IsAnnounced)
+        if (_stores.TryGetValue(ticket, out var pending) && !pending.IsMintReported)
             Announce(pending, proposal: null, effects);
     }
 
@@ -117,9 +117,9 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
             return null;
         state.Incarnation.OnStored(ticket);
         var (stored, others) = (pending.Storing!, pending.StoredWith);
-        (pending.Held, pending.Storing, pending.IsAnnounced, pending.StoredWith) = (stored, null, false, []);
+        (pending.StoredState, pending.Storing, pending.IsMintReported, pending.StoredWith) = (stored, null, false, []);
         foreach (var other in others)
-            (other.Held, other.Storing) = (other.Storing, null);
+            (other.StoredState, other.Storing) = (other.Storing, null);
         foreach (var call in pending.InFlight)
             Acknowledge(call, stored, time, effects);
         pending.InFlight.Clear();
@@ -172,7 +172,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
 
     private static void Announce(PendingKey pending, Proposal? proposal, List<ReplicaEffect> effects)
     {
-        pending.IsAnnounced = true;
+        pending.IsMintReported = true;
         foreach (var call in pending.InFlight)
         {
             if (call.Kind == CallKind.Coordinate)
@@ -191,17 +191,17 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
 
     private ReplicaEffect.Store StoreOf(StoreTicket ticket, PendingKey pending, IReadOnlyList<NodeId> fallbackFor)
     {
-        var (before, next) = (state.ClearDamage(pending.Key) ? null : pending.Held, pending.Storing!);
+        var (before, next) = (state.ClearDamage(pending.Key) ? null : pending.StoredState, pending.Storing!);
         var pages = ToStoredForm(pending, ref next, wasDamaged: before is null);
         pending.Storing = next;
-        state.Tree.Update(pending.Key, pending.Held!.Hash, next.Hash);
+        state.Tree.Update(pending.Key, pending.StoredState!.Hash, next.Hash);
         return new ReplicaEffect.Store(ticket, pending.Key, next, fallbackFor) { Before = before, Pages = pages };
     }
 
     /// <summary>Converts a state to the form stored in its record, and returns the resulting page changes, or null.</summary>
     private PageBatch? ToStoredForm(PendingKey pending, ref SiblingSet next, bool wasDamaged)
     {
-        var (stored, cells) = (pending.Held!.Cells, next.Cells);
+        var (stored, cells) = (pending.StoredState!.Cells, next.Cells);
         if (Pages is null || !(wasDamaged || stored.IsLarge || cells.IsLarge || cells.Bytes > smallObjectBytes))
             return null;
         var pages = wasDamaged ? PageBatch.DeletingBeyond(cells) : new PageBatch();

@@ -86,7 +86,7 @@ internal sealed class Replica
     public bool HasProposals => !_stores.Proposals.IsEmpty;
 
     /// <summary>The current incarnation; null after one has ended, until the next is durable.</summary>
-    public Incarnation? Tenure => _state.Incarnation.Current;
+    public Incarnation? CurrentIncarnation => _state.Incarnation.Current;
 
     /// <summary>The number of calls in flight.</summary>
     public int PendingCalls => _queues.Calls;
@@ -145,7 +145,7 @@ internal sealed class Replica
         if (batch.Keys is [var only])
             _scheduler.Submit(only.Name, pending, time, effects);
         else if (_queues.Admit(call, epoch, effects))
-            _scheduler.EnqueueTogether(batch.Keys.Select(static key => key.Name), pending, time, effects);
+            _scheduler.EnqueueMultiKey(batch.Keys.Select(static key => key.Name), pending, time, effects);
     }
 
     /// <summary>Merges a state from a write, repair, hint, exchange or handoff. Replies with Stored or Refused.</summary>
@@ -162,7 +162,7 @@ internal sealed class Replica
     }
 
     /// <summary>Merges the states of several keys atomically. Replies with Stored or Refused.</summary>
-    public void OnMergeTogether(
+    public void OnMergeMultiKey(
         CallId call, RingEpoch epoch, ImmutableArray<KeyState> states, NodeId? fallbackFor, Replicated from,
         ReplicaTime time, List<ReplicaEffect> effects)
     {
@@ -171,7 +171,7 @@ internal sealed class Replica
             States = states, FallbackFor = fallbackFor, Replies = from.Replies, Term = from.Term,
         };
         if (AdmitTerm(merge, effects) && _queues.Admit(call, epoch, effects))
-            _scheduler.EnqueueTogether(states.Select(static state => state.Key), merge, time, effects);
+            _scheduler.EnqueueMultiKey(states.Select(static state => state.Key), merge, time, effects);
     }
 
     /// <summary>
@@ -198,7 +198,7 @@ internal sealed class Replica
     /// <summary>Reads a key. Replies with Answered or Refused.</summary>
     public void OnRead(CallId call, RingEpoch epoch, BucketKey key, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        if (_queues.Find(key)?.Held is not { } held)
+        if (_queues.Find(key)?.StoredState is not { } held)
             _scheduler.Submit(key, new PendingCall(call, CallKind.Read, epoch), time, effects);
         else if (_queues.Admit(call, epoch, effects))
             effects.Add(new ReplicaEffect.Answered(call, Meta.ReplyTo(held)));
@@ -343,7 +343,7 @@ internal sealed class Replica
     /// would never repair it.
     /// </summary>
     public void OnPageLost(BucketKey key, ReplicaTime time, List<ReplicaEffect> effects) =>
-        _scheduler.EnqueueTogether([key], new PendingCall(CallId.None, CallKind.Discard, Fence), time, effects);
+        _scheduler.EnqueueMultiKey([key], new PendingCall(CallId.None, CallKind.Discard, Fence), time, effects);
 
     // Incarnations and watermarks.
 

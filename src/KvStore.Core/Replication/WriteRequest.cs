@@ -45,9 +45,9 @@ internal sealed record WriteRequest
     /// The deadline for starting the write, on the node's monotonic clock. After it, the client may have written a newer value
     /// through another node, which a write left in the queue of a paused node would overwrite.
     /// </summary>
-    public TimeSpan Until { get; init; } = TimeSpan.MaxValue;
+    public TimeSpan StartBy { get; init; } = TimeSpan.MaxValue;
 
-    /// <summary>The time at which the coordinator stops waiting, if that is after <see cref="Until"/>.</summary>
+    /// <summary>The time at which the coordinator stops waiting, if that is after <see cref="StartBy"/>.</summary>
     public TimeSpan? Deadline { get; init; }
 
     /// <summary>The leader's term; none if the write runs without one, and is stored at once.</summary>
@@ -68,7 +68,7 @@ internal sealed record WriteRequest
     internal Members? Members { get; init; }
 
     /// <summary>For a collection that is restored in parts: its source and progress. See <see cref="RestoredPart"/>.</summary>
-    internal RequestId Mark { get; init; }
+    internal RequestId RestoreMark { get; init; }
 
     /// <summary>For a batch: whether the commands replaced the value, and by how much they incremented it.</summary>
     internal ValueHistory History { get; init; } = ValueHistory.Replaced;

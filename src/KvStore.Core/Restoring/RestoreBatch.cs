@@ -123,10 +123,10 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
     private RestoreOutcome WritePart(RestoredKey key, in KeyContent found, ref KeyContent? changed)
     {
         var (part, expiresAt) = (key.Part!, key.Values[0].ExpiresAt);
-        var (members, isBegun) = (part.Members, part.IsSourceOf(found.Mark));
+        var (members, isBegun) = (part.Members, part.IsSourceOf(found.RestoreMark));
         // Complete a partial object from another backup. Keeping it would look like success; replacing it could lose client
         // writes.
-        var joins = Replaces ? part.IsOfRun(found.Mark, RunId) : isBegun || RestoredPart.IsUnfinished(found.Mark);
+        var joins = Replaces ? part.IsOfRun(found.RestoreMark, RunId) : isBegun || RestoredPart.IsUnfinished(found.RestoreMark);
         var continues = found.Members?.Type == members.Type && (!part.IsFirst || joins);
         var outcome = continues || !found.Exists ? RestoreOutcome.Restored
             : part.IsFirst ? OutcomeOf(hasOwn: !isBegun) : RestoreOutcome.Kept;
@@ -143,7 +143,7 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
         {
             Members = members,
             Restored = key,
-            Mark = part.MarkAfter(found.Mark, RunId),
+            RestoreMark = part.MarkAfter(found.RestoreMark, RunId),
         };
         return outcome;
     }

@@ -41,7 +41,7 @@ internal sealed class PartitionRoute
     private NodeId _via;
 
     /// <summary>The lowest term that may still be used.</summary>
-    private Term _atLeast = Term.None.Above();
+    private Term _minTerm = Term.None.Above();
 
     private int _lookups;
     private TimeSpan _nextLookup;
@@ -55,21 +55,21 @@ internal sealed class PartitionRoute
     {
         if (IsUsable(view)) Send(call, effects);
         else _waiting.Enqueue(call);
-        Advance(view, effects, releases: false);
+        Advance(view, effects, releaseWaiting: false);
     }
 
     /// <summary>Handles an attempt that the driver has ended, and whose reply is not final.</summary>
     public void OnAttemptFailed(RoutedCall call, AttemptFailure failure, in PartitionView view, List<RouteEffect> effects)
     {
         if (failure == AttemptFailure.Interrupted) call.OnInterrupted();
-        if (failure is AttemptFailure.NotLeader or AttemptFailure.Interrupted) Retire(call.Term);
+        if (failure is AttemptFailure.NotLeader or AttemptFailure.Interrupted) AbandonTerm(call.Term);
         else call.NotBefore = view.Now + Retries.PauseAfter(++call.Refusals);
         if (call.Deadline <= view.Now || (failure == AttemptFailure.Busy && call.Refusals >= MaxBusyAttempts)
-            || (call.MayHaveRun && !call.MayOverlap))
+            || (call.MayHaveRun && !call.AllowsConcurrentAttempts))
             effects.Add(new RouteEffect.Fail(call));
         else if (IsUsable(view) && call.NotBefore <= view.Now) Send(call, effects);
         else _waiting.Enqueue(call);
-        Advance(view, effects, releases: false);
+        Advance(view, effects, releaseWaiting: false);
     }
 
     /// <summary>Handles the reply to a <see cref="RouteEffect.Lookup"/> with this candidate and first hop.</summary>
@@ -81,7 +81,7 @@ internal sealed class PartitionRoute
         {
             if (view.Now >= _declinedUntil.GetValueOrDefault(candidate)) LookUpSoon();
             _declinedUntil[candidate] = view.Now + DeclinedFor;
-            if (candidate == _term.Leader) Retire(_term);
+            if (candidate == _term.Leader) AbandonTerm(_term);
         }
         else if (result.Status == Candidacy.Outvoted)
         {
@@ -89,14 +89,14 @@ internal sealed class PartitionRoute
             // preferred candidate, so that lookups cannot form a cycle.
             var hop = view.IsHealthy(leader) ? leader : view.IsReachable(result.Relay) ? result.Relay : candidate;
             if (candidate == Preferred(view) && (term != _term || hop != _via || !IsUsable(view)))
-                effects.Add(new RouteEffect.Lookup(leader, hop, _atLeast));
+                effects.Add(new RouteEffect.Lookup(leader, hop, _minTerm));
         }
-        else if (term >= _atLeast && (term != _term || view.IsHealthy(via) || !view.IsReachable(_via)))
+        else if (term >= _minTerm && (term != _term || view.IsHealthy(via) || !view.IsReachable(_via)))
         {
-            (_term, _atLeast, _via) = (term, term, via);
+            (_term, _minTerm, _via) = (term, term, via);
             RescueStuck(view);
         }
-        Advance(view, effects, releases: true);
+        Advance(view, effects, releaseWaiting: true);
     }
 
     /// <summary>Handles a change in the health or reachability of any node.</summary>
@@ -104,12 +104,12 @@ internal sealed class PartitionRoute
     {
         LookUpSoon();
         RescueStuck(view);
-        Advance(view, effects, releases: true);
+        Advance(view, effects, releaseWaiting: true);
     }
 
-    public void OnTick(in PartitionView view, List<RouteEffect> effects) => Advance(view, effects, releases: true);
+    public void OnTick(in PartitionView view, List<RouteEffect> effects) => Advance(view, effects, releaseWaiting: true);
 
-    private bool IsUsable(in PartitionView view) => _term >= _atLeast && view.IsReachable(_via);
+    private bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsReachable(_via);
 
     private void Send(RoutedCall call, List<RouteEffect> effects)
     {
@@ -119,10 +119,10 @@ internal sealed class PartitionRoute
     }
 
     /// <summary>Stops using a term and all lower ones.</summary>
-    private void Retire(Term term)
+    private void AbandonTerm(Term term)
     {
-        if (term < _atLeast) return;
-        _atLeast = term.Above();
+        if (term < _minTerm) return;
+        _minTerm = term.Above();
         LookUpSoon();
     }
 
@@ -138,19 +138,19 @@ internal sealed class PartitionRoute
         {
             var isStuck = (call.Via != _via && !view.IsHealthy(call.Via))
                 || (call.Term.Leader != _term.Leader && !view.IsHealthy(call.Term.Leader));
-            if (!isStuck || !call.MayOverlap || call.Deadline <= view.Now || !call.TryEndAttempt(attempt)) continue;
+            if (!isStuck || !call.AllowsConcurrentAttempts || call.Deadline <= view.Now || !call.TryEndAttempt(attempt)) continue;
             call.OnInterrupted();
-            Retire(call.Term);
+            AbandonTerm(call.Term);
             _waiting.Enqueue(call);
         }
     }
 
-    private void Advance(in PartitionView view, List<RouteEffect> effects, bool releases)
+    private void Advance(in PartitionView view, List<RouteEffect> effects, bool releaseWaiting)
     {
         while (_sent.TryPeek(out var head) && (!head.Call.IsOpen(head.Attempt) || head.Call.Deadline <= view.Now))
             _sent.Dequeue();
         var preferred = Preferred(view);
-        if (releases || preferred is null) ReleaseWaiting(hasCandidate: preferred is not null, view, effects);
+        if (releaseWaiting || preferred is null) ReleaseWaiting(hasCandidate: preferred is not null, view, effects);
         var isSettled = IsUsable(view) && _via == preferred && _term.Leader == preferred;
         var needsLookup = !isSettled && preferred is not null && _sent.Count + _waiting.Count > 0;
         if (isSettled) LookUpSoon();
@@ -158,7 +158,7 @@ internal sealed class PartitionRoute
         {
             var interval = TickInterval * (1 << Math.Clamp(++_lookups - FastLookups, 0, 8));
             _nextLookup = view.Now + (interval < MaxLookupInterval ? interval : MaxLookupInterval);
-            effects.Add(new RouteEffect.Lookup(preferred!.Value, preferred.Value, _atLeast));
+            effects.Add(new RouteEffect.Lookup(preferred!.Value, preferred.Value, _minTerm));
         }
         NeedsTick = needsLookup || _waiting.Count > 0;
     }

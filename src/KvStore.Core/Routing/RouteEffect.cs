@@ -13,7 +13,7 @@ internal abstract record RouteEffect
     public sealed record Send(RoutedCall Call) : RouteEffect;
 
     /// <summary>Ask a candidate, through a node that may be the candidate, to lead. Then call OnLookupResult.</summary>
-    public sealed record Lookup(NodeId Candidate, NodeId Via, Term AtLeast) : RouteEffect;
+    public sealed record Lookup(NodeId Candidate, NodeId Via, Term MinTerm) : RouteEffect;
 
     /// <summary>No leader can be elected. Handle the call without a term.</summary>
     public sealed record NoLeader(RoutedCall Call) : RouteEffect;

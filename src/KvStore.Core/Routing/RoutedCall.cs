@@ -18,7 +18,7 @@ internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
     public TimeSpan Deadline => deadline;
 
     /// <summary>Whether a repetition is safe while an earlier attempt may still run.</summary>
-    public bool MayOverlap { get; init; } = true;
+    public bool AllowsConcurrentAttempts { get; init; } = true;
 
     /// <summary>The number of attempts so far, which is also the number of the last one.</summary>
     public int Attempts { get; private set; }

@@ -14,5 +14,5 @@ internal readonly record struct Arrival(IActorRef ReplyTo, bool MayRoute = true)
     public Mandate? Mandate { get; init; }
 
     /// <summary>Its attempts in earlier terms whose outcome is unknown; null if there are none.</summary>
-    public Failover? Failover { get; init; }
+    public EarlierAttempts? EarlierAttempts { get; init; }
 }

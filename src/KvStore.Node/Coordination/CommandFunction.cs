@@ -35,7 +35,7 @@ internal sealed class CommandFunction(
 
     private static KeyValue ToKeyValue(in KeyContent found) => new(found.Exists, found.Bytes, found.ExpiresAt)
     {
-        Stamp = found.Stamp,
+        Stamp = found.ChangeToken,
         Type = found.Members?.Type ?? ObjectType.Bytes,
         Members = found.Members,
         History = found.History,

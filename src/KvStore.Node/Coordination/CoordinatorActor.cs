@@ -115,24 +115,26 @@ internal sealed class CoordinatorActor : ReceiveActor
     private void OnGet(ClientProtocol.Get get)
     {
         if (Admit(get, Sender, asRegister: false, get.Quorum, out _, out var quorum))
-            StartChild(QuorumRead.Props(_context, PlanOf(get.Key, quorum), quorum, get, Sender), "get");
+            StartChild(QuorumRead.Props(_context, PreferenceListOf(get.Key, quorum), quorum, get, Sender), "get");
     }
 
     /// <summary>Runs a routed request if this node is the leader of the request's term, or relays it to that leader.</summary>
     private void OnRouted(LeaderProtocol.RoutedRequest routed, IActorRef replyTo)
     {
         var now = Now;
-        var (leader, deadline) = (routed.Term.Leader, routed.Until ?? now + routed.Budget);
+        var (leader, deadline) = (routed.Term.Leader, routed.StartBy ?? now + routed.StartTimeLeft);
         var budget = deadline > now ? deadline - now : TimeSpan.Zero;
         if (leader != _context.Self && _context.IsReachable(leader))
-            _context.Peers.Link(leader).Tell(routed with { Budget = budget }, replyTo);
+            _context.Peers.Link(leader).Tell(routed with { StartTimeLeft = budget }, replyTo);
         else if (_candidacies.Find(_context.Ring.PartitionOf(routed.Request.Key), routed.Term) is not { } mandate)
             replyTo.Tell(new LeaderProtocol.NotRouted(AttemptFailure.NotLeader));
         else
-            Dispatch(routed.Request, deadline, budget + routed.Overtime, new Arrival(replyTo, MayRoute: false)
+            Dispatch(routed.Request, deadline, budget + routed.ExtraTimeToFinish, new Arrival(replyTo, MayRoute: false)
             {
                 Mandate = mandate,
-                Failover = routed.EarlierLeaders.IsEmpty ? null : new Failover(routed.EarlierLeaders, deadline - routed.Timeout),
+                EarlierAttempts = routed.EarlierLeaders.IsEmpty
+                    ? null
+                    : new EarlierAttempts(routed.EarlierLeaders, deadline - routed.StartTimeout),
             });
     }
 
@@ -141,11 +143,11 @@ internal sealed class CoordinatorActor : ReceiveActor
             call.Request, call.Deadline, call.Request.Budget - (Now - call.ArrivedAt), new Arrival(call.Client, MayRoute: false));
 
     /// <summary>Handles a request that must start by the given time, and finish within the budget.</summary>
-    private void Dispatch(ClientProtocol.ILeaderRequest request, TimeSpan until, TimeSpan budget, in Arrival arrival)
+    private void Dispatch(ClientProtocol.ILeaderRequest request, TimeSpan startBy, TimeSpan budget, in Arrival arrival)
     {
-        if (request is ClientProtocol.Put put) OnPut(put with { Budget = budget, Until = until }, arrival);
-        else if (request is ClientProtocol.RunCommand run) OnCommand(run with { Budget = budget, Until = until }, arrival);
-        else OnRegister((ClientProtocol.DoRegister)request with { Budget = budget, Until = until }, arrival);
+        if (request is ClientProtocol.Put put) OnPut(put with { Budget = budget, StartBy = startBy }, arrival);
+        else if (request is ClientProtocol.RunCommand run) OnCommand(run with { Budget = budget, StartBy = startBy }, arrival);
+        else OnRegister((ClientProtocol.DoRegister)request with { Budget = budget, StartBy = startBy }, arrival);
     }
 
     /// <summary>
@@ -176,7 +178,7 @@ internal sealed class CoordinatorActor : ReceiveActor
             Refuse(put, client, error);
             return;
         }
-        var plan = PlanOf(put.Key, quorum);
+        var plan = PreferenceListOf(put.Key, quorum);
         if (TryRoute(put, plan, quorum, arrival)) return;
         var coordinator = arrival.Mandate is null ? CoordinatorOf(plan, put.ForwardedAtEpoch) : _context.Self;
         // The ring may have changed since the mandate was looked up.
@@ -192,7 +194,7 @@ internal sealed class CoordinatorActor : ReceiveActor
             var write = new QuorumWrite.Write(put, context, bucket)
             {
                 Mandate = arrival.Mandate,
-                IsRepeat = arrival.Failover is not null,
+                IsRepeat = arrival.EarlierAttempts is not null,
             };
             StartChild(QuorumWrite.Props(_context, plan, quorum, write, client), "put");
         }
@@ -204,13 +206,13 @@ internal sealed class CoordinatorActor : ReceiveActor
         if (!Admit(request, client, asRegister: true, asked: null, out _, out var quorum)
             || !AdmitValue(request, client, request.Command.NewData))
             return;
-        var plan = PlanOf(request.Key, quorum);
+        var plan = PreferenceListOf(request.Key, quorum);
         if (TryRoute(request, plan, quorum, arrival)) return;
         var coordinator = arrival.Mandate is null ? CoordinatorOf(plan, request.ForwardedAtEpoch) : _context.Self;
         if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (node != _context.Self)
             _context.Peers.Link(node).Tell(request with { ForwardedAtEpoch = plan.Epoch, Budget = TimeToStart(request) }, client);
-        else ForwardToStrongLeader(arrival.Failover is null ? request : request with { IsRepeat = true }, client);
+        else ForwardToStrongLeader(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, client);
     }
 
     /// <summary>
@@ -229,7 +231,7 @@ internal sealed class CoordinatorActor : ReceiveActor
         var client = arrival.ReplyTo;
         var isStrong = _context.Ring.Buckets.Find(request.Key.Bucket) is { IsStrong: true };
         if (!Admit(request, client, isStrong, asked: null, out var bucket, out var quorum)) return;
-        var plan = PlanOf(request.Key, quorum);
+        var plan = PreferenceListOf(request.Key, quorum);
         if (TryRoute(request, plan, quorum, arrival)) return;
         var leader = arrival.Mandate is not null ? _context.Self
             : isStrong ? CoordinatorOf(plan, request.ForwardedAtEpoch)
@@ -243,7 +245,8 @@ internal sealed class CoordinatorActor : ReceiveActor
         // primaries, so reply Unreachable, which the sender retries.
         else if (client is Links.ReplyRef requester && !_context.IsReachable(requester.Node))
             client.Tell(NotRun(request, CommandFailure.Unreachable));
-        else if (isStrong) ForwardToStrongLeader(arrival.Failover is null ? request : request with { IsRepeat = true }, client);
+        else if (isStrong)
+            ForwardToStrongLeader(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, client);
         else if (arrival.Mandate is null && !MayRunWithoutTerm(plan, quorum))
             client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
         else if (!Leader(plan.Partition).Slots.TryTake()) RefuseAsBusy(request, client);
@@ -252,7 +255,7 @@ internal sealed class CoordinatorActor : ReceiveActor
                 new LeaderActor.Run(request, bucket, Now + request.Budget)
                 {
                     Mandate = arrival.Mandate,
-                    Failover = arrival.Failover,
+                    EarlierAttempts = arrival.EarlierAttempts,
                 },
                 client);
     }
@@ -268,7 +271,7 @@ internal sealed class CoordinatorActor : ReceiveActor
     private void ForwardToStrongLeader(ClientProtocol.ILeaderRequest request, IActorRef client)
     {
         _strongLeaders ??= StartStrongLeaders();
-        if (request.Until < Now) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
+        if (request.StartBy < Now) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (!_strongLeaders.Slots.TryTake()) RefuseAsBusy(request, client);
         else _strongLeaders.Actor.Tell(request, client);
     }
@@ -349,7 +352,7 @@ internal sealed class CoordinatorActor : ReceiveActor
         if (request is ClientProtocol.Get get) OnGet(get with { Budget = budget });
         else if (request is ClientProtocol.ListKeys list) OnList(list with { Budget = budget });
         else if (request is ClientProtocol.ILeaderRequest change)
-            Dispatch(change, change.Until ?? Now + budget, budget, new Arrival(Sender));
+            Dispatch(change, change.StartBy ?? Now + budget, budget, new Arrival(Sender));
     }
 
     private bool AdmitValue(ClientProtocol.IClientRequest request, IActorRef client, ReadOnlyMemory<byte>? value)
@@ -406,8 +409,8 @@ internal sealed class CoordinatorActor : ReceiveActor
 
     private static TimeSpan TimeToStart(ClientProtocol.ILeaderRequest request)
     {
-        if (request.Until is not { } until) return request.Budget;
-        var left = until - Now;
+        if (request.StartBy is not { } startBy) return request.Budget;
+        var left = startBy - Now;
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
@@ -423,7 +426,7 @@ internal sealed class CoordinatorActor : ReceiveActor
         client.Tell(new ClientProtocol.BadRequest(request.Request, reason));
     }
 
-    private PreferenceList PlanOf(BucketKey key, Quorum quorum) => _context.Ring.PreferenceList(key, quorum.N);
+    private PreferenceList PreferenceListOf(BucketKey key, Quorum quorum) => _context.Ring.PreferenceList(key, quorum.N);
 
     private void StartChild(Props props, string kind)
     {

@@ -13,8 +13,10 @@ namespace KvStore.Node.Coordination;
 /// Reads one key before a batch runs. The result is the merged state of R complete primaries or, if fewer are reachable, of a
 /// sloppy quorum where the bucket allows one. There is no read repair, because the batch's change is sent to every primary. Owned
 /// by a <see cref="BatchRead"/>.
-/// <para>After a failover, R replies may not settle whether a repeated command has run (<see cref="Failover"/>). The read then
-/// waits briefly for the other healthy primaries.</para>
+/// <para>
+/// After a failover, R replies may not settle whether a repeated command has run (<see cref="EarlierAttempts"/>). The read then
+/// waits briefly for the other healthy primaries.
+/// </para>
 /// </summary>
 internal sealed class KeyRead(
     RequestContext context, PreferenceList plan, Quorum quorum, CommandBatch batch, BatchKey key, TimeSpan timeout)
@@ -50,7 +52,7 @@ internal sealed class KeyRead(
     public override void Stop()
     {
         base.Stop();
-        Shared.Alarms.Cancel(_lateReplies);
+        Node.Alarms.Cancel(_lateReplies);
     }
 
     protected override void OnOutcome(GetOutcome outcome)
@@ -68,21 +70,23 @@ internal sealed class KeyRead(
             return;
         }
         Stop();
-        Shared.Alarms.Set(ref _lateReplies, Shared.Timeouts.SlowNode, Self);
+        Node.Alarms.Set(ref _lateReplies, Node.Timeouts.SlowNode, Self);
     }
 
     /// <summary>Records which repeated commands have had no effect. Returns false if a further reply could show more.</summary>
     private bool TrySettleRepeats()
     {
-        var (witnesses, now) = (_witnesses!, Shared.Alarms.Now);
+        var (witnesses, now) = (_witnesses!, Node.Alarms.Now);
         var unknown = batch.Calls
-            .Where(call => call.Failover is not null && !call.Function.OnlyReads)
+            .Where(call => call.EarlierAttempts is not null && !call.Function.OnlyReads)
             .Where(call => !key.PeerReplies.Exists(reply => reply.Request == call.Request))
             .ToList();
         key.NeverApplied =
-            [.. unknown.Where(call => call.Failover!.IsCoveredBy(witnesses, Plan, now)).Select(static call => call.Request)];
+        [
+            .. unknown.Where(call => call.EarlierAttempts!.IsCoveredBy(witnesses, Plan, now)).Select(static call => call.Request),
+        ];
         return key.NeverApplied.Length == unknown.Count || Plan.Primaries.All(
-            node => witnesses.Exists(witness => witness.Node == node) || !Shared.IsReachable(node) || Shared.IsSlow(node));
+            node => witnesses.Exists(witness => witness.Node == node) || !Node.IsReachable(node) || Node.IsSlow(node));
     }
 
     private void Finish(GetResult result)

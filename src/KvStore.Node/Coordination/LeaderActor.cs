@@ -119,12 +119,12 @@ internal sealed class LeaderActor : UntypedActor
         var request = run.Request;
         var call = new LeaderCall(request, function, run.Deadline, Sender)
         {
-            IsRepeat = request.IsRepeat || run.Failover is not null,
-            // Failover lists only the router's attempts. If the client has also retried, its earlier attempts are not listed, so
-            // the leader cannot prove that the command had no effect.
-            Failover = request.IsRepeat ? null : run.Failover,
+            IsRepeat = request.IsRepeat || run.EarlierAttempts is not null,
+            // EarlierAttempts lists only the router's attempts. If the client has also retried, its earlier attempts are not
+            // listed, so the leader cannot prove that the command had no effect.
+            EarlierAttempts = request.IsRepeat ? null : run.EarlierAttempts,
             Mandate = run.Mandate,
-            StartBy = request.Until ?? run.Deadline,
+            StartBy = request.StartBy ?? run.Deadline,
             Settled = request.Settled,
         };
         if (run.Mandate is null) _leader.OnCall(keys, run.Bucket, call, View(), _effects);
@@ -210,8 +210,8 @@ internal sealed class LeaderActor : UntypedActor
         /// <inheritdoc cref="Arrival.Mandate"/>
         public Mandate? Mandate { get; init; }
 
-        /// <inheritdoc cref="Arrival.Failover"/>
-        public Failover? Failover { get; init; }
+        /// <inheritdoc cref="Arrival.EarlierAttempts"/>
+        public EarlierAttempts? EarlierAttempts { get; init; }
     }
 
     /// <summary>From the coordinator: finishes the batches in flight. The reply is <see cref="LeaderClosed"/>.</summary>

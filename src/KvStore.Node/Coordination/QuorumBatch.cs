@@ -43,7 +43,7 @@ internal sealed class QuorumBatch : WriteDriver
         if (_reads)
         {
             _readAt = Now;
-            _read = new BatchRead(Shared, Plan, Quorum, _batch, Self);
+            _read = new BatchRead(Node, Plan, Quorum, _batch, Self);
             ContinueRead(_read);
         }
         else
@@ -84,7 +84,7 @@ internal sealed class QuorumBatch : WriteDriver
         }
     }
 
-    protected override void Mint(PutEffect.Mint mint) => Shared.ReplicaOf(Shared.Self, Plan.Partition, mint.Epoch)
+    protected override void Mint(PutEffect.Mint mint) => Node.ReplicaOf(Node.Self, Plan.Partition, mint.Epoch)
         .Tell(new ReplicaActor.RunBatch(mint.Epoch, Plan.Partition, _batch));
 
     protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
@@ -99,7 +99,7 @@ internal sealed class QuorumBatch : WriteDriver
     protected override void KeepHint(NodeId primary, SiblingSet written)
     {
         foreach (var (key, set) in _batch.States)
-            Shared.Hints.Tell(new HintActor.KeepHint(primary, Plan.Partition, key, set.ValueBytes()));
+            Node.Hints.Tell(new HintActor.KeepHint(primary, Plan.Partition, key, set.ValueBytes()));
     }
 
     protected override void Reply(PutOutcome outcome)
@@ -148,13 +148,13 @@ internal sealed class QuorumBatch : WriteDriver
     private void Write()
     {
         // The read phase may have seen a ring in which this node, which is leaving, is not responsible for the keys.
-        if (Mandate?.IsValidFor(Plan) == false || (!Plan.IsPrimary(Shared.Self) && !Plan.Fallbacks.Contains(Shared.Self)))
+        if (Mandate?.IsValidFor(Plan) == false || (!Plan.IsPrimary(Node.Self) && !Plan.Fallbacks.Contains(Node.Self)))
         {
             Abort(CommandFailure.StaleRing);
             return;
         }
         _sentAt = Now;
-        StartWrite(Remaining, primariesFirst: true, origin: Shared.Self);
+        StartWrite(Remaining, primariesFirst: true, origin: Node.Self);
     }
 
     private CommandFailure FailureOf(PutOutcome outcome) => outcome.Refusal switch

@@ -60,7 +60,7 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
     private void OnRing(Ring ring)
     {
         if (ring.Buckets.Admits(_request.Bucket, _plan.Epoch))
-            _operation.OnPlan(ring.PreferenceList(_plan.Partition, _plan.N), _effects);
+            _operation.OnPreferenceList(ring.PreferenceList(_plan.Partition, _plan.N), _effects);
         else _operation.OnTimeout(_effects);
     }
 

@@ -44,7 +44,7 @@ internal sealed class QuorumRead(
             return ClientProtocol.BadRequest.WrongType(get.Request, ObjectView.HeadOf(outcome.State)?.Type);
         return new ClientProtocol.GetDone(get.Request, outcome.Result, state ?? SiblingSet.Empty, outcome.Tally)
         {
-            Context = get.WantsContext ? Shared.Contexts.Seal(get.Key, CausalContext.Of(outcome.State)) : default,
+            Context = get.WantsContext ? Node.Contexts.Seal(get.Key, CausalContext.Of(outcome.State)) : default,
         };
     }
 

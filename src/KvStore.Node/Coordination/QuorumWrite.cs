@@ -35,7 +35,7 @@ internal sealed class QuorumWrite(
             Start(_put.Budget);
             return;
         }
-        _read = new RepeatedWriteRead(Shared, Plan, _put, mandate);
+        _read = new RepeatedWriteRead(Node, Plan, _put, mandate);
         _read.Start(new TaggedRef(Self, tag: 0));
         WriteIfRead(_read);
     }
@@ -59,14 +59,14 @@ internal sealed class QuorumWrite(
 
     /// <summary>If this node is a fallback, the hint actor records a hint before the write is stored.</summary>
     protected override void Mint(PutEffect.Mint mint) =>
-        (mint.FallbackFor is null ? Shared.ReplicaOf(Shared.Self, Plan.Partition, mint.Epoch) : Shared.Hints).Tell(
+        (mint.FallbackFor is null ? Node.ReplicaOf(Node.Self, Plan.Partition, mint.Epoch) : Node.Hints).Tell(
             new ReplicaActor.MintReplica(mint.Epoch, Plan.Partition, _put.Key, Request(), mint.FallbackFor));
 
     protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
         new(send.Epoch, Plan.Partition, _put.Key, send.Set, send.FallbackFor, _put.Budget) { Term = TermOf(send) };
 
     protected override void KeepHint(NodeId primary, SiblingSet written) =>
-        Shared.Hints.Tell(new HintActor.KeepHint(primary, Plan.Partition, _put.Key, written.ValueBytes()));
+        Node.Hints.Tell(new HintActor.KeepHint(primary, Plan.Partition, _put.Key, written.ValueBytes()));
 
     protected override void Reply(PutOutcome outcome)
     {
@@ -75,7 +75,7 @@ internal sealed class QuorumWrite(
     }
 
     private void Start(TimeSpan timeout) =>
-        StartWrite(timeout, primariesFirst: false, origin: (client as Links.ReplyRef)?.Node ?? Shared.Self);
+        StartWrite(timeout, primariesFirst: false, origin: (client as Links.ReplyRef)?.Node ?? Node.Self);
 
     private void WriteIfRead(RepeatedWriteRead read)
     {
@@ -93,7 +93,7 @@ internal sealed class QuorumWrite(
         RefusesObjects = !_put.ReplacesObjects,
         Context = write.Context,
         Policy = write.Bucket.Conflicts,
-        Until = _put.Until ?? _began + _put.Budget,
+        StartBy = _put.StartBy ?? _began + _put.Budget,
         ExpiresAt = write.Bucket.ExpiryOf(_put.ExpiresAt, NodeClock.Get(Context.System).Now),
     };
 
@@ -102,7 +102,7 @@ internal sealed class QuorumWrite(
         : new ClientProtocol.PutDone(_put.Request, outcome.Result, outcome.Reason, outcome.Refusal, outcome.Tally, outcome.Dot)
         {
             Context = _put.WantsContext && outcome.State is { } state
-                ? Shared.Contexts.Seal(_put.Key, CausalContext.Of(state))
+                ? Node.Contexts.Seal(_put.Key, CausalContext.Of(state))
                 : default,
         };
 

@@ -27,7 +27,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     /// <summary>The preference list under the newest ring that this read has seen.</summary>
     public PreferenceList Plan { get; private set; } = plan;
 
-    protected RequestContext Shared => context;
+    protected RequestContext Node => context;
 
     /// <summary>The address to which replies and timeouts are sent. The owner passes them to <see cref="OnMessage"/>.</summary>
     protected IActorRef Self { get; private set; } = ActorRefs.Nobody;
@@ -62,7 +62,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
                 break;
             case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(key.Bucket, Plan.Epoch):
                 Plan = m.Ring.PreferenceList(key, Plan.N);
-                _operation.OnPlan(Plan, _effects);
+                _operation.OnPreferenceList(Plan, _effects);
                 break;
             case CurrentRing.RingChanged:
                 // The bucket was dropped or emptied meanwhile, and its old data must not reach the current bucket.

@@ -58,7 +58,7 @@ internal sealed class RegisterRewriteActor : ReceiveActor, IWithTimers
     {
         var plan = ring.PreferenceList(_request.Key, _plan.N);
         _plan = plan.Epoch > _plan.Epoch ? plan : _plan;
-        _rewrite.OnPlan(plan, _effects);
+        _rewrite.OnPreferenceList(plan, _effects);
     });
 
     private void Do(Action step)

@@ -22,7 +22,7 @@ internal sealed class RepeatedWriteRead(RequestContext context, PreferenceList p
     /// <summary>Reads from all healthy primaries, because the earlier attempt may have reached only one.</summary>
     public void Start(IActorRef self)
     {
-        var healthy = Plan.Primaries.Count(node => Shared.IsReachable(node) && !Shared.IsSlow(node));
+        var healthy = Plan.Primaries.Count(node => Node.IsReachable(node) && !Node.IsSlow(node));
         var quorum = Quorum.Create(Plan.N, Math.Max(1, healthy), Plan.N, sloppy: false).ReadingMajority;
         StartRead(self, quorum, quorum.R, monotonic: false);
     }
@@ -30,7 +30,7 @@ internal sealed class RepeatedWriteRead(RequestContext context, PreferenceList p
     protected override void OnOutcome(GetOutcome outcome)
     {
         if (States.FirstOrDefault(state => SiblingView.FindRequest(state, put.Request) is not null) is { } applied)
-            Shared.ReplicaOf(Shared.Self, Plan.Partition, Plan.Epoch).Tell(
+            Node.ReplicaOf(Node.Self, Plan.Partition, Plan.Epoch).Tell(
                 new ReplicaProtocol.StoreReplica(Plan.Epoch, Plan.Partition, put.Key, applied, FallbackFor: null, put.Budget),
                 Self);
         IsDone = true;

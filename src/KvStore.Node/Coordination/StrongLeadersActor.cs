@@ -183,7 +183,8 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         foreach (var leader in _busy.Values.ToList())
         {
             var isEmptied = !ring.Buckets.Admits(leader.Key.Bucket, _ringEpoch);
-            leader.Register.OnPlan(ring.PreferenceList(leader.Key, leader.Copies), isEmptied, TimeFor(leader), _effects);
+            leader.Register.OnPreferenceList(
+                ring.PreferenceList(leader.Key, leader.Copies), isEmptied, TimeFor(leader), _effects);
             Perform(leader);
         }
         _ringEpoch = ring.Epoch;

@@ -35,7 +35,7 @@ internal abstract class WriteDriver(
 
     protected static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    protected RequestContext Shared => context;
+    protected RequestContext Node => context;
 
     protected Quorum Quorum => quorum;
 
@@ -118,7 +118,7 @@ internal abstract class WriteDriver(
                 _operation.OnRefused(m.Node, m.Refusal, m.Epoch, _effects);
                 break;
             case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(bucket, Plan.Epoch):
-                _operation.OnPlan(m.Ring.PreferenceList(Plan.Partition, quorum.N), _effects);
+                _operation.OnPreferenceList(m.Ring.PreferenceList(Plan.Partition, quorum.N), _effects);
                 break;
             case CurrentRing.RingChanged:
                 // The bucket was dropped or emptied meanwhile, and this write must not appear in its new contents.
@@ -159,8 +159,8 @@ internal abstract class WriteDriver(
             case PutEffect.Send send:
                 context.ReplicaOf(send.Node, Plan.Partition, send.Epoch).Tell(MessageOf(send));
                 break;
-            case PutEffect.Decide decide:
-                if (_minted.Proposal is { } proposal) _minted.Replica.Tell(new ReplicaActor.Verdict(proposal, decide.Verdict));
+            case PutEffect.SendVerdict verdict:
+                if (_minted.Proposal is { } proposal) _minted.Replica.Tell(new ReplicaActor.Verdict(proposal, verdict.Verdict));
                 break;
             case PutEffect.StartTimer timer:
                 context.Alarms.Set(ref _deadline, timer.After, Self);

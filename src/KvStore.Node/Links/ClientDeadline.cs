@@ -11,7 +11,7 @@ internal static class ClientDeadline
     public static IWireMessage Apply(IWireMessage request, TimeSpan startBy, TimeSpan now)
     {
         var left = startBy - now;
-        if (request is ClientProtocol.ILeaderRequest change) change.Until = now + (left < change.Budget ? left : change.Budget);
+        if (request is ClientProtocol.ILeaderRequest change) change.StartBy = now + (left < change.Budget ? left : change.Budget);
         return request switch
         {
             ClientProtocol.Get get when left < get.Budget => get with { Budget = left },

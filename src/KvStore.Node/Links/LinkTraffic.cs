@@ -31,7 +31,7 @@ internal static class LinkTraffic
         ReplicaProtocol.ReadReplica read => read.Budget,
         ReplicaProtocol.StoreReplica store => store.Budget,
         ReplicaProtocol.ListReplica list => list.Budget,
-        LeaderProtocol.RoutedRequest routed => routed.Budget + routed.Overtime,
+        LeaderProtocol.RoutedRequest routed => routed.StartTimeLeft + routed.ExtraTimeToFinish,
         ClientProtocol.IClientRequest request => request.Budget,
         ReplicaProtocol.FenceReplica or ReplicaProtocol.FillReplica or ReplicaProtocol.ReaffirmKeys => WireLimits.MaxBudget,
         _ => DefaultBudget,

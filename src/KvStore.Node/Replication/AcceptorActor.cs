@@ -27,9 +27,9 @@ namespace KvStore.Node.Replication;
 /// (4) The acceptor does not vote on a key that it cannot read.
 /// (5) Votes from before the key's bucket was created or emptied are ignored. No vote is cast for an epoch before that, or for
 /// one newer than this node's ring.
-/// (6) At most <see cref="MaxQueries"/> messages are held, and at most <see cref="MaxPendingPerKey"/> for one key. Further
-/// messages, and all messages while storage is stalled, are rejected as busy. A vote request that has waited for a round timeout
-/// is rejected if one with a higher ballot is queued behind it.
+/// (6) At most <see cref="MaxPendingRequests"/> messages are held, and at most <see cref="MaxPendingPerKey"/> for one key.
+/// Further messages, and all messages while storage is stalled, are rejected as busy. A vote request that has waited for a round
+/// timeout is rejected if one with a higher ballot is queued behind it.
 /// </summary>
 internal sealed partial class AcceptorActor : ReceiveActor
 {
@@ -39,10 +39,10 @@ internal sealed partial class AcceptorActor : ReceiveActor
     /// </summary>
     public const int MaxPendingPerKey = 256;
 
-    public const int MaxQueries = 4096;
+    public const int MaxPendingRequests = 4096;
 
     /// <summary>The wait after which a queued prepare or accept is rejected if one with a higher ballot is behind it.</summary>
-    private static readonly TimeSpan Round = new RegisterOptions().RoundTimeout;
+    private static readonly TimeSpan RoundTimeout = new RegisterOptions().RoundTimeout;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ReplicaContext _context;
@@ -52,7 +52,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
     private readonly Dictionary<BucketKey, Queue<Request>> _inFlight = [];
     private readonly Dictionary<long, (BucketKey Key, IWireMessage Answer, long SweepAt)> _storing = [];
     private readonly List<(ReplicaProtocol.FenceReplica Fence, IActorRef Requester)> _fences = [];
-    private int _questions;
+    private int _pendingRequests;
     private RingEpoch _servedAt;
     private RegisterReplica? _registers;
     private long _writerId;
@@ -67,10 +67,10 @@ internal sealed partial class AcceptorActor : ReceiveActor
                 context.Storage.Tell(
                     new StorageProtocol.Commit(
                         new StorageProtocol.WriteTicket(Self, _writerId, _generation, 0), [record], Synced: false)));
-        Receive<ReplicaProtocol.PrepareRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
-        Receive<ReplicaProtocol.AcceptRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
-        Receive<ReplicaProtocol.ReadRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
-        Receive<ReplicaProtocol.ForgetRegister>(m => OnQuestion(m.Key, new Request(m, m.Epoch, Sender, Now)));
+        Receive<ReplicaProtocol.PrepareRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
+        Receive<ReplicaProtocol.AcceptRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
+        Receive<ReplicaProtocol.ReadRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
+        Receive<ReplicaProtocol.ForgetRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.RaiseFloor>(OnRaiseFloor);
         Receive<ReplicaProtocol.DropRegisters>(OnDrop);
         Receive<ReplicaProtocol.FenceReplica>(OnFence);
@@ -99,7 +99,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         _writerId = _context.Disk.NextLife();
         _registers = null;
         _inFlight.Clear();
-        _questions = 0;
+        _pendingRequests = 0;
         _storing.Clear();
         _housekeeping = null;
         _counts.OnOpening();
@@ -119,33 +119,33 @@ internal sealed partial class AcceptorActor : ReceiveActor
         PassFencesOn();
     }
 
-    private void OnQuestion(BucketKey key, Request question)
+    private void OnRequest(BucketKey key, Request request)
     {
-        if (_registers is null || question.Epoch > _context.Ring.Epoch)
+        if (_registers is null || request.Epoch > _context.Ring.Epoch)
         {
-            Refuse(question, Refusal.NotReady);
+            Refuse(request, Refusal.NotReady);
             return;
         }
-        if (IsOfGoneBucket(key, question, _context.Ring)) return;
+        if (RefuseIfBucketDropped(key, request, _context.Ring)) return;
         var waiting = _inFlight.GetValueOrDefault(key);
-        if (_context.Disk.IsBehind || IsDropping || _questions >= MaxQueries || waiting?.Count >= MaxPendingPerKey)
+        if (_context.Disk.IsBehind || IsDropping || _pendingRequests >= MaxPendingRequests || waiting?.Count >= MaxPendingPerKey)
         {
             StorageMetrics.CountBusy();
-            Refuse(question, Refusal.Busy);
+            Refuse(request, Refusal.Busy);
             return;
         }
-        if (!_registers.TryEnter(question.Epoch))
+        if (!_registers.TryEnter(request.Epoch))
         {
-            Refuse(question, Refusal.StaleEpoch);
+            Refuse(request, Refusal.StaleEpoch);
             return;
         }
-        _questions++;
+        _pendingRequests++;
         if (waiting is not null)
         {
-            waiting.Enqueue(question);
+            waiting.Enqueue(request);
             return;
         }
-        _inFlight.Add(key, new Queue<Request>([question]));
+        _inFlight.Add(key, new Queue<Request>([request]));
         Read(key);
     }
 
@@ -163,11 +163,11 @@ internal sealed partial class AcceptorActor : ReceiveActor
     /// <summary>Handles the oldest request for a key, given the key's stored record.</summary>
     private void Handle(BucketKey key, byte[]? bytes, bool isReadable)
     {
-        var question = _inFlight[key].Peek();
+        var request = _inFlight[key].Peek();
         // Check the bucket again. If it was emptied while the request waited, its stored promises are ignored, so an outdated
         // ballot could be accepted.
         var ring = _context.Ring;
-        if (IsOfGoneBucket(key, question, ring))
+        if (RefuseIfBucketDropped(key, request, ring))
         {
             Next(key);
             return;
@@ -176,22 +176,22 @@ internal sealed partial class AcceptorActor : ReceiveActor
         {
             _log.Error("In {Partition}, the strong key {Key} cannot be read. This node does not vote on it", _partition, key);
             _counts.Invalidate();
-            Refuse(question, Refusal.Unreadable);
+            Refuse(request, Refusal.Unreadable);
             Next(key);
             return;
         }
         stored = stored.Since(ring.Buckets.Find(key.Bucket)!.CreatedAt);
-        var reply = question.Ask(_registers!, stored, out var next);
+        var reply = request.Ask(_registers!, stored, out var next);
         if (reply is null)
         {
-            Refuse(question, Refusal.StaleEpoch);
+            Refuse(request, Refusal.StaleEpoch);
             Next(key);
             return;
         }
         var answer = new ReplicaProtocol.RegisterAnswered(_context.Self, key, reply);
         if (ReferenceEquals(next, stored))
         {
-            question.Requester.Tell(answer);
+            request.Requester.Tell(answer);
             Next(key);
             return;
         }
@@ -207,10 +207,10 @@ internal sealed partial class AcceptorActor : ReceiveActor
     }
 
     /// <summary>Rejects the request and returns true if it predates the creation or emptying of the current bucket.</summary>
-    private bool IsOfGoneBucket(BucketKey key, Request question, Ring ring)
+    private bool RefuseIfBucketDropped(BucketKey key, Request request, Ring ring)
     {
-        if (ring.Buckets.Admits(key.Bucket, question.Epoch)) return false;
-        question.Requester.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, Refusal.StaleEpoch, ring.Epoch));
+        if (ring.Buckets.Admits(key.Bucket, request.Epoch)) return false;
+        request.Requester.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, Refusal.StaleEpoch, ring.Epoch));
         return true;
     }
 
@@ -238,14 +238,14 @@ internal sealed partial class AcceptorActor : ReceiveActor
     /// slow disk, the proposer may still be waiting.
     /// </summary>
     private static bool IsSuperseded(Queue<Request> waiting) =>
-        waiting.TryPeek(out var oldest) && Now - oldest.At >= Round && waiting.Any(later => later.Ballot > oldest.Ballot);
+        waiting.TryPeek(out var oldest) && Now - oldest.At >= RoundTimeout && waiting.Any(later => later.Ballot > oldest.Ballot);
 
     private Request Leave(Queue<Request> waiting)
     {
-        _questions--;
-        var question = waiting.Dequeue();
-        _registers!.Leave(question.Epoch);
-        return question;
+        _pendingRequests--;
+        var request = waiting.Dequeue();
+        _registers!.Leave(request.Epoch);
+        return request;
     }
 
     /// <summary>
@@ -295,7 +295,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         }
     }
 
-    private void Refuse(Request question, Refusal refusal) => question.Requester.Tell(
+    private void Refuse(Request request, Refusal refusal) => request.Requester.Tell(
         new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, _registers?.Fence ?? RingEpoch.None));
 
     /// <summary>A request to an acceptor, with its sender and arrival time.</summary>

@@ -189,7 +189,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         var (call, from) = (_calls.Add(Sender), new Replicated(m.Term, m.Answers));
         if (m.Others.IsEmpty) Replica.OnMerge(call, m.Epoch, m.Key, m.Set, m.FallbackFor, Now, Effects, from);
         else
-            Replica.OnMergeTogether(
+            Replica.OnMergeMultiKey(
                 call, m.Epoch, [new KeyState(m.Key, m.Set), .. m.Others], m.FallbackFor, from, Now, Effects);
         Perform();
     }

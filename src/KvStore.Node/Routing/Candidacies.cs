@@ -47,7 +47,7 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator)
             _partitions.Add(lookup.Partition, known = (new Election(context.Self), new()));
         if (known.Lookups.Count == MaxLookups) known.Lookups.Dequeue();
         known.Lookups.Enqueue((sender, lookup.Via));
-        known.Election.OnLookup(lookup.AtLeast, _views.Of(lookup.Partition), _effects);
+        known.Election.OnLookup(lookup.MinTerm, _views.Of(lookup.Partition), _effects);
         Perform(lookup.Partition);
     }
 

@@ -34,12 +34,12 @@ internal sealed class RequestRouter(
     public void Route(ClientProtocol.ILeaderRequest request, PartitionId partition, IActorRef client)
     {
         var view = _views.Of(partition);
-        var deadline = request.Until ?? view.Now + request.Budget;
+        var deadline = request.StartBy ?? view.Now + request.Budget;
         var call = new ClientCall(request, partition, client, view.Now, deadline)
         {
             // A strong key deduplicates a DoRegister write only against its last RegisterValue.MaxRecent changes, so a delayed
             // attempt could be applied a second time.
-            MayOverlap = request is not ClientProtocol.DoRegister { Command: not RegisterCommand.Get },
+            AllowsConcurrentAttempts = request is not ClientProtocol.DoRegister { Command: not RegisterCommand.Get },
         };
         (_routes[partition.Value] ??= new PartitionRoute()).OnCall(call, view, _effects);
         Perform(partition, view.Now);
@@ -105,7 +105,7 @@ internal sealed class RequestRouter(
                 break;
             case RouteEffect.Lookup lookup:
                 (lookup.Via == context.Self ? coordinator : context.Peers.Link(lookup.Via)).Tell(
-                    new LeaderProtocol.FindLeader(context.Ring.Epoch, partition, lookup.Candidate, lookup.Via, lookup.AtLeast),
+                    new LeaderProtocol.FindLeader(context.Ring.Epoch, partition, lookup.Candidate, lookup.Via, lookup.MinTerm),
                     coordinator);
                 break;
             case RouteEffect.NoLeader { Call: ClientCall { MayHaveRun: false } call }:

@@ -74,7 +74,7 @@ internal sealed class RespPipeline(
         if ((open?.Take(command, info, refused, session.Database) ?? refused) is { } reply)
         {
             var size = CommandSize + reply.Size;
-            await Take(size, closed);
+            await ReserveBytes(size, closed);
             var immediate = NewInFlight(
                 info?.Name ?? "unknown", Stopwatch.GetTimestamp(), Task.FromResult<RespResult>(reply), size);
             return Enqueue(immediate, statistics, reply is RespReply.Error);
@@ -86,7 +86,7 @@ internal sealed class RespPipeline(
         var bytes = Math.Max(
             limits.MaxBytesInFlight / limits.MaxInFlight,
             ended is null ? BytesOf(command.Arguments) + ReplyReservation(info!, command.Arguments) : ReservationFor(ended));
-        await Take(bytes, closed);
+        await ReserveBytes(bytes, closed);
         var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed) { Transaction = ended };
         if (info!.Has(CommandFlags.ChangesSession))
         {
@@ -125,8 +125,8 @@ internal sealed class RespPipeline(
     /// <summary>Releases the budget of a command whose reply has been written, and records its statistics.</summary>
     private void Finish(InFlight command)
     {
-        session.Activity.ChangeUnsent(-1, -command.Held);
-        Hold(command, 0);
+        session.Activity.ChangeUnsent(-1, -command.ReservedBytes);
+        SetReservation(command, 0);
         metrics.Answered(command.Command, command.StartedAt, command.ErrorCode is not null);
         session.Statistics.RecordReply(command.Statistics, command.IsRejected ? null : command.Duration, command.ErrorCode);
     }
@@ -151,7 +151,7 @@ internal sealed class RespPipeline(
         return true;
     }
 
-    private ValueTask Take(long bytes, CancellationToken closed)
+    private ValueTask ReserveBytes(long bytes, CancellationToken closed)
     {
         var most = session.IsAuthenticated ? limits.MaxBytesInFlight : RespLimits.BeforeAuthentication.MaxBytesInFlight;
         var room = _budget.Take(bytes, most, closed);
@@ -189,7 +189,8 @@ internal sealed class RespPipeline(
         if (awaitsEarlier || info.Has(CommandFlags.TouchesAnyKey) || keys > Lanes
             || (request.Transaction?.Bytes ?? BytesOf(request.Arguments)) > LargeBytes)
         {
-            var alone = NewInFlight(info.Name, Stopwatch.GetTimestamp(), After(Task.WhenAll(_lanes), info, request), bytes);
+            var alone = NewInFlight(
+                info.Name, Stopwatch.GetTimestamp(), ExecuteAfter(Task.WhenAll(_lanes), info, request), bytes);
             Array.Fill(_lanes, alone.End);
             return alone;
         }
@@ -200,7 +201,7 @@ internal sealed class RespPipeline(
         var before = Unfinished(mine[..count]);
         var started = NewInFlight(
             info.Name, Stopwatch.GetTimestamp(),
-            before.IsCompletedSuccessfully ? Now(info, request) : After(before, info, request), bytes);
+            before.IsCompletedSuccessfully ? ExecuteNow(info, request) : ExecuteAfter(before, info, request), bytes);
         foreach (var lane in mine[..count]) _lanes[lane] = started.End;
         return started;
     }
@@ -215,13 +216,13 @@ internal sealed class RespPipeline(
         return open is null ? Task.CompletedTask : Task.WhenAll(open);
     }
 
-    private static async Task<RespResult> After(Task before, RespCommandInfo info, RespRequest request)
+    private static async Task<RespResult> ExecuteAfter(Task before, RespCommandInfo info, RespRequest request)
     {
         await before;
         return await info.Execute(request);
     }
 
-    private static Task<RespResult> Now(RespCommandInfo info, RespRequest request)
+    private static Task<RespResult> ExecuteNow(RespCommandInfo info, RespRequest request)
     {
         try
         {
@@ -236,22 +237,22 @@ internal sealed class RespPipeline(
 
     private InFlight NewInFlight(string command, long startedAt, Task<RespResult> execution, long bytes)
     {
-        var inFlight = new InFlight(command, startedAt, execution, session.Version) { Held = bytes };
-        if (execution.IsCompletedSuccessfully) Hold(inFlight, execution.Result.Reply);
+        var inFlight = new InFlight(command, startedAt, execution, session.Version) { ReservedBytes = bytes };
+        if (execution.IsCompletedSuccessfully) SetReservation(inFlight, execution.Result.Reply);
         else inFlight.End = EndOf(inFlight);
         return inFlight;
     }
 
-    private async Task EndOf(InFlight command) => Hold(command, (await command.Execution).Reply);
+    private async Task EndOf(InFlight command) => SetReservation(command, (await command.Execution).Reply);
 
     /// <summary>Replaces a finished command's reservation with the size of its reply.</summary>
-    private void Hold(InFlight command, RespReply reply)
+    private void SetReservation(InFlight command, RespReply reply)
     {
         (command.ErrorCode, command.Duration) = ((reply as RespReply.Error)?.Code, Stopwatch.GetElapsedTime(command.StartedAt));
         var size = reply.Size;
         if (size > limits.ValueSizes?.Bytes) ObserveValues(reply);
-        Hold(command, CommandSize + size);
-        session.Activity.ChangeUnsent(1, command.Held);
+        SetReservation(command, CommandSize + size);
+        session.Activity.ChangeUnsent(1, command.ReservedBytes);
     }
 
     private void ObserveValues(RespReply reply)
@@ -261,10 +262,10 @@ internal sealed class RespPipeline(
         foreach (var item in array.Items) ObserveValues(item);
     }
 
-    private void Hold(InFlight command, long bytes)
+    private void SetReservation(InFlight command, long bytes)
     {
-        _budget.Change(bytes - command.Held);
-        command.Held = bytes;
+        _budget.Change(bytes - command.ReservedBytes);
+        command.ReservedBytes = bytes;
     }
 
     private bool Enqueue(InFlight command, CommandStatistics? statistics, bool isRejected = false)
@@ -346,7 +347,7 @@ internal sealed class RespPipeline(
         public Task End { get; set; } = Task.CompletedTask;
 
         /// <summary>The bytes that the command holds in the budget.</summary>
-        public long Held { get; set; }
+        public long ReservedBytes { get; set; }
 
         /// <summary>Null unless the reply is an error.</summary>
         public string? ErrorCode { get; set; }

@@ -132,7 +132,7 @@ internal sealed class CommitQueue(
     }
 
     /// <summary>Wakes and notifies all waiting writers if the store has failed.</summary>
-    internal void Failed()
+    internal void NotifyWaitersIfFailed()
     {
         lock (context.Gate)
         {
@@ -193,7 +193,7 @@ internal sealed class CommitQueue(
         if (e is DiskFullException { Operation: not "ftruncate" })
             return admission.RefuseForSpace();
         StoreFailedException failure = context.Health.Fail("the commit log could not be written", e);
-        Failed();
+        NotifyWaitersIfFailed();
         throw failure;
     }
 
@@ -279,7 +279,7 @@ internal sealed class CommitQueue(
 
         if (context.Health.Failure is null)
             RoundDone(segments, olderOnly ? _durable : upTo);
-        Failed();
+        NotifyWaitersIfFailed();
         if (_completions.AnyWaiting)
             QueueJob();
         CallWriters();
@@ -334,7 +334,7 @@ internal sealed class CommitQueue(
         if (!sync)
             return;
         Sync();
-        Failed(); // If the store failed outside a sync, nothing else notifies these waiters.
+        NotifyWaitersIfFailed(); // If the store failed outside a sync, nothing else notifies these waiters.
         _completions.CallDue();
     }
 }

@@ -297,12 +297,12 @@ internal sealed class BackgroundWork(
         }
         catch (StoreFailedException)
         {
-            commits.Failed();
+            commits.NotifyWaitersIfFailed();
         }
         catch (Exception e)
         {
             context.Health.Fail("background work failed", e);
-            commits.Failed();
+            commits.NotifyWaitersIfFailed();
         }
 
         return false;

@@ -35,8 +35,8 @@ internal static class LeaderFormats
             {
                 writer.Term(message.Term);
                 writer.Nodes(message.EarlierLeaders);
-                writer.Budget(message.Timeout);
-                writer.Budget(message.Budget);
+                writer.Budget(message.StartTimeout);
+                writer.Budget(message.StartTimeLeft);
                 writer.Enclosed(message.Request, WireCodec.WriteNumbered);
             },
             static (ref WireReader reader) => new(
@@ -53,7 +53,7 @@ internal static class LeaderFormats
                 writer.Partition(message.Partition);
                 writer.Node(message.Candidate);
                 writer.Node(message.Via);
-                writer.Term(message.AtLeast);
+                writer.Term(message.MinTerm);
             },
             static (ref WireReader reader) =>
                 new(reader.Epoch(), reader.Partition(), reader.Node(), reader.Node(), reader.Term())),

@@ -234,7 +234,7 @@ public sealed class GetOperationSpec
         get.OnRefused(B, Refusal.StaleEpoch, new RingEpoch(1, 3), _effects);
         Assert.Single(_effects.OfType<GetEffect.RefreshRing>());
         _effects.Clear();
-        get.OnPlan(Moving(3, MovePhase.WriteBothReadNew), _effects);
+        get.OnPreferenceList(Moving(3, MovePhase.WriteBothReadNew), _effects);
         Assert.Equal([A, B, D], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
     }
 
@@ -244,7 +244,7 @@ public sealed class GetOperationSpec
         var get = new GetOperation(Few(1, MovePhase.None, [A], [A]), Quorum.Create(3, 3, 2, pr: 2), AllReachable, Plain);
         get.Start(_effects);
         get.OnRefused(A, Refusal.StaleEpoch, new RingEpoch(1, 3), _effects);
-        get.OnPlan(Few(3, MovePhase.WriteBothReadNew, [A], [A, B]), _effects);
+        get.OnPreferenceList(Few(3, MovePhase.WriteBothReadNew, [A], [A, B]), _effects);
         get.OnAnswer(A, Found(New), _effects);
         Assert.Empty(Replies());
         get.OnAnswer(B, Found(New), _effects);
@@ -270,7 +270,7 @@ public sealed class GetOperationSpec
         var get = Started(Quorum.Create(3, 3, 3));
         get.OnAnswer(C, Found(Old), _effects);
         _effects.Clear();
-        get.OnPlan(Moving(3, MovePhase.WriteBothReadNew), _effects);
+        get.OnPreferenceList(Moving(3, MovePhase.WriteBothReadNew), _effects);
         Assert.Equal([A, B, D], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         get.OnAnswer(A, Found(New), _effects);
         get.OnAnswer(B, Found(New), _effects);

@@ -80,7 +80,7 @@ public sealed class ListOperationSpec
         list.OnStale(C, newer.Epoch, _effects);
         Assert.Equal(new ListEffect.RefreshRing(B, newer.Epoch), Assert.Single(_effects));
 
-        list.OnPlan(newer, _effects);
+        list.OnPreferenceList(newer, _effects);
         Assert.Equal(
             newer.Primaries.Select(primary => new ListEffect.SendList(primary, newer.Epoch)),
             _effects.OfType<ListEffect.SendList>());

@@ -149,7 +149,7 @@ public sealed class PutInTermSpec
     public void A_new_primary_gets_the_write_only_after_acceptance()
     {
         var put = Proposed();
-        put.OnPlan(Moving(2, MovePhase.WriteBothReadOld), _effects);
+        put.OnPreferenceList(Moving(2, MovePhase.WriteBothReadOld), _effects);
         Assert.Equal([B, C], Recipients());
         put.OnAck(B, durable: true, _effects);
         Assert.Contains(D, Recipients());
@@ -183,7 +183,7 @@ public sealed class PutInTermSpec
         return put;
     }
 
-    private List<ProposalVerdict> Verdicts() => [.. _effects.OfType<PutEffect.Decide>().Select(decide => decide.Verdict)];
+    private List<ProposalVerdict> Verdicts() => [.. _effects.OfType<PutEffect.SendVerdict>().Select(verdict => verdict.Verdict)];
 
     private List<PutOutcome> Replies() => [.. _effects.OfType<PutEffect.Reply>().Select(reply => reply.Outcome)];
 

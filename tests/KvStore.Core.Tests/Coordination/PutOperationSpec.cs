@@ -246,7 +246,7 @@ public sealed class PutOperationSpec
             A, Few(1, MovePhase.None, [A], [A]), Quorum.Create(3, 2, 2, pw: 2, dw: 2), AllReachable, Deadline, TimeSpan.Zero);
         put.Start(_effects);
         put.OnMinted(Dot(A, 1), Set, _effects);
-        put.OnPlan(Few(2, MovePhase.WriteBothReadOld, [A], [A, B]), _effects);
+        put.OnPreferenceList(Few(2, MovePhase.WriteBothReadOld, [A], [A, B]), _effects);
         put.OnAck(A, durable: true, _effects);
         Assert.Empty(Replies());
         put.OnAck(B, durable: true, _effects);
@@ -272,7 +272,7 @@ public sealed class PutOperationSpec
         Assert.Single(_effects.OfType<PutEffect.RefreshRing>());
         Assert.Empty(Replies());
         _effects.Clear();
-        put.OnPlan(Moving(2, MovePhase.WriteBothReadOld), _effects);
+        put.OnPreferenceList(Moving(2, MovePhase.WriteBothReadOld), _effects);
         Assert.Equal([B, C, D], Sends().Select(send => send.Node));
         Assert.All(Sends(), send => Assert.Equal(new RingEpoch(1, 2), send.Epoch));
         put.OnAck(B, durable: true, _effects);
@@ -299,7 +299,7 @@ public sealed class PutOperationSpec
         put.Start(_effects);
         put.OnMinted(Dot(A, 1), Set, _effects);
         put.OnAck(D, durable: true, _effects);
-        put.OnPlan(
+        put.OnPreferenceList(
             new PreferenceList(new RingEpoch(1, 2), Partition, 3, MovePhase.WriteBothReadOld, [A, B, C, D, E], [B, C, D, A, E]),
             _effects);
         put.OnAck(A, durable: true, _effects);
@@ -315,7 +315,7 @@ public sealed class PutOperationSpec
         put.Start(_effects);
         put.OnMinted(Dot(D, 1), Single(D, 1), _effects);
         put.OnAck(D, durable: true, _effects);
-        put.OnPlan(Settled(epoch: 2), _effects);
+        put.OnPreferenceList(Settled(epoch: 2), _effects);
         put.OnAck(B, durable: true, _effects);
         Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }

@@ -311,10 +311,10 @@ public sealed class ElectionSpec
         return _election.Mandate!;
     }
 
-    private void LookUp(Term atLeast = default, double afterSeconds = 0)
+    private void LookUp(Term minTerm = default, double afterSeconds = 0)
     {
         _view = _view with { Now = _view.Now + TimeSpan.FromSeconds(afterSeconds) };
-        _election.OnLookup(atLeast, _view, _effects);
+        _election.OnLookup(minTerm, _view, _effects);
     }
 
     private void Vote(NodeId voter, Term promised, params NodeId[] slow) => Vote(voter, new PreVote(promised, [], [.. slow]));

@@ -128,7 +128,7 @@ internal sealed class ElectionWorld
         candidate.Lookups.Enqueue(result => Relay(lookup.Candidate, lookup.Via, origin.Node, () =>
             Route(origin, (in view, effects) =>
                 origin.Route.OnLookupResult(lookup.Candidate, lookup.Via, result, view, effects))));
-        Elect(candidate, (in view, effects) => candidate.Election.OnLookup(lookup.AtLeast, view, effects));
+        Elect(candidate, (in view, effects) => candidate.Election.OnLookup(lookup.MinTerm, view, effects));
     });
 
     private void Elect(Process candidate, Step<ElectionEffect> step)

@@ -88,7 +88,7 @@ internal sealed class LeaderNode(RegisterWorld world, NodeId self, long skew)
                 {
                     world.Learn(self);
                     if (_leader is not null)
-                        Do((leader, effects) => leader.OnPlan(world.ListAt(self), isEmptied: false, Moment(), effects));
+                        Do((leader, effects) => leader.OnPreferenceList(world.ListAt(self), isEmptied: false, Moment(), effects));
                 });
                 break;
             case RegisterLeaderEffect.Reply reply:

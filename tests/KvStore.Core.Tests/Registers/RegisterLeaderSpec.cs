@@ -237,7 +237,7 @@ public sealed class RegisterLeaderSpec
         Deliver((RegisterLeaderEffect.Prepare)Begin(Add())[^1]);
         Begin(Get());
         var effects = new List<RegisterLeaderEffect>();
-        _leader.OnPlan(Settled(epoch: 2), isEmptied: true, At(), effects);
+        _leader.OnPreferenceList(Settled(epoch: 2), isEmptied: true, At(), effects);
         Assert.Equal(
             RegisterResult.Unknown(RegisterFailure.TooManyChangesSince),
             Assert.Single(effects.OfType<RegisterLeaderEffect.Reply>()).Result);

@@ -61,7 +61,7 @@ public sealed class RegisterRetrySpec
         Deliver(put, B);
         Assert.Single(put.Effects.OfType<RegisterLeaderEffect.RefreshRing>());
 
-        put.Leader.OnPlan(Settled(epoch: 2), isEmptied: false, Time, put.Effects);
+        put.Leader.OnPreferenceList(Settled(epoch: 2), isEmptied: false, Time, put.Effects);
         Assert.Equal(2u, Done(put).Version);
     }
 

@@ -61,7 +61,7 @@ public sealed class RegisterRewriteSpec
             new RegisterRewriteEffect.RefreshRing(A, newer.Epoch), Assert.Single(Prepared(rewrite, Started(rewrite), A)));
 
         var effects = new List<RegisterRewriteEffect>();
-        rewrite.OnPlan(newer, effects);
+        rewrite.OnPreferenceList(newer, effects);
         Assert.Equal(RequestResult.Done, Finish(rewrite, effects));
     }
 

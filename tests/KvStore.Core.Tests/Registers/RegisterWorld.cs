@@ -159,7 +159,8 @@ internal sealed class RegisterWorld
                     Later(() =>
                     {
                         Learn(at);
-                        Call(at, operation, onReply, list => operation.OnPlan(_known[at].PreferenceList(_partition, 3), list));
+                        Call(at, operation, onReply, list =>
+                            operation.OnPreferenceList(_known[at].PreferenceList(_partition, 3), list));
                     });
                     break;
                 case RegisterRewriteEffect.Reply reply:

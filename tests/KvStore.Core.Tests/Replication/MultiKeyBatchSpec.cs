@@ -48,7 +48,7 @@ public sealed class MultiKeyBatchSpec
                     _replica.OnMerge(new CallId(++_calls), Epoch, KeyOf(from), Stored(from).Set, null, Now, _effects);
                     break;
                 case 2:
-                    _replica.OnMergeTogether(
+                    _replica.OnMergeMultiKey(
                         new CallId(++_calls), Epoch, [Stored(from), Stored(to)], null, new Replicated(Term.None, []), Now,
                         _effects);
                     break;

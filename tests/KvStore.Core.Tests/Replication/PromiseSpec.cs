@@ -67,7 +67,7 @@ public sealed class PromiseSpec
         CallId[] calls =
         [
             _voter.Put(0, First), _voter.Batch([0]), _voter.Batch([0, 1]), _voter.Merge(0, Single(A, 1), First),
-            _voter.Step(call => _voter.Replica.OnMergeTogether(
+            _voter.Step(call => _voter.Replica.OnMergeMultiKey(
                 call, Epoch, [new(KeyOf(0), Single(A, 1)), new(KeyOf(1), Single(A, 2))], null, new Replicated(First, []),
                 _voter.Now, _voter.Effects)),
         ];

@@ -68,7 +68,7 @@ public sealed class ProposalSpec
         _leader.CompleteStores();
         Assert.Equal((Refusal.NotReady, true), (_leader.RefusalOf(rejected), _leader.IsAcknowledged(next)));
         Assert.True(_leader.Of<ReplicaEffect.Store>().Single(store => store.Key == KeyOf(0)).Set.StateEquals(Single(B, 1)));
-        Assert.Equal((FirstOf(A), 0), (_leader.Replica.Tenure, _leader.Replica.PendingCalls));
+        Assert.Equal((FirstOf(A), 0), (_leader.Replica.CurrentIncarnation, _leader.Replica.PendingCalls));
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class ProposalSpec
         _leader.CompleteStores();
         _leader.Decide(unanswered, ProposalVerdict.Unanswered);
         Assert.Equal(Refusal.StorageLost, _leader.RefusalOf(unanswered));
-        Assert.Null(_leader.Replica.Tenure);
+        Assert.Null(_leader.Replica.CurrentIncarnation);
         _leader.Decide(after, ProposalVerdict.Accepted);
         // After a crash, the highest stored dot of the saved incarnation would count as the end of a gapless prefix.
         Assert.Null(

@@ -43,7 +43,7 @@ internal sealed class ReplicaInTerm
     /// <summary>Starts a plain write with a timeout of five seconds.</summary>
     public CallId Put(int key, Term term, RequestId request = default)
     {
-        var write = new WriteRequest { Request = request, Term = term, Until = Now.Now + TimeSpan.FromSeconds(5) };
+        var write = new WriteRequest { Request = request, Term = term, StartBy = Now.Now + TimeSpan.FromSeconds(5) };
         return Step(call => Replica.OnCoordinate(call, Epoch, KeyOf(key), write, null, Now, Effects));
     }
 

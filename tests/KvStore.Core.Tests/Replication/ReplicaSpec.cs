@@ -52,15 +52,15 @@ public sealed class ReplicaSpec
     public void A_write_that_expires_in_the_queue_is_not_started_but_a_repeated_one_is_still_answered()
     {
         var replica = Ready();
-        var request = new WriteRequest { Request = new RequestId(4, 1), Until = Now.Now + TimeSpan.FromSeconds(5) };
+        var request = new WriteRequest { Request = new RequestId(4, 1), StartBy = Now.Now + TimeSpan.FromSeconds(5) };
         Coordinate(replica, request);
-        replica.OnLoaded(SomeKey, LoadResult.Absent, Now with { Now = request.Until + TimeSpan.FromTicks(1) }, _effects);
+        replica.OnLoaded(SomeKey, LoadResult.Absent, Now with { Now = request.StartBy + TimeSpan.FromTicks(1) }, _effects);
         Assert.Equal(Refusal.Expired, Assert.Single(Of<ReplicaEffect.Refused>()).Refusal);
         Assert.Empty(Of<ReplicaEffect.Store>());
 
         Write(replica, request);
         _effects.Clear();
-        Write(replica, request with { Until = Now.Now - TimeSpan.FromTicks(1) });
+        Write(replica, request with { StartBy = Now.Now - TimeSpan.FromTicks(1) });
         Assert.Equal(Dot(A, 1), Assert.Single(Of<ReplicaEffect.Minted>()).Dot);
     }
 
@@ -225,7 +225,7 @@ public sealed class ReplicaSpec
         replica.OnDrop(NextCall(), Epoch, SomeKey, held.Hash, ifRetired: false, Now, _effects);
         replica.OnLoaded(SomeKey, new LoadResult(held), Now, _effects);
         Assert.True(Of<ReplicaEffect.Store>()[^1].Set.IsEmpty);
-        Assert.Null(replica.Tenure);
+        Assert.Null(replica.CurrentIncarnation);
     }
 
     [Fact]
@@ -235,7 +235,7 @@ public sealed class ReplicaSpec
         var held = Write(replica, new WriteRequest());
         replica.OnDrop(NextCall(), Epoch, SomeKey, held.Hash + 1, ifRetired: false, Now, _effects);
         replica.OnLoaded(SomeKey, new LoadResult(held), Now, _effects);
-        Assert.NotNull(replica.Tenure);
+        Assert.NotNull(replica.CurrentIncarnation);
     }
 
     /// <summary>
@@ -251,7 +251,7 @@ public sealed class ReplicaSpec
         replica.OnFence(NextCall(), new RingEpoch(1, 2), ReplicaRole.Primary, _effects);
         replica.OnLoaded(SomeKey, new LoadResult(held), Now, _effects);
         Assert.DoesNotContain(Of<ReplicaEffect.Store>(), store => store.Set.IsEmpty);
-        Assert.NotNull(replica.Tenure);
+        Assert.NotNull(replica.CurrentIncarnation);
     }
 
     [Fact]
@@ -265,11 +265,11 @@ public sealed class ReplicaSpec
         replica.OnLoaded(SomeKey with { Key = Key.Of("other") }, LoadResult.Absent, Now, _effects);
         Assert.True(replica.ToRetire.IsEmpty); // it is not stored yet
         Drop(replica, held);
-        Assert.NotNull(replica.Tenure);
+        Assert.NotNull(replica.CurrentIncarnation);
         StoreAll(replica);
         replica.OnRetired(replica.ToRetire);
         Drop(replica, held);
-        Assert.Null(replica.Tenure);
+        Assert.Null(replica.CurrentIncarnation);
     }
 
     [Theory]
@@ -295,7 +295,7 @@ public sealed class ReplicaSpec
         replica.OnMerge(NextCall(), Epoch, SomeKey, Single(B, 5), null, Now, _effects);
         replica.OnLoaded(SomeKey, LoadResult.Unreadable, Now, _effects);
         Assert.True(Assert.Single(Of<ReplicaEffect.Store>()).Set.StateEquals(Single(B, 5)));
-        Assert.Null(replica.Tenure);
+        Assert.Null(replica.CurrentIncarnation);
         Assert.True(replica.Meta is { IsWhole: false, Watermarks.IsEmpty: true });
         Assert.False(replica.Tree.IsComplete);
     }

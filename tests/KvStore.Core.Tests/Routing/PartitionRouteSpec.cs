@@ -72,7 +72,7 @@ public sealed class PartitionRouteSpec
     [Fact]
     public void Attempts_that_were_answered_have_expired_or_must_not_overlap_are_not_repeated()
     {
-        var exclusive = InFlightAtA(mayOverlap: false);
+        var exclusive = InFlightAtA(concurrent: false);
         Assert.True(Call().TryEndAttempt(1));
         Call(seconds: 1);
         Slow(A);
@@ -131,7 +131,7 @@ public sealed class PartitionRouteSpec
     [Fact]
     public void A_late_refusal_or_lookup_result_of_an_old_term_does_not_disturb_the_new_route()
     {
-        var call = InFlightAtA(mayOverlap: false);
+        var call = InFlightAtA(concurrent: false);
         Slow(A);
         Leads(OfB);
         Leads(OfA);
@@ -264,16 +264,16 @@ public sealed class PartitionRouteSpec
         Assert.Equal([B], Candidates());
     }
 
-    private RoutedCall InFlightAtA(bool mayOverlap = true)
+    private RoutedCall InFlightAtA(bool concurrent = true)
     {
-        var call = Call(mayOverlap: mayOverlap);
+        var call = Call(concurrent: concurrent);
         Leads(OfA);
         return call;
     }
 
-    private RoutedCall Call(int seconds = 5, bool mayOverlap = true)
+    private RoutedCall Call(int seconds = 5, bool concurrent = true)
     {
-        var call = new RoutedCall(_view.Now, _view.Now + TimeSpan.FromSeconds(seconds)) { MayOverlap = mayOverlap };
+        var call = new RoutedCall(_view.Now, _view.Now + TimeSpan.FromSeconds(seconds)) { AllowsConcurrentAttempts = concurrent };
         _route.OnCall(call, _view, Cleared());
         return call;
     }

@@ -61,7 +61,7 @@ internal sealed class SimPut(SimNode node, BucketKey key, WriteRequest write, Qu
                 node.Later(node.World.Milliseconds(5, 300), () =>
                 {
                     node.LearnRing();
-                    Then(effects => _operation.OnPlan(node.List, effects));
+                    Then(effects => _operation.OnPreferenceList(node.List, effects));
                 });
                 break;
             case PutEffect.Reply answer:
@@ -143,7 +143,7 @@ internal sealed class SimGet(SimNode node, BucketKey key, Quorum quorum, bool mo
                 node.Later(node.World.Milliseconds(5, 300), () =>
                 {
                     node.LearnRing();
-                    Then(effects => _operation.OnPlan(node.List, effects));
+                    Then(effects => _operation.OnPreferenceList(node.List, effects));
                 });
                 break;
             case GetEffect.Reply answer:

@@ -116,7 +116,7 @@ internal sealed class SimRegisters
                 _node.Later(TimeSpan.FromMilliseconds(1), () =>
                 {
                     _node.LearnRing();
-                    Lead(then => _leader.OnPlan(_node.List, isEmptied: false, Time(), then));
+                    Lead(then => _leader.OnPreferenceList(_node.List, isEmptied: false, Time(), then));
                 });
                 break;
             case RegisterLeaderEffect.Reply reply:
@@ -162,7 +162,7 @@ internal sealed class SimRegisters
                     break;
                 case RegisterRewriteEffect.RefreshRing:
                     _node.LearnRing();
-                    Rewrite(rewrite, then => rewrite.OnPlan(_node.List, then), done);
+                    Rewrite(rewrite, then => rewrite.OnPreferenceList(_node.List, then), done);
                     break;
                 case RegisterRewriteEffect.Reply ended:
                     _isReaffirming = false;

@@ -21,7 +21,7 @@ namespace KvStore.Node.Tests.Replication;
 public sealed class AcceptorSpec : TestKit
 {
     private static readonly PartitionId Partition = new(3);
-    private static readonly TimeSpan Round = new RegisterOptions().RoundTimeout;
+    private static readonly TimeSpan RoundTimeout = new RegisterOptions().RoundTimeout;
 
     private readonly NodeDisk _disk;
     private readonly CurrentRing _current = new();
@@ -60,7 +60,7 @@ public sealed class AcceptorSpec : TestKit
         Prepare("hot");
         Assert.Equal(Refusal.Busy, _requester.ExpectMsg<ReplicaProtocol.ReplicaRefused>().Refusal);
 
-        for (var i = AcceptorActor.MaxPendingPerKey; i < AcceptorActor.MaxQueries; i++) Prepare($"k{i}");
+        for (var i = AcceptorActor.MaxPendingPerKey; i < AcceptorActor.MaxPendingRequests; i++) Prepare($"k{i}");
         Prepare("one more");
         Assert.Equal(Refusal.Busy, _requester.ExpectMsg<ReplicaProtocol.ReplicaRefused>().Refusal);
     }
@@ -85,7 +85,7 @@ public sealed class AcceptorSpec : TestKit
         Prepare("k");
         Prepare("other");
         var other = ExpectMsg<StorageProtocol.Commit>().Ticket;
-        ((TestClock)Sys.Scheduler).Advance(Round);
+        ((TestClock)Sys.Scheduler).Advance(RoundTimeout);
         Prepare("k");
 
         _acceptor.Tell(new StorageProtocol.Committed(_life, first.Tag));
@@ -103,7 +103,7 @@ public sealed class AcceptorSpec : TestKit
         Accept("k", round: 1);
         Prepare("other");
         var other = ExpectMsg<StorageProtocol.Commit>().Ticket;
-        ((TestClock)Sys.Scheduler).Advance(2 * Round);
+        ((TestClock)Sys.Scheduler).Advance(2 * RoundTimeout);
 
         _acceptor.Tell(new StorageProtocol.Committed(_life, first.Tag));
         Assert.Equal(other.Tag + 1, ExpectMsg<StorageProtocol.Commit>().Ticket.Tag);

@@ -10,10 +10,10 @@ using static KvStore.Core.Tests.Nodes;
 namespace KvStore.Core.Tests.Leaders;
 
 /// <summary>Tests a command that was first sent to leader A a second ago, and is repeated in a higher term.</summary>
-public sealed class FailoverSpec
+public sealed class EarlierAttemptsSpec
 {
     private static readonly ReplicaTime Now = new(TimeSpan.FromSeconds(10), 1_000_000);
-    private static readonly Failover FromA = new([A], FirstSentAt: TimeSpan.FromSeconds(9));
+    private static readonly EarlierAttempts FromA = new([A], FirstSentAt: TimeSpan.FromSeconds(9));
     private static readonly RequestId Request = new(4, 1);
     private static readonly CachedReply Earlier = new(Request, new byte[] { 7 });
 
@@ -88,8 +88,8 @@ public sealed class FailoverSpec
         AssertEarlierReply(Run(FromA, key));
     }
 
-    private static bool IsCovered(Failover failover, PreferenceList plan, params NodeId[] witnesses) =>
-        failover.IsCoveredBy([.. witnesses.Select(node => new Witness(node, TimeSpan.FromMinutes(1)))], plan, Now.Now);
+    private static bool IsCovered(EarlierAttempts earlier, PreferenceList plan, params NodeId[] witnesses) =>
+        earlier.IsCoveredBy([.. witnesses.Select(node => new Witness(node, TimeSpan.FromMinutes(1)))], plan, Now.Now);
 
     private static BatchKey Unproved(int key) => new(new BucketKey(BucketName.Default, Key.Of($"k{key}")));
 
@@ -104,14 +104,14 @@ public sealed class FailoverSpec
         Assert.Equal([7], batch.Calls[0].Answer.ToArray());
     }
 
-    private CommandBatch Run(Failover? failover, params BatchKey[] keys) => Run(failover, TimeSpan.MaxValue, keys);
+    private CommandBatch Run(EarlierAttempts? earlier, params BatchKey[] keys) => Run(earlier, TimeSpan.MaxValue, keys);
 
-    private CommandBatch Run(Failover? failover, TimeSpan deadline, BatchKey[] keys)
+    private CommandBatch Run(EarlierAttempts? earlier, TimeSpan deadline, BatchKey[] keys)
     {
         var call = new BatchCall(Request, _command, deadline)
         {
             IsRepeat = true,
-            Failover = failover,
+            EarlierAttempts = earlier,
             KeyIndexes = [.. Enumerable.Range(0, keys.Length)],
         };
         var batch = new CommandBatch([.. keys], BucketDefinition.Default(3), [call]);

@@ -9,7 +9,7 @@ namespace KvStore.Core.Leaders;
 /// replica.
 /// <para>Keys hash into a fixed table, so false positives are possible. They make a retried command's outcome unknown.</para>
 /// </summary>
-internal sealed class ForkedKeys
+internal sealed class RecentConflicts
 {
     private const int SlotCount = 256;
 

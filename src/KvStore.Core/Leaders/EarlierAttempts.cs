@@ -12,7 +12,7 @@ namespace KvStore.Core.Leaders;
 /// </summary>
 /// <param name="EarlierLeaders">The leaders of the attempts whose outcome is unknown.</param>
 /// <param name="FirstSentAt">The start of the first attempt, on this node's monotonic clock.</param>
-internal sealed record Failover(ImmutableArray<NodeId> EarlierLeaders, TimeSpan FirstSentAt)
+internal sealed record EarlierAttempts(ImmutableArray<NodeId> EarlierLeaders, TimeSpan FirstSentAt)
 {
     /// <summary>Covers the transit time that <see cref="FirstSentAt"/> may omit.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(500);
