@@ -1,5 +1,5 @@
-// ioredis in cluster mode, for ClusterClientsSpec. For each line that it reads it counts each of its keys up.
-// It prints the counts that it got, and the ports at which it takes its keys to be.
+// ioredis in cluster mode, for ClusterClientsSpec. It increments all its keys for each line of input.
+// It prints the resulting counts, and the ports of the leaders in its slot map.
 import { createInterface } from "node:readline";
 import Redis from "ioredis";
 
@@ -10,6 +10,6 @@ const distinct = (items) => [...new Set(items)].sort().join(",");
 
 for await (const _ of createInterface({ input: process.stdin })) {
   const counts = await Promise.all(keys.map((key) => cluster.incr(key)));
-  console.log(`${distinct(counts)} at ${distinct(cluster.slots.map(([home]) => home.split(":")[1]))}`);
+  console.log(`${distinct(counts)} at ${distinct(cluster.slots.map(([leader]) => leader.split(":")[1]))}`);
 }
 cluster.disconnect();

@@ -6,7 +6,7 @@ import redis
 
 logging.disable()  # it logs each MOVED as an error
 port, count = map(int, sys.argv[1:])
-# Version 4.3.4 fails in its own deepcopy when the first of its startup nodes is dead: so that stays the one given here.
+# Version 4.3.4 fails in its own deepcopy when the first of its startup nodes is down, so it is given only this one.
 cluster = redis.RedisCluster("127.0.0.1", port, dynamic_startup_nodes=False)
 keys = [f"python:{i}" for i in range(count)]
 

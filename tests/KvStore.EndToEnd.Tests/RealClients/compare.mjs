@@ -1,11 +1,12 @@
-// compare.mjs THEIRS OURS   two ports of 127.0.0.1: runs the same calls of ioredis and of node-redis against a redis-server and a node of the store,
-// and compares what the applications see. Prints every difference, and last how much was alike; exits 1 if anything differed.
+// Runs the same ioredis and node-redis calls against a redis-server and a KvStore node, and compares the results.
+// Prints each difference, then the number of matches. Exits with 1 if anything differed.
+// Usage: node compare.mjs REDIS_PORT KVSTORE_PORT (both on 127.0.0.1)
 import Redis from 'ioredis';
 import { createClient } from 'redis';
 
 const [theirs, ours] = process.argv.slice(2).map(Number);
 
-// Every command that is worth the same on both sides, as it is typed. Sorted replies are marked: a listing has no order.
+// The commands that must give the same reply on both servers. Those whose replies have no order are marked for sorting.
 const typed = `
 FLUSHDB
 PING
@@ -76,7 +77,7 @@ sorted KEYS *
 
 const binary = Buffer.from([0, 1, 13, 10, 255, 128]);
 
-/** Notes what a call came to, in order. */
+/** Records the result of each call, in order. */
 class Log {
   lines = [];
 

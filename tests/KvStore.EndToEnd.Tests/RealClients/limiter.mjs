@@ -1,4 +1,4 @@
-// limiter.mjs PORT...: rate-limiter-flexible as its manual has it, with ioredis and with node-redis at each port, all on one key at once.
+// Runs rate-limiter-flexible concurrently on one key, with ioredis and node-redis at each port. Usage: node limiter.mjs PORT...
 import assert from 'node:assert/strict';
 import Redis from 'ioredis';
 import { createClient } from 'redis';

@@ -1,4 +1,4 @@
-// Debian's Chromium on a node's page, and the few words that the page's tests are written in.
+// Opens a node's web UI in Debian's Chromium, and provides the helpers that the UI tests share.
 import assert from 'node:assert/strict';
 import axe from 'axe-core';
 import { chromium } from 'playwright-core';
@@ -33,7 +33,7 @@ export const press = (name, within = page.locator('body')) => within.getByRole('
 /** @param {string} label @param {string} text */
 export const type = (label, text) => page.getByRole('textbox', { name: label, exact: true }).fill(text);
 
-/** Waits for the result of a change, and puts it away. @param {RegExp} expected */
+/** Waits for the result of a change, and dismisses it. @param {RegExp} expected */
 export async function told(expected) {
   assert.match(await page.locator('.notice:has(button) p').innerText(), expected);
   await page.evaluate(() => document.querySelector('.notice button')?.dispatchEvent(new Event('click')));
@@ -58,7 +58,7 @@ export async function step(sentence, body) {
   console.log(`${sentence} (${((performance.now() - began) / 1000).toFixed(1)} s)`);
 }
 
-/** What is shown passes axe-core's rules, and fits a phone. It takes a second, so most views leave it to the long form. */
+/** Checks that the view passes axe-core's rules and fits a phone. This takes a second, so most views do it only in long runs. */
 export async function isAccessible(always = false) {
   if (!always && !isLong) return;
   if (!await page.evaluate('"axe" in window')) await page.evaluate(axe.source);
@@ -78,7 +78,7 @@ export async function inTheDark(body) {
   await page.emulateMedia({ colorScheme: 'light' });
 }
 
-/** A picture for the manual, when they are being rewritten. @param {string} name */
+/** Takes a screenshot for the manual, if screenshots are being updated. @param {string} name */
 export async function picture(name, screen = DESK) {
   if (!process.env.KV_REWRITE) return;
   await page.setViewportSize(screen);

@@ -1,4 +1,4 @@
-// The page's buckets and its key browser, on a real cluster.
+// Tests the web UI's bucket list and key browser on a real cluster.
 import assert from 'node:assert/strict';
 import { card, dialog, isAccessible, page, picture, press, sees, step, told, type, view } from './page-browser.mjs';
 
@@ -17,7 +17,10 @@ async function open(key) {
   await sees(key, page.locator('h3.key'));
 }
 
-/** Presses the first such button, and answers its question. @param {string} name @param {Record<string, string>} typed @param {string} verb */
+/**
+ * Presses the first such button, and confirms its dialog.
+ * @param {string} name @param {Record<string, string>} typed @param {string} verb
+ */
 async function change(name, typed, verb) {
   await page.getByRole('button', { name, exact: true }).first().click();
   for (const [label, text] of Object.entries(typed)) await dialog.getByLabel(label).fill(text);

@@ -1,4 +1,4 @@
-// The page of a node that is a cluster by itself, and whose HTTP port has a password. Usage: node page-sign-in.mjs ADDRESS PASSWORD
+// Tests the web UI of a single node whose HTTP port has a password. Usage: node page-sign-in.mjs ADDRESS PASSWORD
 import { context, end, page, sees, step, view } from './page-browser.mjs';
 
 const [site, password] = process.argv.slice(2);

@@ -1,4 +1,4 @@
-// The page with answers that are made up: a cluster too large to start here, and troubles that are hard to cause.
+// Tests the web UI with simulated responses: a cluster too large to start, and failures that are hard to cause.
 import assert from 'node:assert/strict';
 import { card, context, dialog, isLong, page, picture, press, sees, step, told, view } from './page-browser.mjs';
 
@@ -7,7 +7,7 @@ let isChanging = true;
 const ids = Array.from({ length: NODES }, (_, place) => ((place + 1) * 0x28f_5c27).toString(16).padStart(8, '0').repeat(4));
 const owners = Array.from({ length: PARTITIONS }, (_, partition) => [0, 1, 2].map(copy => (partition + copy) % NODES));
 
-/** The hardest case: every answer has a new ring. @param {number} beat @param {string} focus @returns {Snapshot} */
+/** The hardest case: every response has a new ring. @param {number} beat @param {string} focus @returns {Snapshot} */
 const snapshot = (beat, focus) => ({
   self: ids[0], version: '0.0.0', playground: null,
   ring: {
@@ -116,7 +116,10 @@ export async function simulatedClusters(site) {
   });
 }
 
-/** Prints the processor time of the page's thread, in the long form. @param {string} what @param {(round: number) => Promise<unknown>} once */
+/**
+ * Prints the processor time of the page's thread, in long runs.
+ * @param {string} what @param {(round: number) => Promise<unknown>} once
+ */
 async function cost(what, once) {
   if (!isLong) return;
   const tools = await context.newCDPSession(page);

@@ -21,16 +21,16 @@ internal static class ObjectScenarios
 
     private static readonly Scenario[] Own =
     [
-        new("clocks", "clocks jump while nodes are away", 5, (world, cluster) =>
+        new("clocks", "clocks jump while nodes are unreachable", 5, (world, cluster) =>
             Task.WhenAll(Jumps(world, cluster), Faults("away", world, cluster)))
         {
             IsSloppy = true,
         },
-        new("damage", "one node's pages are damaged while nodes are cut off", 3,
+        new("damage", "one node's pages are damaged during network partitions", 3,
             (world, cluster) => Task.WhenAll(Damages(world, cluster), Faults("partition", world, cluster))),
-        new("fetch", "a node that was away dies again while it catches up", 3, Relapses),
-        new("flush", "the bucket is emptied while a node is down, or catches up", 3, Flushes),
-        new("upgrade", "the nodes go to the next release, one after the other", 3, Upgrades)
+        new("fetch", "a restarted node crashes again while it catches up", 3, Relapses),
+        new("flush", "the bucket is emptied while a node is down or catching up", 3, Flushes),
+        new("upgrade", "the nodes are upgraded to the next release, one at a time", 3, Upgrades)
         {
             Level = ClusterVersion.Lowest,
         },

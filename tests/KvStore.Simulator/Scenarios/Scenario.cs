@@ -54,66 +54,66 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     public static IReadOnlyList<Scenario> All { get; } =
     [
         new("calm", "nothing fails", 3, (_, _) => Task.CompletedTask),
-        new("partition", "one node after the other is cut off from the rest, and comes back", 3, Partitions),
-        new("lines", "the lines between the nodes break in the middle of what they carry, again and again", 3, Breaks),
-        new("crash", "one node or another is killed or loses its power, and is started again on its disk", 3, Crashes),
-        new("outage", "all nodes are killed or lose their power at once, and are started again", 3, Outages),
+        new("partition", "network partitions isolate one node at a time", 3, Partitions),
+        new("lines", "connections between nodes break repeatedly, with messages in flight", 3, Breaks),
+        new("crash", "random nodes are killed or lose power, and restart with their data", 3, Crashes),
+        new("outage", "all nodes are killed or lose power at once, and restart", 3, Outages),
         new(
             "loss",
-            "one node loses its disk and is started again as if the cluster were new, several times: the others turn it away", 3,
+            "one node loses its disk and repeatedly starts as if the cluster were new; the other nodes reject it", 3,
             Losses)
         {
             HasStrongKeys = true,
             Heals = false,
         },
-        new("emptied", "one node is killed and has lost its partitions when it starts again, several times", 3, Emptyings),
-        new("restart", "nodes are stopped in order, one after the other, and started again", 3, Restarts),
-        new("change", "a node joins, one of the first leaves", 3, (_, cluster) => Changes(cluster)) { Heals = false },
-        new("crashing-change", "a node joins while others are killed and started again", 3, CrashingChanges) { Heals = false },
-        new("grow", "one node becomes three while they crash, and two of them leave again", 1, Grows)
+        new("emptied", "one node is repeatedly killed and restarts without its replicas", 3, Emptyings),
+        new("restart", "nodes stop gracefully and restart, one at a time", 3, Restarts),
+        new("change", "a node joins, then an original node leaves", 3, (_, cluster) => Changes(cluster)) { Heals = false },
+        new("crashing-change", "a node joins while others crash and restart", 3, CrashingChanges) { Heals = false },
+        new("grow", "the cluster grows from one node to three while nodes crash, then shrinks to one", 1, Grows)
         {
             HasStrongKeys = true,
             Heals = false,
         },
-        new("strong", "strong keys are changed while nodes crash and are cut off", 3, CrashesAndPartitions)
+        new("strong", "strong keys are changed during crashes and network partitions", 3, CrashesAndPartitions)
         {
             HasStrongKeys = true,
         },
         new("strong-change", "strong keys are changed while a node joins, others crash, and one leaves", 3, StrongChanges)
             { HasStrongKeys = true, Heals = false },
-        new("strong-split", "strong keys are changed while five nodes fall into two parts, again and again", 5, Splits)
+        new("strong-split", "strong keys are changed while network partitions repeatedly divide five nodes", 5, Splits)
         {
             HasStrongKeys = true,
         },
-        new("pause", "nodes stand still for a while, and go on", 3, Pauses),
-        new("split", "five nodes fall into two parts, both of which go on, again and again", 5, Splits)
+        new("pause", "nodes pause and resume", 3, Pauses),
+        new("split", "network partitions repeatedly divide five nodes; sloppy quorums keep both sides available", 5, Splits)
         {
             IsSloppy = true,
             HasDeletes = true,
         },
-        new("split-strict", "the same, and only a key's primaries count: one part goes on, if any", 5, Splits)
+        new("split-strict", "network partitions repeatedly divide five nodes; only primaries count towards quorums", 5, Splits)
         {
             HasDeletes = true,
         },
-        new("away", "five nodes, one or two of which are away for a while; others keep what they miss", 5, Absences)
+        new("away", "one or two of five nodes are unreachable for a while; fallbacks accept their writes", 5, Absences)
         {
             IsSloppy = true,
         },
-        new("commands", "counters are incremented while nodes crash and are cut off", 3, CrashesAndPartitions)
+        new("commands", "counters are incremented during crashes and network partitions", 3, CrashesAndPartitions)
         {
             HasCommands = true,
         },
-        new("commands-restart", "counters are incremented while nodes are stopped in order and started again", 3, Restarts)
+        new("commands-restart", "counters are incremented while nodes stop gracefully and restart", 3, Restarts)
         {
             HasCommands = true,
         },
-        new("commands-pause", "counters are incremented while nodes stand still for a while, and go on", 3, Pauses)
+        new("commands-pause", "counters are incremented while nodes pause and resume", 3, Pauses)
         {
             HasCommands = true,
         },
         new(
             "commands-away",
-            "counters are incremented while one of five nodes after the other is down, and others stand in for it", 5,
+            "counters are incremented while one of five nodes at a time is down and fallbacks accept its writes", 5,
             OneAfterTheOther)
         {
             IsSloppy = true,
@@ -131,11 +131,11 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
             HasCommands = true,
             Heals = false,
         },
-        new("deletes-sick", "keys are deleted and forgotten while nodes stall and leaders fail over", 5, Sickness.Many)
+        new("deletes-sick", "keys are deleted and reaped while nodes stall and leaders fail over", 5, Sickness.Many)
         {
             HasDeletes = true,
         },
-        new("deletes", "keys are deleted and forgotten while nodes crash and are cut off", 3, CrashesAndPartitions)
+        new("deletes", "keys are deleted and reaped during crashes and network partitions", 3, CrashesAndPartitions)
         {
             HasDeletes = true,
         },
