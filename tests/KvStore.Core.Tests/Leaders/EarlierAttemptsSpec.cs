@@ -68,7 +68,7 @@ public sealed class EarlierAttemptsSpec
 
     [Fact]
     public void A_clients_own_repeat_does_not_run_because_its_first_attempt_may_still_arrive() =>
-        AssertUnknown(Run(failover: null, Proved(0)));
+        AssertUnknown(Run(earlier: null, Proved(0)));
 
     [Fact]
     public void A_repeat_does_not_run_at_or_after_its_deadline() => AssertUnknown(Run(FromA, Now.Now, [Proved(0)]));
