@@ -17,7 +17,6 @@ internal abstract record Command
     public bool IsRead => this is KeyCommand { Access: AccessMode.Reads } or MultiKeyCommand { Access: AccessMode.Reads };
 
     /// <summary>Returns the keys that the command may access, including duplicates.</summary>
-    /// <param name="invocation">The invocation that the command was parsed from.</param>
     public IEnumerable<ReadOnlyMemory<byte>> KeysIn(Invocation invocation) => this switch
     {
         MultiKeyCommand multiKey => multiKey.Keys,

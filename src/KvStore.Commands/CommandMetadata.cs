@@ -30,7 +30,6 @@ internal record CommandMetadata(string Name, int Arity, KeyRange Keys, CommandFl
 
     public bool HasMovableKeys => MovableKeys is not null || Has(CommandFlags.CountsKeys);
 
-    /// <summary>Returns whether the command has any of the flags.</summary>
     public bool Has(CommandFlags flags) => (Flags & flags) != 0;
 
     /// <summary>Returns whether the command accepts this number of arguments, including its name.</summary>

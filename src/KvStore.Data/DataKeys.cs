@@ -81,7 +81,6 @@ internal static class DataKeys
         return isPeer;
     }
 
-    /// <summary>All hints.</summary>
     public static byte[] Hints() => [NodeSpace, HintArea];
 
     /// <summary>All hints for one primary.</summary>

@@ -28,7 +28,6 @@ internal sealed class Peers(string systemName, NodeId self)
     /// <summary>Returns the peer at an address, or null if there is none.</summary>
     public NodeId? NodeAt(Address address) => _ids.TryGetValue(address, out var node) ? node : null;
 
-    /// <summary>Whether there is a link to the node.</summary>
     public bool Knows(NodeId node) => _links.ContainsKey(node);
 
     /// <summary>
@@ -66,7 +65,6 @@ internal sealed class Peers(string systemName, NodeId self)
     internal int ClusterVersionOf(NodeId node) =>
         _open.TryGetValue(node, out var address) && address.IsOpen ? address.MaxClusterVersion : 0;
 
-    /// <summary>Returns the address of a ring member.</summary>
     internal PeerAddress AddressOf(RingMember member) => new(member.Id, At(member.Address));
 
     /// <summary>Returns the address of the actor system at HOST:PORT.</summary>

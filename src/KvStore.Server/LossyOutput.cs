@@ -6,7 +6,6 @@ namespace KvStore.Server;
 /// Wraps the node's log, which is its standard output, and drops what cannot be written. The log often shares a disk with the
 /// data, and a node with a full disk must still start and accept deletes. Thread-safe.
 /// </summary>
-/// <param name="output">The underlying writer.</param>
 internal sealed class LossyOutput(TextWriter output) : TextWriter
 {
     public override Encoding Encoding => output.Encoding;

@@ -8,7 +8,6 @@ namespace KvStore.Transport;
 internal static class CallerContext
 {
     /// <summary>Starts work on this thread and lets its continuations run on any thread.</summary>
-    /// <param name="work">Starts the work.</param>
     public static T Without<T>(Func<T> work)
     {
         ArgumentNullException.ThrowIfNull(work);

@@ -71,7 +71,6 @@ internal sealed class ClusterDirectory
 
     public string CertificateFolder => System.IO.Path.Combine(Path, "tls");
 
-    /// <summary>Returns the credentials for connecting to this cluster.</summary>
     internal ClientCredentials KeysOf(ClusterLayout cluster)
     {
         if (!cluster.HasTls) return ClientCredentials.None;

@@ -24,7 +24,6 @@ internal sealed class ClusterAccess
 
     public IReadOnlyList<NodeTarget> Nodes { get; }
 
-    /// <summary>The credentials for connecting to the nodes.</summary>
     public ClientCredentials Keys { get; }
 
     /// <summary>Opens the local cluster, whether or not it is running.</summary>

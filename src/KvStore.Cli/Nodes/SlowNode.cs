@@ -23,7 +23,6 @@ internal sealed record SlowNode(string Id, string Reason, string Because, IReadO
 
     public object ToJson() => new { node_id = Id, slow = Reason, slow_because = Because, seen_by = SeenBy };
 
-    /// <param name="nameOf">Returns the short name for a node id.</param>
     public string Describe(Func<string, string> nameOf) =>
         $"node {nameOf(Id)} is slow: {Because} (seen by {string.Join(", ", SeenBy.Select(id => $"node {nameOf(id)}"))})";
 }

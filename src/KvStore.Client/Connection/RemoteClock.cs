@@ -25,7 +25,6 @@ internal sealed class RemoteClock
 
     public bool IsKnown(TimeSpan now) => now - _readAt < MaxAge;
 
-    /// <summary>Returns whether to send a ping now.</summary>
     public bool TakePing(TimeSpan now)
     {
         if (_isPinged || now - _readAt < RefreshAfter) return false;

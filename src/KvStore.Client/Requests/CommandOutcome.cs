@@ -29,9 +29,6 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
     /// <summary>The reply, if it is a list.</summary>
     public IReadOnlyList<Reply> Items => (Answer as Reply.List)?.Items ?? [];
 
-    /// <param name="last">The last reply, or null if there was none.</param>
-    /// <param name="mayBeApplied">Whether any attempt may have run.</param>
-    /// <param name="attempts">The number of attempts made.</param>
     public static CommandOutcome Of(ReplyVerdict? last, bool mayBeApplied, int attempts) => last?.Answer switch
     {
         ClientProtocol.CommandDone { Result: RequestResult.Done } done =>

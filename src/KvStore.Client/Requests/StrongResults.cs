@@ -8,10 +8,6 @@ namespace KvStore.Client.Requests;
 /// <summary>Converts the last reply for a strong key into the application's result. Pure.</summary>
 internal static class StrongResults
 {
-    /// <param name="last">The last reply, or null if there was none.</param>
-    /// <param name="isRead">Whether the operation is read-only.</param>
-    /// <param name="mayBeApplied">Whether any attempt may have been applied.</param>
-    /// <param name="attempts">The number of attempts made.</param>
     public static StrongResult Of(ReplyVerdict? last, bool isRead, bool mayBeApplied, int attempts) => last?.Answer switch
     {
         ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Done done } => new StrongResult

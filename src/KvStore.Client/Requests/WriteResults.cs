@@ -7,10 +7,6 @@ namespace KvStore.Client.Requests;
 /// <summary>Converts a write's last reply into the application's result. Pure.</summary>
 internal static class WriteResults
 {
-    /// <param name="last">The last reply, or null if there was none.</param>
-    /// <param name="mayBeApplied">Whether any attempt may have been applied.</param>
-    /// <param name="isRepeatable">Whether the write is idempotent.</param>
-    /// <param name="attempts">The number of attempts made.</param>
     public static WriteResult Of(ReplyVerdict? last, bool mayBeApplied, bool isRepeatable, int attempts)
     {
         if (last?.Answer is ClientProtocol.PutDone { Result: RequestResult.Done } done)

@@ -16,7 +16,6 @@ internal static class ReplyCodec
 {
     private const byte Status = 1, Error = 2, Integer = 3, Bytes = 4, Nothing = 5, List = 6, Map = 7, Marked = 8;
 
-    /// <summary>Encodes a reply.</summary>
     public static void Write(IBufferWriter<byte> target, Reply reply)
     {
         switch (reply)

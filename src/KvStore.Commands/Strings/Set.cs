@@ -7,7 +7,6 @@ namespace KvStore.Commands.Strings;
 /// SET with all its options, SETEX and PSETEX. It is a type of its own because its options decide whether it reads the key: a
 /// plain SET does not, so in a bucket that is not strong it is sent as a quorum write instead of a command.
 /// </summary>
-/// <param name="Value">The new value.</param>
 internal sealed record Set(ReadOnlyMemory<byte> Value) : KeyCommand
 {
     /// <summary>The command's name, for error messages.</summary>

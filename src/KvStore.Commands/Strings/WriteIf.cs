@@ -27,7 +27,6 @@ internal sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulon
 
     public override bool MayStoreValue => Value is not null;
 
-    /// <summary>Returns the invocation of this command on a key.</summary>
     public Invocation On(Key key)
     {
         ReadOnlyMemory<byte>[] args = [key.Span.ToArray(), Stamp is { } stamp

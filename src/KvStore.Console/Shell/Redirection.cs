@@ -1,7 +1,6 @@
 namespace Petabridge.Cmd.Shell;
 
 /// <summary>A typed line, split into the command and the optional file for its output (<c>command &gt; file</c>). Pure.</summary>
-/// <param name="File">The output file; null for none.</param>
 internal sealed record Redirection(string Command, string? File)
 {
     /// <summary>Parses a line. Returns null unless exactly one file name follows '&gt;'.</summary>

@@ -49,7 +49,6 @@ internal sealed class ExchangeSession
     public ExchangeSession(RingEpoch epoch, HashTree tree, SeenClaim seenClaim, ExchangeOptions options) =>
         (_epoch, _tree, _seenClaim, _options) = (epoch, tree, seenClaim, options);
 
-    /// <summary>Starts the exchange.</summary>
     public void Start(List<ExchangeEffect> effects)
     {
         if (_tree.IsComplete)

@@ -58,7 +58,6 @@ internal sealed class HashTree
     /// <summary>The number of levels below the root.</summary>
     public int Depth { get; }
 
-    /// <summary>The number of keys in the tree.</summary>
     public long Keys { get; private set; }
 
     /// <summary>Whether the tree includes every stored key.</summary>
@@ -67,7 +66,6 @@ internal sealed class HashTree
     /// <summary>The sum of all keys.</summary>
     public ulong Root => _levels[0][0];
 
-    /// <summary>Returns the appropriate depth for this number of keys.</summary>
     public static int DepthFor(long keys)
     {
         var leaves = BitOperations.RoundUpToPowerOf2((ulong)Math.Max(1, keys / (KeysPerLeaf / 4)));

@@ -7,10 +7,8 @@ namespace KvStore.Core.AntiEntropy;
 /// <param name="Through">The inclusive upper bound; null for none.</param>
 internal readonly record struct KeyRange(BucketKey? After, BucketKey? Through)
 {
-    /// <summary>All keys.</summary>
     public static readonly KeyRange All = new(null, null);
 
-    /// <summary>Whether a key is in the range.</summary>
     public bool Contains(BucketKey key) => !(key <= After) && !IsBeyond(key);
 
     /// <summary>Whether a key is above the upper bound.</summary>

@@ -10,7 +10,6 @@ internal static class PlacementNames
 
     public static string Of(KeyPlacement placement) => Names[(int)placement];
 
-    /// <summary>Returns the placement with this name, or null.</summary>
     public static KeyPlacement? Find(string name) =>
         Array.IndexOf(Names, name) is >= 0 and var index ? (KeyPlacement)index : null;
 }

@@ -16,7 +16,6 @@ internal abstract record RetireEffect
     /// <summary>List the local keys whose states satisfy <see cref="RetireRound.Needs"/>, then call OnListed.</summary>
     public sealed record ListKeys : RetireEffect
     {
-        /// <summary>The singleton instance.</summary>
         public static readonly ListKeys Instance = new();
     }
 

@@ -24,7 +24,6 @@ internal sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector
     private Incarnation _primaryIncarnation;
     private bool _ended;
 
-    /// <summary>Starts the round.</summary>
     public void Start(List<RetireEffect> effects)
     {
         if (origins.IsEmpty)

@@ -22,7 +22,6 @@ internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progres
     private VersionVector? _seen = progress.Seen;
     private bool _isFilled;
 
-    /// <summary>The identifier of the stream.</summary>
     public HandoffId Handoff => handoff;
 
     /// <summary>
@@ -36,7 +35,6 @@ internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progres
             RequestStream(random, effects);
     }
 
-    /// <summary>Handles a message from the source.</summary>
     public void OnMessage(HandoffMessage message, List<HandoffEffect> effects)
     {
         Invariant.Check(message.Handoff == handoff);

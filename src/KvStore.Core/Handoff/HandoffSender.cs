@@ -27,7 +27,6 @@ internal sealed class HandoffSender(HandoffId handoff, HandoffOptions options)
     /// <summary>Whether the receiver has acknowledged everything.</summary>
     public bool IsComplete => _isAtEnd && _acknowledged == _sent;
 
-    /// <summary>Handles a message from the receiver.</summary>
     public void OnMessage(HandoffMessage message, List<HandoffEffect> effects)
     {
         Invariant.Check(message.Handoff == handoff);

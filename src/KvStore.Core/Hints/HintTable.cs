@@ -26,13 +26,11 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     private ulong _lastGeneration = firstGeneration;
     private int _inFlight;
 
-    /// <summary>The number of hints.</summary>
     public int Count => _entries.Count;
 
     /// <summary>The total size of the hinted states.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The number of hints for each primary.</summary>
     public IEnumerable<(NodeId Primary, int Hints)> ByPrimary => _byPrimary.Select(entry => (entry.Key, entry.Value.Count));
 
     /// <summary>

@@ -61,7 +61,6 @@ internal sealed class PeerLink<TAsk>(
     /// <summary>The number of the peer's requests that await this node's reply.</summary>
     public int Unanswered => _incoming.Unanswered;
 
-    /// <summary>Starts the handshake.</summary>
     public void Start(TimeSpan now, List<LinkEffect<TAsk>> effects) => SendHello(now, effects);
 
     /// <summary>Queues a request to the peer. A request that is not accepted was not sent.</summary>
@@ -177,7 +176,6 @@ internal sealed class PeerLink<TAsk>(
             Close("it cannot be reached", effects);
     }
 
-    /// <summary>Handles a batch from the peer.</summary>
     public void OnBatch(LinkBatch batch, TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
         if (_peer is null || batch.Process != _peer.Process || batch.To != self.Process)

@@ -15,7 +15,6 @@ internal abstract record BootstrapEffect
     /// <summary>Form the Akka.NET cluster now.</summary>
     public sealed record FormCluster : BootstrapEffect
     {
-        /// <summary>The singleton instance.</summary>
         public static readonly FormCluster Instance = new();
     }
 }

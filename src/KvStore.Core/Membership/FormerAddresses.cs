@@ -20,7 +20,6 @@ internal sealed class FormerAddresses
     private readonly List<string> _former = [];
     private Ring? _ring;
 
-    /// <summary>Handles a new ring.</summary>
     public void OnRing(Ring ring)
     {
         if (_ring is { } before && ring.Epoch <= before.Epoch)

@@ -85,7 +85,6 @@ internal sealed class GossipTable
                 peer, offer ??= new GossipMessage.Offer(Cluster, [.. Heartbeats.Select(heartbeat => heartbeat.Digest)])));
     }
 
-    /// <summary>Handles a peer's message.</summary>
     public void OnMessage(NodeId from, GossipMessage message, TimeSpan now, List<GossipEffect> effects)
     {
         if (message.Cluster != Cluster || Cluster.IsNone)

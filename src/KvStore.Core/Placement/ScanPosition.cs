@@ -13,7 +13,6 @@ internal readonly record struct ScanPosition : IComparable<ScanPosition>
     private const int Bits = 52;
     private const int Dropped = 64 - Bits;
 
-    /// <summary>The largest position.</summary>
     public const ulong MaxValue = (1UL << Bits) - 1;
 
     /// <summary>Before all keys.</summary>
@@ -32,7 +31,6 @@ internal readonly record struct ScanPosition : IComparable<ScanPosition>
     /// <summary>The first token that has not been scanned.</summary>
     public Token First => new(Value << Dropped);
 
-    /// <summary>Returns the position of a token.</summary>
     public static ScanPosition Of(Token token) => new(token.Value >> Dropped);
 
     /// <summary>Returns the first position of a partition.</summary>

@@ -22,7 +22,6 @@ internal sealed class Electorate
     /// <summary>All distinct voters.</summary>
     public ImmutableArray<NodeId> Voters { get; }
 
-    /// <summary>Returns the electorate of a single set.</summary>
     public static Electorate Of(ImmutableArray<NodeId> voters) => new(voters, voters);
 
     /// <summary>The primaries of a partition; fallbacks never vote.</summary>

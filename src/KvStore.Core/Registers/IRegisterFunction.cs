@@ -9,7 +9,6 @@ namespace KvStore.Core.Registers;
 /// </summary>
 internal interface IRegisterFunction
 {
-    /// <summary>Whether it is read-only.</summary>
     bool IsRead { get; }
 
     /// <summary>The lowest version that any attempt can have produced.</summary>

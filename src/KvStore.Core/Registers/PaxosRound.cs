@@ -81,7 +81,6 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
     /// <summary>The acceptors that have not voted in the current phase.</summary>
     public ImmutableArray<NodeId> Missing => [.. electorate.Voters.Where(voter => !_votes.Contains(voter))];
 
-    /// <summary>An acceptor's answer.</summary>
     public void OnReply(NodeId from, AcceptorReply<TValue> reply)
     {
         if (reply.Ballot != Ballot || !electorate.Voters.Contains(from))

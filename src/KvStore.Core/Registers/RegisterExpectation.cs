@@ -7,7 +7,6 @@ internal abstract record RegisterExpectation
     {
     }
 
-    /// <summary>Whether a value meets the condition.</summary>
     public abstract bool Matches(RegisterValue value);
 
     /// <summary>No value: never written, or deleted.</summary>

@@ -46,7 +46,6 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
         BeginRound(effects);
     }
 
-    /// <summary>An acceptor's answer.</summary>
     public void OnReply(NodeId from, AcceptorReply<RegisterValue> reply, ulong random, List<RegisterRewriteEffect> effects)
     {
         if (reply is AcceptorReply<RegisterValue>.Promised { Value: { } value }

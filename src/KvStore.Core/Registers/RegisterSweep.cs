@@ -30,7 +30,6 @@ internal sealed class RegisterSweep(PreferenceList list, BallotSource ballots)
     /// <summary>The voters.</summary>
     public PreferenceList List => list;
 
-    /// <summary>Whether the sweep has ended.</summary>
     public bool IsEnded { get; private set; }
 
     /// <summary>Returns the time at which a record needs a sweep, in milliseconds since 1970 (UTC).</summary>

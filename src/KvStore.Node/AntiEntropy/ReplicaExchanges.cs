@@ -186,8 +186,6 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     public sealed record Start(PartitionId Partition, NodeId Peer, ulong Session) : ILocalMessage;
 
     /// <summary>Published on the event stream when an exchange has ended on this node.</summary>
-    /// <param name="Pair">The partition and the peer.</param>
-    /// <param name="WasInitiator">Whether this node started it.</param>
     public sealed record Ended(ExchangePair Pair, bool WasInitiator, ExchangeEnd Outcome, long Sent, long Received)
         : ILocalMessage;
 
@@ -203,7 +201,6 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
 
         public ulong Session => session;
 
-        /// <summary>The key of the recheck timer.</summary>
         public object RecheckTimer { get; } = new();
 
         public bool IsInitiator { get; init; }

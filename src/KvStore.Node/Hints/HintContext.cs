@@ -25,7 +25,6 @@ internal sealed record HintContext(
     /// <summary>The metrics of stored hints and their outcomes.</summary>
     public required HealingCounters Counters { get; init; }
 
-    /// <summary>The current ring.</summary>
     public Ring Ring => Current.Value!;
 
     /// <summary>

@@ -22,7 +22,6 @@ namespace KvStore.Node.Membership;
 /// </summary>
 internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
 {
-    /// <summary>The number of records between two snapshots.</summary>
     private const int RecordsBetweenSnapshots = 32;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();

@@ -27,7 +27,6 @@ internal sealed class EngineWrites(LsmStore store, IScheduler scheduler, IActorR
         return done.Task;
     }
 
-    /// <summary>Submits the queued writes.</summary>
     public void SubmitWaiting()
     {
         while (_waiting.TryPeek(out var next))

@@ -9,7 +9,6 @@ namespace KvStore.Node.Settings;
 /// </summary>
 internal static class KnownSettings
 {
-    /// <summary>The name of KvStore's section.</summary>
     public const string Section = "kv-store";
 
     /// <summary>The subsections that Akka.NET reads.</summary>

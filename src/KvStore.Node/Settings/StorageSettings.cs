@@ -42,7 +42,6 @@ public sealed record StorageSettings(
         };
     }
 
-    /// <summary>The engine's options for these settings.</summary>
     internal EngineOptions EngineOptions(NodeStartup startup) => new()
     {
         FileSystem = startup.FileSystem,

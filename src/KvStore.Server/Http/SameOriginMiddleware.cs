@@ -18,8 +18,6 @@ namespace KvStore.Server.Http;
 /// <param name="publicName">The host name that external clients use; null if there is none.</param>
 internal sealed class SameOriginMiddleware(bool isLoopback, string? publicName)
 {
-    /// <param name="context">The request.</param>
-    /// <param name="next">The next middleware.</param>
     public Task Check(HttpContext context, RequestDelegate next)
     {
         if (isLoopback && !HttpPassword.IsAboutHealth(context.Request.Path) && !IsThisMachine(context.Request.Host))

@@ -42,7 +42,6 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
             : NotServing ?? Problem.Wrong(
                 $"there is no bucket '{name}'. Nothing was done. Create it (kv bucket create {name}), or use another.");
 
-    /// <summary>Returns the bucket's key space.</summary>
     public Outcome<IKeySpace> Of(BucketName name)
     {
         if (!Bucket(name).TryGet(out var bucket, out var problem)) return problem;

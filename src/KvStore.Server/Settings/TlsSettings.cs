@@ -33,7 +33,6 @@ internal sealed record TlsSettings(
     internal static bool IsWanted(SettingsReader reader) =>
         reader.Text(CertificatePath).Length > 0 || reader.Text(KeyPath).Length > 0 || reader.Text(AuthorityPath).Length > 0;
 
-    /// <summary>Whether the settings require client certificates.</summary>
     internal static bool AsksClientsIn(SettingsReader reader) => reader.Text(ClientsPath) == "required";
 
     /// <summary>

@@ -93,7 +93,6 @@ internal sealed class TableCatalog : IDisposable
         }
     }
 
-    /// <summary>Pins and returns the current set.</summary>
     internal TableSet PinCurrent()
     {
         lock (_pins)

@@ -30,7 +30,6 @@ internal sealed unsafe class PointIndex
     private readonly ulong* _places;
     private readonly ulong _lastSet;
 
-    /// <param name="expectedBytes">The expected size of the memtable.</param>
     internal PointIndex(long expectedBytes)
     {
         ulong sets = BitOperations.RoundUpToPowerOf2(

@@ -5,7 +5,6 @@ namespace KvStore.Storage.Tables;
 /// <summary>The position of a block in its table. <paramref name="Size"/> excludes the five-byte trailer.</summary>
 internal readonly record struct BlockLocation(long Offset, int Size)
 {
-    /// <summary>The maximum size of the encoded form.</summary>
     public const int MaxEncodedSize = 15;
 
     public static readonly BlockLocation None = new(0, 0);
