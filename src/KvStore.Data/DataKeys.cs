@@ -83,15 +83,6 @@ internal static class DataKeys
 
     public static byte[] Hints() => [NodeSpace, HintArea];
 
-    /// <summary>All hints for one primary.</summary>
-    public static byte[] HintsFor(NodeId primary)
-    {
-        var key = new byte[2 + NodeId.Size];
-        (key[0], key[1]) = (NodeSpace, HintArea);
-        primary.Write(key.AsSpan(2));
-        return key;
-    }
-
     /// <summary>
     /// A <see cref="HintRecord"/>, which records that this node stores a key's state for a primary. The state itself is in its
     /// partition.
@@ -121,9 +112,6 @@ internal static class DataKeys
 
     /// <summary>The prefix of the Akka.Persistence journal and snapshots. The plugins define the rest of their keys.</summary>
     public static byte[] Journal() => [NodeSpace, JournalArea];
-
-    /// <summary>The prefix of all keys of one partition.</summary>
-    public static byte[] Partition(PartitionId partition) => InPartition(partition, area: null);
 
     /// <summary>A replica's <see cref="Core.Replication.ReplicaMeta"/>, written by <see cref="ReplicaMetaCodec"/>.</summary>
     public static byte[] Meta(PartitionId partition) => InPartition(partition, MetaArea);
@@ -297,13 +285,12 @@ internal static class DataKeys
         yield return (begin, InPartition(partition, (byte)(area + 1)));
     }
 
-    private static byte[] InPartition(PartitionId partition, byte? area)
+    private static byte[] InPartition(PartitionId partition, byte area)
     {
-        var key = new byte[area is null ? PartitionHeader - 1 : PartitionHeader];
+        var key = new byte[PartitionHeader];
         key[0] = PartitionSpace;
         BinaryPrimitives.WriteUInt16BigEndian(key.AsSpan(1), (ushort)partition.Value);
-        if (area is { } number)
-            key[3] = number;
+        key[3] = area;
         return key;
     }
 

@@ -68,7 +68,7 @@ public sealed class DataKeysSpec
             DataKeys.Meta(new(number)), DataKeys.Tree(new(number)), DataKeys.State(new(number), name),
             DataKeys.Register(new(number), name),
         ];
-        var inside = DataKeys.Partition(new PartitionId(5));
+        var inside = DataKeys.Meta(new PartitionId(5))[..^1];
         Assert.All(OfPartition(5), key => Assert.True(key.AsSpan().StartsWith(inside)));
         byte[][] outside =
         [
@@ -86,7 +86,8 @@ public sealed class DataKeysSpec
         Assert.False(DataKeys.TryReadState(DataKeys.Meta(new(1)), out _, out _));
         Assert.False(DataKeys.TryReadState(DataKeys.Register(new(1), new(BucketName.Default, Key.Of("k"))), out _, out _));
         Assert.False(DataKeys.TryReadHint(DataKeys.PeerStart(Primary), out _));
-        Assert.False(DataKeys.TryReadHint(DataKeys.HintsFor(Primary), out _));
+        var hint = DataKeys.Hint(new HintId(Primary, new(1), new(BucketName.Default, Key.Of("k"))));
+        Assert.False(DataKeys.TryReadHint(hint.AsSpan(0, DataKeys.Hints().Length + NodeId.Size), out _));
         Assert.True(DataKeys.TryReadPeer(DataKeys.PeerStart(Primary), out var peer));
         Assert.Equal(Primary, peer);
     }

@@ -45,7 +45,7 @@ public sealed class StartProblemSpec
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
-        var listeners = ListenerSettings.Read(
+        var listeners = TestListeners.Read(
             ConfigurationFiles.Parse(
                 $"kv-store.listeners {{ resp.port = 0, http.port = {((IPEndPoint)other.LocalEndpoint).Port} }}")
                 .WithFallback(ConfigurationFiles.Reference));

@@ -9,8 +9,6 @@ namespace KvStore.Cli.Exports;
 /// </summary>
 internal sealed record KeyFilter(IReadOnlyList<string> Buckets, IReadOnlyList<string> Patterns)
 {
-    public static readonly KeyFilter All = new([], []);
-
     private readonly byte[][] _patterns = [.. Patterns.Select(Encoding.UTF8.GetBytes)];
 
     public bool Takes(BucketName bucket) => Buckets.Count == 0 || Buckets.Contains(bucket.Value);

@@ -29,7 +29,6 @@ internal sealed class RequestRun(
     private TimeSpan? _nextAt;
     private TimeSpan? _hedgeAt;
     private int _position;
-    private bool _finished;
 
     /// <summary>The number of attempts made.</summary>
     public int Attempts { get; private set; }
@@ -37,7 +36,7 @@ internal sealed class RequestRun(
     /// <summary>Whether an attempt may have applied the write without confirming it.</summary>
     public bool MayBeApplied { get; private set; }
 
-    public bool IsFinished => _finished;
+    public bool IsFinished { get; private set; }
 
     /// <summary>The next time at which <see cref="OnDue"/> must be called.</summary>
     public TimeSpan DueAt
@@ -80,7 +79,7 @@ internal sealed class RequestRun(
     /// <param name="effects">Receives the effects to perform.</param>
     public void OnReply(ReplyVerdict verdict, NodeId? from, TimeSpan now, List<RunEffect> effects)
     {
-        if (_finished) return;
+        if (IsFinished) return;
         var index = from is { } node ? _open.FindIndex(attempt => attempt.Node == node) : -1;
         var late = from is { } slow ? _overdue.IndexOf(slow) : -1;
         // A reply from a node that was not contacted is attributed to the oldest attempt.
@@ -98,7 +97,7 @@ internal sealed class RequestRun(
 
     public void OnDue(TimeSpan now, List<RunEffect> effects)
     {
-        if (_finished) return;
+        if (IsFinished) return;
         var ended = _open.RemoveAll(attempt =>
         {
             if (now < attempt.Until) return false;
@@ -117,7 +116,7 @@ internal sealed class RequestRun(
     /// <summary>Turns to the next node if the request waits only for a slow one, unless it is a write that was sent.</summary>
     public void OnSlow(NodeId node, TimeSpan now, List<RunEffect> effects)
     {
-        if (_finished || _open is not [var attempt] || attempt.Node != node) return;
+        if (IsFinished || _open is not [var attempt] || attempt.Node != node) return;
         if (order.All(isSlow) || !_schedule.Allows(Attempts, limits.Deadline - now)) return;
         if (attempt.TryWithdraw()) _open.Clear();
         else if (!limits.IsRead || !budget.TrySpend(now)) return;
@@ -174,7 +173,7 @@ internal sealed class RequestRun(
 
     private void Finish(List<RunEffect> effects)
     {
-        _finished = true;
+        IsFinished = true;
         effects.Add(new RunEffect.Finish(_last));
     }
 

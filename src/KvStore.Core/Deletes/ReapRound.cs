@@ -52,15 +52,6 @@ internal sealed class ReapRound
         Decide(effects);
     }
 
-    /// <summary>Ends the round without removing anything, because a primary refused, was unreachable or timed out.</summary>
-    public void OnFailed(List<ReapEffect> effects)
-    {
-        if (_ended)
-            return;
-        _agreed.Clear();
-        End(effects);
-    }
-
     private void Decide(List<ReapEffect> effects)
     {
         if (_agreed.Count > 0 && _answered.Count < _others.Count)

@@ -20,10 +20,6 @@ internal sealed class MoveCoordinator(MoveOptions options)
     private Ring? _ring;
     private bool _proposed;
 
-    /// <summary>The number of partitions that are moving, and the number that have not started.</summary>
-    public (int Moving, int Waiting) Progress =>
-        (_moving.Count, _ring?.Phases.Count(phase => phase == MovePhase.Waiting) ?? 0);
-
     /// <summary>Handles a new ring, or the current ring when this node becomes the coordinator.</summary>
     public void OnRing(Ring ring, Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {

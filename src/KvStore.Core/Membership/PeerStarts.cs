@@ -31,7 +31,4 @@ internal sealed class PeerStarts
         _last[node] = (dataSet, start, process);
         return PeerAdmission.Admitted;
     }
-
-    /// <summary>Deletes the record of a node that has left the ring permanently.</summary>
-    public void Forget(NodeId node) => _last.Remove(node);
 }

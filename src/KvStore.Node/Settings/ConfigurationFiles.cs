@@ -22,11 +22,6 @@ internal static class ConfigurationFiles
     public static Config Reference { get; } = WithAkkaExtensions(
         ParseReference().WithFallback(ConfigurationFactory.ParseString($"{Standalone} = on")));
 
-    /// <exception cref="SettingsException">The file is missing or is not valid HOCON. The message gives the location.</exception>
-    public static Config Load(string file) =>
-        Own(file, Environment.GetEnvironmentVariable).ToConfig().WithFallback(Reference)
-            .WithFallback(ConfigurationFactory.Default());
-
     /// <summary>Parses a string in the same way as a node's file.</summary>
     /// <exception cref="FormatException">The text is not valid HOCON.</exception>
     public static Config Parse(string text) => HoconReader.ReadText(text).ToConfig();
@@ -47,7 +42,7 @@ internal static class ConfigurationFiles
             .WithFallback(DistributedPubSub.DefaultConfig()).WithFallback(ClusterClientReceptionist.DefaultConfig());
 
     /// <summary>Reads a file without applying any defaults.</summary>
-    /// <exception cref="SettingsException">As for <see cref="Load"/>.</exception>
+    /// <exception cref="SettingsException">The file is missing or is not valid HOCON. The message gives the location.</exception>
     internal static HoconSettings Own(string file, Func<string, string?> variable)
     {
         if (Directory.Exists(file)) throw new SettingsException([$"{file}: is a folder. Give the file in it"]);

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using Akka.Configuration;
 using KvStore.Core.Identity;
 using KvStore.Node.Settings;
 
@@ -19,15 +18,6 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
 
     /// <summary>Descriptions of the unprotected listeners that the operator has allowed outside loopback.</summary>
     public IReadOnlyList<string> Exposed { get; private init; } = [];
-
-    /// <exception cref="SettingsException">The settings are invalid; the message lists every error.</exception>
-    public static ListenerSettings Read(Config config)
-    {
-        var reader = new SettingsReader(config);
-        var settings = Read(reader);
-        reader.ThrowIfAny();
-        return settings;
-    }
 
     /// <summary>Reads the settings and records errors in the reader. The result is valid only if there are none.</summary>
     public static ListenerSettings Read(SettingsReader reader)

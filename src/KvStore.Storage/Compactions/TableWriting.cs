@@ -21,9 +21,6 @@ internal sealed class TableWriting(
     private byte[] _lastUserKey = [];
     private bool _done;
 
-    /// <summary>Bytes of finished tables.</summary>
-    internal long WrittenBytes => _finished.Sum(table => table.FileSize);
-
     internal void Add(ReadOnlySpan<byte> internalKey, ReadOnlySpan<byte> value)
     {
         if (_builder is not null && _builder.FileSize >= targetBytes)

@@ -38,8 +38,6 @@ internal sealed unsafe class MemTable
     /// <summary>Entries and range tombstones.</summary>
     internal long Count { get; private set; }
 
-    internal long PointCount => Count - _rangeCount;
-
     /// <summary>The arena bytes in use. Only the writer may read it.</summary>
     internal long UsedBytes => _arena.UsedBytes;
 

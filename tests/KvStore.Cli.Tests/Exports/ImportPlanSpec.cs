@@ -11,7 +11,7 @@ public sealed class ImportPlanSpec
 {
     private const string Header = "bucket,key,value,sibling,ttl\n";
 
-    private static readonly ImportOptions Usual = new(new ReadOptions(), KeyFilter.All);
+    private static readonly ImportOptions Usual = new(new ReadOptions(), new KeyFilter([], []));
 
     private static readonly ImportTarget Target = new(
         name => name.Value switch

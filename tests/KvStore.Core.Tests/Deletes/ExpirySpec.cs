@@ -170,9 +170,8 @@ public sealed class ExpirySpec
         var round = new ReapRound(TestReplica.Epoch, others, Agrees(proposer) ? [new KeyHash(SomeKey, hash)] : []);
         round.Start(effects);
         foreach (var primary in reachable) round.OnAgreed(primary.Holder, Agrees(primary) ? [SomeKey] : [], effects);
-        round.OnFailed(effects);
         if (effects.Exists(effect => effect is ReapEffect.Reap)) Commit(proposer, hash);
         foreach (var commit in effects.OfType<ReapEffect.Commit>()) Commit(_primaries.Named(commit.Node), hash);
-        return effects.OfType<ReapEffect.End>().Single().Reaped;
+        return effects.OfType<ReapEffect.End>().SingleOrDefault()?.Reaped ?? 0;
     }
 }

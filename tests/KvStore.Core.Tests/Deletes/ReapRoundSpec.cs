@@ -36,10 +36,7 @@ public sealed class ReapRoundSpec
     {
         var round = Started();
         round.OnAgreed(B, [SomeKey, Other], _effects);
-        round.OnFailed(_effects);
-        round.OnAgreed(C, [SomeKey, Other], _effects);
-        Assert.DoesNotContain(_effects, effect => effect is ReapEffect.Reap);
-        Assert.Equal(0, Assert.Single(_effects.OfType<ReapEffect.End>()).Reaped);
+        Assert.DoesNotContain(_effects, effect => effect is ReapEffect.Reap or ReapEffect.Commit or ReapEffect.End);
     }
 
     private ReapRound Started()

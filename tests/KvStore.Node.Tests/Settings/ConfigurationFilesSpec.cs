@@ -1,3 +1,4 @@
+using Akka.Configuration;
 using KvStore.Node.Settings;
 
 namespace KvStore.Node.Tests.Settings;
@@ -12,7 +13,7 @@ public sealed class ConfigurationFilesSpec : IDisposable
     public void A_file_includes_others_by_names_relative_to_itself()
     {
         Write("shared.conf", "kv-store.quorum.n = 5");
-        var config = ConfigurationFiles.Load(Write("node.conf", "include \"shared.conf\"\nkv-store.quorum.r = 3"));
+        var config = Load(Write("node.conf", "include \"shared.conf\"\nkv-store.quorum.r = 3"));
         Assert.Equal(
             (5, 3, 2),
             (config.GetInt("kv-store.quorum.n"), config.GetInt("kv-store.quorum.r"), config.GetInt("kv-store.quorum.w")));
@@ -23,7 +24,7 @@ public sealed class ConfigurationFilesSpec : IDisposable
     {
         var nodes = Enumerable.Range(1, 3)
             .Select(i =>
-                NodeSettings.Read(ConfigurationFiles.Load(Path.Combine(RepositoryRoot(), "hocon", "dev-cluster", $"n{i}.conf"))))
+                NodeSettings.Read(Load(Path.Combine(RepositoryRoot(), "hocon", "dev-cluster", $"n{i}.conf"))))
             .ToList();
         Assert.Equal(3, nodes.Select(node => node.Id).Distinct().Count());
         Assert.Single(nodes.Select(node => StaticRing.Of(node).Cluster).Distinct());
@@ -32,13 +33,17 @@ public sealed class ConfigurationFilesSpec : IDisposable
     [Fact]
     public void A_file_that_is_not_there_is_named() =>
         Assert.Contains("nowhere.conf", Assert.Throws<SettingsException>(() =>
-            ConfigurationFiles.Load(Path.Combine(_folder, "nowhere.conf"))).Message, StringComparison.Ordinal);
+            Load(Path.Combine(_folder, "nowhere.conf"))).Message, StringComparison.Ordinal);
 
     [Fact]
     public void A_folder_is_refused_as_a_configuration_file() =>
         Assert.Equal(
             [$"{_folder}: is a folder. Give the file in it"],
-            Assert.Throws<SettingsException>(() => ConfigurationFiles.Load(_folder)).Mistakes);
+            Assert.Throws<SettingsException>(() => Load(_folder)).Mistakes);
+
+    private static Config Load(string file) =>
+        ConfigurationFiles.Own(file, Environment.GetEnvironmentVariable).ToConfig().WithFallback(ConfigurationFiles.Reference)
+            .WithFallback(ConfigurationFactory.Default());
 
     private string Write(string name, string text)
     {

@@ -49,7 +49,7 @@ public sealed class SecurityWatchSpec : TestKit
         FishForMessage<T>(said => said.ToString().Contains(text, StringComparison.Ordinal));
 
     private static ListenerSettings Listeners(string settings) =>
-        ListenerSettings.Read(ConfigurationFactory.ParseString(settings).WithFallback(ConfigurationFiles.Reference));
+        TestListeners.Read(ConfigurationFactory.ParseString(settings).WithFallback(ConfigurationFiles.Reference));
 
     /// <summary>Uses the scheduler's time.</summary>
     private TlsSettings Tls(int daysLeft)

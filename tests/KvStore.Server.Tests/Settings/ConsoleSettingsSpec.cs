@@ -11,18 +11,18 @@ public sealed class ConsoleSettingsSpec
     [Fact]
     public void The_console_listens_on_loopback_and_can_be_disabled()
     {
-        Assert.Equal("127.0.0.1:9110", $"{ListenerSettings.Read(With("")).Console}");
-        Assert.Null(ListenerSettings.Read(With("kv-store.listeners.console.enabled = off")).Console);
+        Assert.Equal("127.0.0.1:9110", $"{TestListeners.Read(With("")).Console}");
+        Assert.Null(TestListeners.Read(With("kv-store.listeners.console.enabled = off")).Console);
     }
 
     [Fact]
     public void A_non_loopback_address_is_refused()
     {
-        var refused = Assert.Throws<SettingsException>(() => ListenerSettings.Read(With("petabridge.cmd.host = \"0.0.0.0\"")));
+        var refused = Assert.Throws<SettingsException>(() => TestListeners.Read(With("petabridge.cmd.host = \"0.0.0.0\"")));
         Assert.Contains(
             "petabridge.cmd.host: 0.0.0.0 is not loopback, and the console has no TLS", refused.Message,
             StringComparison.Ordinal);
-        var allowed = ListenerSettings.Read(With("petabridge.cmd.host = \"0.0.0.0\", kv-store.listeners.insecure = on"));
+        var allowed = TestListeners.Read(With("petabridge.cmd.host = \"0.0.0.0\", kv-store.listeners.insecure = on"));
         Assert.Equal("petabridge.cmd (0.0.0.0:9110): no TLS. The console does not support it", Assert.Single(allowed.Exposed));
     }
 
@@ -34,7 +34,7 @@ public sealed class ConsoleSettingsSpec
     {
         var config = With(settings);
         Assert.Equal(
-            password, ConsoleListener.WithPassword(config, ListenerSettings.Read(config)).GetString("petabridge.cmd.password"));
+            password, ConsoleListener.WithPassword(config, TestListeners.Read(config)).GetString("petabridge.cmd.password"));
     }
 
     private static Config With(string settings) =>

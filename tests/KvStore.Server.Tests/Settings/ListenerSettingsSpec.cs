@@ -71,5 +71,5 @@ public sealed class ListenerSettingsSpec
     public void The_same_port_on_two_addresses_is_allowed(string settings) => Read(settings);
 
     private static ListenerSettings Read(string settings) =>
-        ListenerSettings.Read(ConfigurationFiles.Parse(settings).WithFallback(ConfigurationFiles.Reference));
+        TestListeners.Read(ConfigurationFiles.Parse(settings).WithFallback(ConfigurationFiles.Reference));
 }

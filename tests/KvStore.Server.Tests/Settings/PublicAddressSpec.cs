@@ -37,7 +37,7 @@ public sealed class PublicAddressSpec
             .WithFallback(ConfigurationFiles.Reference);
         Assert.StartsWith(
             $"kv-store.listeners.resp.public-address: '{given}' is not of the form HOST or HOST:PORT",
-            Assert.Single(Assert.Throws<SettingsException>(() => ListenerSettings.Read(settings)).Mistakes),
+            Assert.Single(Assert.Throws<SettingsException>(() => TestListeners.Read(settings)).Mistakes),
             StringComparison.Ordinal);
     }
 }
