@@ -6,9 +6,7 @@ using KvStore.Storage.Format;
 using KvStore.Storage.Iterators;
 using KvStore.Storage.Manifests;
 using KvStore.Storage.Memory;
-using KvStore.Storage.Scheduling;
 using KvStore.Storage.Tables;
-using KvStore.Storage.Vfs;
 
 namespace KvStore.Storage;
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Diagnostics;
-using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Upgrades;
 using KvStore.Core.Placement;

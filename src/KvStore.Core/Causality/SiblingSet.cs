@@ -1,5 +1,4 @@
 using KvStore.Core.Cells;
-using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
 namespace KvStore.Core.Causality;

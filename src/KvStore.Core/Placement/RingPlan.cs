@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using KvStore.Core.Identity;
 
 namespace KvStore.Core.Placement;
 

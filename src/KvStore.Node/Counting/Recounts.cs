@@ -6,7 +6,6 @@ using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Storage;
-using KvStore.Storage.Iterators;
 using KvStore.Wire;
 
 namespace KvStore.Node.Counting;

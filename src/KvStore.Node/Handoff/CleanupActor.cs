@@ -9,7 +9,6 @@ using KvStore.Node.Membership;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Storage;
-using KvStore.Storage.Iterators;
 using KvStore.Wire;
 
 namespace KvStore.Node.Handoff;

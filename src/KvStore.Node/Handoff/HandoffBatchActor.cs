@@ -7,7 +7,6 @@ using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Settings;
 using KvStore.Storage;
-using KvStore.Storage.Iterators;
 using KvStore.Wire;
 
 namespace KvStore.Node.Handoff;

@@ -10,7 +10,6 @@ using KvStore.Node.Coordination;
 using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Storage;
-using KvStore.Storage.Iterators;
 using KvStore.Wire;
 
 namespace KvStore.Node.Handoff;

@@ -6,7 +6,6 @@ using KvStore.Core.Causality;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Data;
-using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Wire;

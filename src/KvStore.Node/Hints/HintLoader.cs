@@ -4,7 +4,6 @@ using KvStore.Core.Hints;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Storage;
-using KvStore.Storage.Iterators;
 using KvStore.Wire;
 
 namespace KvStore.Node.Hints;

@@ -4,7 +4,6 @@ using KvStore.Core.Registers;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Storage;
-using KvStore.Storage.Iterators;
 
 namespace KvStore.Node.Sweeping;
 

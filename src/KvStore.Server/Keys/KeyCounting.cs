@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Akka.Actor;
-using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;

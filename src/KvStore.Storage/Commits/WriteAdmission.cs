@@ -1,5 +1,4 @@
 using KvStore.Storage.CommitLog;
-using KvStore.Storage.Format;
 using KvStore.Storage.Memory;
 
 namespace KvStore.Storage.Commits;

@@ -1,5 +1,4 @@
 using KvStore.Storage.Format;
-using KvStore.Storage.Manifests;
 using KvStore.Storage.Memory;
 
 namespace KvStore.Storage.Compactions;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
-using KvStore.Storage.Format;
 
 namespace KvStore.Storage.Memory;
 

@@ -1,5 +1,4 @@
 using KvStore.Commands;
-using KvStore.Server.Keys;
 using static KvStore.Commands.CommandFlags;
 using static KvStore.Server.Resp.RespCommandGroup;
 
