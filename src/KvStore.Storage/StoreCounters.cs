@@ -3,34 +3,29 @@ namespace KvStore.Storage;
 /// <summary>The store's activity counters since it was opened. Any thread may update them.</summary>
 internal sealed class StoreCounters
 {
-    private long _writes, _writtenBytes, _logSyncs, _flushes, _flushedBytes, _compactions, _compactionRead,
-        _compactionWritten, _droppedTables, _busy, _delayed, _diskFull;
+    internal int OpenIterators;
 
-    private int _openIterators;
+    internal long Writes;
 
-    internal ref int OpenIterators => ref _openIterators;
+    internal long WrittenBytes;
 
-    internal ref long Writes => ref _writes;
+    internal long LogSyncs;
 
-    internal ref long WrittenBytes => ref _writtenBytes;
+    internal long Flushes;
 
-    internal ref long LogSyncs => ref _logSyncs;
+    internal long FlushedBytes;
 
-    internal ref long Flushes => ref _flushes;
+    internal long Compactions;
 
-    internal ref long FlushedBytes => ref _flushedBytes;
+    internal long CompactionReadBytes;
 
-    internal ref long Compactions => ref _compactions;
+    internal long CompactionWrittenBytes;
 
-    internal ref long CompactionReadBytes => ref _compactionRead;
+    internal long DroppedTables;
 
-    internal ref long CompactionWrittenBytes => ref _compactionWritten;
+    internal long BusyAnswers;
 
-    internal ref long DroppedTables => ref _droppedTables;
+    internal long DelayedWrites;
 
-    internal ref long BusyAnswers => ref _busy;
-
-    internal ref long DelayedWrites => ref _delayed;
-
-    internal ref long DiskFullAnswers => ref _diskFull;
+    internal long DiskFullAnswers;
 }

@@ -59,17 +59,7 @@ internal static class HttpVerb
     public static async Task<int> ShowAll(VerbContext context, HttpMethod method, string path, params string[] fields)
     {
         var answers = await context.Cluster.AskAll(method, path, context.Cancelled);
-        var whole = answers.All(answer => answer.Answer is not null);
-        if (context.WantsJson)
-        {
-            Json.Write(new
-            {
-                schema = 1,
-                whole,
-                nodes = answers.Select(answer => new { node = answer.Node.Name, answer = answer.Answer }),
-            });
-            return whole ? ExitCode.Done : ExitCode.Failed;
-        }
+        if (context.WantsJson) return WriteJson(answers);
         var table = new TextTable(["node", "state", .. fields.Select(field => field.Replace('_', ' '))]);
         foreach (var (node, answer) in answers)
             table.Add(
@@ -78,8 +68,19 @@ internal static class HttpVerb
                     .. fields.Select(field => answer is { } said ? said.Text(field) : ""),
                 ]);
         table.Write(Console.Out);
-        return whole ? ExitCode.Done : ExitCode.Failed;
+        return ExitCodeOf(answers);
     }
+
+    /// <summary>Prints the responses of all nodes as one document, and returns the exit code.</summary>
+    public static int WriteJson(IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers)
+    {
+        var nodes = answers.Select(answer => new { node = answer.Node.Name, answer = answer.Answer });
+        Json.Write(new { schema = 1, whole = answers.All(answer => answer.Answer is not null), nodes });
+        return ExitCodeOf(answers);
+    }
+
+    public static int ExitCodeOf(IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers) =>
+        answers.All(answer => answer.Answer is not null) ? ExitCode.Done : ExitCode.Failed;
 
     /// <summary>Writes a diagnostic message to stderr.</summary>
     public static void Remark(string text) => Console.Error.WriteLine(text);

@@ -42,17 +42,7 @@ internal static class TransfersCommand
     private static async Task<int> Show(VerbContext context)
     {
         var answers = await context.Cluster.AskAll(HttpMethod.Get, "/v1/ring/transfers", context.Cancelled);
-        var whole = answers.All(answer => answer.Answer is not null);
-        if (context.WantsJson)
-        {
-            Json.Write(new
-            {
-                schema = 1,
-                whole,
-                nodes = answers.Select(answer => new { node = answer.Node.Name, answer = answer.Answer }),
-            });
-            return whole ? ExitCode.Done : ExitCode.Failed;
-        }
+        if (context.WantsJson) return HttpVerb.WriteJson(answers);
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
         using (endpoint) HttpVerb.Remark(Words(await endpoint.Get("/v1/ring", context.Cancelled)));
         var table = new TextTable("node", "does", "partition", "to");
@@ -68,7 +58,7 @@ internal static class TransfersCommand
                 table.Add(node.Name, "sends", stream.Text("partition"), context.Cluster.NameOf(stream.Text("to")));
         }
         table.Write(Console.Out);
-        return whole ? ExitCode.Done : ExitCode.Failed;
+        return HttpVerb.ExitCodeOf(answers);
     }
 
     private static async Task WatchPlain(VerbContext context, NodeHttpClient endpoint)
