@@ -21,6 +21,7 @@ internal sealed class SimAntiEntropy(SimNode node)
     };
 
     private readonly Dictionary<(NodeId, int), ExchangeResponder> _responders = [];
+    private readonly HashSet<ReapRound> _abandoned = [];
     private int _sessions;
 
     public void ExchangeWithAnyPeer()
@@ -53,11 +54,13 @@ internal sealed class SimAntiEntropy(SimNode node)
         var others = node.List.WriteTargets.Where(other => other != node.Id);
         var round = new ReapRound(node.List.Epoch, others, candidates);
         Run(round, round.Start);
-        node.Later(TimeSpan.FromSeconds(5), () => Run(round, round.OnFailed));
+        node.Later(TimeSpan.FromSeconds(5), () => _abandoned.Add(round));
     }
 
     private void Run(ReapRound round, Action<List<ReapEffect>> told)
     {
+        if (_abandoned.Contains(round))
+            return;
         var effects = new List<ReapEffect>();
         told(effects);
         foreach (var effect in effects)
