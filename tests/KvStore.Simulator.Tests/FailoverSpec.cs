@@ -9,7 +9,7 @@ using KvStore.Wire;
 namespace KvStore.Simulator.Tests;
 
 /// <summary>Event sequences in which a simpler failover goes wrong. A, B and C are the primaries of a key, and A leads.</summary>
-public sealed class EarlierAttemptsSpec : IDisposable
+public sealed class FailoverSpec : IDisposable
 {
     private const int A = 0, B = 1, C = 2;
 

@@ -34,7 +34,7 @@ internal sealed class ProposalRound
         _awaited.Remove(primary);
         Refusal = refusal;
         IsOutdated |= refusal is Refusal.StaleTerm or Refusal.StaleEpoch;
-        _mayHaveSpread |= refusal is Refusal.Unreachable or Refusal.StorageLost;
+        _mayHaveSpread |= refusal is Refusal.Unreachable or Refusal.OutcomeUnknown;
     }
 
     public void Withdraw(List<PutEffect> effects)

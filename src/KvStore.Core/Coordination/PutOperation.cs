@@ -193,7 +193,7 @@ internal sealed class PutOperation
 
         if (from == _self && _set is null)
         {
-            var result = refusal is Refusal.StorageLost or Refusal.HandedOn ? RequestResult.Unknown : RequestResult.NotDone;
+            var result = refusal is Refusal.OutcomeUnknown or Refusal.HandedOff ? RequestResult.Unknown : RequestResult.NotDone;
             Reply(result, PutReason.Refused, refusal, effects);
             Finish(effects);
             return;
@@ -382,7 +382,7 @@ internal sealed class PutOperation
     /// <summary>Finishes because the local replica has refused the write, or has discarded the proposal.</summary>
     private void FinishWithoutLocalStore(ProposalRound proposal, Refusal refusal, List<PutEffect> effects)
     {
-        if (refusal is Refusal.StorageLost or Refusal.HandedOn)
+        if (refusal is Refusal.OutcomeUnknown or Refusal.HandedOff)
             Reply(RequestResult.Unknown, PutReason.Refused, Refusal.Unreachable, effects);
         else
             Reply(RequestResult.NotDone, PutReason.Refused, _set is null ? refusal : proposal.Refusal, effects);

@@ -33,7 +33,7 @@ internal enum Refusal : byte
     Unreachable = 8,
 
     /// <summary>Storage failed with the write in flight, so the write may or may not survive the restart.</summary>
-    StorageLost = 9,
+    OutcomeUnknown = 9,
 
     /// <summary>The message's deadline had passed before anything was done.</summary>
     Expired = 10,
@@ -41,7 +41,7 @@ internal enum Refusal : byte
     /// <summary>
     /// This node already applied the request as a fallback and handed its copy off. A primary knows the outcome.
     /// </summary>
-    HandedOn = 11,
+    HandedOff = 11,
 
     /// <summary>The key holds a hash, list, set or sorted set, and the write may replace only a string.</summary>
     WrongType = 12,

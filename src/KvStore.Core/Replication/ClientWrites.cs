@@ -52,7 +52,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
             return Restore(restored, held, incarnation, time, out dot, out after);
         after = held;
         if (IsRepeated(write.Request, held, out dot))
-            return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOn;
+            return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOff;
         if (time.Now > write.StartBy)
             return Refusal.Expired;
         if ((write.RefusesObjects || write.Mode != WriteMode.Overwrite)

@@ -72,7 +72,7 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
         foreach (var pending in _keys.Values)
         {
             foreach (var call in pending.InFlight)
-                Refuse(call, Refusal.StorageLost, effects);
+                Refuse(call, Refusal.OutcomeUnknown, effects);
             foreach (var call in pending.Waiting.Where(call => call.Keys is null || call.Keys[0] == pending))
                 Refuse(call, Refusal.Busy, effects);
         }

@@ -76,7 +76,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         foreach (var key in keys)
             key.Storing = null;
         foreach (var call in pending.InFlight)
-            queues.Refuse(call, proposal.MayHaveSpread ? Refusal.StorageLost : Refusal.NotReady, effects);
+            queues.Refuse(call, proposal.MayHaveSpread ? Refusal.OutcomeUnknown : Refusal.NotReady, effects);
         pending.InFlight.Clear();
         return keys;
     }

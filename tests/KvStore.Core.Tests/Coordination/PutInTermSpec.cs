@@ -74,7 +74,7 @@ public sealed class PutInTermSpec
         put.OnRefused(B, Refusal.StaleTerm, Epoch, _effects);
         put.OnRefused(C, Refusal.Unreachable, Epoch, _effects);
         Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
-        put.OnRefused(A, Refusal.StorageLost, Epoch, _effects);
+        put.OnRefused(A, Refusal.OutcomeUnknown, Epoch, _effects);
         Assert.Equal(RequestResult.Unknown, Assert.Single(Replies()).Result);
         AssertEndedWithoutSpreading();
     }

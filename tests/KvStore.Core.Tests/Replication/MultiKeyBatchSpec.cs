@@ -87,7 +87,7 @@ public sealed class MultiKeyBatchSpec
         Assert.True(Load() && Load());
         _replica.OnStorageLost(_replica.Meta, _effects);
         Assert.Equivalent(
-            new[] { Refusal.StorageLost, Refusal.Busy }, _effects.OfType<ReplicaEffect.Refused>().Select(end => end.Refusal),
+            new[] { Refusal.OutcomeUnknown, Refusal.Busy }, _effects.OfType<ReplicaEffect.Refused>().Select(end => end.Refusal),
             strict: true);
         Assert.Equal(0, _replica.PendingCalls);
     }

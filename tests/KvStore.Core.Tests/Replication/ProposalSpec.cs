@@ -86,7 +86,7 @@ public sealed class ProposalSpec
         _leader.Decide(before, ProposalVerdict.Accepted);
         _leader.CompleteStores();
         _leader.Decide(unanswered, ProposalVerdict.Unanswered);
-        Assert.Equal(Refusal.StorageLost, _leader.RefusalOf(unanswered));
+        Assert.Equal(Refusal.OutcomeUnknown, _leader.RefusalOf(unanswered));
         Assert.Null(_leader.Replica.CurrentIncarnation);
         _leader.Decide(after, ProposalVerdict.Accepted);
         // After a crash, the highest stored dot of the saved incarnation would count as the end of a gapless prefix.
@@ -133,7 +133,7 @@ public sealed class ProposalSpec
         var (second, third) = SharedProposal();
         _leader.Decide(second, ProposalVerdict.Unanswered);
         _leader.Decide(third, ProposalVerdict.Rejected);
-        Assert.Equal((Refusal.StorageLost, Refusal.StorageLost), (_leader.RefusalOf(second), _leader.RefusalOf(third)));
+        Assert.Equal((Refusal.OutcomeUnknown, Refusal.OutcomeUnknown), (_leader.RefusalOf(second), _leader.RefusalOf(third)));
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class ProposalSpec
         Assert.True(_leader.Replica.HasProposals);
         Expire(atSeconds: 7);
         _leader.Decide(write, ProposalVerdict.Accepted);
-        Assert.Equal((Refusal.StorageLost, false), (_leader.RefusalOf(write), _leader.Replica.HasProposals));
+        Assert.Equal((Refusal.OutcomeUnknown, false), (_leader.RefusalOf(write), _leader.Replica.HasProposals));
         Assert.Empty(StoredKeys());
     }
 
@@ -179,7 +179,7 @@ public sealed class ProposalSpec
         var write = _leader.Put(0, First);
         _leader.Replica.OnStorageLost(_leader.Replica.Meta, _leader.Effects);
         _leader.Decide(write, ProposalVerdict.Accepted);
-        Assert.Equal(Refusal.StorageLost, _leader.RefusalOf(write));
+        Assert.Equal(Refusal.OutcomeUnknown, _leader.RefusalOf(write));
         Assert.Empty(StoredKeys());
     }
 

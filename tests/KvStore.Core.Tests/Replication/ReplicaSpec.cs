@@ -207,7 +207,7 @@ public sealed class ReplicaSpec
         Coordinate(replica, new WriteRequest());
         replica.OnLoaded(SomeKey, LoadResult.Absent, Now, _effects);
         replica.OnStorageLost(replica.Meta, _effects);
-        Assert.Equal(Refusal.StorageLost, Assert.Single(Of<ReplicaEffect.Refused>()).Refusal);
+        Assert.Equal(Refusal.OutcomeUnknown, Assert.Single(Of<ReplicaEffect.Refused>()).Refusal);
         _effects.Clear();
         Coordinate(replica, new WriteRequest());
         replica.OnLoaded(SomeKey, LoadResult.Absent, Now, _effects);
