@@ -80,7 +80,10 @@ public sealed class ClusterClientsSpec
 
     private static async Task<string> Round(IDatabase database)
     {
-        var counts = await Task.WhenAll(Keys.Select(key => database.StringIncrementAsync(key)));
+        // One at a time: concurrent writes to a newly discovered node can make the client take it for a replica, because it
+        // caches ServerEndPoint.SupportsPrimaryWrites without a lock (StackExchange.Redis issue 3089).
+        var counts = new List<long>();
+        foreach (var key in Keys) counts.Add(await database.StringIncrementAsync(key));
         var leaders = await Task.WhenAll(Keys.Select(key => database.IdentifyEndpointAsync(key)));
         return $"{string.Join(',', counts.Distinct())} at "
             + $"{string.Join(',', leaders.Select(leader => ((IPEndPoint)leader!).Port).Distinct().Order())}";
