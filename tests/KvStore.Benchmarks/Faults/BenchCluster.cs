@@ -17,7 +17,7 @@ internal sealed class BenchCluster : IDisposable
     /// <param name="shim">The library to preload into the nodes, or null.</param>
     public BenchCluster(string app, int size, string parentDirectory, int portOffset, string? shim)
     {
-        (_app, _directory) = (app, Path.Combine(parentDirectory, "cluster"));
+        (_app, _directory) = (app, Path.Combine(parentDirectory, $"cluster-{portOffset}"));
         Nodes = [.. Enumerable.Range(1, size).Select(n => new BenchNode(n, app, $"{_directory}/node-{n}", portOffset, shim))];
         AppDomain.CurrentDomain.ProcessExit += KillNodes;
     }
@@ -28,10 +28,12 @@ internal sealed class BenchCluster : IDisposable
 
     public int SlowReports => Nodes.Sum(node => node.SlowReports);
 
+    public bool SeesSlowNode => Nodes.Any(node => node.SeesSlowNode);
+
     public void Start()
     {
         foreach (var node in Nodes) node.Configure(Nodes.Select(member => member.Member));
-        foreach (var node in Nodes) node.Start(init: true);
+        foreach (var node in Nodes) node.Start();
         foreach (var node in Nodes) node.WaitUntilReady();
         CreateBucket();
     }

@@ -11,7 +11,7 @@ namespace KvStore.Benchmarks.Faults;
 /// </summary>
 internal sealed partial class BenchNode(int number, string app, string directory, int portOffset, string? shim) : IDisposable
 {
-    private static readonly TimeSpan ReadyWithin = TimeSpan.FromMinutes(1), StopWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReadyWithin = TimeSpan.FromMinutes(1);
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = ReadyWithin };
 
     private readonly string _id = $"{Guid.NewGuid():N}";
@@ -58,14 +58,13 @@ internal sealed partial class BenchNode(int number, string app, string directory
             """);
     }
 
-    public void Start(bool init)
+    public void Start()
     {
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(app, "KvStore.Server.dll"), "--config", ConfigFile])
+        var start = new ProcessStartInfo("dotnet", [Path.Combine(app, "KvStore.Server.dll"), "--config", ConfigFile, "--init"])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        if (init) start.ArgumentList.Add("--init");
         FastWarmUp.AddTo(start.Environment);
         if (shim is not null)
         {
@@ -75,7 +74,6 @@ internal sealed partial class BenchNode(int number, string app, string directory
             // The shim sees paths with symbolic links resolved, so it is given only their end.
             start.Environment["BENCH_FAULT_DATA"] = $"/{Path.GetFileName(directory)}/data";
         }
-        lock (_log) _log.Clear();
         _process = Process.Start(start)!;
         _process.OutputDataReceived += Record;
         _process.ErrorDataReceived += Record;
@@ -92,15 +90,6 @@ internal sealed partial class BenchNode(int number, string app, string directory
                 throw new IOException($"Node {number} did not become ready. Its log:\n{string.Join('\n', Log().TakeLast(15))}");
             Thread.Sleep(100);
         }
-    }
-
-    public void Restart()
-    {
-        Signal(Posix.SigTerm);
-        _process!.WaitForExit(StopWithin);
-        Dispose();
-        Start(init: false);
-        WaitUntilReady();
     }
 
     public void Signal(int signal) => Posix.Signal(_process!, signal);

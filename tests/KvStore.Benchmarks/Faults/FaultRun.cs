@@ -1,41 +1,59 @@
 namespace KvStore.Benchmarks.Faults;
 
-/// <summary>Measures faults one after another on a running cluster, each on the next node and with keys of its own.</summary>
-internal sealed class FaultRun(FaultPlan plan, BenchCluster cluster, PacketFilter? filter)
+/// <summary>
+/// Measures faults one after another, each on the next node and with keys of its own. A node's recovery time doubles with each
+/// relapse, so a new cluster replaces the old one once each node has had <see cref="FaultsPerNode"/> faults. Restarting only the
+/// last victim would add a second sick node: a new process is slow until its code is optimized.
+/// </summary>
+internal sealed class FaultRun(FaultPlan plan, Func<BenchCluster> newCluster, PacketFilter? filter) : IDisposable
 {
+    private const int FaultsPerNode = 2;
+
     /// <summary>Longer than any node that has recovered waits for its leadership.</summary>
     private const int RecoversWithinSeconds = 90;
 
+    private BenchCluster? _cluster;
     private int _runs;
-    private BenchNode? _lastVictim;
+
+    public void Dispose() => _cluster?.Dispose();
 
     /// <summary>Returns the fault's row of the table.</summary>
     public string Measure(Fault fault)
     {
-        // A restart clears a node's history of relapses, which would delay the return of its leadership.
-        foreach (var node in cluster.Nodes.Where(node => node == _lastVictim || node.HasExited)) node.Restart();
+        var cluster = ClusterForNextFault();
         var turn = _runs++ % cluster.Nodes.Count;
-        var victim = _lastVictim = cluster.Nodes[turn];
+        var victim = cluster.Nodes[turn];
         var site = new FaultSite(victim, [.. cluster.Nodes.Skip(turn + 1), .. cluster.Nodes.Take(turn)], filter);
         var (prefix, remarks) = ($"run{_runs}", new List<string>());
         if (fault.NeedsKeysOnDisk) ClosedLoad.PutStringsOnDisk(cluster.Endpoints, prefix);
 
-        var result = UnderLoad(fault, site, prefix, remarks);
+        var result = UnderLoad(cluster, fault, site, prefix, remarks);
         remarks.AddRange(cluster.Nodes.Where(node => node.HasExited).Select(node => $"**node {node.Number} exited**"));
-        SaveLogs(result);
+        SaveLogs(cluster, victim, result);
         var running = cluster.Nodes.Where(node => !node.HasExited).Select(node => node.Redis).ToList();
         if (running.Count == 0) throw new IOException($"Every node exited during the fault '{fault.Name}'.");
         return (result with { Audit = ChangeAudit.Of(result.Requests, running) }).TableLine(remarks);
     }
 
-    private FaultResult UnderLoad(Fault fault, FaultSite site, string prefix, List<string> remarks)
+    private BenchCluster ClusterForNextFault()
+    {
+        if (_cluster is { Nodes: var nodes } && _runs % (FaultsPerNode * nodes.Count) != 0 && !nodes.Any(node => node.HasExited))
+            return _cluster;
+        _cluster?.Dispose();
+        _cluster = newCluster();
+        _cluster.Start();
+        ClosedLoad.Run(_cluster.Endpoints, plan.WarmUp);
+        return _cluster;
+    }
+
+    private FaultResult UnderLoad(BenchCluster cluster, Fault fault, FaultSite site, string prefix, List<string> remarks)
     {
         using var load = new OpenLoad(site.Healthy.Select(node => node.Redis), prefix, plan.Rate);
         Thread.Sleep(TimeSpan.FromSeconds(plan.Settle));
-        while (AnyNodeIsSlow() && load.Now < plan.Settle + RecoversWithinSeconds) Thread.Sleep(500);
+        while (cluster.SeesSlowNode && load.Now < plan.Settle + RecoversWithinSeconds) Thread.Sleep(500);
         var (baseline, reports) = (load.Now, cluster.SlowReports);
         Thread.Sleep(TimeSpan.FromSeconds(plan.Baseline));
-        if (AnyNodeIsSlow() || cluster.SlowReports != reports) remarks.Add("**a node was slow before the fault**");
+        if (cluster.SeesSlowNode || cluster.SlowReports != reports) remarks.Add("**a node was slow before the fault**");
 
         var began = load.Now;
         var heal = fault.Begin(site);
@@ -45,13 +63,11 @@ internal sealed class FaultRun(FaultPlan plan, BenchCluster cluster, PacketFilte
         return new FaultResult(fault, load.Requests, baseline, began, healed, hits, default);
     }
 
-    private bool AnyNodeIsSlow() => cluster.Nodes.Any(node => node.SeesSlowNode);
-
-    private void SaveLogs(FaultResult result)
+    private void SaveLogs(BenchCluster cluster, BenchNode victim, FaultResult result)
     {
         var name = $"{cluster.Nodes.Count}-nodes-{_runs}-{result.Fault.Name}";
         foreach (var node in cluster.Nodes)
-            plan.Save($"{name}-{(node == _lastVictim ? "victim" : "node")}-{node.Number}", node.Log());
+            plan.Save($"{name}-{(node == victim ? "victim" : "node")}-{node.Number}", node.Log());
         plan.Save($"{name}-requests",
             result.Requests.Where(request => request.Error is not null || request.Latency > 0.05).Select(
                 request =>

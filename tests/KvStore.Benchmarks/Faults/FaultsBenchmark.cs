@@ -22,6 +22,7 @@ internal static class FaultsBenchmark
         Console.WriteLine($"{machine["cpu"]}, {machine["processors"]} processors, the nodes and the load on the same machine");
         if (plan.Faults.Count > 0) PrintFaults(plan, directory, filter, filterProblem);
         if (plan.Healthy > 0) HealthyRun.Print(plan, directory);
+        if (plan.Beside is { } other) RateComparison.Print(plan, other, directory);
         return 0;
     });
 
@@ -30,12 +31,9 @@ internal static class FaultsBenchmark
         var (shim, shimProblem) = FaultShim.Compile(directory);
         foreach (var size in plan.Sizes)
         {
-            using var cluster = new BenchCluster(plan.App, size, directory, plan.PortOffset, shim);
-            cluster.Start();
-            ClosedLoad.Run(cluster.Endpoints, plan.WarmUp);
             Console.WriteLine($"\n{size} nodes, {plan.Rate} requests per second, each fault for {plan.Seconds} s:\n");
             Console.WriteLine(FaultResult.TableHead);
-            var run = new FaultRun(plan, cluster, filter);
+            using var run = new FaultRun(plan, () => new BenchCluster(plan.App, size, directory, plan.PortOffset, shim), filter);
             foreach (var fault in plan.Faults)
             {
                 var problem = fault.Injection switch

@@ -8,41 +8,24 @@ internal static class HealthyRun
     public static void Print(FaultPlan plan, string directory)
     {
         Console.WriteLine($"\nNo faults, full load for {plan.Healthy} s:\n");
-        Console.WriteLine("| nodes | build | ops/s | ratio to the other build | errors | reports of a slow node | elections |");
-        Console.WriteLine("|---:|---|---:|---:|---:|---:|---:|");
-        foreach (var size in plan.Sizes)
-        {
-            for (var round = 1; round <= plan.Rounds; round++)
-            {
-                var other = plan.Beside is null
-                    ? (double?)null
-                    : Measure(plan, plan.Beside, size, directory, $"beside-{round}", null);
-                Measure(plan, plan.App, size, directory, $"app-{round}", other);
-            }
-        }
+        Console.WriteLine("| nodes | ops/s | errors | reports of a slow node | elections |");
+        Console.WriteLine("|---:|---:|---:|---:|---:|");
+        foreach (var size in plan.Sizes) Console.WriteLine(Measure(plan, size, directory));
     }
 
-    /// <summary>Prints one row, and returns the rate.</summary>
-    private static double Measure(FaultPlan plan, string app, int size, string directory, string name, double? otherRate)
+    private static string Measure(FaultPlan plan, int size, string directory)
     {
-        using var cluster = new BenchCluster(app, size, directory, plan.PortOffset, shim: null);
+        using var cluster = new BenchCluster(plan.App, size, directory, plan.PortOffset, shim: null);
         cluster.Start();
         ClosedLoad.Run(cluster.Endpoints, plan.WarmUp);
         var (reportsBefore, electionsBefore) = (cluster.SlowReports, ElectionsOf(cluster));
         var (succeeded, failed) = ClosedLoad.Run(cluster.Endpoints, plan.Healthy);
-        var (reports, elections) = (cluster.SlowReports - reportsBefore, ElectionsOf(cluster) - (electionsBefore ?? 0));
-        foreach (var node in cluster.Nodes) plan.Save($"{size}-nodes-healthy-{name}-node-{node.Number}", node.Log());
-        var rate = (double)succeeded / plan.Healthy;
-        Console.WriteLine(
-            $"| {size} | {app} | {rate:N0} | {rate / otherRate:F2} | {Count(failed)} | {Count(reports)} "
-            + $"| {(elections is { } count ? Count(count) : "no metric")} |");
-        return rate;
+        var (reports, elections) = (cluster.SlowReports - reportsBefore, ElectionsOf(cluster) - electionsBefore);
+        foreach (var node in cluster.Nodes) plan.Save($"{size}-nodes-healthy-node-{node.Number}", node.Log());
+        return $"| {size} | {(double)succeeded / plan.Healthy:N0} | {Count(failed)} | {Count(reports)} | {Count(elections)} |";
     }
 
-    private static double? ElectionsOf(BenchCluster cluster) =>
-        cluster.Nodes.Select(node => node.Metric(Elections)).OfType<double>().ToList() is { Count: > 0 } counts
-            ? counts.Sum()
-            : null;
+    private static double ElectionsOf(BenchCluster cluster) => cluster.Nodes.Sum(node => node.Metric(Elections) ?? 0);
 
     private static string Count(double count) => FaultResult.Marked($"{count:N0}", count == 0);
 }
