@@ -485,7 +485,8 @@ internal sealed class PutOperation
     {
         if (_proposal is { } proposal)
         {
-            if (proposal.Awaited.Count == 0)
+            // The new leader may be waiting for this proposal to end, so a deposed leader does not wait for a slow primary.
+            if (proposal.Awaited.Count == 0 || (proposal.Refusal == Refusal.StaleTerm && proposal.Awaited.All(IsSlow)))
                 ReviewProposal(proposal, effects);
             return;
         }

@@ -17,7 +17,7 @@ namespace KvStore.Core.Elections;
 internal sealed class Election(NodeId self)
 {
     /// <summary>The shortest interval between repetitions of a message, however many nodes ask.</summary>
-    private static readonly TimeSpan ResendAfter = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan ResendAfter = TimeSpan.FromMilliseconds(100);
 
     /// <summary>An election that no node has asked about for this long restarts, because its votes are outdated.</summary>
     private static readonly TimeSpan AbandonAfter = TimeSpan.FromSeconds(3);
@@ -77,7 +77,7 @@ internal sealed class Election(NodeId self)
         var highest = _votes.Values.Max(static known => known.Promised);
         var incumbent = highest.Leader;
         if (incumbent == self || !view.Plan.IsPrimary(incumbent) || HasYielded(incumbent, view)
-            || view.IsMajority(node => _votes.GetValueOrDefault(node)?.Prefers(self, incumbent) == true))
+            || view.IsMajority(node => _votes.GetValueOrDefault(node)?.Prefers(node, self, incumbent) == true))
         {
             Propose(highest, view, effects);
         }
@@ -113,16 +113,23 @@ internal sealed class Election(NodeId self)
     }
 
     /// <summary>
-    /// Whether the incumbent itself wants this node to lead: because the incumbent is slow or reaches no majority, or this node
-    /// is earlier in the preference list and has recovered. A node that finds itself slow does not take over, because it would
-    /// yield again at once.
+    /// Whether the incumbent itself wants this node to lead. If the incumbent's own disk is slow, it yields to any node that it
+    /// can reach. It yields to a healthy node if it reaches no majority, or if that node is earlier in the preference list. A
+    /// node that finds itself slow does not take over, because it would yield again at once.
     /// </summary>
-    private bool HasYielded(NodeId incumbent, PartitionView view) =>
-        _votes.TryGetValue(incumbent, out var vote) && vote.FindsHealthy(self) && _votes[self].FindsHealthy(self)
-        && (vote.Slow.Contains(incumbent) || !view.IsMajority(node => !vote.Unreachable.Contains(node))
-            || view.Plan.WriteTargets.First(node => node == self || node == incumbent) == self);
+    private bool HasYielded(NodeId incumbent, PartitionView view)
+    {
+        if (!_votes.TryGetValue(incumbent, out var vote) || !_votes[self].FindsHealthy(self)) return false;
+        if (vote.Slow.Contains(incumbent)) return !vote.Unreachable.Contains(self);
+        return vote.FindsHealthy(self)
+            && (!view.IsMajority(node => !vote.Unreachable.Contains(node))
+                || view.Plan.WriteTargets.First(node => node == self || node == incumbent) == self);
+    }
 
-    /// <summary>Returns a voter that finds the incumbent healthy or, if this node cannot reach it, any voter that can.</summary>
+    /// <summary>
+    /// Returns a voter that finds the incumbent healthy or, if this node cannot reach it, any voter that can. Returns the
+    /// incumbent if there is no such voter.
+    /// </summary>
     private NodeId RelayTo(NodeId incumbent, in PartitionView view)
     {
         var relay = incumbent;

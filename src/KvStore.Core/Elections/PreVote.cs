@@ -18,7 +18,11 @@ internal sealed record PreVote(Term Promised, ImmutableArray<NodeId> Unreachable
 
     public bool FindsHealthy(NodeId node) => !Unreachable.Contains(node) && !Slow.Contains(node);
 
-    /// <summary>Whether the voter finds the candidate a better leader than the incumbent.</summary>
-    public bool Prefers(NodeId candidate, NodeId incumbent) =>
-        Unreachable.Contains(incumbent) || (Slow.Contains(incumbent) && FindsHealthy(candidate));
+    /// <summary>
+    /// Whether the voter finds the candidate a better leader than the incumbent. A voter that finds itself slow deposes no
+    /// reachable leader: writes would need that leader as a replica anyway, and the outcome of its writes in flight would be
+    /// unknown until the voter answers.
+    /// </summary>
+    public bool Prefers(NodeId voter, NodeId candidate, NodeId incumbent) =>
+        Unreachable.Contains(incumbent) || (Slow.Contains(incumbent) && FindsHealthy(candidate) && FindsHealthy(voter));
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -26,6 +27,16 @@ internal sealed record EarlierAttempts(ImmutableArray<NodeId> EarlierLeaders, Ti
 
         bool Remembers(NodeId node) => witnesses.Any(witness => witness.Node == node && witness.IntactFor >= needed);
     }
+
+    /// <summary>
+    /// Returns the healthy primaries that a new leader must read to find an earlier attempt of a plain write. If the attempts had
+    /// one leader and all other primaries are healthy, that leader is omitted: it has stored nothing that they lack, and it may
+    /// be slow although this node has not noticed yet.
+    /// </summary>
+    public ImmutableArray<NodeId> PrimariesToRead(PartitionView view) =>
+        EarlierLeaders is [var leader] && view.Plan.Primaries.All(node => node == leader || view.IsHealthy(node))
+            ? view.Plan.Primaries.Remove(leader)
+            : [.. view.Plan.Primaries.Where(view.IsHealthy)];
 }
 
 /// <summary>A primary that has promised the batch's term, and has reported its cached replies to the repeated commands.</summary>

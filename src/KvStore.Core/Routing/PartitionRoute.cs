@@ -16,7 +16,7 @@ namespace KvStore.Core.Routing;
 /// </summary>
 internal sealed class PartitionRoute
 {
-    /// <summary>The interval between ticks while <see cref="NeedsTick"/> holds, and between the first lookups.</summary>
+    /// <summary>The interval between ticks while <see cref="NeedsTick"/> holds.</summary>
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(40);
 
     /// <summary>
@@ -25,8 +25,16 @@ internal sealed class PartitionRoute
     /// </summary>
     public const int MaxBusyAttempts = 6;
 
+    /// <summary>
+    /// A route that had a call within this time replaces an unhealthy leader without waiting for the next call. It waits for
+    /// <see cref="IdleLookupDelay"/> first, so that the partitions with stuck calls have their elections before it.
+    /// </summary>
+    public static readonly TimeSpan ActiveFor = TimeSpan.FromSeconds(10);
+
+    public static readonly TimeSpan IdleLookupDelay = TimeSpan.FromMilliseconds(240);
+
     /// <summary>The number of lookups after which their interval doubles, up to <see cref="MaxLookupInterval"/>.</summary>
-    private const int FastLookups = 16;
+    private const int FastLookups = 8;
 
     private static readonly TimeSpan MaxLookupInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DeclinedFor = TimeSpan.FromSeconds(1);
@@ -45,6 +53,8 @@ internal sealed class PartitionRoute
 
     private int _lookups;
     private TimeSpan _nextLookup;
+    private TimeSpan _nextIdleLookup;
+    private TimeSpan _activeUntil;
 
     /// <summary>The number of calls that wait for a route or a retry.</summary>
     public int Waiting => _waiting.Count;
@@ -53,6 +63,7 @@ internal sealed class PartitionRoute
 
     public void OnCall(RoutedCall call, in PartitionView view, List<RouteEffect> effects)
     {
+        _activeUntil = view.Now + ActiveFor;
         if (IsUsable(view)) Send(call, effects);
         else _waiting.Enqueue(call);
         Advance(view, effects, releaseWaiting: false);
@@ -76,7 +87,7 @@ internal sealed class PartitionRoute
     public void OnLookupResult(
         NodeId candidate, NodeId via, ElectionResult result, in PartitionView view, List<RouteEffect> effects)
     {
-        var (term, leader) = (result.Term, result.Term.Leader);
+        var term = result.Term;
         if (result.Status == Candidacy.Declined)
         {
             if (view.Now >= _declinedUntil.GetValueOrDefault(candidate)) LookUpSoon();
@@ -85,11 +96,8 @@ internal sealed class PartitionRoute
         }
         else if (result.Status == Candidacy.Outvoted)
         {
-            // The candidate lost, and its reply names the current leader. Look that leader up only if the reply came from the
-            // preferred candidate, so that lookups cannot form a cycle.
-            var hop = view.IsHealthy(leader) ? leader : view.IsReachable(result.Relay) ? result.Relay : candidate;
-            if (candidate == Preferred(view) && (term != _term || hop != _via || !IsUsable(view)))
-                effects.Add(new RouteEffect.Lookup(leader, hop, _minTerm));
+            // Only the preferred candidate's reply leads to further lookups, so that they cannot form a cycle.
+            if (candidate == Preferred(view)) OnOutvoted(candidate, result, view, effects);
         }
         else if (term >= _minTerm && (term != _term || view.IsHealthy(via) || !view.IsReachable(_via)))
         {
@@ -103,6 +111,7 @@ internal sealed class PartitionRoute
     public void OnAvailabilityChanged(in PartitionView view, List<RouteEffect> effects)
     {
         LookUpSoon();
+        _nextIdleLookup = view.Now + IdleLookupDelay;
         RescueStuck(view);
         Advance(view, effects, releaseWaiting: true);
     }
@@ -110,6 +119,20 @@ internal sealed class PartitionRoute
     public void OnTick(in PartitionView view, List<RouteEffect> effects) => Advance(view, effects, releaseWaiting: true);
 
     private bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsReachable(_via);
+
+    /// <summary>Looks up the leader that the primaries have kept, through a relay if this node finds it unhealthy.</summary>
+    private void OnOutvoted(NodeId candidate, ElectionResult result, in PartitionView view, List<RouteEffect> effects)
+    {
+        var leader = result.Term.Leader;
+        var hop = view.IsHealthy(leader) ? leader : view.IsReachable(result.Relay) ? result.Relay : candidate;
+        if (result.Term != _term || hop != _via || !IsUsable(view)) effects.Add(new RouteEffect.Lookup(leader, hop, _minTerm));
+        if (view.IsHealthy(leader) || result.Relay != leader) return;
+        // No voter finds the leader healthy, so the candidate lost because a voter suspects it too. Another primary may win.
+        foreach (var node in view.Plan.WriteTargets)
+        {
+            if (node != candidate && view.IsHealthy(node)) effects.Add(new RouteEffect.Lookup(node, node, _minTerm));
+        }
+    }
 
     private void Send(RoutedCall call, List<RouteEffect> effects)
     {
@@ -152,15 +175,27 @@ internal sealed class PartitionRoute
         var preferred = Preferred(view);
         if (releaseWaiting || preferred is null) ReleaseWaiting(hasCandidate: preferred is not null, view, effects);
         var isSettled = IsUsable(view) && _via == preferred && _term.Leader == preferred;
-        var needsLookup = !isSettled && preferred is not null && _sent.Count + _waiting.Count > 0;
+        var hasCalls = _sent.Count + _waiting.Count > 0;
+        var needsLookup = !isSettled && preferred is not null
+            && (hasCalls || (view.Now < _activeUntil && !view.IsHealthy(_via)));
         if (isSettled) LookUpSoon();
-        if (needsLookup && view.Now >= _nextLookup)
+        if (needsLookup && view.Now >= _nextLookup && (hasCalls || view.Now >= _nextIdleLookup))
         {
-            var interval = TickInterval * (1 << Math.Clamp(++_lookups - FastLookups, 0, 8));
-            _nextLookup = view.Now + (interval < MaxLookupInterval ? interval : MaxLookupInterval);
+            _nextLookup = view.Now + IntervalAfter(++_lookups);
+            _nextIdleLookup = view.Now + MaxLookupInterval;
             effects.Add(new RouteEffect.Lookup(preferred!.Value, preferred.Value, _minTerm));
         }
         NeedsTick = needsLookup || _waiting.Count > 0;
+    }
+
+    /// <summary>
+    /// Returns the pause after a lookup. It grows from the start, because all partitions of a sick node elect at once, and their
+    /// repetitions would overload the other nodes.
+    /// </summary>
+    private static TimeSpan IntervalAfter(int lookups)
+    {
+        var interval = TickInterval * (Math.Min(lookups, 3) << Math.Clamp(lookups - FastLookups, 0, 4));
+        return interval < MaxLookupInterval ? interval : MaxLookupInterval;
     }
 
     private void ReleaseWaiting(bool hasCandidate, in PartitionView view, List<RouteEffect> effects)

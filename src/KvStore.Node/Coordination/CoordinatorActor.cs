@@ -194,7 +194,7 @@ internal sealed class CoordinatorActor : ReceiveActor
             var write = new QuorumWrite.Write(put, context, bucket)
             {
                 Mandate = arrival.Mandate,
-                IsRepeat = arrival.EarlierAttempts is not null,
+                EarlierAttempts = arrival.EarlierAttempts,
             };
             StartChild(QuorumWrite.Props(_context, plan, quorum, write, client), "put");
         }

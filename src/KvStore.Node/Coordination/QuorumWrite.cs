@@ -4,6 +4,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.Clocks;
@@ -30,12 +31,12 @@ internal sealed class QuorumWrite(
 
     protected override void PreStart()
     {
-        if (write is not { IsRepeat: true, Mandate: { } mandate })
+        if (write is not { EarlierAttempts: { } earlier, Mandate: { } mandate })
         {
             Start(_put.Budget);
             return;
         }
-        _read = new RepeatedWriteRead(Node, Plan, _put, mandate);
+        _read = new RepeatedWriteRead(Node, Plan, _put, mandate, earlier);
         _read.Start(new TaggedRef(Self, tag: 0));
         WriteIfRead(_read);
     }
@@ -112,7 +113,7 @@ internal sealed class QuorumWrite(
         /// <summary>The term in which it runs; null if it runs without one.</summary>
         public Mandate? Mandate { get; init; }
 
-        /// <summary>Whether an attempt in an earlier term may have been applied.</summary>
-        public bool IsRepeat { get; init; }
+        /// <summary>The attempts in earlier terms that may have been applied; null if there are none.</summary>
+        public EarlierAttempts? EarlierAttempts { get; init; }
     }
 }

@@ -92,7 +92,9 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     /// <param name="quorum">The required numbers of replies.</param>
     /// <param name="initialFanout">The number of replicas to query first.</param>
     /// <param name="monotonic">Whether to repair before replying.</param>
-    protected void StartRead(IActorRef self, Quorum quorum, int initialFanout, bool monotonic)
+    /// <param name="isUsable">Selects the nodes that may be queried; null for all reachable ones.</param>
+    protected void StartRead(
+        IActorRef self, Quorum quorum, int initialFanout, bool monotonic, Func<NodeId, bool>? isUsable = null)
     {
         var options = new ReadOptions
         {
@@ -104,7 +106,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
             Monotonic = monotonic,
             IsSlow = context.IsSlow,
         };
-        (Self, _operation) = (self, new GetOperation(Plan, quorum, context.IsReachable, options));
+        (Self, _operation) = (self, new GetOperation(Plan, quorum, isUsable ?? context.IsReachable, options));
         _effects.Clear();
         _operation.Start(_effects);
         Perform();

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
+using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Wire;
 
@@ -11,7 +12,8 @@ namespace KvStore.Node.Coordination;
 /// Precedes a plain write that is repeated after a failover. If another primary has the earlier attempt, it is merged into the
 /// local replica, which then recognizes the request instead of giving it a second dot. Owned by a <see cref="QuorumWrite"/>.
 /// </summary>
-internal sealed class RepeatedWriteRead(RequestContext context, PreferenceList plan, ClientProtocol.Put put, Mandate mandate)
+internal sealed class RepeatedWriteRead(
+    RequestContext context, PreferenceList plan, ClientProtocol.Put put, Mandate mandate, EarlierAttempts earlier)
     : ReadDriver(context, plan, put.Key, context.Timeouts.Replica)
 {
     /// <summary>Whether the write may begin. It does so even if the read has failed, and then fails by itself.</summary>
@@ -19,12 +21,12 @@ internal sealed class RepeatedWriteRead(RequestContext context, PreferenceList p
 
     protected override Mandate Mandate => mandate;
 
-    /// <summary>Reads from all healthy primaries, because the earlier attempt may have reached only one.</summary>
+    /// <summary>Reads more than a majority if necessary, because the earlier attempt may have reached only one node.</summary>
     public void Start(IActorRef self)
     {
-        var healthy = Plan.Primaries.Count(node => Node.IsReachable(node) && !Node.IsSlow(node));
-        var quorum = Quorum.Create(Plan.N, Math.Max(1, healthy), Plan.N, sloppy: false).ReadingMajority;
-        StartRead(self, quorum, quorum.R, monotonic: false);
+        var needed = earlier.PrimariesToRead(new PartitionView(Plan, Node.IsReachable, Node.IsSlow, Node.Alarms.Now));
+        var quorum = Quorum.Create(Plan.N, Math.Max(1, needed.Length), Plan.N, sloppy: false).ReadingMajority;
+        StartRead(self, quorum, quorum.R, monotonic: false, isUsable: needed.Length < quorum.R ? null : needed.Contains);
     }
 
     protected override void OnOutcome(GetOutcome outcome)

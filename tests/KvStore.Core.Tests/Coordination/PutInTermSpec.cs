@@ -90,6 +90,14 @@ public sealed class PutInTermSpec
     }
 
     [Fact]
+    public void A_deposed_leader_withdraws_at_once_if_only_a_slow_primary_is_awaited()
+    {
+        _slow.Add(C);
+        Proposed().OnRefused(B, Refusal.StaleTerm, Epoch, _effects);
+        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
+    }
+
+    [Fact]
     public void A_proposal_that_times_out_is_unanswered_and_spreads_nowhere()
     {
         Proposed().OnTimeout(_effects);

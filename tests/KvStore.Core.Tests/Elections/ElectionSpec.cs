@@ -124,6 +124,36 @@ public sealed class ElectionSpec
     }
 
     [Fact]
+    public void A_leader_that_finds_itself_slow_yields_even_to_a_candidate_that_it_suspects()
+    {
+        LookUp();
+        Vote(B, OfA, slow: A);
+        Vote(A, OfA, slow: [A, B]);
+        Assert.Equal([A, B, C], Asked());
+    }
+
+    [Fact]
+    public void A_voter_that_finds_itself_slow_deposes_no_reachable_leader()
+    {
+        LookUp();
+        Vote(B, OfA, slow: [A, C]);
+        Vote(C, OfA, slow: [A, C]);
+        Assert.Empty(Asked());
+        Vote(C, new PreVote(OfA, Unreachable: [A], Slow: [C]));
+        Assert.Equal([A, B, C], Asked());
+    }
+
+    [Fact]
+    public void A_candidate_that_loses_only_because_it_is_suspected_names_no_relay()
+    {
+        _view = _view with { IsSlow = node => node == A };
+        LookUp();
+        Vote(B, OfA, slow: A);
+        Vote(C, OfA, slow: [A, B]);
+        Assert.Equal(new ElectionResult(Candidacy.Outvoted, OfA, Relay: A), Assert.Single(Results()));
+    }
+
+    [Fact]
     public void A_healthy_leader_does_not_yield_to_a_later_primary()
     {
         LookUp();
@@ -148,7 +178,7 @@ public sealed class ElectionSpec
         PollUnderC();
         _effects.Clear();
         _view = _view with { IsSlow = node => node == C };
-        LookUp(afterSeconds: 0.04);
+        LookUp(afterSeconds: 0.12);
         Assert.Equal([A, B, C], Asked());
     }
 

@@ -1,6 +1,7 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
@@ -27,6 +28,15 @@ public sealed class EarlierAttemptsSpec
         Assert.True(IsCovered(FromA, Settled(), A));
         Assert.False(IsCovered(FromA, Settled(), B));
         Assert.False(IsCovered(FromA, Settled(), B, D));
+    }
+
+    [Fact]
+    public void A_repeated_plain_write_does_not_wait_for_its_old_leader_if_all_other_primaries_can_be_read()
+    {
+        var view = new PartitionView(Settled(), AllReachable, _ => false, Now.Now);
+        Assert.Equal<NodeId>([B, C], FromA.PrimariesToRead(view));
+        Assert.Equal<NodeId>([A, B], FromA.PrimariesToRead(view with { IsSlow = node => node == C }));
+        Assert.Equal<NodeId>([A, B, C], (FromA with { EarlierLeaders = [A, B] }).PrimariesToRead(view));
     }
 
     [Fact]

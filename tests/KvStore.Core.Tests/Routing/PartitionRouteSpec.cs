@@ -37,11 +37,47 @@ public sealed class PartitionRouteSpec
     }
 
     [Fact]
-    public void A_route_without_calls_starts_no_election()
+    public void A_route_without_recent_calls_starts_no_election()
+    {
+        Assert.True(InFlightAtA().TryEndAttempt(1));
+        Tick(PartitionRoute.ActiveFor.TotalSeconds);
+        Slow(A);
+        Assert.Equal((0, false), (_effects.Count, _route.NeedsTick));
+    }
+
+    [Fact]
+    public void A_route_with_a_recent_call_replaces_a_slow_leader_after_a_delay_and_before_the_next_call()
     {
         Assert.True(InFlightAtA().TryEndAttempt(1));
         Slow(A);
-        Assert.Equal((0, false), (_effects.Count, _route.NeedsTick));
+        Assert.Equal((0, true), (_effects.Count, _route.NeedsTick));
+        Tick(PartitionRoute.IdleLookupDelay.TotalSeconds);
+        Assert.Equal([B], Candidates());
+        Tick(seconds: 0.5);
+        Assert.Empty(_effects);
+        Leads(OfB);
+        Assert.Equal((false, B), (_route.NeedsTick, Call().Via));
+    }
+
+    [Fact]
+    public void A_new_call_does_not_wait_for_the_delay_of_an_idle_route()
+    {
+        Assert.True(InFlightAtA().TryEndAttempt(1));
+        Slow(A);
+        Call();
+        Assert.Equal([B], Candidates());
+    }
+
+    [Fact]
+    public void If_no_voter_finds_the_leader_healthy_and_the_candidate_loses_the_next_primary_is_asked()
+    {
+        var stuck = InFlightAtA();
+        Slow(A);
+        Result(B, B, new ElectionResult(Candidacy.Outvoted, OfA, Relay: A));
+        Assert.Equal([C], Candidates());
+        Leads(new Term(2, C));
+        Assert.Equal([stuck], Sent());
+        Assert.Equal(C, stuck.Via);
     }
 
     [Fact]
@@ -258,7 +294,7 @@ public sealed class PartitionRouteSpec
             Tick(seconds: 0.04);
             lookups[tick / 25] += Candidates().Count;
         }
-        Assert.InRange(lookups[0], 16, 25);
+        Assert.InRange(lookups[0], 6, 10);
         Assert.Equal([1, 1, 1], lookups[^3..]);
         Slow(A);
         Assert.Equal([B], Candidates());
