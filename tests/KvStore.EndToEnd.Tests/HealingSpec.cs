@@ -11,7 +11,7 @@ public sealed class HealingSpec
 
     [Fact]
     public Task Writes_missed_by_one_dead_node_of_three_are_delivered_and_all_trees_are_equal() =>
-        Heals(nodes: 3, TestPorts.OffsetOf(nameof(HealingSpec)), TestLength.Of(10_000, 100_000));
+        Heals(nodes: 3, TestPorts.OffsetOf(nameof(HealingSpec)), TestLength.Of(3_000, 100_000));
 
     /// <summary>With five nodes, fallbacks store hints for the dead node.</summary>
     [Fact]

@@ -16,6 +16,7 @@ public sealed class KilledUnderLoadSpec(ITestOutputHelper output)
     private static readonly TimeSpan Request = TimeSpan.FromSeconds(5);
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Clients_keep_working_with_a_node_killed_and_miss_no_acknowledged_write()
     {
         await using var group = await NodeGroup.Up(

@@ -6,7 +6,7 @@ namespace KvStore.Simulator.Tests;
 public sealed class MovePaceSpec
 {
     [Fact]
-    public void A_node_that_joins_an_empty_cluster_waits_for_no_timer_of_the_directors_of_the_move()
+    public void A_node_that_joins_an_empty_cluster_waits_for_no_timer_of_the_move_coordinators()
     {
         // On a fast network, so that the round trips of the move do not count.
         using var world = new World(SimulationOptions.Draw(1, "pace") with { MeanDelay = TimeSpan.FromMicroseconds(500) });

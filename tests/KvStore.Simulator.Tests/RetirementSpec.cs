@@ -38,7 +38,7 @@ public sealed class RetirementSpec
             await world.Delay(TimeSpan.FromSeconds(10));
             var minted = 0;
             for (var key = 0; key < Keys; key++) minted += await Write(cluster, node: 0, key, $"v{key}", isDelete: false);
-            Assert.True(minted > 0, "no stand-in coordinated a write");
+            Assert.True(minted > 0, "no fallback coordinated a write");
             cluster.HealAll();
             await world.Delay(TimeSpan.FromSeconds(60));
             for (var key = 0; key < Keys; key++) await Write(cluster, node: 2, key, "", isDelete: true);

@@ -60,6 +60,7 @@ public sealed class SlowClusterSpec : IDisposable
     });
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(2000, 0)]
     [InlineData(0, 1000)]
     public void A_node_joins_and_strong_keys_move_to_it(int syncMs, int roundTripMs) => Run(syncMs, roundTripMs, async () =>
