@@ -102,8 +102,8 @@ internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace)
         (ClientProtocol.PutDone earlier, not ClientProtocol.PutDone { Result: RequestResult.Done }) => earlier,
         (ClientProtocol.CommandDone, ClientProtocol.CommandDone { Result: RequestResult.NotDone } done) =>
             done with { Result = RequestResult.Unknown },
-        (ClientProtocol.CommandDone, ClientProtocol.Busy busy) =>
-            new ClientProtocol.CommandDone(busy.Request, RequestResult.Unknown, CommandFailure.Unreachable, default),
+        (ClientProtocol.CommandDone earlier, ClientProtocol.Busy or ClientProtocol.BadRequest) =>
+            earlier with { Failure = CommandFailure.Unreachable },
         _ => reply,
     };
 }

@@ -46,13 +46,16 @@ public sealed class RequestSenderSpec : TestKit
         Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 
-    [Fact]
-    public async Task A_busy_reply_after_an_unknown_outcome_is_reported_as_unknown()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_busy_reply_or_a_rejection_after_an_unknown_outcome_is_reported_as_unknown(bool isBusy)
     {
         var sent = Send();
         Respond(RequestResult.Unknown, CommandFailure.StaleRing);
         var retry = ExpectMsg<ClientProtocol.RunCommand>();
-        LastSender.Tell(new ClientProtocol.Busy(retry.Request));
+        if (isBusy) LastSender.Tell(new ClientProtocol.Busy(retry.Request));
+        else LastSender.Tell(ClientProtocol.BadRequest.Temporary(retry.Request, "The node is not ready; nothing was done."));
         Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 

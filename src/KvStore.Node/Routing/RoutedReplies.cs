@@ -37,8 +37,6 @@ internal static class RoutedReplies
         _ when request is ClientProtocol.DoRegister { Command: RegisterCommand.Get } => reply,
         ClientProtocol.RegisterDone { Outcome: RegisterOutcome.NotDone notDone } register =>
             register with { Outcome = new RegisterOutcome.Unknown(notDone.Reason) },
-        // An invalid command is invalid in every attempt.
-        ClientProtocol.BadRequest when request is ClientProtocol.RunCommand => reply,
         ClientProtocol.Busy or ClientProtocol.BadRequest => NoQuorum(request, RequestResult.Unknown),
         _ => reply,
     };
