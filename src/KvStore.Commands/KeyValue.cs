@@ -17,12 +17,12 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     public ObjectType Type { get; init; }
 
     /// <summary>
-    /// The members of a non-string value, at least one. Provided only to commands that update or set
-    /// <see cref="KeyCommand.ReadsMembers"/>.
+    /// The members of a non-string value, at least one. Provided only if the command updates its key, or its
+    /// <see cref="KeyCommand.ReadsMembers"/> is true.
     /// </summary>
     public Members? Members { get; init; }
 
-    /// <summary>The way that a string was produced in the current batch.</summary>
+    /// <summary>Whether the current batch has replaced the string, and by how much it has incremented it.</summary>
     public ValueHistory History { get; init; }
 
     /// <summary>Outside strong buckets, a number that differs after each change of the key, or 0 if nothing is stored.</summary>

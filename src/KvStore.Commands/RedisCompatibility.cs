@@ -9,8 +9,8 @@ internal enum RedisCompatibility
     Exact,
 
     /// <summary>
-    /// Behaves as in Redis for one client at a time. It reads and then writes, so two concurrent commands may both take effect,
-    /// as siblings or with one overwriting the other, and neither gets an error.
+    /// Behaves as in Redis for one client at a time. It reads and then writes. The key's leader serializes such commands, but on
+    /// two sides of a network partition both may take effect, as siblings or with one overwriting the other, without an error.
     /// </summary>
     Eventual,
 

@@ -11,7 +11,8 @@ namespace KvStore.Core.Coordination;
 /// continues until every primary has the write or a hint. The coordinator is a primary or fallback of the key. It does no I/O:
 /// the owning actor (the driver) executes the returned effects in order; not thread-safe.
 /// <para>In a leader's term, the local replica only proposes the write (<see cref="ProposalRound"/>). It stores the write, and
-/// fallbacks and hints get it, only after another primary has acknowledged it.</para>
+/// fallbacks and hints get it, only after another primary has acknowledged it. The one exception is
+/// <see cref="MayStoreWithFallbacks"/>.</para>
 /// <para>Invariants: (1) there is at most one Reply; (2) Done requires acknowledgments for W distinct primaries, each from the
 /// primary or its fallback; PW of them must come from primaries and DW must be durable; while the partition moves, this holds for
 /// both the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no node stores the write; (4) a node
@@ -259,7 +260,7 @@ internal sealed class PutOperation
             return;
         foreach (var slot in _slots)
         {
-            // The local replica is not slow: it began to store the write only now, when the proposal was accepted.
+            // The local replica needs no fallback: it has not acknowledged only because the proposal was accepted just now.
             if (wasProposed && slot.Primary == _self)
                 continue;
             if (!slot.Filled && slot.Fallback is null && NextFallback() is { } node)

@@ -1,6 +1,9 @@
 namespace KvStore.Core.Coordination;
 
-/// <summary>The reason that a replica refused a request. The refused message changed nothing.</summary>
+/// <summary>
+/// The reason that a replica refused a request. The request has changed nothing, unless the reason is <see cref="Unreachable"/>
+/// or <see cref="OutcomeUnknown"/>.
+/// </summary>
 internal enum Refusal : byte
 {
     /// <summary>It was not refused.</summary>
@@ -32,10 +35,10 @@ internal enum Refusal : byte
     /// <summary>The node could not be reached, or the connection broke before an answer.</summary>
     Unreachable = 8,
 
-    /// <summary>Storage failed with the write in flight, so the write may or may not survive the restart.</summary>
+    /// <summary>Storage failed with the write in flight, or a leader discarded a write that another primary may have.</summary>
     OutcomeUnknown = 9,
 
-    /// <summary>The message's deadline had passed before anything was done.</summary>
+    /// <summary>The request waited too long, and nothing was done.</summary>
     Expired = 10,
 
     /// <summary>

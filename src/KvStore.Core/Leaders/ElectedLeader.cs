@@ -33,10 +33,11 @@ internal sealed class ElectedLeader
     }
 
     /// <inheritdoc cref="Leader.OnBatchEnded"/>
-    public void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? readAt, in LeaderView view, List<LeaderEffect> effects)
+    public void OnBatchEnded(
+        CommandBatch batch, bool isDone, TimeSpan? confirmedAt, in LeaderView view, List<LeaderEffect> effects)
     {
         _runningBatches--;
-        _queues.End(batch, isDone ? readAt + Leader.Freshness : TimeSpan.Zero);
+        _queues.End(batch, isDone ? confirmedAt + Leader.Freshness : TimeSpan.Zero);
         if (!_isClosing) Advance(_conditions.Mandate, view, effects);
         else if (_runningBatches == 0) effects.Add(LeaderEffect.Closed.Instance);
     }

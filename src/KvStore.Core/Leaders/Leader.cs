@@ -129,14 +129,15 @@ internal sealed class Leader(NodeId self)
     /// <summary>Ends a batch whose calls have been answered.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="isDone">Whether its change, if any, is acknowledged.</param>
-    /// <param name="readAt">The send time of the batch's read or write, if R primaries answered it; otherwise null.</param>
+    /// <param name="confirmedAt">The send time of the batch's read or write, if R primaries answered it; otherwise null.</param>
     /// <param name="view">The current view of the cluster.</param>
     /// <param name="effects">Receives the effects.</param>
-    public void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? readAt, in LeaderView view, List<LeaderEffect> effects)
+    public void OnBatchEnded(
+        CommandBatch batch, bool isDone, TimeSpan? confirmedAt, in LeaderView view, List<LeaderEffect> effects)
     {
         _runningBatches--;
-        _queues.End(batch, isDone ? readAt + Freshness : TimeSpan.Zero);
-        if (readAt > _lastReplyAt) _lastReplyAt = readAt.Value;
+        _queues.End(batch, isDone ? confirmedAt + Freshness : TimeSpan.Zero);
+        if (confirmedAt > _lastReplyAt) _lastReplyAt = confirmedAt.Value;
         Advance(view, effects);
     }
 

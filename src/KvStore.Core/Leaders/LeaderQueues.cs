@@ -6,7 +6,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Leaders;
 
 /// <summary>
-/// A leader's per-key queues of calls, from which it forms batches. Owned by one <see cref="Leader"/>; not thread-safe.
+/// A leader's per-key queues of calls, from which it forms batches. Owned by one leader; not thread-safe.
 /// <para>Invariants: (1) a call enters the queues of all its keys atomically, so calls cannot deadlock; (2) it leaves them when
 /// it is first in each; (3) a key is in at most one batch at a time.</para>
 /// </summary>

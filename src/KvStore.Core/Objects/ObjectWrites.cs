@@ -6,9 +6,11 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Objects;
 
 /// <summary>
-/// Applies writes to states that have, or gain, cells or counter totals.
-/// <para>Invariants: (1) every change of cells writes a head, so that it has a dot and an emptied object keeps its clock; (2) a
-/// total is replaced only by its own incarnation, and every head inherits the spent tallies.</para>
+/// Applies writes to collections and counters. A <em>cell</em> is one field, element or member. A <em>total</em> is a sibling
+/// that sums one incarnation's increments. Any other sibling is a <em>head</em>: a collection's header, a string or a tombstone.
+/// <para>Invariants: (1) every change of cells writes a head, so that it has a dot and an emptied object keeps its clock;
+/// (2) only its own incarnation updates a total; (3) each head records how much of each total was overwritten (spent), so those
+/// increments never count again.</para>
 /// </summary>
 internal static class ObjectWrites
 {
@@ -62,7 +64,7 @@ internal static class ObjectWrites
     /// <param name="version">The string that readers are to see.</param>
     /// <param name="history">The way in which the commands derived it.</param>
     /// <param name="second">A second dot, later than the version's.</param>
-    public static SiblingSet? Count(SiblingSet held, Sibling version, ValueHistory history, Dot second)
+    public static SiblingSet? WriteCounter(SiblingSet held, Sibling version, ValueHistory history, Dot second)
     {
         var counter = new Counter(held);
         var continues = !history.IsReplaced && counter.Value is not null;
@@ -70,7 +72,8 @@ internal static class ObjectWrites
         var spent = continues ? counter.Spent : counter.All();
         var isCarried = !history.IsReplaced && counter.Head?.ExpiresAt == version.ExpiresAt;
         var after = held;
-        // A direct write's head spends all earlier-stamped totals. Replace it: this increment follows it, regardless of clocks.
+        // The head of a plain SET, which has a request ID, cancels totals with older timestamps. It is rewritten without the ID,
+        // so that clock skew cannot cancel this increment.
         var headStays = isCarried && held is { HeadCount: 1, Cells.IsEmpty: true } && counter.Head!.Request.IsNone;
         if (!headStays || history.Added is null || !spent.SequenceEqual(counter.Head!.Part?.Tallies ?? []))
         {

@@ -18,8 +18,7 @@ internal sealed record AcceptorState<TValue>(Ballot Promised, Ballot Accepted, T
     public static readonly AcceptorState<TValue> Empty = new(Ballot.None, Ballot.None, null);
 
     /// <summary>
-    /// Phase 1: promises the ballot and reports what was accepted, or rejects it. A ballot is promised once only: an answer
-    /// to a repeated request could be taken for a second vote.
+    /// Phase 1: promises the ballot and reports what was accepted, or rejects it. A ballot is promised only once.
     /// </summary>
     public AcceptorReply<TValue> OnPrepare(Ballot ballot, out AcceptorState<TValue> next)
     {

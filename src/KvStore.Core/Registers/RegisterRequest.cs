@@ -26,8 +26,8 @@ internal sealed class RegisterRequest(RequestId id, IRegisterFunction function, 
     /// <summary>The driver's handle for the requester.</summary>
     public object? Tag { get; init; }
 
-    /// <summary>The lowest version at which its change may be chosen; null if none was proposed.</summary>
-    internal ulong? ProposedSince { get; private set; }
+    /// <summary>The lowest register version with which this leader has proposed its change; null if it has not.</summary>
+    internal ulong? LowestProposedVersion { get; private set; }
 
     /// <summary>The version that it produces in the current batch, or produced earlier; 0 if it changes nothing.</summary>
     internal ulong ResultVersion { get; set; }
@@ -35,11 +35,11 @@ internal sealed class RegisterRequest(RequestId id, IRegisterFunction function, 
     /// <summary>Its result in the current batch.</summary>
     internal RegisterResult Result { get; set; } = null!;
 
-    internal bool MayHaveRun => !function.IsRead && (IsRepeat || ProposedSince is not null);
+    internal bool MayHaveRun => !function.IsRead && (IsRepeat || LowestProposedVersion is not null);
 
-    internal ulong EarliestVersion => IsRepeat ? function.EarliestVersion : ProposedSince ?? ulong.MaxValue;
+    internal ulong EarliestVersion => IsRepeat ? function.EarliestVersion : LowestProposedVersion ?? ulong.MaxValue;
 
-    internal void OnProposed(ulong version) => ProposedSince = Math.Min(ProposedSince ?? ulong.MaxValue, version);
+    internal void OnProposed(ulong version) => LowestProposedVersion = Math.Min(LowestProposedVersion ?? ulong.MaxValue, version);
 }
 
 /// <summary>The outcome of a request. Each request has exactly one.</summary>

@@ -58,6 +58,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
         if ((write.RefusesObjects || write.Mode != WriteMode.Overwrite)
             && ObjectView.HeadOf(held)?.IsDeadAt(time.ExpiryTime) == false)
             return time.IsExpiryUncertain(held) ? Refusal.NotReady : Refusal.WrongType;
+        // A counter needs a second dot: for its total, or to keep its value as a sibling.
         Dot second = default;
         if (!incarnation.TryMint(out dot)
             || ((write.History.Added is not null || !held.IsPlain) && !incarnation.TryMint(out second)))
@@ -122,8 +123,9 @@ internal sealed class ClientWrites(ReplicaOptions options)
             context = context.Join(held.Context);
         var version = (write.IsDelete ? Sibling.Tombstone(dot) : Sibling.OfValue(dot, write.Value))
             .With(write.Request, stamp, write.IsDelete ? 0 : write.ExpiresAt);
-        after = (write.History == ValueHistory.Replaced ? null : ObjectWrites.Count(held, version, write.History, second))
-            ?? ObjectWrites.Put(held, context, version, second);
+        var counter =
+            write.History == ValueHistory.Replaced ? null : ObjectWrites.WriteCounter(held, version, write.History, second);
+        after = counter ?? ObjectWrites.Put(held, context, version, second);
         return Limit(held, after, write.Value.Length);
     }
 

@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication;
 /// <summary>A coordinator's verdict on a <see cref="Proposal"/>.</summary>
 internal enum ProposalVerdict : byte
 {
-    /// <summary>Another primary has stored the write.</summary>
+    /// <summary>Another primary has stored the write or, in a sloppy quorum, none is available and fallbacks take it.</summary>
     Accepted,
 
     /// <summary>No other node has the write, or ever will.</summary>

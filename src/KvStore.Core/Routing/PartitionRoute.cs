@@ -8,8 +8,8 @@ namespace KvStore.Core.Routing;
 /// Routes the requests that this node receives from clients to the leader of one partition. Each attempt carries the leader's
 /// term and may run only in that term. The preferred leader is the first healthy primary. While another node leads, this class
 /// asks the preferred one to stand for election (a lookup), and keeps using the current leader. When the route changes, it
-/// retries the attempts that are stuck at an unhealthy node. If the other primaries keep a leader that this node finds slow or
-/// unreachable, one of them relays the requests. Owned by the coordinator; not thread-safe.
+/// retries the attempts that are stuck at an unhealthy node. If this node finds the leader slow or unreachable but the other
+/// primaries refuse to replace it, one of them relays the requests. Owned by the coordinator; not thread-safe.
 /// <para>Invariants: (1) a call has at most one open attempt, and the replies to others are ignored; (2) after an attempt with
 /// an unknown outcome, the next one has a higher term, in which the earlier one can no longer take effect; (3) an attempt is
 /// abandoned only when there is another route, so a slow cluster is not slowed further by repetitions.</para>
@@ -120,7 +120,7 @@ internal sealed class PartitionRoute
 
     private bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsReachable(_via);
 
-    /// <summary>Looks up the leader that the primaries have kept, through a relay if this node finds it unhealthy.</summary>
+    /// <summary>Looks up the incumbent after a failed election, through a relay if this node finds it unhealthy.</summary>
     private void OnOutvoted(NodeId candidate, ElectionResult result, in PartitionView view, List<RouteEffect> effects)
     {
         var leader = result.Term.Leader;
@@ -189,8 +189,8 @@ internal sealed class PartitionRoute
     }
 
     /// <summary>
-    /// Returns the pause after a lookup. It grows from the start, because all partitions of a sick node elect at once, and their
-    /// repetitions would overload the other nodes.
+    /// Returns the pause before a lookup is repeated. It grows from the first retry on: all partitions of a failed leader hold
+    /// elections at once, and rapid retries would overload the other nodes.
     /// </summary>
     private static TimeSpan IntervalAfter(int lookups)
     {

@@ -62,7 +62,7 @@ internal sealed class LeaderActor : UntypedActor
                 OnRun(run);
                 break;
             case QuorumBatch.Ended m:
-                OnBatchEnded(m.Batch, m.IsDone, m.ReadAt);
+                OnBatchEnded(m.Batch, m.IsDone, m.ConfirmedAt);
                 break;
             case ReplicaProtocol.LeadershipRequest m:
                 _requesters[(m.From, m.For)] = Sender;
@@ -131,11 +131,11 @@ internal sealed class LeaderActor : UntypedActor
         else _elected.OnCall(keys, run.Bucket, call, View(), _effects);
     }
 
-    private void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? readAt)
+    private void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? confirmedAt)
     {
         _slots.Release(batch.Calls.Count);
-        if (batch.Mandate is null) _leader.OnBatchEnded(batch, isDone, readAt, View(), _effects);
-        else _elected.OnBatchEnded(batch, isDone, readAt, View(), _effects);
+        if (batch.Mandate is null) _leader.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
+        else _elected.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
     }
 
     private void Refuse(ClientProtocol.RunCommand request, string error)
@@ -154,7 +154,7 @@ internal sealed class LeaderActor : UntypedActor
 
     /// <summary>
     /// Starts a batch, unless its bucket was dropped or emptied meanwhile: its commands must not change the new contents.
-    /// Commands that were queued without a term during a network partition must not compete with an elected leader after it.
+    /// Also refuses a batch without a term once a majority is reachable again, because it would compete with the elected leader.
     /// </summary>
     private void Begin(CommandBatch commandBatch, bool reads)
     {
@@ -162,13 +162,13 @@ internal sealed class LeaderActor : UntypedActor
             && new PartitionView(_plan, _isReachable, _context.IsSlow, Now).ReachesMajority;
         if (!needsTerm && _ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
         {
-            _context.Requests.OnStarted("turn");
+            _context.Requests.OnStarted("turn"); // the released metric label of a batch
             Context.ActorOf(
                 QuorumBatch.Props(_context, _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N), commandBatch, reads));
             return;
         }
         foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);
-        OnBatchEnded(commandBatch, isDone: false, readAt: null);
+        OnBatchEnded(commandBatch, isDone: false, confirmedAt: null);
     }
 
     private void Perform(LeaderEffect effect)
@@ -195,6 +195,7 @@ internal sealed class LeaderActor : UntypedActor
                 _context.Alarms.Set(ref _alarm, HandoverPollInterval, Self);
                 break;
             case LeaderEffect.Closed:
+                // Both _leader and _elected report this.
                 if (++_closed == 2) Context.Parent.Tell(LeaderClosed.Instance);
                 break;
             default:

@@ -22,7 +22,7 @@ internal sealed class QuorumBatch : WriteDriver
     private readonly TimeSpan _startedAt = Now;
     private readonly bool _reads;
     private BatchRead? _read;
-    private TimeSpan? _readAt;
+    private TimeSpan? _confirmedAt;
     private TimeSpan _sentAt;
     private bool _hasReplied;
     private bool _changesNothing;
@@ -42,7 +42,7 @@ internal sealed class QuorumBatch : WriteDriver
     {
         if (_reads)
         {
-            _readAt = Now;
+            _confirmedAt = Now;
             _read = new BatchRead(Node, Plan, Quorum, _batch, Self);
             ContinueRead(_read);
         }
@@ -57,7 +57,7 @@ internal sealed class QuorumBatch : WriteDriver
         _read?.Stop();
         base.PostStop();
         // After a failure the callers time out, and the leader continues with the next batch.
-        if (!_hasReplied) Context.Parent.Tell(new Ended(_batch, IsDone: false, ReadAt: null));
+        if (!_hasReplied) Context.Parent.Tell(new Ended(_batch, IsDone: false, ConfirmedAt: null));
     }
 
     protected override void OnReceive(object message)
@@ -119,13 +119,13 @@ internal sealed class QuorumBatch : WriteDriver
     private void OnUnchanged()
     {
         _changesNothing = true;
-        if (Mandate is null || _reads) Succeed(_readAt);
+        if (Mandate is null || _reads) Succeed(_confirmedAt);
         else CheckTerm(OnTermChecked);
     }
 
     private void OnTermChecked(bool isCurrent)
     {
-        if (isCurrent) Succeed(readAt: null);
+        if (isCurrent) Succeed(confirmedAt: null);
         else Fail(RequestResult.NotDone, CommandFailure.Unreachable);
         if (_isReplicaDone) Context.Stop(Self);
     }
@@ -174,32 +174,31 @@ internal sealed class QuorumBatch : WriteDriver
     }
 
     /// <summary>Sends each caller the result of its command.</summary>
-    private void Succeed(TimeSpan? readAt)
+    private void Succeed(TimeSpan? confirmedAt)
     {
         if (_hasReplied) return;
         foreach (var call in _batch.Calls) ((LeaderCall)call).Tell();
-        OnReplied(RequestResult.Done, readAt);
+        OnReplied(RequestResult.Done, confirmedAt);
     }
 
     private void Fail(RequestResult result, CommandFailure failure)
     {
         if (_hasReplied) return;
         foreach (var call in _batch.Calls) ((LeaderCall)call).Tell(result, _batch.FailureOf(call, failure));
-        OnReplied(result, readAt: null);
+        OnReplied(result, confirmedAt: null);
     }
 
-    private void OnReplied(RequestResult result, TimeSpan? readAt)
+    private void OnReplied(RequestResult result, TimeSpan? confirmedAt)
     {
         _hasReplied = true;
         RequestCounters.OnBatch(result, Now - _startedAt);
-        Context.Parent.Tell(new Ended(_batch, result == RequestResult.Done, readAt));
+        Context.Parent.Tell(new Ended(_batch, result == RequestResult.Done, confirmedAt));
     }
 
     /// <summary>To the parent: the callers have their replies, and the next batch on these keys may start.</summary>
     /// <param name="Batch">The batch.</param>
     /// <param name="IsDone">Whether its change, if any, was acknowledged.</param>
-    /// <param name="ReadAt">When the batch sent a quorum read, or a write that at least R primaries acknowledged; null if it sent
-    /// neither. The local replica was current at that time. The leader may skip the quorum read of these keys for a short time
-    /// after it.</param>
-    internal sealed record Ended(CommandBatch Batch, bool IsDone, TimeSpan? ReadAt) : ILocalMessage;
+    /// <param name="ConfirmedAt">The time at which it sent its quorum read, or a write that R primaries acknowledged; otherwise
+    /// null. The local replica was current then, so the leader may skip the quorum read of these keys for a short time.</param>
+    internal sealed record Ended(CommandBatch Batch, bool IsDone, TimeSpan? ConfirmedAt) : ILocalMessage;
 }

@@ -80,14 +80,19 @@ internal sealed class RespPipeline(
             return Enqueue(immediate, statistics, reply is RespReply.Error);
         }
 
-        var ended = command.Name == "EXEC" ? open : null;
-        if (ended is not null) session.Transaction = null;
+        var toExecute = command.Name == "EXEC" ? open : null;
+        if (toExecute is not null) session.Transaction = null;
         // Each command reserves at least an equal share of the budget, which enforces MaxInFlight.
         var bytes = Math.Max(
             limits.MaxBytesInFlight / limits.MaxInFlight,
-            ended is null ? BytesOf(command.Arguments) + ReplyReservation(info!, command.Arguments) : ReservationFor(ended));
+            toExecute is null
+                ? BytesOf(command.Arguments) + ReplyReservation(info!, command.Arguments)
+                : ReservationFor(toExecute));
         await ReserveBytes(bytes, closed);
-        var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed) { Transaction = ended };
+        var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed)
+        {
+            Transaction = toExecute,
+        };
         if (info!.Has(CommandFlags.ChangesSession))
         {
             await Task.WhenAll(_lanes);
@@ -178,8 +183,8 @@ internal sealed class RespPipeline(
 
     private InFlight Start(RespCommandInfo info, RespRequest request, long bytes)
     {
-        var (range, arguments) = request.Transaction is { } ended
-            ? (KeyRange.All, ended.Keys)
+        var (range, arguments) = request.Transaction is { } transaction
+            ? (KeyRange.All, transaction.Keys)
             : info.LocateKeys(request.Arguments);
         // A command with more keys than lanes touches almost every lane anyway.
         var keys = range.CountOf(arguments.Count);

@@ -64,7 +64,7 @@ public sealed class LeaderSpec
         foreach (var ask in effects.OfType<LeaderEffect.RequestYield>().ToList())
             leader.OnYielded(ask.Node, ask.For, ask.Number, view, effects);
         Assert.True(Assert.Single(effects.OfType<LeaderEffect.Begin>()).Reads);
-        leader.OnBatchEnded(effects.OfType<LeaderEffect.Begin>().Single().Batch, isDone: true, readAt: began, view, effects);
+        leader.OnBatchEnded(effects.OfType<LeaderEffect.Begin>().Single().Batch, isDone: true, confirmedAt: began, view, effects);
         effects.Clear();
 
         leader.OnCall([SomeKey], Bucket, Call(2), view with { Now = began + TimeSpan.FromSeconds(secondsLater) }, effects);
@@ -160,7 +160,7 @@ public sealed class LeaderSpec
         effects.Clear();
         leader.OnClose(view, effects);
         Assert.Equal(new RequestId(1, 2), Assert.IsType<LeaderEffect.Refuse>(Assert.Single(effects)).Call.Request);
-        leader.OnBatchEnded(batch, isDone: true, readAt: null, view, effects);
+        leader.OnBatchEnded(batch, isDone: true, confirmedAt: null, view, effects);
         Assert.IsType<LeaderEffect.Closed>(effects[^1]);
         leader.OnCall([SomeKey], Bucket, Call(3), view, effects);
         Assert.IsType<LeaderEffect.Refuse>(effects[^1]);
