@@ -90,10 +90,10 @@ public sealed partial class KvClient
         BucketKey key, Invocation invocation, Func<Reply, T> read, CancellationToken cancelled)
     {
         if (invocation.Arguments.Count > CommandLimits.MaxArguments
-            || invocation.Arguments.Sum(part => part.Length + 4L) > CommandLimits.MaxTogether)
+            || invocation.Arguments.Sum(part => part.Length + 4L) > CommandLimits.MaxAtomicBytes)
         {
             throw new ArgumentException(
-                $"A call is limited to {CommandLimits.MaxTogether} bytes and {CommandLimits.MaxArguments} arguments. "
+                $"A call is limited to {CommandLimits.MaxAtomicBytes} bytes and {CommandLimits.MaxArguments} arguments. "
                 + "Nothing was sent. Send fewer at a time.");
         }
         return CallerContext.Without(async () =>

@@ -8,7 +8,7 @@ namespace KvStore.Commands;
 /// <param name="Exists">Whether the key has a value.</param>
 /// <param name="Bytes">The value of a string.</param>
 /// <param name="ExpiresAt">The expiry in Unix milliseconds, or 0 for none.</param>
-/// <param name="Version">Increases with each change of a strong key, including deletes. It is 0 for other keys.</param>
+/// <param name="Version">Increases with each change of a strong key, including deletes. Unused for other keys.</param>
 internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes, long ExpiresAt, ulong Version = 0)
 {
     public static readonly KeyValue Nothing;
@@ -17,7 +17,7 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     public ObjectType Type { get; init; }
 
     /// <summary>
-    /// The members of a non-string value, at least one. Provided only if the command updates its key, or its
+    /// The members of a non-string value, at least one. May be null unless the command updates its key, or its
     /// <see cref="KeyCommand.ReadsMembers"/> is true.
     /// </summary>
     public Members? Members { get; init; }
@@ -34,10 +34,9 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     /// <summary>The version after the next change.</summary>
     public ulong NextVersion => Math.Max(Version, Floor) + 1;
 
-    /// <summary>
-    /// The value, or null if there is none. A bare null would convert to an empty value, by way of a null array.
-    /// </summary>
-    public ReadOnlyMemory<byte>? BytesOrNull => Exists ? Bytes : default(ReadOnlyMemory<byte>?);
+    /// <summary>The value, or null if there is none.</summary>
+    public ReadOnlyMemory<byte>? BytesOrNull =>
+        Exists ? Bytes : default(ReadOnlyMemory<byte>?); // a null literal would be converted to an empty value
 
     public static KeyValue Value(ReadOnlyMemory<byte> bytes, long expiresAt = 0) => new(true, bytes, expiresAt);
 

@@ -8,9 +8,10 @@ internal sealed class ReplyCollector
 {
     public static readonly Reply.Error TooLarge = new(
         "ERR",
-        $"the replies together have more than {CommandLimits.MaxTogether} bytes; nothing was changed. Ask for less at a time.");
+        $"the replies together have more than {CommandLimits.MaxAtomicBytes} bytes; nothing was changed. "
+        + "Ask for less at a time.");
 
-    public const int MaxItems = CommandLimits.MaxTogether / ItemSize;
+    public const int MaxItems = CommandLimits.MaxAtomicBytes / ItemSize;
 
     /// <summary>The maximum overhead of a reply, in bytes.</summary>
     private const int ItemSize = 16;
@@ -24,7 +25,7 @@ internal sealed class ReplyCollector
     public bool TryAdd(Reply reply)
     {
         _replies.Add(reply);
-        return (_bytes += SizeOf(reply)) <= CommandLimits.MaxTogether;
+        return (_bytes += SizeOf(reply)) <= CommandLimits.MaxAtomicBytes;
     }
 
     private static long SizeOf(Reply reply) => ItemSize + reply switch

@@ -33,7 +33,7 @@ internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settin
     public ValueSizeEstimate ValueSizes { get; } = new(settings.Limits.ValueBytes);
 
     /// <summary>The default and maximum time budget of a request.</summary>
-    public TimeSpan Longest => settings.Timeouts.Request;
+    public TimeSpan MaxBudget => settings.Timeouts.Request;
 
     /// <summary>The node's clock, which corrects a system clock that is far off. If null, the system clock is used.</summary>
     public NodeClock? Clock { get; init; }
@@ -62,7 +62,7 @@ internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settin
     /// Runs a command on its key's leader. Returns a <see cref="ClientProtocol.CommandDone"/>, a refusal, or null on a timeout.
     /// </summary>
     public Task<IWireMessage?> Run(BucketKey key, Invocation invocation, CancellationToken cancelled) =>
-        Run(key, invocation, Longest, cancelled);
+        Run(key, invocation, MaxBudget, cancelled);
 
     /// <summary>Runs a command with a timeout chosen by the client.</summary>
     public Task<IWireMessage?> Run(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled) =>
@@ -70,11 +70,11 @@ internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settin
 
     /// <summary>Runs a command of the store itself, which may write to an internal bucket.</summary>
     internal Task<IWireMessage?> RunInternal(BucketKey key, Invocation invocation, CancellationToken cancelled) =>
-        _internal.Run(key, InvocationCodec.Encode(invocation), Longest, cancelled);
+        _internal.Run(key, InvocationCodec.Encode(invocation), MaxBudget, cancelled);
 
     /// <summary>Writes keys from a backup on their common leader. The reply is the same as for a command.</summary>
     internal Task<IWireMessage?> Restore(BucketName bucket, RestoreBatch batch, CancellationToken cancelled) =>
-        _internal.Run(new BucketKey(bucket, batch.Keys[0].Key), RestoreCodec.Encode(batch), Longest, cancelled);
+        _internal.Run(new BucketKey(bucket, batch.Keys[0].Key), RestoreCodec.Encode(batch), MaxBudget, cancelled);
 
     /// <summary>Returns the coordinator's reply, or null on a timeout. <see cref="RequestSender"/> retries writes.</summary>
     public Task<IWireMessage?> Ask(ClientProtocol.IClientRequest request, CancellationToken cancelled) =>

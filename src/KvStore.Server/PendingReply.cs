@@ -6,8 +6,7 @@ namespace KvStore.Server;
 
 /// <summary>
 /// A lightweight actor reference that receives the local coordinator's reply to one request. Akka.NET's Ask registers a path so
-/// that remote systems can reply, and allocates a timer and three delegates. A reply within the process needs none of that.
-/// Thread-safe.
+/// that remote systems can reply, which a reply within the process does not need. Thread-safe.
 /// </summary>
 internal sealed class PendingReply(IActorRef asked, RequestId request) : MinimalActorRef
 {

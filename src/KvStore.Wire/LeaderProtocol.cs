@@ -14,7 +14,7 @@ internal static class LeaderProtocol
     /// </summary>
     /// <param name="Term">The term.</param>
     /// <param name="EarlierLeaders">The leaders of the earlier attempts whose outcome is unknown.</param>
-    /// <param name="StartTimeout">The time that the request had to start when its origin received it.</param>
+    /// <param name="StartTimeout">The time allowed for the request to start, from its arrival at the origin.</param>
     /// <param name="StartTimeLeft">The rest of that time.</param>
     /// <param name="Request">A put, a command or a request on a strong key.</param>
     public sealed record RoutedRequest(

@@ -18,7 +18,7 @@ public sealed class LimitsDocumentSpec
         ("value that the client sends", $"{Bytes(KvClientOptions.Default.MaxValueBytes)} (`MaxValueBytes`)",
             "an exception. A value that exceeds only the nodes' limit is `NotDone`"),
         ("keys in one `GetManyAsync` or `OverwriteManyAsync`", Number(KvClient.MaxBatch), "an exception"),
-        ("items in one call on a hash, list, set or sorted set", Bytes(CommandLimits.MaxTogether), "an exception"),
+        ("items in one call on a hash, list, set or sorted set", Bytes(CommandLimits.MaxAtomicBytes), "an exception"),
         ("requests in flight", $"{Number(KvClientOptions.Default.MaxInFlight)} (`MaxInFlight`)",
             "`Busy`, or `NotDone` for writes"),
         ("keys tracked by a session", Number(KvSession.DefaultCapacity),

@@ -13,7 +13,7 @@ internal static class CommandLimits
     public const int MaxBytes = 32 * 1024 * 1024;
 
     /// <summary>The maximum size of an atomic operation or its reply, in bytes: half of a link's queue limit.</summary>
-    public const int MaxTogether = 16 * 1024 * 1024;
+    public const int MaxAtomicBytes = 16 * 1024 * 1024;
 
     /// <summary>The maximum total size of the values in a reply that a listener gathers from several nodes, in bytes.</summary>
     public const int MaxGathered = 64 * 1024 * 1024;

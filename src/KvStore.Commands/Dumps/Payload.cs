@@ -63,7 +63,8 @@ internal static class Payload
         catch (RefusedException refused) when (refused.Error == MemberBuffer.TooMany)
         {
             throw new RefusedException(
-                $"The value has more than {CommandLimits.MaxTogether} bytes, the most that RESTORE accepts. Nothing was changed. "
+                $"The value has more than {CommandLimits.MaxAtomicBytes} bytes, the most that RESTORE accepts. "
+                + "Nothing was changed. "
                 + "Use kv import for this key.");
         }
     }
@@ -95,7 +96,7 @@ internal static class Payload
 
     private static void WriteMembers(ArrayBufferWriter<byte> output, ObjectDraft draft)
     {
-        if (draft.Bytes > CommandLimits.MaxTogether) throw new RefusedException(MemberBuffer.TooMany);
+        if (draft.Bytes > CommandLimits.MaxAtomicBytes) throw new RefusedException(MemberBuffer.TooMany);
         WriteLength(output, (int)draft.Count);
         foreach (var member in draft.All())
         {

@@ -15,7 +15,7 @@ namespace KvStore.Commands.Dumps;
 /// <param name="work">The budget of the command that reads it, which also limits the decompressed size.</param>
 internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, WorkBudget? work = null)
 {
-    public const int MaxStringBytes = CommandLimits.MaxTogether;
+    public const int MaxStringBytes = CommandLimits.MaxAtomicBytes;
 
     private const int BlockBytes = 64 * 1024;
 
@@ -117,7 +117,7 @@ internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, WorkBudget? work
 
     private ReadOnlyMemory<byte> Compressed(long stored, long length)
     {
-        if (work is not null && (_expanded += length) > CommandLimits.MaxTogether)
+        if (work is not null && (_expanded += length) > CommandLimits.MaxAtomicBytes)
             throw new RefusedException(MemberBuffer.TooMany);
         work?.Spend(length / 4);
         if (length > stored * MaxCompressionRatio) throw Damaged();

@@ -9,7 +9,7 @@ internal static class MemberBuffer
 {
     public static readonly Reply.Error TooMany = new(
         "ERR",
-        $"the result has more than {CommandLimits.MaxTogether} bytes; nothing was changed. "
+        $"the result has more than {CommandLimits.MaxAtomicBytes} bytes; nothing was changed. "
         + "Work on it in parts, with LRANGE, HSCAN, SSCAN or ZSCAN.");
 
     /// <summary>Builds an object from uniquely named members in any order.</summary>
@@ -24,7 +24,7 @@ internal static class MemberBuffer
         var (all, bytes) = (new List<Member>(), 0L);
         foreach (var member in members)
         {
-            if ((bytes += Cell.Overhead + member.Name.Length + member.Value.Length) > CommandLimits.MaxTogether)
+            if ((bytes += Cell.Overhead + member.Name.Length + member.Value.Length) > CommandLimits.MaxAtomicBytes)
                 throw new RefusedException(TooMany);
             work.Spend(WorkBudget.Search);
             all.Add(member);

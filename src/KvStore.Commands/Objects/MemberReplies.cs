@@ -11,7 +11,7 @@ internal static class MemberReplies
 
     private static readonly Reply.Error TooLarge = new(
         "ERR",
-        $"the reply has more than {CommandLimits.MaxTogether} bytes; nothing was changed. "
+        $"the reply has more than {CommandLimits.MaxAtomicBytes} bytes; nothing was changed. "
         + "Ask for fewer members, or use HSCAN, SSCAN or ZSCAN.");
 
     public static Reply Of(long number) => new Reply.Integer(number);

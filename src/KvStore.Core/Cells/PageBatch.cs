@@ -43,7 +43,7 @@ internal sealed class PageBatch
     /// <param name="cells">The new cells: small, or derived from <paramref name="stored"/>.</param>
     /// <param name="smallBytes">The maximum bytes of cells in a record.</param>
     /// <param name="holder">This node.</param>
-    internal CellMap Settle(CellMap stored, CellMap cells, int smallBytes, NodeId holder)
+    internal CellMap ToStoredForm(CellMap stored, CellMap cells, int smallBytes, NodeId holder)
     {
         var layout = cells.Layout ?? stored.Layout;
         if (cells.IsLarge && cells.Bytes <= smallBytes / 2) cells = Inlined(cells);

@@ -102,7 +102,7 @@ internal sealed class PutOperation
     }
 
     /// <summary>
-    /// Asks the local replica to assign the dot and store the write, or replies immediately if the quorum cannot be met.
+    /// Asks the local replica to assign the dot, or replies immediately if the quorum cannot be met.
     /// </summary>
     public void Start(List<PutEffect> effects)
     {

@@ -1,8 +1,8 @@
 namespace KvStore.Core.Coordination;
 
 /// <summary>
-/// The reason that a replica refused a request. The request has changed nothing, unless the reason is <see cref="Unreachable"/>
-/// or <see cref="OutcomeUnknown"/>.
+/// The reason that a replica refused a request. The request has changed nothing, unless the reason is <see cref="Unreachable"/>,
+/// <see cref="HandedOff"/> or <see cref="OutcomeUnknown"/>.
 /// </summary>
 internal enum Refusal : byte
 {
@@ -23,7 +23,7 @@ internal enum Refusal : byte
     /// <summary>The write would leave more siblings than are allowed. Read, merge and write with the context.</summary>
     TooManySiblings = 4,
 
-    /// <summary>The object with all its siblings would be too large.</summary>
+    /// <summary>The key's siblings together would be too large.</summary>
     TooLarge = 5,
 
     /// <summary>The causal context covers events that never happened: it comes from another history of this data.</summary>

@@ -69,8 +69,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public bool MayStoreValue => Calls.Any(static call => call.Function.MayStoreValue);
 
     /// <summary>
-    /// Returns a call's failure when its batch fails. If the batch exceeded a size limit and includes keys that this call does
-    /// not use, the failure is reported as Unreachable, so that the sender retries.
+    /// Returns a call's failure when its batch fails. If other calls' keys may have put the batch over a size limit, it returns
+    /// Unreachable, so that the sender retries: the call may fit into another batch.
     /// </summary>
     public CommandFailure FailureOf(BatchCall call, CommandFailure ofBatch) =>
         ofBatch == CommandFailure.OverBudget && call.KeyIndexes.Length < Keys.Length ? CommandFailure.Unreachable : ofBatch;

@@ -53,7 +53,8 @@ internal sealed class ElectedLeader
 
     private void Advance(Mandate? mandate, in LeaderView view, List<LeaderEffect> effects)
     {
-        // Reachability matters because the other side of a network partition may have written without a term.
+        // A change of term, ring or reachability invalidates earlier quorum reads. Reachability is included because the other
+        // side of a network partition may have written without a term.
         var conditions = (mandate, view.Plan.Epoch, view.ReachabilityVersion);
         if (conditions != _conditions) (_conditions, _generation) = (conditions, _generation + 1);
         _queues.EvictIdle(_generation, view.Now);

@@ -8,9 +8,9 @@ namespace KvStore.Core.Objects;
 /// <summary>
 /// Applies writes to collections and counters. A <em>cell</em> is one field, element or member. A <em>total</em> is a sibling
 /// that sums one incarnation's increments. Any other sibling is a <em>head</em>: a collection's header, a string or a tombstone.
-/// <para>Invariants: (1) every change of cells writes a head, so that it has a dot and an emptied object keeps its clock;
-/// (2) only its own incarnation updates a total; (3) each head records how much of each total was overwritten (spent), so those
-/// increments never count again.</para>
+/// <para>Invariants: (1) every change of cells writes a head, so that it has a dot and an emptied object keeps its version
+/// vector; (2) only its own incarnation updates a total; (3) each head records how much of each total was overwritten (spent), so
+/// those increments never count again.</para>
 /// </summary>
 internal static class ObjectWrites
 {
@@ -23,7 +23,7 @@ internal static class ObjectWrites
     public static SiblingSet Replace(SiblingSet held, VersionVector context, Sibling version) => held.IsPlain
         ? held.Update(context, version)
         : Add(
-            held, context, version.With(ObjectPart.HeadOf(ObjectType.Bytes, HybridTimestamp.None, Spend(held))),
+            held, context, version.With(ObjectPart.HeadOf(ObjectType.Bytes, HybridTimestamp.None, OverwrittenTotals(held))),
             stays: sibling => sibling.IsTotal || (sibling.Type == ObjectType.Bytes && !context.Covers(sibling.Dot)));
 
     /// <summary>
@@ -49,7 +49,7 @@ internal static class ObjectWrites
             ? before.DecidedAt
             : write.Timestamp;
         var head = Sibling.OfValue(write.Dot, default).With(mark, write.Timestamp, expiresAt)
-            .With(ObjectPart.HeadOf(members.Type, decidedAt, Spend(held)));
+            .With(ObjectPart.HeadOf(members.Type, decidedAt, OverwrittenTotals(held)));
         var cells = continues
             ? Change(held, members, write)
             : CellMap.Of(type =>
@@ -100,7 +100,7 @@ internal static class ObjectWrites
             held, held.Context, Sibling.Tombstone(dot).With(default, SiblingView.Latest(held)!.Timestamp, expiresAt: 0),
             stays: static _ => false);
 
-    private static ImmutableArray<Tally> Spend(SiblingSet held) =>
+    private static ImmutableArray<Tally> OverwrittenTotals(SiblingSet held) =>
         held.Siblings is [] or [{ Part: null or { Tallies: [] } }] ? [] : new Counter(held).All();
 
     private static SiblingSet AddToTotal(SiblingSet held, Int128 added, Dot dot, HybridTimestamp stamp)

@@ -97,7 +97,7 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
                 if (electorate.IsMajority(_votes))
                     Stage = RoundStage.Chosen;
                 break;
-            // This rejects a duplicate prepare, so ignore it: an accept is rejected only for a higher ballot.
+            // A rejection that names this round's ballot answers a duplicate prepare, not the accept, so it is ignored.
             case AcceptorReply<TValue>.Rejected repeated when Stage == RoundStage.Accepting && repeated.Highest == Ballot:
                 break;
             // A node that voted has also promised the next ballot, so it rejects a duplicate of the same message.
@@ -129,7 +129,8 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
     }
 
     /// <summary>
-    /// Loses a rejected round that could reach a majority only with slow acceptors: a higher ballot is faster than their votes.
+    /// Gives up the round if an acceptor has rejected it and a majority now depends on slow acceptors. Retrying with a higher
+    /// ballot is faster than waiting for them.
     /// </summary>
     public void AbandonIfDelayed(Func<NodeId, bool> isSlow)
     {

@@ -188,7 +188,7 @@ internal sealed class RegisterBatch
             settled[sender.Session] = sender.Sequence;
 
         var recent = ImmutableArray.CreateBuilder<RecentRequest>(_recorded.Count + 16);
-        var (unsettled, ofOtherSenders, bytes) = (0, 0, 0);
+        var (unsettled, ofUnreportingSenders, bytes) = (0, 0, 0);
         for (var i = _before.Recent.Length + _recorded.Count - 1; i >= 0; i--)
         {
             var isNew = i >= _before.Recent.Length;
@@ -212,14 +212,14 @@ internal sealed class RegisterBatch
 
                 unsettled++;
             }
-            else if (ofOtherSenders == RegisterValue.MaxRecent)
+            else if (ofUnreportingSenders == RegisterValue.MaxRecent)
             {
                 evicted = Math.Max(evicted, entry.Version);
                 continue;
             }
             else
             {
-                ofOtherSenders++;
+                ofUnreportingSenders++;
             }
 
             bytes += entry.Answer.Length;

@@ -123,16 +123,16 @@ internal sealed class CallScheduler
     {
         var (held, incarnation) = (pending.StoredState!, _state.Incarnation);
         var (next, lastMinted) = (held, incarnation.LastMinted);
-        var (parked, taken, isSplit) = (0, 0, false);
-        LargeMerge? lacking = null;
+        var (parked, taken, needsSeparateStore) = (0, 0, false);
+        LargeMerge? mergeToFetch = null;
         for (; taken < pending.Waiting.Count && pending.Waiting[taken].Keys is null; taken++)
         {
             var call = pending.Waiting[taken];
             if (call.Kind == CallKind.Coordinate && incarnation.Current is null)
                 pending.Waiting[parked++] = call;
-            else if (isSplit = !pending.CanShareStore(call))
+            else if (needsSeparateStore = !pending.CanShareStore(call))
                 break;
-            else if ((lacking = _evaluator.MergeNeedingFetch(call, 0, next)) is not null)
+            else if ((mergeToFetch = _evaluator.MergeNeedingFetch(call, 0, next)) is not null)
                 break;
             else if (_evaluator.TryApply(pending, call, ref next, time, effects))
                 pending.InFlight.Add(call);
@@ -146,9 +146,9 @@ internal sealed class CallScheduler
         else
             _stores.AcknowledgeUnchanged(pending, time, effects);
         incarnation.Extend(effects);
-        if (lacking is { } merge && pending.IsFree)
+        if (mergeToFetch is { } merge && pending.IsFree)
             Fetches.Begin(pending, merge, time, effects);
-        else if (isSplit)
+        else if (needsSeparateStore)
             Resume([pending], time, effects);
         else if (pending.Waiting is [{ Keys: not null } multiKey, ..])
             RunMultiKey(multiKey, time, effects);
@@ -167,10 +167,10 @@ internal sealed class CallScheduler
         var keys = call.Keys!;
         for (var i = 0; i < keys.Length; i++)
         {
-            if (_evaluator.MergeNeedingFetch(call, i, keys[i].StoredState!) is not { } lacking)
+            if (_evaluator.MergeNeedingFetch(call, i, keys[i].StoredState!) is not { } mergeToFetch)
                 continue;
             call.ResetScan();
-            Fetches.Begin(keys[i], lacking, time, effects);
+            Fetches.Begin(keys[i], mergeToFetch, time, effects);
             return;
         }
 

@@ -58,7 +58,8 @@ internal sealed class ClientWrites(ReplicaOptions options)
         if ((write.RefusesObjects || write.Mode != WriteMode.Overwrite)
             && ObjectView.HeadOf(held)?.IsDeadAt(time.ExpiryTime) == false)
             return time.IsExpiryUncertain(held) ? Refusal.NotReady : Refusal.WrongType;
-        // A counter needs a second dot: for its total, or to keep its value as a sibling.
+        // An incremented key needs a second dot: for the sibling that sums its increments, or to keep its value beside a
+        // concurrent write.
         Dot second = default;
         if (!incarnation.TryMint(out dot)
             || ((write.History.Added is not null || !held.IsPlain) && !incarnation.TryMint(out second)))
@@ -130,8 +131,8 @@ internal sealed class ClientWrites(ReplicaOptions options)
     }
 
     /// <summary>
-    /// Enforces the sibling and size limits. A write that shrinks an object is never refused, however large it remains. A single
-    /// value is subject only to the listeners' limit.
+    /// Enforces the sibling and size limits. A write that shrinks the key's siblings is never refused, however large they remain.
+    /// A single value is subject only to the listeners' limit.
     /// </summary>
     private Refusal Limit(SiblingSet held, SiblingSet after, int written)
     {

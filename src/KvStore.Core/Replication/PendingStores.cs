@@ -206,7 +206,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
             return null;
         var pages = wasDamaged ? PageBatch.DeletingBeyond(cells) : new PageBatch();
         pages.EndsStaging |= pending.Fetch is { HasStagedPages: true };
-        next = Open(pending.Key, next.With(pages.Settle(stored, cells, smallObjectBytes, Pages.Holder)));
+        next = Open(pending.Key, next.With(pages.ToStoredForm(stored, cells, smallObjectBytes, Pages.Holder)));
         return pages;
     }
 

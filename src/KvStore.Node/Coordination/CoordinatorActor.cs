@@ -261,9 +261,9 @@ internal sealed class CoordinatorActor : ReceiveActor
     }
 
     /// <summary>
-    /// Whether a command may run without an elected leader. In a bucket that uses terms, no majority was reachable, so the
-    /// command can meet its quorum only with fallbacks. If none is usable, it must not start: it could succeed only if a primary
-    /// came back, and would then compete with the elected leader.
+    /// Whether a command may run without an elected leader. If the bucket uses terms, this is asked only when no majority of the
+    /// primaries is reachable, so the command needs a reachable fallback. Without one, it could succeed only if a primary came
+    /// back, and would then compete with the elected leader.
     /// </summary>
     private bool MayRunWithoutTerm(PreferenceList plan, Quorum quorum) =>
         !Mandate.IsRequired(_context.Ring, plan, quorum) || (quorum.Sloppy && plan.Fallbacks.Any(_context.IsReachable));

@@ -162,7 +162,8 @@ internal sealed class LeaderActor : UntypedActor
             && new PartitionView(_plan, _isReachable, _context.IsSlow, Now).ReachesMajority;
         if (!needsTerm && _ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
         {
-            _context.Requests.OnStarted("turn"); // the released metric label of a batch
+            // Batches are counted under the label "turn", which is kept for compatibility.
+            _context.Requests.OnStarted("turn");
             Context.ActorOf(
                 QuorumBatch.Props(_context, _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N), commandBatch, reads));
             return;

@@ -60,7 +60,7 @@ internal abstract class WriteDriver(
         Perform();
     }
 
-    /// <summary>Asks the local replica to assign the write's dot and store the write.</summary>
+    /// <summary>Asks the local replica to assign the write's dot, and to store or propose the write.</summary>
     protected abstract void Mint(PutEffect.Mint mint);
 
     /// <summary>Returns the message that carries the write to another replica.</summary>

@@ -114,7 +114,7 @@ public sealed class NodeDisk : IExtension
     }
 
     /// <summary>
-    /// Returns a new writer id. A client of the storage actor takes one whenever it opens, so that it can ignore older replies.
+    /// Returns a new ID for a writer's session or an instance of the storage actor, so that older messages can be ignored.
     /// </summary>
     public long NextLife() => Interlocked.Increment(ref _lastWriterId);
 
@@ -123,6 +123,7 @@ public sealed class NodeDisk : IExtension
 
     /// <summary>
     /// Returns true if a replica may resume from its saved state, which holds only for its first opening after a clean stop.
+    /// The call records that opening.
     /// </summary>
     public bool TakesOver(PartitionId partition)
     {

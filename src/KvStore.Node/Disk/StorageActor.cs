@@ -16,7 +16,7 @@ namespace KvStore.Node.Disk;
 /// outcome of the writes in flight is unknown: see <see cref="StorageProtocol.StorageRestarted"/>.</para>
 /// <para>Invariants: (1) a writer's records reach the log in the order of its messages; (2) a commit addressed to an earlier
 /// instance (generation) of this actor is ignored; (3) an action passed to <see cref="WhenSettled"/> runs when all of its
-/// writer's earlier writes are durable and visible, and none of its later ones are.</para>
+/// writer's earlier writes have completed and are visible, and none of its later ones are.</para>
 /// </summary>
 internal sealed class StorageActor : ReceiveActor, IWithTimers
 {
@@ -201,8 +201,8 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Runs an action once all earlier writes of the writer are durable and visible. Its later writes are held until then. Other
-    /// writers are not affected.
+    /// Runs an action once all earlier writes of a writer have completed and are visible. Its later writes are held until then.
+    /// Other writers are not affected.
     /// </summary>
     private void WhenSettled(IActorRef writer, Action action)
     {

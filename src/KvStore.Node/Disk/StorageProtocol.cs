@@ -140,7 +140,7 @@ internal static class StorageProtocol
         IActorRef ReplyTo, NodeId Self, ReplicaProtocol.ListReplica Request, BucketDefinition Bucket, int Max,
         long WallMilliseconds) : ILocalMessage;
 
-    /// <summary>Requests a <see cref="Settled"/> reply once the sender's earlier writes are durable and visible.</summary>
+    /// <summary>Requests a <see cref="Settled"/> reply once the sender's earlier writes have completed.</summary>
     public sealed record Settle(IActorRef ReplyTo, long WriterId) : ILocalMessage;
 
     public sealed record Settled(long WriterId, long Generation) : ILocalMessage;

@@ -288,7 +288,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     {
         var requester = Sender;
         if (!_lifecycle.IsOpen) Refuse(Refusal.NotReady);
-        // A change is replicated once it is logged, but a snapshot contains it only once it is stored.
+        // A change may be replicated before it is stored, but a snapshot contains it only afterwards.
         else if (ask.Hash == 0 && Replica.IsStoring(ask.Key)) _host.WritePages(ask.Key, new PageBatch(), Reply);
         else WhenOpen(Reply);
 
@@ -525,13 +525,14 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Assigns an ID (dot) to a write that this node coordinates, and stores it. The replies are <see cref="ReplicaMinted"/> and
-    /// then <see cref="ReplicaProtocol.ReplicaStored"/>, or <see cref="ReplicaProtocol.ReplicaRefused"/>. Local only.
+    /// Assigns an ID (dot) to a write that this node coordinates, and stores it or, in a term, proposes it. The replies are
+    /// <see cref="ReplicaMinted"/> and then <see cref="ReplicaProtocol.ReplicaStored"/>, or
+    /// <see cref="ReplicaProtocol.ReplicaRefused"/>. Local only.
     /// </summary>
     public sealed record MintReplica(
         RingEpoch Epoch, PartitionId Partition, BucketKey Key, WriteRequest Write, NodeId? FallbackFor) : ILocalMessage;
 
-    /// <summary>Runs a batch and stores its change. The replies are those of <see cref="MintReplica"/>. Local only.</summary>
+    /// <summary>Runs a batch, and handles its change as <see cref="MintReplica"/> does a write. Local only.</summary>
     public sealed record RunBatch(RingEpoch Epoch, PartitionId Partition, CommandBatch Batch) : ILocalMessage;
 
     /// <summary>The dot of a write and the key's resulting state, which is to be sent to the other replicas.</summary>

@@ -32,7 +32,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     private readonly Dictionary<long, HashTree> _scans = [];
     private readonly List<StorageProtocol.DataWrite> _batch = [];
     private long _lastTag;
-    private bool _isMissed;
+    private bool _lastReadMissedCache;
 
     /// <summary>The id of the current session. Every request carries it, and every reply returns it.</summary>
     public long WriterId { get; private set; }
@@ -79,8 +79,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// </summary>
     public SiblingSet? TryRead(BucketKey name)
     {
-        _isMissed = !context.Disk.TryLoad(DataKeys.State(partition, name), out var result);
-        return _isMissed ? null : result.Set;
+        _lastReadMissedCache = !context.Disk.TryLoad(DataKeys.State(partition, name), out var result);
+        return _lastReadMissedCache ? null : result.Set;
     }
 
     /// <summary>
@@ -89,8 +89,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     public bool TryLoad(BucketKey name, out LoadResult result)
     {
         var key = DataKeys.State(partition, name);
-        (var isMissed, _isMissed, result) = (_isMissed, false, default);
-        if (!isMissed && context.Disk.TryLoad(key, out result)) return true;
+        (var missedCache, _lastReadMissedCache, result) = (_lastReadMissedCache, false, default);
+        if (!missedCache && context.Disk.TryLoad(key, out result)) return true;
         context.Storage.Tell(new StorageProtocol.Load(self, WriterId, partition, name, key));
         return false;
     }

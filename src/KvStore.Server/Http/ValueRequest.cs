@@ -42,7 +42,7 @@ internal sealed record ValueRequest(BucketKey Key, VersionOptions Options)
     /// <summary>Reads the key, bucket and timeout. Refuses a request that has an unknown parameter.</summary>
     public static Outcome<ValueRequest> Find(HttpRequest request, string? bucketName, KeySpaces spaces, string[] known)
     {
-        var (query, longest) = (request.Query, spaces.Gateway.Longest);
+        var (query, longest) = (request.Query, spaces.Gateway.MaxBudget);
         if (query.Keys.FirstOrDefault(name => !known.Contains(name, StringComparer.OrdinalIgnoreCase)) is { } unknown)
             return Problem.Wrong(
                 $"'{unknown}' is not a parameter of {request.Method} here. "

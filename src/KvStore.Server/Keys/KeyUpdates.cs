@@ -34,7 +34,7 @@ internal sealed class KeyUpdates(KeyValueGateway gateway)
     public Task<Outcome<long>> Increment(BucketKey key, long amount, VersionOptions options, CancellationToken cancelled) =>
         Run(
             key, new Invocation("INCRBY", [key.Key.Span.ToArray(), ArgumentParser.OfInteger(amount)]),
-            options.Budget ?? gateway.Longest, cancelled);
+            options.Budget ?? gateway.MaxBudget, cancelled);
 
     /// <summary>
     /// Writes if the key still matches the options' context or, without a context, if it has no value. A null value deletes.
@@ -69,7 +69,7 @@ internal sealed class KeyUpdates(KeyValueGateway gateway)
             _ => Unsettled,
         };
 
-        TimeSpan Rest() => (options.Budget ?? gateway.Longest) - Stopwatch.GetElapsedTime(began);
+        TimeSpan Rest() => (options.Budget ?? gateway.MaxBudget) - Stopwatch.GetElapsedTime(began);
     }
 
     private async Task<ReadOnlyMemory<byte>> ContextAfter(

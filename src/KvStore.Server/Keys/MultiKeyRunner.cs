@@ -18,7 +18,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway)
         $"at most {CommandBatch.MaxKeys} keys can be processed atomically; nothing was done. Use fewer keys at a time.");
 
     public static readonly Problem TooLong = Problem.Wrong(
-        $"an atomic operation can have at most {CommandLimits.MaxTogether} bytes; nothing was done. Send less at a time.");
+        $"an atomic operation can have at most {CommandLimits.MaxAtomicBytes} bytes; nothing was done. Send less at a time.");
 
     /// <summary>Runs the command. One without keys has no leader and runs on this node.</summary>
     public async Task<Outcome<Reply>> Run(
@@ -43,7 +43,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway)
                 return new Problem("CROSSSLOT", $"{Apart} {Advice(bucket)}");
             else if (count > CommandBatch.MaxKeys) return TooMany;
         }
-        return InvocationCodec.MaxSize(invocation) > CommandLimits.MaxTogether ? TooLong : null;
+        return InvocationCodec.MaxSize(invocation) > CommandLimits.MaxAtomicBytes ? TooLong : null;
     }
 
     private static string Advice(BucketDefinition bucket) =>

@@ -296,7 +296,8 @@ internal sealed class RespPipeline(
     private long ReplyReservation(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
         info.Has(CommandFlags.TouchesAnyKey) ? RespLimits.MaxReplyBytes
         : info.Has(CommandFlags.CountsKeys) ? ScriptLimits.AnswerBytes
-        : info.Has(CommandFlags.Many) || (info.Has(CommandFlags.ManyIfCounted) && arguments.Count > 1) ? CommandLimits.MaxTogether
+        : info.Has(CommandFlags.Many) || (info.Has(CommandFlags.ManyIfCounted) && arguments.Count > 1)
+            ? CommandLimits.MaxAtomicBytes
         : info.Keys == KeyRange.Pairs ? 0 // writes without reading
         : Math.Min(
             (long)info.Keys.CountOf(arguments.Count) * (limits.ValueSizes?.Bytes ?? limits.MaxValueBytes),

@@ -66,7 +66,7 @@ internal sealed class RespTransaction
         Bytes += InvocationCodec.MaxSize(new Invocation(command.Name, command.Arguments));
         Commands.Add((info, command));
         return Commands.Count > MaxCommands ? TooMany
-            : Bytes > CommandLimits.MaxTogether ? RespArguments.Error(MultiKeyRunner.TooLong)
+            : Bytes > CommandLimits.MaxAtomicBytes ? RespArguments.Error(MultiKeyRunner.TooLong)
             : null;
     }
 

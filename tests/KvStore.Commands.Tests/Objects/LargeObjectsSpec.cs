@@ -77,7 +77,7 @@ public sealed class LargeObjectsSpec
                 : new Cell(TestKeys.Bytes($"{i:D5}"), type == ObjectType.Set ? default : Score.Write(i), write))];
             var batch = new PageBatch();
             (_type, _digest) =
-                (type, batch.Settle(CellMap.None, CellMap.Of(of => of == type ? cells : []), smallBytes: 0, Holder));
+                (type, batch.ToStoredForm(CellMap.None, CellMap.Of(of => of == type ? cells : []), smallBytes: 0, Holder));
             Pages = batch.Pages.ToDictionary();
         }
 

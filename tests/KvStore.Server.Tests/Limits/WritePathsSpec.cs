@@ -139,7 +139,7 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
     }
 
     private Task<string?> Run(BucketKey key, ReadOnlyMemory<byte> command) =>
-        Ask(new ClientProtocol.RunCommand(node.Gateway.Get(key).Request, key, command, node.Gateway.Longest));
+        Ask(new ClientProtocol.RunCommand(node.Gateway.Get(key).Request, key, command, node.Gateway.MaxBudget));
 
     private async Task<string?> Ask(ClientProtocol.IClientRequest request) => await node.Gateway.Ask(request, default) switch
     {

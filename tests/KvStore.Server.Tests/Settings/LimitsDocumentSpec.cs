@@ -103,11 +103,12 @@ public sealed class LimitsDocumentSpec
     public void The_manual_has_the_limits_of_commands_on_types() => AssertTable("Commands on types",
         [
             ("field name, field value, member or element", AsValue, Error),
-            ($"reply, counting {OfCommands("ReplyCollector", "ItemSize")} extra bytes per item", Bytes(CommandLimits.MaxTogether),
+            ($"reply, counting {OfCommands("ReplyCollector", "ItemSize")} extra bytes per item",
+                Bytes(CommandLimits.MaxAtomicBytes),
                 Error),
             ($"data sorted, copied, dumped, restored or stored by one command, counting {Cell.Overhead} extra bytes "
                 + "per member (32 in a list)",
-                Bytes(CommandLimits.MaxTogether), Error),
+                Bytes(CommandLimits.MaxAtomicBytes), Error),
             ("data that one command reads from an object", Bytes(CommandBatch.MaxRead), Error),
             ("work of a command or transaction",
                 $"{Number(OfCommands("WorkBudget", "MaxSteps"))} steps. "
@@ -118,7 +119,7 @@ public sealed class LimitsDocumentSpec
             ("product of the two string lengths in `LCS`", Number(OfCommands("CommonSubsequence", "MaxPairs")), Error),
             ("text of a floating-point number", Bytes(OfCommands("FloatLiteral", "MaxBytes")), Error),
             ("concurrent commands on a connection that may return many members",
-                Number((Resp.MaxBytesInFlight - 1) / CommandLimits.MaxTogether), Wait),
+                Number((Resp.MaxBytesInFlight - 1) / CommandLimits.MaxAtomicBytes), Wait),
         ]);
 
     [Fact]
@@ -126,7 +127,7 @@ public sealed class LimitsDocumentSpec
     [
         ("keys of a transaction, a script or `MSETNX`", Number(CommandBatch.MaxKeys), Error),
         ("commands of a transaction", Number(RespTransaction.MaxCommands), Error),
-        ("total size of its commands, and of its replies", $"{Bytes(CommandLimits.MaxTogether)} each", Error),
+        ("total size of its commands, and of its replies", $"{Bytes(CommandLimits.MaxAtomicBytes)} each", Error),
         ("values that its keys hold", Bytes(CommandBatch.MaxRead), Error),
         ("keys and values that it writes", Bytes(CommandBatch.MaxWrittenBytes), Error),
         ("intermediate values that its commands produce, such as by `APPEND`", Bytes(Transaction.MaxPut), Error),

@@ -57,7 +57,7 @@ internal sealed class ObjectEndpoints(KeySpaces spaces, ValueMemoryBudget held)
 
         var call = route.Call(new ObjectRequest(request, asked.Key.Key, body));
         var told = await spaces.Gateway.Run(
-            asked.Key, call.Invocation, asked.Options.Budget ?? spaces.Gateway.Longest, context.RequestAborted);
+            asked.Key, call.Invocation, asked.Options.Budget ?? spaces.Gateway.MaxBudget, context.RequestAborted);
         if (!Problems.OfCommand(told, isRead).TryGet(out var answer, out problem)) return problem;
         if (answer is Reply.Error wrong) return ProblemOf(wrong);
         var result = call.Show(answer);

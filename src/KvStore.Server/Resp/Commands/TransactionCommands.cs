@@ -91,7 +91,7 @@ internal static class TransactionCommands
             {
                 if (!(await resolve(step.Request)).TryGet(out var invocation, out var unknown))
                     step = step with { Unknown = unknown };
-                else if ((bytes += InvocationCodec.MaxSize(invocation)) > CommandLimits.MaxTogether)
+                else if ((bytes += InvocationCodec.MaxSize(invocation)) > CommandLimits.MaxAtomicBytes)
                     return RespArguments.Error(MultiKeyRunner.TooLong);
                 else sent.Add(invocation);
             }
