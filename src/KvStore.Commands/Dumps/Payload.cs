@@ -64,8 +64,7 @@ internal static class Payload
         {
             throw new RefusedException(
                 $"The value has more than {CommandLimits.MaxAtomicBytes} bytes, the most that RESTORE accepts. "
-                + "Nothing was changed. "
-                + "Use kv import for this key.");
+                + "Nothing was changed. Use kv import for this key.");
         }
     }
 

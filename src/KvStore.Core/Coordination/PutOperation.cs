@@ -486,9 +486,11 @@ internal sealed class PutOperation
     {
         if (_proposal is { } proposal)
         {
-            // The new leader may be waiting for this proposal to end, so a deposed leader does not wait for a slow primary.
-            if (proposal.Awaited.Count == 0 || (proposal.Refusal == Refusal.StaleTerm && proposal.Awaited.All(IsSlow)))
+            if (proposal.Awaited.Count == 0)
                 ReviewProposal(proposal, effects);
+            // The new leader may be waiting for this proposal to end, so a deposed leader waits only briefly for a slow primary.
+            else if (proposal.Refusal == Refusal.StaleTerm && proposal.Awaited.All(IsSlow))
+                effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter / 10));
             return;
         }
 

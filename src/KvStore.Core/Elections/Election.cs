@@ -77,7 +77,7 @@ internal sealed class Election(NodeId self)
         var highest = _votes.Values.Max(static known => known.Promised);
         var incumbent = highest.Leader;
         if (incumbent == self || !view.Plan.IsPrimary(incumbent) || HasYielded(incumbent, view)
-            || view.IsMajority(node => _votes.GetValueOrDefault(node)?.Prefers(node, self, incumbent) == true))
+            || view.IsMajority(node => _votes.GetValueOrDefault(node)?.Prefers(self, incumbent) == true))
         {
             Propose(highest, view, effects);
         }
@@ -113,17 +113,17 @@ internal sealed class Election(NodeId self)
     }
 
     /// <summary>
-    /// Whether the incumbent itself wants this node to lead. If the incumbent's own disk is slow, it yields to any node that it
-    /// can reach. It yields to a healthy node if it reaches no majority, or if that node is earlier in the preference list. A
-    /// node that finds itself slow does not take over, because it would yield again at once.
+    /// Whether the incumbent itself wants this node to lead: because the incumbent is slow or reaches no majority, or this node
+    /// is earlier in the preference list and has recovered. Only an incumbent whose disk hangs yields to a node that it finds
+    /// slow. A node that finds itself slow does not take over, because it would yield again at once.
     /// </summary>
     private bool HasYielded(NodeId incumbent, PartitionView view)
     {
         if (!_votes.TryGetValue(incumbent, out var vote) || !_votes[self].FindsHealthy(self)) return false;
-        if (vote.Slow.Contains(incumbent)) return !vote.Unreachable.Contains(self);
-        return vote.FindsHealthy(self)
-            && (!view.IsMajority(node => !vote.Unreachable.Contains(node))
-                || view.Plan.WriteTargets.First(node => node == self || node == incumbent) == self);
+        var isSlow = vote.Slow.Contains(incumbent);
+        if (!vote.FindsHealthy(self)) return isSlow && vote.IsDiskStalled && !vote.Unreachable.Contains(self);
+        return isSlow || !view.IsMajority(node => !vote.Unreachable.Contains(node))
+            || view.Plan.WriteTargets.First(node => node == self || node == incumbent) == self;
     }
 
     /// <summary>

@@ -12,6 +12,9 @@ namespace KvStore.Core.Elections;
 /// <param name="Slow">The primaries that the voter finds slow, which may include itself.</param>
 internal sealed record PreVote(Term Promised, ImmutableArray<NodeId> Unreachable, ImmutableArray<NodeId> Slow)
 {
+    /// <summary>Whether the voter's disk hangs now. A node stays in <see cref="Slow"/> long after it has recovered.</summary>
+    public bool IsDiskStalled { get; init; }
+
     public static PreVote Of(Term promised, PartitionView view) => new(
         promised, [.. view.Plan.WriteTargets.Where(node => !view.IsReachable(node))],
         [.. view.Plan.WriteTargets.Where(view.IsSlow)]);
@@ -19,10 +22,10 @@ internal sealed record PreVote(Term Promised, ImmutableArray<NodeId> Unreachable
     public bool FindsHealthy(NodeId node) => !Unreachable.Contains(node) && !Slow.Contains(node);
 
     /// <summary>
-    /// Whether the voter finds the candidate a better leader than the incumbent. A voter that finds itself slow deposes no
-    /// reachable leader: writes would need that leader as a replica anyway, and the outcome of its writes in flight would be
-    /// unknown until the voter answers.
+    /// Whether the voter finds the candidate a better leader than the incumbent. A voter whose disk hangs deposes no reachable
+    /// leader: writes would need that leader as a replica anyway, and the outcome of its writes in flight would be unknown until
+    /// the disk recovers.
     /// </summary>
-    public bool Prefers(NodeId voter, NodeId candidate, NodeId incumbent) =>
-        Unreachable.Contains(incumbent) || (Slow.Contains(incumbent) && FindsHealthy(candidate) && FindsHealthy(voter));
+    public bool Prefers(NodeId candidate, NodeId incumbent) =>
+        Unreachable.Contains(incumbent) || (Slow.Contains(incumbent) && FindsHealthy(candidate) && !IsDiskStalled);
 }

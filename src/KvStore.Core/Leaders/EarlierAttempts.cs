@@ -31,10 +31,12 @@ internal sealed record EarlierAttempts(ImmutableArray<NodeId> EarlierLeaders, Ti
     /// <summary>
     /// Returns the healthy primaries that a new leader must read to find an earlier attempt of a plain write. If the attempts had
     /// one leader and all other primaries are healthy, that leader is omitted: it has stored nothing that they lack, and it may
-    /// be slow although this node has not noticed yet.
+    /// be slow although this node has not noticed yet. That does not hold in a move, when a node that serves no reads may have
+    /// accepted the write.
     /// </summary>
     public ImmutableArray<NodeId> PrimariesToRead(PartitionView view) =>
-        EarlierLeaders is [var leader] && view.Plan.Primaries.All(node => node == leader || view.IsHealthy(node))
+        EarlierLeaders is [var leader] && !view.Plan.IsMoving
+        && view.Plan.Primaries.All(node => node == leader || view.IsHealthy(node))
             ? view.Plan.Primaries.Remove(leader)
             : [.. view.Plan.Primaries.Where(view.IsHealthy)];
 }

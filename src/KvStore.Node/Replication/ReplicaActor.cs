@@ -232,7 +232,11 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     {
         if (!Admits(m, isWrite: false)) return;
         var view = new PartitionView(PlanIn(_context.Ring), _context.IsReachable, _context.Peers.Health.IsSlow, Now.Now);
-        Sender.Tell(new LeaderProtocol.PreVoteCast(_context.Self, _partition, m.Round, PreVote.Of(Replica.Promised, view)));
+        var vote = PreVote.Of(Replica.Promised, view) with
+        {
+            IsDiskStalled = _context.Disk.Health.Delay >= _context.Settings.Timeouts.SlowNode,
+        };
+        Sender.Tell(new LeaderProtocol.PreVoteCast(_context.Self, _partition, m.Round, vote));
     }
 
     private void OnPromise(LeaderProtocol.PromiseTerm m)

@@ -93,9 +93,11 @@ internal static class LeaderFormats
                 writer.Term(message.Vote.Promised);
                 writer.Nodes(message.Vote.Unreachable);
                 writer.Nodes(message.Vote.Slow);
+                writer.Flag(message.Vote.IsDiskStalled);
             },
             static (ref WireReader reader) => new(
-                reader.Node(), reader.Partition(), reader.Number(), new PreVote(reader.Term(), reader.Nodes(), reader.Nodes()))),
+                reader.Node(), reader.Partition(), reader.Number(),
+                new PreVote(reader.Term(), reader.Nodes(), reader.Nodes()) { IsDiskStalled = reader.Flag() })),
         new MessageFormat<LeaderProtocol.PromiseTerm>(
             118,
             static (writer, message) =>

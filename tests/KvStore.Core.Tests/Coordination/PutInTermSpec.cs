@@ -90,11 +90,12 @@ public sealed class PutInTermSpec
     }
 
     [Fact]
-    public void A_deposed_leader_withdraws_at_once_if_only_a_slow_primary_is_awaited()
+    public void A_deposed_leader_shortens_its_wait_if_only_a_slow_primary_is_awaited()
     {
         _slow.Add(C);
         Proposed().OnRefused(B, Refusal.StaleTerm, Epoch, _effects);
-        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
+        Assert.Empty(Verdicts());
+        Assert.Equal([50, 5], _effects.OfType<PutEffect.StartHedgeTimer>().Select(timer => timer.After.TotalMilliseconds));
     }
 
     [Fact]

@@ -124,22 +124,33 @@ public sealed class ElectionSpec
     }
 
     [Fact]
-    public void A_leader_that_finds_itself_slow_yields_even_to_a_candidate_that_it_suspects()
+    public void A_slow_leader_yields_to_a_candidate_that_it_suspects_only_while_its_disk_hangs()
     {
         LookUp();
         Vote(B, OfA, slow: A);
         Vote(A, OfA, slow: [A, B]);
+        Assert.Empty(Asked());
+        Vote(A, new PreVote(OfA, [], Slow: [A, B]) { IsDiskStalled = true });
         Assert.Equal([A, B, C], Asked());
     }
 
     [Fact]
-    public void A_voter_that_finds_itself_slow_deposes_no_reachable_leader()
+    public void A_voter_whose_disk_hangs_deposes_only_an_unreachable_leader()
+    {
+        LookUp();
+        Vote(B, OfA, slow: [A, C]);
+        Vote(C, new PreVote(OfA, [], Slow: [A, C]) { IsDiskStalled = true });
+        Assert.Empty(Asked());
+        Vote(C, new PreVote(OfA, Unreachable: [A], Slow: [C]) { IsDiskStalled = true });
+        Assert.Equal([A, B, C], Asked());
+    }
+
+    [Fact]
+    public void A_voter_that_is_recovering_from_a_stall_deposes_a_slow_leader()
     {
         LookUp();
         Vote(B, OfA, slow: [A, C]);
         Vote(C, OfA, slow: [A, C]);
-        Assert.Empty(Asked());
-        Vote(C, new PreVote(OfA, Unreachable: [A], Slow: [C]));
         Assert.Equal([A, B, C], Asked());
     }
 

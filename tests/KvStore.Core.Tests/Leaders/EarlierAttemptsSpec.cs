@@ -37,6 +37,7 @@ public sealed class EarlierAttemptsSpec
         Assert.Equal<NodeId>([B, C], FromA.PrimariesToRead(view));
         Assert.Equal<NodeId>([A, B], FromA.PrimariesToRead(view with { IsSlow = node => node == C }));
         Assert.Equal<NodeId>([A, B, C], (FromA with { EarlierLeaders = [A, B] }).PrimariesToRead(view));
+        Assert.Contains(A, FromA.PrimariesToRead(view with { Plan = Moving(2, MovePhase.WriteBothReadOld) }));
     }
 
     [Fact]

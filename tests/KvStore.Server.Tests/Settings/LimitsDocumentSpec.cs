@@ -104,8 +104,7 @@ public sealed class LimitsDocumentSpec
         [
             ("field name, field value, member or element", AsValue, Error),
             ($"reply, counting {OfCommands("ReplyCollector", "ItemSize")} extra bytes per item",
-                Bytes(CommandLimits.MaxAtomicBytes),
-                Error),
+                Bytes(CommandLimits.MaxAtomicBytes), Error),
             ($"data sorted, copied, dumped, restored or stored by one command, counting {Cell.Overhead} extra bytes "
                 + "per member (32 in a list)",
                 Bytes(CommandLimits.MaxAtomicBytes), Error),
