@@ -248,9 +248,18 @@ internal sealed class PutOperation
         CheckQuorum(effects);
     }
 
-    /// <summary>Sends the write to a fallback for each slow primary, if the quorum is still unmet.</summary>
+    /// <summary>
+    /// Sends the write to a fallback for each primary that has not acknowledged, if the quorum is still unmet. Once it is met,
+    /// treats slow primaries as unreachable, so that finished writes do not pile up in memory while a disk hangs.
+    /// </summary>
     public void OnHedge(List<PutEffect> effects)
     {
+        if (_replied)
+        {
+            foreach (var slot in _slots.FindAll(slot => slot.PrimaryPending && slot.Primary != _self && IsSlow(slot.Primary)))
+                OnRefused(slot.Primary, Refusal.Unreachable, RingEpoch.None, effects);
+        }
+
         if (_finished || _replied || _set is null)
             return;
         var wasProposed = _proposal is not null;

@@ -53,6 +53,20 @@ public sealed class PutInTermSpec
     }
 
     [Fact]
+    public void A_finished_write_leaves_a_hint_for_a_slow_primary_instead_of_waiting_until_its_deadline()
+    {
+        var put = Proposed(Quorum.Default.Strict);
+        put.OnAck(B, durable: true, _effects);
+        put.OnAck(A, durable: true, _effects);
+        put.OnHedge(_effects);
+        Assert.Empty(_effects.OfType<PutEffect.LeaveHint>());
+        _slow.Add(C);
+        put.OnHedge(_effects);
+        Assert.Equal(C, Assert.Single(_effects.OfType<PutEffect.LeaveHint>()).Primary);
+        Assert.IsType<PutEffect.Finish>(_effects[^1]);
+    }
+
+    [Fact]
     public void A_deposed_leaders_write_is_rejected_and_spreads_nowhere()
     {
         var put = Proposed();
