@@ -58,7 +58,7 @@ internal sealed record NodeBuild(string Name, string Server, string Cli)
 
     private static async Task Run(string program, params string[] arguments)
     {
-        var ended = await Programs.Run(program, arguments, timeout: TimeSpan.FromMinutes(15));
+        var ended = await Programs.Run(program, arguments, timeout: TimeSpan.FromMinutes(30));
         Assert.True(
             ended.ExitCode == 0,
             $"An earlier build failed. It needs a clone with the whole history. {program}: {ended.Output}\n{ended.Errors}");

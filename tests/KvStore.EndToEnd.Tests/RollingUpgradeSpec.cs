@@ -55,7 +55,8 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     {
         var held = (await NodeBuild.LastRelease()).HeldAt(version);
         await Up(held);
-        Assert.Equal("+OK", await Ask(1, "SET", "k", "before"));
+        // Only the earlier release runs so far. Its first write can time out on a busy machine, while its code is compiled.
+        await Waiting.Until(async () => await Ask(1, "SET", "k", "before") == "+OK", "the earlier release has stored a key");
         var (exitCode, report) = await Check(through: 1, seconds: 0);
         Assert.Equal(1, exitCode);
         Assert.Contains("a rolling upgrade starts from version 3", $"{report}", StringComparison.Ordinal);
