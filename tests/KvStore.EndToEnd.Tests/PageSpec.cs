@@ -43,10 +43,12 @@ public sealed class PageSpec(ITestOutputHelper output)
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{cluster.HttpPort(1)}/page/") };
         var id = (await cluster.Api(3).Get("status")).GetProperty("node_id").GetString();
         Assert.Equal(HttpStatusCode.OK, await Ask(http, "POST", $"api/playground/{action}?node=3"));
+        var keys = 0;
         await Waiting.Until(
             async () =>
             {
-                await cluster.Redis(1, "SET", "fruit", "apple");
+                // Node 1 judges a peer by its own requests. It sends none to node 3 for a key that node 2 leads.
+                await cluster.Redis(1, "SET", $"fruit-{keys++}", "apple");
                 return Regex.IsMatch(await Metrics(), $"kv_members_slow.*member=\"{id}\".*reason=\"({reasons})\"");
             },
             "node 3 is slow");
