@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Coordination;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -91,9 +92,23 @@ public sealed class FailoverSpec : IDisposable
         _cluster.Crash(C, CrashKind.Silent);
         await _cluster.Start(C);
 
-        var oldest = new LeaderProtocol.PromiseTerm(_cluster.Ring(C)!.PartitionOf(key), new Term(1, NodeId.None));
-        var promised = await _cluster.Replicas(C).Ask<LeaderProtocol.TermPromised>(oldest, Timeout.InfiniteTimeSpan);
-        Assert.NotEqual(A, IndexOf(promised.Term.Leader));
+        Assert.NotEqual(A, IndexOf((await PromisedBy(C, key)).Leader));
+    });
+
+    [Fact]
+    public void A_repeated_write_stops_waiting_for_a_primary_that_turns_out_to_be_slow() => Run(async () =>
+    {
+        var (key, budget) = (KeyOfA(), TimeSpan.FromSeconds(5));
+        (await _client.Set(A, key, "0")).Done();
+        var term = await PromisedBy(A, key);
+        var put = new ClientProtocol.Put(new RequestId(99, 1), key, "1"u8.ToArray(), budget);
+        _world.Network.Partition([_cluster.Machine(A)], [_cluster.Machine(B)]);
+
+        var sentAt = _world.Now;
+        var done = await _cluster.Coordinator(A)!.Ask<ClientProtocol.PutDone>(
+            new LeaderProtocol.RoutedRequest(term, [term.Leader], budget, budget, put), Timeout.InfiniteTimeSpan);
+        Assert.Equal(RequestResult.Done, done.Result);
+        Assert.InRange((_world.Now - sentAt).TotalSeconds, 0.2, 0.5);
     });
 
     [Fact]
@@ -206,6 +221,12 @@ public sealed class FailoverSpec : IDisposable
             var key = SingleAttempts.KeyOf($"key{++_keys}");
             if (IndexOf(_cluster.Ring(B)!.PreferenceList(key, 3).Primaries[0]) == A) return key;
         }
+    }
+
+    private async Task<Term> PromisedBy(int node, BucketKey key)
+    {
+        var oldest = new LeaderProtocol.PromiseTerm(_cluster.Ring(node)!.PartitionOf(key), new Term(1, NodeId.None));
+        return (await _cluster.Replicas(node).Ask<LeaderProtocol.TermPromised>(oldest, Timeout.InfiniteTimeSpan)).Term;
     }
 
     /// <summary>A new process has no record of being slow, so it leads again at once.</summary>

@@ -65,7 +65,8 @@ public sealed class SickNodeSpec
         await load.RunUntil(Suffer(), healthy);
         await load.Check();
         Assert.Empty(load.Violations);
-        Assert.Empty(load.History.Where(attempt => !attempt.IsDone || attempt.Took > Second).Select(attempt => $"{attempt}"));
+        var late = load.History.Where(attempt => !attempt.IsDone || attempt.Took > Second).ToList();
+        Assert.True(late.Count == 0, $"seed {seed}: {string.Join('\n', late)}");
 
         async Task Suffer()
         {
