@@ -43,22 +43,25 @@ public sealed class PageSpec(ITestOutputHelper output)
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{cluster.HttpPort(1)}/page/") };
         var id = (await cluster.Api(3).Get("status")).GetProperty("node_id").GetString();
         Assert.Equal(HttpStatusCode.OK, await Ask(http, "POST", $"api/playground/{action}?node=3"));
-        var keys = 0;
-        await Waiting.Until(
-            async () =>
-            {
-                // Node 1 judges a peer by its own requests. It sends none to node 3 for a key that node 2 leads.
-                await cluster.Redis(1, "SET", $"fruit-{keys++}", "apple");
-                return Regex.IsMatch(await Metrics(), $"kv_members_slow.*member=\"{id}\".*reason=\"({reasons})\"");
-            },
-            "node 3 is slow");
-        var status = await cluster.Kv("status");
-        Assert.Equal(0, status.ExitCode);
-        Assert.Contains("node 3 is slow: ", status.Errors, StringComparison.Ordinal);
+        var reported = UntilReported();
+        // Only requests reveal a slow node, and node 1 sends none to node 3 for a key that node 2 leads.
+        for (var key = 0; !reported.IsCompleted; key++) await cluster.Redis(1, "SET", $"fruit-{key}", "apple");
+        await reported;
 
         Assert.Equal(HttpStatusCode.OK, await Ask(http, "POST", "api/playground/speed-up?node=3"));
         await Waiting.Until(
             async () => !(await Metrics()).Contains($"member=\"{id}\"", StringComparison.Ordinal), "node 3 has recovered");
+
+        async Task UntilReported()
+        {
+            await Waiting.Until(
+                async () => Regex.IsMatch(await Metrics(), $"kv_members_slow.*member=\"{id}\".*reason=\"({reasons})\""),
+                "the metric reports node 3");
+            await Waiting.Until(
+                async () => await cluster.Kv("status") is { ExitCode: 0 } status
+                    && status.Errors.Contains("node 3 is slow: ", StringComparison.Ordinal),
+                "kv status reports node 3");
+        }
 
         Task<string> Metrics() => http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
     }
