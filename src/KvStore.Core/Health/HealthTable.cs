@@ -111,11 +111,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         if (!health.IsWatched(now)) return;
         var others = _reachable.FindAll(other => other != health);
         if (others.Count == 0) others.Add(_own);
-        var middle = others.Count / 2;
-        health.Judge(
-            others.Select(static other => other.LateShare).Order().ElementAt(middle),
-            others.Select(static other => other.PeakDelay).Order().ElementAt(middle),
-            others.Min(static other => other.PeakDelay + other.RoundTrip), now);
+        health.Judge(HealthBaseline.Of(others), now);
     }
 
     private void Publish(NodeId node, SlowReason reason)

@@ -47,6 +47,12 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <summary>The share of recent time, between 0 and 1, for which the node was late.</summary>
     public double LateShare { get; private set; }
 
+    /// <summary>
+    /// Like <see cref="LateShare"/>, over ten times as long, and without the time for which the node was slow. It shows a lasting
+    /// overload, in which <see cref="LateShare"/> varies widely by chance.
+    /// </summary>
+    public double UsualLateShare { get; private set; }
+
     /// <summary>The highest recent delay. It decays over time.</summary>
     public TimeSpan PeakDelay { get; private set; }
 
@@ -61,6 +67,8 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
 
     /// <summary>The time constant with which old evidence fades.</summary>
     private TimeSpan Memory => 4 * slowAfter;
+
+    private TimeSpan LongMemory => 10 * Memory;
 
     /// <summary>Whether the verdict may change without any new request.</summary>
     public bool IsWatched(TimeSpan now) => Reason != SlowReason.None || _unansweredSince is not null || now < _watchedUntil;
@@ -115,9 +123,11 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
         var decay = Math.Exp(-elapsed / Memory);
         _delay = silence > storage.Delay ? silence : storage.Delay;
         LateShare *= decay;
+        UsualLateShare *= Math.Exp(-elapsed / LongMemory);
         PeakDelay = _delay > PeakDelay * decay ? _delay : PeakDelay * decay;
         if (_delay <= LateAfter && !Storage.IsFull) return;
         LateShare += 1 - Math.Exp(-observed / Memory);
+        if (Reason == SlowReason.None) UsualLateShare += 1 - Math.Exp(-observed / LongMemory);
         _watchedUntil = now + Memory;
         _cause = Storage.IsFull ? SlowReason.DiskFull
             : silence > storage.Delay ? (silence >= slowAfter / 2 ? SlowReason.NoReply : SlowReason.SlowReplies)
@@ -125,18 +135,19 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
             : SlowReason.SlowReads;
     }
 
-    /// <summary>
-    /// Updates the verdict, given the median values of the other nodes and the shortest time in which one replies.
-    /// </summary>
-    public void Judge(double typicalLateShare, TimeSpan typicalDelay, TimeSpan fastestReply, TimeSpan now)
+    /// <summary>Updates the verdict.</summary>
+    public void Judge(in HealthBaseline others, TimeSpan now)
     {
         // A slow node must do clearly better than the limits to recover.
         var limit = Reason == SlowReason.None ? 1 : 0.5;
+        // An overload stretches every pause, such as a garbage collection.
+        var maxDelay = (slowAfter * (1 + others.UsualLateShare)) + RoundTrip;
+        var maxLateShare = (limit * MaxLateShare) + (2 * Math.Max(others.LateShare, others.UsualLateShare));
         var isBad = Storage.IsFull
-            || (_delay >= limit * (slowAfter + RoundTrip) && _delay >= OutlierFactor * typicalDelay)
+            || (_delay >= limit * maxDelay && _delay >= OutlierFactor * others.PeakDelay)
             // On the minority side of a network partition, most nodes are silent.
-            || (_delay >= 3 * (slowAfter + RoundTrip) && _delay >= OutlierFactor * fastestReply)
-            || (LateShare >= (limit * MaxLateShare) + (2 * typicalLateShare) && LateShare >= OutlierFactor * typicalLateShare);
+            || (_delay >= 3 * (slowAfter + RoundTrip) && _delay >= OutlierFactor * others.FastestReply)
+            || (LateShare >= maxLateShare && LateShare >= OutlierFactor * others.LateShare);
         if (isBad)
         {
             if (Reason == SlowReason.None)

@@ -130,6 +130,43 @@ public sealed class HealthTableSpec
     }
 
     [Fact]
+    public void In_an_overload_a_peer_is_not_slow_because_the_other_is_prompt_for_a_moment()
+    {
+        Overload();
+        _c.RoundTrip = TimeSpan.FromMilliseconds(1);
+        Run(seconds: 3);
+        Assert.Empty(_everSlow);
+        Run(seconds: 20);
+        AssertOnlySlow(B, SlowReason.SlowReplies);
+    }
+
+    [Theory]
+    [InlineData(0.3, false)]
+    [InlineData(0.45, true)]
+    public void An_overload_lengthens_the_pause_that_makes_a_peer_slow(double pause, bool isSlow)
+    {
+        Overload();
+        _b.RoundTrip = _c.RoundTrip = TimeSpan.FromMilliseconds(1);
+        Run(seconds: 1);
+        _b.IsFrozen = true;
+        Run(pause);
+        Assert.Equal(isSlow, _everSlow.Contains(B));
+    }
+
+    [Fact]
+    public void A_peer_that_was_slow_does_not_hide_the_next_one()
+    {
+        RunWithOverdueRequests();
+        _c.RoundTrip = TimeSpan.FromMilliseconds(100);
+        Run(seconds: 30);
+        _c.RoundTrip = TimeSpan.FromMilliseconds(1);
+        RunUntil(() => _table.Slow.IsEmpty);
+        _b.RoundTrip = TimeSpan.FromMilliseconds(100);
+        Run(seconds: 2);
+        AssertOnlySlow(B, SlowReason.SlowReplies);
+    }
+
+    [Fact]
     public void A_full_disk_is_reported_even_if_all_disks_are_full()
     {
         _own = _b.Storage = _c.Storage = FullDisk;
@@ -243,6 +280,14 @@ public sealed class HealthTableSpec
     {
         _b.RequestAge = _c.RequestAge = TimeSpan.FromSeconds(1);
         Run(seconds: 2);
+    }
+
+    /// <summary>Makes both peers late for about half of the time.</summary>
+    private void Overload()
+    {
+        RunWithOverdueRequests();
+        _b.RoundTrip = _c.RoundTrip = TimeSpan.FromMilliseconds(100);
+        Run(seconds: 30);
     }
 
     private void Run(double seconds)
