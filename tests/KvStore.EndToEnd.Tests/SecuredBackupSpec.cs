@@ -18,7 +18,8 @@ public sealed class SecuredBackupSpec : IAsyncLifetime
             Assert.Equal(0, (await Programs.Kv(["cert", .. arguments, "--out", _folder])).ExitCode);
         _nodes = [Node(1), Node(2), Node(3)];
         foreach (var node in _nodes) node.Start(init: true);
-        await Waiting.Until(async () => await Redis("HSET", "cart", "milk", "2") is "0" or "1", "the cluster takes hashes");
+        foreach (var node in _nodes)
+            await Waiting.Until(async () => await Redis(node, "HSET", "cart", "milk", "2") is "0" or "1", "a node takes hashes");
     }
 
     public async Task DisposeAsync()
@@ -59,9 +60,11 @@ public sealed class SecuredBackupSpec : IAsyncLifetime
         kv-store.cluster { members = [{{Member(1)}}, {{Member(2)}}, {{Member(3)}}], partitions = 64 }
         """);
 
-    private async Task<string> Redis(params string[] command) =>
+    private Task<string> Redis(params string[] command) => Redis(_nodes[1], command);
+
+    private async Task<string> Redis(RealNode node, params string[] command) =>
         (await Programs.RedisCli(
-            _nodes[1].Ports.Resp, ["--tls", "--cacert", File("ca.pem"), "-a", "secret", "--no-auth-warning", .. command])).Output;
+            node.Ports.Resp, ["--tls", "--cacert", File("ca.pem"), "-a", "secret", "--no-auth-warning", .. command])).Output;
 
     private async Task<string> Does(params string[] arguments)
     {
