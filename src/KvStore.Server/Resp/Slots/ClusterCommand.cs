@@ -38,18 +38,9 @@ internal static class ClusterCommand
         return directory.View() is { } current ? reply(current) : NoAddress;
     }
 
-    /// <summary>
-    /// Lists slow nodes as replicas of the first range. ioredis closes its connection to a node that is missing here and resends
-    /// the pending commands, which the node may already have executed.
-    /// </summary>
     private static RespReply.Array Slots(SlotView view) => List(
         from range in view.Map.Ranges()
-        let leader = view.LeaderOf(range.First)
-        let replicas = view.Nodes.Where(node => range.First == 0 && node.IsSlow && node != leader)
-        select List(
-        [
-            RespArguments.Integer(range.First), RespArguments.Integer(range.Last), Endpoint(leader), .. replicas.Select(Endpoint),
-        ]));
+        select List(RespArguments.Integer(range.First), RespArguments.Integer(range.Last), Endpoint(view.LeaderOf(range.First))));
 
     private static RespReply.Array Endpoint(SlotNode node) =>
         List(RespReply.OfText(node.Host), RespArguments.Integer(node.Port), RespReply.OfText(node.Name), Map());

@@ -11,9 +11,6 @@ internal sealed class SlotView
 {
     private readonly Dictionary<NodeId, SlotNode> _byId;
 
-    /// <summary>The map as it would be if no node were slow.</summary>
-    private readonly SlotMap _usual;
-
     /// <param name="ring">The current ring.</param>
     /// <param name="bucket">The cluster port's bucket.</param>
     /// <param name="nodes">The nodes that currently accept cluster clients.</param>
@@ -23,9 +20,8 @@ internal sealed class SlotView
         _byId = nodes.ToDictionary(node => node.Id);
         (Epoch, Nodes, Self) = (ring.Epoch, nodes, _byId[self]);
         var (serving, slow) = (_byId.Keys.ToHashSet(), nodes.Where(node => node.IsSlow).Select(node => node.Id).ToList());
-        _usual = new SlotMap(ring, bucket, serving, slow: []);
-        Map = slow.Count == 0 ? _usual : new SlotMap(ring, bucket, serving, slow);
-        Share = Map.ShareOf(self).Union(_usual.ShareOf(self)).ToHashSet();
+        Map = new SlotMap(ring, bucket, serving, slow);
+        Share = Map.ShareOf(self);
     }
 
     public RingEpoch Epoch { get; }
@@ -36,10 +32,7 @@ internal sealed class SlotView
 
     public SlotMap Map { get; }
 
-    /// <summary>
-    /// The partitions whose keys this node lists and counts. A slow node keeps its usual ones, because the other nodes may not
-    /// know that it is slow.
-    /// </summary>
+    /// <summary>The partitions whose keys this node lists and counts.</summary>
     public IReadOnlySet<PartitionId> Share { get; }
 
     public SlotNode LeaderOf(int slot) => _byId[Map.LeaderOf(slot)];
@@ -50,5 +43,5 @@ internal sealed class SlotView
     /// disagree, and send the client back.
     /// </summary>
     public SlotNode? RedirectionOf(int slot) =>
-        Map.LeaderOf(slot) is var leader && leader != Self.Id && leader == _usual.LeaderOf(slot) ? _byId[leader] : null;
+        Map.LeaderOf(slot) is var leader && leader != Self.Id && leader == Map.UsualLeaderOf(slot) ? _byId[leader] : null;
 }

@@ -88,13 +88,13 @@ public sealed class ClusterPortSpec
     }
 
     [Fact]
-    public void A_slow_node_stays_in_the_slot_list_so_that_clients_keep_their_connections()
+    public void A_slow_node_keeps_one_slot_so_that_clients_keep_their_connections_and_list_its_keys()
     {
         _slow.Add(B);
         var ranges = Items(ClusterCommand.Execute(_directory, ["SLOTS"u8.ToArray()])).Select(Items).ToList();
 
-        Assert.DoesNotContain(PortOfB, ranges.Select(range => Items(range[2])[1]));
-        Assert.Equal([PortOfB], ranges.SelectMany(range => range.Skip(3)).Select(replica => Items(replica)[1]));
+        var kept = Assert.Single(ranges, range => Items(range[2])[1] == PortOfB);
+        Assert.Equal(kept[0], kept[1]);
 
         static List<RespReply> Items(RespReply reply) => [.. Assert.IsType<RespReply.Array>(reply).Items];
     }
@@ -113,7 +113,7 @@ public sealed class ClusterPortSpec
     }
 
     [Fact]
-    public void Nodes_that_disagree_on_the_slow_nodes_redirect_a_client_at_most_once_and_together_list_every_key()
+    public void Nodes_that_disagree_on_the_slow_nodes_redirect_a_client_at_most_once_and_list_every_key_once()
     {
         NodeId[] nodes = [A, B, C];
         NodeId[][] opinions = [[], [A], [B], [C], [A, B], [A, C], [B, C], [A, B, C]];
@@ -126,7 +126,13 @@ public sealed class ClusterPortSpec
             Assert.All(views[Assert.Single(targets.Distinct())], view => Assert.Null(view.RedirectionOf(slot)));
         }
         Assert.All(_ring.Partitions, partition =>
-            Assert.Contains(views.Values, own => own.TrueForAll(view => view.Share.Contains(partition))));
+        {
+            var lister = Assert.Single(nodes, node => views[node].Exists(view => view.Share.Contains(partition)));
+            Assert.All(views[lister], view => Assert.Contains(partition, view.Share));
+        });
+        Assert.All(
+            views.Values.SelectMany(own => own),
+            view => Assert.Equal(nodes.Order(), view.Map.Ranges().Select(range => range.Leader).Distinct().Order()));
     }
 
     [Theory]
