@@ -117,6 +117,8 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
     public ImmutableArray<T> List<T>(int max, int itemSize, ReadItem<T> read)
     {
         var count = Items(max, itemSize);
+        if (count == 0)
+            return [];
         var items = ImmutableArray.CreateBuilder<T>(count);
         for (var i = 0; i < count; i++)
             items.Add(read(ref this));

@@ -357,7 +357,7 @@ internal sealed class GetOperation
     /// <summary>Repairs the primaries of a moving partition that serve no reads now, but recently did or soon will.</summary>
     private void RepairUnasked(List<GetEffect> effects)
     {
-        foreach (var node in _plan.WriteTargets)
+        foreach (var node in _plan.AllPrimaries)
         {
             if (!_plan.Primaries.Contains(node) && !_upToDate.Contains(node) && !_unrepaired.Contains(node) && _isReachable(node))
                 Repair(node, effects);

@@ -299,7 +299,7 @@ internal sealed class PutOperation
         _slots.Clear();
         (_oldQuorum, _newQuorum) = (_quorum.Among(_plan.OldPrimaries.Length), _quorum.Among(_plan.NewPrimaries.Length));
         _selfFallbackFor = null;
-        foreach (var primary in _plan.WriteTargets)
+        foreach (var primary in _plan.AllPrimaries)
             _slots.Add(new WriteSlot(primary));
         if (_plan.IsPrimary(_self))
             return;
@@ -311,7 +311,9 @@ internal sealed class PutOperation
     /// <summary>Whether enough primaries or fallbacks are reachable to meet the quorum.</summary>
     private bool CanStart()
     {
-        var fallbacks = _quorum.Sloppy ? _plan.Fallbacks.Count(CanReach) : 0;
+        var fallbacks = 0;
+        foreach (var node in _plan.Fallbacks)
+            fallbacks += _quorum.Sloppy && CanReach(node) ? 1 : 0;
         return MeetsQuorum(
             static (put, slot) => put.CanReach(slot.Primary), static quorum => Math.Max(quorum.W, quorum.DW), fallbacks)
             && MeetsQuorum(static (put, slot) => put.CanReach(slot.Primary), static quorum => quorum.PW);

@@ -133,7 +133,7 @@ internal sealed class Election(NodeId self)
     private NodeId RelayTo(NodeId incumbent, in PartitionView view)
     {
         var relay = incumbent;
-        foreach (var node in view.Plan.WriteTargets)
+        foreach (var node in view.Plan.AllPrimaries)
         {
             if (node == incumbent || !_votes.TryGetValue(node, out var vote)) continue;
             if (vote.FindsHealthy(incumbent)) return node;
@@ -158,7 +158,7 @@ internal sealed class Election(NodeId self)
     {
         _sentAt = view.Now;
         if (_first is { } first && !view.IsHealthy(first)) _first = null;
-        foreach (var node in view.Plan.WriteTargets)
+        foreach (var node in view.Plan.AllPrimaries)
         {
             if (!view.IsReachable(node)) continue;
             if (_proposed.IsNone) effects.Add(new ElectionEffect.Poll(node, _round));

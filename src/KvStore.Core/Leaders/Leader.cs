@@ -263,7 +263,7 @@ internal sealed class Leader(NodeId self)
 
     private bool Precedes(NodeId other, PreferenceList plan)
     {
-        foreach (var node in plan.WriteTargets)
+        foreach (var node in plan.AllPrimaries)
         {
             if (node == other) return false;
             if (node == self) return true;
@@ -275,7 +275,7 @@ internal sealed class Leader(NodeId self)
     private bool MayBegin(in LeaderView view, List<LeaderEffect> effects)
     {
         var allYielded = true;
-        foreach (var primary in view.Plan.WriteTargets)
+        foreach (var primary in view.Plan.AllPrimaries)
         {
             if (primary == self || _yielded.Contains(primary) || !MayBeLeading(primary, view)) continue;
             allYielded = false;
@@ -307,7 +307,7 @@ internal sealed class Leader(NodeId self)
     private ImmutableArray<NodeId> UnreachablePrimaries(in LeaderView view)
     {
         ImmutableArray<NodeId> unreachable = [];
-        foreach (var primary in view.Plan.WriteTargets)
+        foreach (var primary in view.Plan.AllPrimaries)
         {
             if (primary != self && !view.IsReachable(primary)) unreachable = unreachable.Add(primary);
         }

@@ -30,6 +30,7 @@ public sealed class PreferenceList
         Primaries = phase == MovePhase.WriteBothReadNew ? NewPrimaries : OldPrimaries;
         var order = phase is MovePhase.WriteBothReadNew or MovePhase.Done ? newOrder : oldOrder;
         Fallbacks = [.. order.Where(node => !OldPrimaries.Contains(node) && !NewPrimaries.Contains(node))];
+        AllPrimaries = IsMoving ? [.. OldPrimaries.Union(NewPrimaries)] : OldPrimaries;
     }
 
     /// <summary>The epoch of the ring that produced this list. Every message that is routed by the list carries it.</summary>
@@ -63,8 +64,10 @@ public sealed class PreferenceList
     public bool IsDegraded => Primaries.Length < N;
 
     /// <summary>Every node that a write goes to when all are reachable: old and new primaries, each once.</summary>
-    public IEnumerable<NodeId> WriteTargets =>
-        IsMoving ? OldPrimaries.Concat(NewPrimaries.Where(node => !OldPrimaries.Contains(node))) : OldPrimaries;
+    public IEnumerable<NodeId> WriteTargets => AllPrimaries;
+
+    /// <summary><see cref="WriteTargets"/> as an array, which a request can enumerate without allocating.</summary>
+    internal ImmutableArray<NodeId> AllPrimaries { get; }
 
     /// <summary>Whether the node is a primary of either set.</summary>
     public bool IsPrimary(NodeId node) => OldPrimaries.Contains(node) || NewPrimaries.Contains(node);

@@ -128,7 +128,7 @@ internal sealed class PartitionRoute
         if (result.Term != _term || hop != _via || !IsUsable(view)) effects.Add(new RouteEffect.Lookup(leader, hop, _minTerm));
         if (view.IsHealthy(leader) || result.Relay != leader) return;
         // No voter finds the leader healthy, so the candidate lost because a voter suspects it too. Another primary may win.
-        foreach (var node in view.Plan.WriteTargets)
+        foreach (var node in view.Plan.AllPrimaries)
         {
             if (node != candidate && view.IsHealthy(node)) effects.Add(new RouteEffect.Lookup(node, node, _minTerm));
         }
@@ -219,7 +219,7 @@ internal sealed class PartitionRoute
     {
         if (!view.ReachesMajority) return null;
         NodeId? slow = null;
-        foreach (var node in view.Plan.WriteTargets)
+        foreach (var node in view.Plan.AllPrimaries)
         {
             if (!view.IsReachable(node) || view.Now < _declinedUntil.GetValueOrDefault(node)) continue;
             if (!view.IsSlow(node)) return node;

@@ -217,6 +217,12 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     {
         if (read.Term.IsNone || Replica.IsConfirmed(read.Term)) return true;
         if (read.Term < Replica.Promised) return Refuse(Refusal.StaleTerm);
+        ReadAfterPromise(read);
+        return false;
+    }
+
+    private void ReadAfterPromise(ReplicaProtocol.ReadReplica read)
+    {
         var (self, sender) = (Self, Sender);
         var call = _calls.Add(result =>
         {
@@ -225,7 +231,6 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         });
         Replica.OnPromise(call, read.Term, Effects);
         Perform();
-        return false;
     }
 
     private void OnPreVote(LeaderProtocol.RequestPreVote m)

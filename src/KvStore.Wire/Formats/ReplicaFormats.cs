@@ -204,15 +204,16 @@ internal static class ReplicaFormats
 
     private static ReplicaProtocol.StoreReplica ReadStore(ref WireReader reader)
     {
-        var store = new ReplicaProtocol.StoreReplica(
-            reader.Epoch(), reader.Partition(), reader.Key(), reader.State(), reader.NodeOrNone(), reader.Budget());
-        if (!reader.HasMore) return store;
+        var (epoch, partition, key, state) = (reader.Epoch(), reader.Partition(), reader.Key(), reader.State());
+        var (fallbackFor, budget) = (reader.NodeOrNone(), reader.Budget());
+        if (!reader.HasMore) return new(epoch, partition, key, state, fallbackFor, budget);
         var (answers, others, onlyRemoves) = (reader.LaterReplies(), reader.KeyStates(), reader.HasMore && reader.Flag());
-        var term = reader.LaterTerm();
-        if (answers.IsEmpty && others.IsEmpty && !onlyRemoves && term.IsNone) return store;
-        if (!others.IsEmpty && others.Select(static other => other.Key).Append(store.Key).Distinct().Count() <= others.Length)
+        if (!others.IsEmpty && others.Select(static other => other.Key).Append(key).Distinct().Count() <= others.Length)
             throw new WireFormatException("A key is stored twice in one batch.");
-        return store with { Answers = answers, Others = others, OnlyRemoves = onlyRemoves, Term = term };
+        return new(epoch, partition, key, state, fallbackFor, budget)
+        {
+            Answers = answers, Others = others, OnlyRemoves = onlyRemoves, Term = reader.LaterTerm(),
+        };
     }
 
     private static ReadReply ReadReply(ref WireReader reader)
