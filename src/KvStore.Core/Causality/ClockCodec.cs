@@ -18,7 +18,8 @@ internal static class ClockCodec
     /// <summary>The longest dot, in bytes.</summary>
     public const int MaxDot = NodeId.Size + 2 * MaxVarint;
 
-    private const int MinDot = NodeId.Size + 2;
+    /// <summary>The shortest dot, in bytes.</summary>
+    public const int MinDot = NodeId.Size + 2;
 
     /// <summary>A bound on the encoded size of a vector, in bytes.</summary>
     public static int MaxSize(VersionVector vector) => MaxVarint + vector.Count * MaxDot;
@@ -101,7 +102,7 @@ internal static class ClockCodec
                 return false;
         }
 
-        vector = VersionVector.FromSorted(entries);
+        vector = VersionVector.Wrap(entries);
         return true;
     }
 }

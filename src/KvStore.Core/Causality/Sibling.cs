@@ -9,7 +9,8 @@ namespace KvStore.Core.Causality;
 /// </summary>
 public sealed class Sibling
 {
-    private Sibling(Dot dot, ReadOnlyMemory<byte> value, bool isTombstone)
+    /// <summary>A tombstone's value must be empty.</summary>
+    internal Sibling(Dot dot, ReadOnlyMemory<byte> value, bool isTombstone)
     {
         Invariant.Check(dot.Counter > 0);
         (Dot, Value, IsTombstone) = (dot, value, isTombstone);

@@ -83,6 +83,10 @@ public sealed class SiblingSet
         return new SiblingSet(context, siblings.ToArray());
     }
 
+    /// <summary>Takes over an array of siblings that satisfy the invariants.</summary>
+    internal static SiblingSet Wrap(VersionVector context, Sibling[] siblings) =>
+        siblings.Length == 0 ? Empty : new SiblingSet(context, siblings);
+
     /// <summary>Returns the same heads and clock with these cells. An empty state stays empty.</summary>
     internal SiblingSet With(CellMap cells)
     {
@@ -196,12 +200,9 @@ public sealed class SiblingSet
     public SiblingSet Update(VersionVector context, Sibling version)
     {
         Invariant.Check(IsPlain && !Context.Covers(version.Dot));
-        var kept = new List<Sibling>(Count + 1);
-        foreach (var sibling in Discard(context))
-            kept.Add(sibling);
-        kept.Add(version);
-        kept.Sort(static (x, y) => x.Dot.CompareTo(y.Dot));
-        return new SiblingSet(Context.Join(context).With(version.Dot), [.. kept]);
+        Sibling[] kept = context.Covers(Context) ? [version] : [.. Discard(context), version];
+        Array.Sort(kept, static (x, y) => x.Dot.CompareTo(y.Dot));
+        return new SiblingSet(Context.Join(context).With(version.Dot), kept);
     }
 
     /// <summary>The versions that a context does not cover: those that a write based on it leaves in place.</summary>

@@ -62,23 +62,23 @@ internal static class SiblingSetCodec
             return false;
         rest = rest[1..];
         if (!ClockCodec.TryReadVector(ref rest, out var context) || !ClockCodec.TryReadVarint(ref rest, out var count)
-            || count > (ulong)rest.Length)
+            || count > (ulong)(rest.Length / ClockCodec.MinDot))
             return false;
-        var siblings = new List<Sibling>((int)Math.Min(count, 128));
-        for (var i = 0UL; i < count; i++)
+        var siblings = new Sibling[(int)count];
+        for (var i = 0; i < siblings.Length; i++)
         {
             if (!TryReadSibling(source, ref rest, out var sibling) || !context.Covers(sibling.Dot)
-                || (i > 0 && siblings[^1].Dot >= sibling.Dot))
+                || (i > 0 && siblings[i - 1].Dot >= sibling.Dot))
                 return false;
-            siblings.Add(sibling);
+            siblings[i] = sibling;
         }
 
         if (count == 0 && !context.IsEmpty)
             return false;
         if (source.Span[0] == ObjectFormat)
-            set = ObjectCodec.Read(source[^rest.Length..], context, [.. siblings]);
+            set = ObjectCodec.Read(source[^rest.Length..], context, siblings);
         else if (rest.IsEmpty)
-            set = SiblingSet.Of(context, [.. siblings]);
+            set = SiblingSet.Wrap(context, siblings);
         return set is not null;
     }
 
@@ -123,8 +123,11 @@ internal static class SiblingSetCodec
             return false;
         var value = source.Slice(source.Length - rest.Length, (int)length);
         rest = rest[(int)length..];
-        var version = (flags & TombstoneFlag) != 0 ? Sibling.Tombstone(dot) : Sibling.OfValue(dot, value);
-        sibling = version.With(new RequestId(session, sequence), new HybridTimestamp(stamp), (long)expiry);
+        var isTombstone = (flags & TombstoneFlag) != 0;
+        sibling = new Sibling(dot, isTombstone ? default : value, isTombstone)
+        {
+            Request = new RequestId(session, sequence), Timestamp = new HybridTimestamp(stamp), ExpiresAt = (long)expiry,
+        };
         return true;
     }
 

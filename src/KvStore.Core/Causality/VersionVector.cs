@@ -61,6 +61,9 @@ public sealed class VersionVector : IEquatable<VersionVector>
         return new VersionVector(entries.ToArray());
     }
 
+    /// <summary>Takes over an array of entries that satisfy the invariants.</summary>
+    internal static VersionVector Wrap(Dot[] entries) => entries.Length == 0 ? Empty : new VersionVector(entries);
+
     /// <summary>Returns the vector that covers one incarnation's events up to a dot.</summary>
     public static VersionVector Of(Dot dot)
     {

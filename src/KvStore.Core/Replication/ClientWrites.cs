@@ -122,8 +122,10 @@ internal sealed class ClientWrites(ReplicaOptions options)
 
         if (write.Mode == WriteMode.Overwrite || write.Policy == ConflictPolicy.LastWriterWins)
             context = context.Join(held.Context);
-        var version = (write.IsDelete ? Sibling.Tombstone(dot) : Sibling.OfValue(dot, write.Value))
-            .With(write.Request, stamp, write.IsDelete ? 0 : write.ExpiresAt);
+        var version = new Sibling(dot, write.IsDelete ? default : write.Value, write.IsDelete)
+        {
+            Request = write.Request, Timestamp = stamp, ExpiresAt = write.IsDelete ? 0 : write.ExpiresAt,
+        };
         var counter =
             write.History == ValueHistory.Replaced ? null : ObjectWrites.WriteCounter(held, version, write.History, second);
         after = counter ?? ObjectWrites.Put(held, context, version, second);
