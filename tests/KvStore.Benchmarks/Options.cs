@@ -1,4 +1,6 @@
+using System.ComponentModel;
 using System.Globalization;
+using System.Net.Sockets;
 
 namespace KvStore.Benchmarks;
 
@@ -39,6 +41,27 @@ internal sealed class Options
             options._values[option.Name] = option.Value is null ? "on" : arguments[++i];
         }
         return options;
+    }
+
+    /// <summary>Runs a benchmark with its options, reports unusable options and failures, and returns the exit code.</summary>
+    internal static int Run(string benchmark, Option[] known, string[] arguments, Func<Options, int> run)
+    {
+        if (Parse(benchmark, known, arguments, out var exitCode) is not { } options)
+            return exitCode;
+        try
+        {
+            return run(options);
+        }
+        catch (UsageException cause)
+        {
+            Console.Error.WriteLine($"{cause.Message} Nothing was run.");
+            return 2;
+        }
+        catch (Exception cause) when (cause is IOException or SocketException or Win32Exception)
+        {
+            Console.Error.WriteLine($"The run ended early: {cause.Message}");
+            return 1;
+        }
     }
 
     internal bool Flag(string name) => _values[name] == "on";

@@ -22,6 +22,9 @@ internal static class Program
         new(
             "faults", "latency, rate and errors while one node is frozen, cut off, stalling or has a failing disk",
             Faults.FaultsBenchmark.Run),
+        new(
+            "requests", "rate, latency and cost of requests beside release 0.2.0, Valkey and Kvrocks, and the cost by stage",
+            Requests.RequestsBenchmark.Run),
         new("tables", "one SSTable: build, point reads, scans", Engine.TablesCommand.Run),
         new(
             "core", "the protocols by themselves: cost of exchanges, gossip of up to 1,000 nodes, the codec",
@@ -32,8 +35,10 @@ internal static class Program
     {
         if (arguments is [Actors.RoundTripPeer.Command, ..])
             return Actors.RoundTripPeer.Run(arguments[1..]);
-        if (arguments is [Faults.Sandbox.Command, var directory, .. var options])
-            return Faults.FaultsBenchmark.RunChild(directory, options);
+        if (arguments is [Faults.FaultsBenchmark.ChildCommand, _, ..])
+            return Faults.FaultsBenchmark.RunChild(arguments[1], arguments[2..]);
+        if (arguments is [Requests.RequestsBenchmark.ChildCommand, _, ..])
+            return Requests.RequestsBenchmark.RunChild(arguments[1], arguments[2..]);
         var chosen = Benchmarks.FirstOrDefault(benchmark => benchmark.Name == arguments.FirstOrDefault());
         if (chosen is not null)
             return chosen.Run(arguments[1..]);

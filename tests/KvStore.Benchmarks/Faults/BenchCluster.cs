@@ -4,7 +4,7 @@ using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Faults;
 
-/// <summary>A new cluster with a strong bucket. Its nodes are killed when it is disposed, or when this process exits.</summary>
+/// <summary>A new cluster. Its nodes are killed when it is disposed, or when this process exits.</summary>
 internal sealed class BenchCluster : IDisposable
 {
     public const string StrongBucket = "strong";
@@ -14,11 +14,10 @@ internal sealed class BenchCluster : IDisposable
     private readonly string _app;
     private readonly string _directory;
 
-    /// <param name="shim">The library to preload into the nodes, or null.</param>
-    public BenchCluster(string app, int size, string parentDirectory, int portOffset, string? shim)
+    public BenchCluster(NodeSetup setup, int size, string parentDirectory, int portOffset)
     {
-        (_app, _directory) = (app, Path.Combine(parentDirectory, $"cluster-{portOffset}"));
-        Nodes = [.. Enumerable.Range(1, size).Select(n => new BenchNode(n, app, $"{_directory}/node-{n}", portOffset, shim))];
+        (_app, _directory) = (setup.App, Path.Combine(parentDirectory, $"cluster-{portOffset}"));
+        Nodes = [.. Enumerable.Range(1, size).Select(n => new BenchNode(n, setup, $"{_directory}/node-{n}", portOffset))];
         AppDomain.CurrentDomain.ProcessExit += KillNodes;
     }
 
@@ -30,12 +29,18 @@ internal sealed class BenchCluster : IDisposable
 
     public bool SeesSlowNode => Nodes.Any(node => node.SeesSlowNode);
 
+    /// <summary>Starts the nodes, and creates the strong bucket.</summary>
     public void Start()
+    {
+        StartNodes();
+        CreateBucket();
+    }
+
+    public void StartNodes()
     {
         foreach (var node in Nodes) node.Configure(Nodes.Select(member => member.Member));
         foreach (var node in Nodes) node.Start();
         foreach (var node in Nodes) node.WaitUntilReady();
-        CreateBucket();
     }
 
     public void Dispose()

@@ -6,10 +6,8 @@ using KvStore.Cli.LocalCluster;
 
 namespace KvStore.Benchmarks.Faults;
 
-/// <summary>
-/// One node process at default settings. Its remoting port has a loopback address of its own, which identifies its packets.
-/// </summary>
-internal sealed partial class BenchNode(int number, string app, string directory, int portOffset, string? shim) : IDisposable
+/// <summary>One node process. Its remoting port has a loopback address of its own, which identifies its packets.</summary>
+internal sealed partial class BenchNode(int number, NodeSetup setup, string directory, int portOffset) : IDisposable
 {
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromMinutes(1);
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = ReadyWithin };
@@ -30,6 +28,8 @@ internal sealed partial class BenchNode(int number, string app, string directory
 
     public string ControlFile => Path.Combine(directory, "control");
 
+    public int ProcessId => _process?.Id ?? throw new IOException($"Node {number} is not running.");
+
     public bool HasExited => _process is not { HasExited: false };
 
     /// <summary>How often this process has reported a slow node.</summary>
@@ -46,27 +46,30 @@ internal sealed partial class BenchNode(int number, string app, string directory
     {
         Directory.CreateDirectory(directory);
         FaultShim.Set(ControlFile, DiskFault.None);
+        // Release 0.2.0 knows the listeners only by their former name.
         File.WriteAllText(ConfigFile, $$"""
             kv-store {
               node.id = "{{_id}}"
               cluster.members = ["{{string.Join("\", \"", members)}}"]
-              listeners.resp.port = {{Redis.Port}}
-              listeners.http.port = {{Web.Port}}
+              doors.resp.port = {{Redis.Port}}
+              doors.http.port = {{Web.Port}}
             }
             petabridge.cmd.port = {{9109 + portOffset + number}}
             akka.remote.dot-netty.tcp { hostname = "{{Address}}", port = {{RemotingPort}} }
+            {{setup.Settings}}
             """);
     }
 
     public void Start()
     {
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(app, "KvStore.Server.dll"), "--config", ConfigFile, "--init"])
+        var server = Path.Combine(setup.App, "KvStore.Server.dll");
+        var start = new ProcessStartInfo("dotnet", [server, "--config", ConfigFile, "--init"])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        FastWarmUp.AddTo(start.Environment);
-        if (shim is not null)
+        if (!setup.KeepsRuntimeDefaults) FastWarmUp.AddTo(start.Environment);
+        if (setup.Shim is { } shim)
         {
             start.Environment["LD_PRELOAD"] = shim;
             start.Environment["BENCH_FAULT_CONTROL"] = ControlFile;
@@ -96,11 +99,15 @@ internal sealed partial class BenchNode(int number, string app, string directory
 
     /// <summary>Returns the sum of a metric's series, or null if the node reports none.</summary>
     public double? Metric(string name) =>
-        (Get("/metrics") ?? "").Split('\n')
-            .Where(line =>
-                line.StartsWith(name + " ", StringComparison.Ordinal) || line.StartsWith(name + "{", StringComparison.Ordinal))
-            .Select(line => line[Math.Max(name.Length, line.LastIndexOf('}') + 1)..].Trim().Split(' ')[0])
-            .Aggregate((double?)null, (sum, value) => (sum ?? 0) + double.Parse(value, CultureInfo.InvariantCulture));
+        Metrics(name).Aggregate((double?)null, (sum, series) => (sum ?? 0) + series.Value);
+
+    /// <summary>Returns the series of some metrics, all from one scrape.</summary>
+    public IReadOnlyList<(string Name, string Labels, double Value)> Metrics(params string[] names) =>
+    [
+        .. from Match line in SeriesLine().Matches(Get("/metrics") ?? "")
+           where names.Contains(line.Groups[1].Value)
+           select (line.Groups[1].Value, line.Groups[2].Value, double.Parse(line.Groups[3].Value, CultureInfo.InvariantCulture)),
+    ];
 
     /// <summary>Returns the output of the current process.</summary>
     public string[] Log()
@@ -139,4 +146,7 @@ internal sealed partial class BenchNode(int number, string app, string directory
 
     [GeneratedRegex(@"Node (\S+) is (no longer )?slow")]
     private static partial Regex HealthLine();
+
+    [GeneratedRegex(@"^(\w+)(\{.*\})? (\S+)", RegexOptions.Multiline)]
+    private static partial Regex SeriesLine();
 }

@@ -1,6 +1,3 @@
-using System.ComponentModel;
-using System.Net.Sockets;
-
 namespace KvStore.Benchmarks.Faults;
 
 /// <summary>
@@ -9,8 +6,10 @@ namespace KvStore.Benchmarks.Faults;
 /// </summary>
 internal static class FaultsBenchmark
 {
+    public const string ChildCommand = "faults-child";
+
     internal static int Run(string[] arguments) => WithPlan(arguments, _ => OperatingSystem.IsLinux()
-        ? Sandbox.Run(arguments)
+        ? Sandbox.Run(ChildCommand, arguments, isolate: true)
         : throw new UsageException("This benchmark needs Linux."));
 
     /// <summary>The entry point of the process that <see cref="Sandbox"/> starts.</summary>
@@ -29,11 +28,12 @@ internal static class FaultsBenchmark
     private static void PrintFaults(FaultPlan plan, string directory, PacketFilter? filter, string? filterProblem)
     {
         var (shim, shimProblem) = FaultShim.Compile(directory);
+        var setup = new NodeSetup(plan.App) { Shim = shim };
         foreach (var size in plan.Sizes)
         {
             Console.WriteLine($"\n{size} nodes, {plan.Rate} requests per second, each fault for {plan.Seconds} s:\n");
             Console.WriteLine(FaultResult.TableHead);
-            using var run = new FaultRun(plan, () => new BenchCluster(plan.App, size, directory, plan.PortOffset, shim), filter);
+            using var run = new FaultRun(plan, () => new BenchCluster(setup, size, directory, plan.PortOffset), filter);
             foreach (var fault in plan.Faults)
             {
                 var problem = fault.Injection switch
@@ -47,23 +47,6 @@ internal static class FaultsBenchmark
         }
     }
 
-    private static int WithPlan(string[] arguments, Func<FaultPlan, int> run)
-    {
-        if (Options.Parse("faults", FaultPlan.Known, arguments, out var exitCode) is not { } options)
-            return exitCode;
-        try
-        {
-            return run(new FaultPlan(options));
-        }
-        catch (UsageException cause)
-        {
-            Console.Error.WriteLine($"{cause.Message} Nothing was run.");
-            return 2;
-        }
-        catch (Exception cause) when (cause is IOException or SocketException or Win32Exception)
-        {
-            Console.Error.WriteLine($"The run ended early: {cause.Message}");
-            return 1;
-        }
-    }
+    private static int WithPlan(string[] arguments, Func<FaultPlan, int> run) =>
+        Options.Run("faults", FaultPlan.Known, arguments, options => run(new FaultPlan(options)));
 }

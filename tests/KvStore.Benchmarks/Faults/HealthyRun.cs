@@ -15,7 +15,7 @@ internal static class HealthyRun
 
     private static string Measure(FaultPlan plan, int size, string directory)
     {
-        using var cluster = new BenchCluster(plan.App, size, directory, plan.PortOffset, shim: null);
+        using var cluster = new BenchCluster(new NodeSetup(plan.App), size, directory, plan.PortOffset);
         cluster.Start();
         ClosedLoad.Run(cluster.Endpoints, plan.WarmUp);
         var (reportsBefore, electionsBefore) = (cluster.SlowReports, ElectionsOf(cluster));

@@ -21,8 +21,8 @@ internal static class RateComparison
 
     private static string Measure(FaultPlan plan, string otherApp, int size, string directory)
     {
-        using var own = new BenchCluster(plan.App, size, directory, plan.PortOffset, shim: null);
-        using var other = new BenchCluster(otherApp, size, directory, plan.PortOffset + PortDistance, shim: null);
+        using var own = new BenchCluster(new NodeSetup(plan.App), size, directory, plan.PortOffset);
+        using var other = new BenchCluster(new NodeSetup(otherApp), size, directory, plan.PortOffset + PortDistance);
         foreach (var cluster in new[] { own, other })
         {
             cluster.Start();

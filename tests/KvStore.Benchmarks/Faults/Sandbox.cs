@@ -6,24 +6,23 @@ using KvStore.Benchmarks.Load;
 namespace KvStore.Benchmarks.Faults;
 
 /// <summary>
-/// Runs the fault benchmark in a child process with a temporary directory and, if the system permits it, with private network and
-/// process namespaces. Packet filters then cannot affect the machine, and the kernel ends every node when the child ends.
+/// Runs a benchmark in a child process with a temporary directory. An isolated child also has private network and process
+/// namespaces, if the system permits it. Packet filters then cannot affect the machine, and the kernel ends every node when the
+/// child ends.
 /// </summary>
 internal static class Sandbox
 {
-    /// <summary>The child's first argument. The directory and the benchmark's options follow.</summary>
-    public const string Command = "faults-child";
-
     private static readonly string[] Unshare = ["--map-root-user", "--net", "--pid", "--mount-proc", "--kill-child"];
 
     /// <summary>Whether this process is the first of its process namespace, as the child of unshare is.</summary>
     public static bool IsIsolated => Environment.ProcessId == 1;
 
-    public static int Run(string[] arguments)
+    /// <param name="childCommand">The child's first argument. The directory and the benchmark's options follow.</param>
+    public static int Run(string childCommand, string[] arguments, bool isolate)
     {
         var directory = Directory.CreateTempSubdirectory("kv-bench-");
-        string[] command = ["dotnet", typeof(Sandbox).Assembly.Location, Command, directory.FullName, .. arguments];
-        if (CanIsolate()) command = ["unshare", .. Unshare, .. command];
+        string[] command = ["dotnet", typeof(Sandbox).Assembly.Location, childCommand, directory.FullName, .. arguments];
+        if (isolate && CanIsolate()) command = ["unshare", .. Unshare, .. command];
         try
         {
             using var child = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardInput = true })!;

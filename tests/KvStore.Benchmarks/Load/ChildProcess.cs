@@ -6,7 +6,7 @@ namespace KvStore.Benchmarks.Load;
 internal static class ChildProcess
 {
     /// <summary>Runs a program to its end, and returns its standard output and its duration.</summary>
-    /// <exception cref="IOException">The program failed. The message includes its standard error.</exception>
+    /// <exception cref="IOException">The program failed. The message includes its errors, or else its output.</exception>
     public static (string Output, double Seconds) Execute(string program, params string[] arguments)
     {
         var watch = Stopwatch.StartNew();
@@ -14,9 +14,9 @@ internal static class ChildProcess
         var errors = process.StandardError.ReadToEndAsync();
         var output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
-        return process.ExitCode == 0
-            ? (output, watch.Elapsed.TotalSeconds)
-            : throw new IOException($"{program} {string.Join(' ', arguments)} failed: {errors.Result}");
+        if (process.ExitCode == 0) return (output, watch.Elapsed.TotalSeconds);
+        var reason = errors.Result.Length > 0 ? errors.Result : output;
+        throw new IOException($"{program} {string.Join(' ', arguments)} failed: {reason}");
     }
 
     public static Process Start(string program, params string[] arguments) =>

@@ -1,0 +1,70 @@
+using System.Text;
+
+namespace KvStore.Benchmarks.Requests;
+
+/// <summary>
+/// The encoded commands of one operation, in which only some digits are replaced for each request: those of the key, those that
+/// make each write differ from the stored value, and one that chooses a member. Immutable.
+/// </summary>
+internal sealed class CommandTemplate
+{
+    public const int ValueBytes = 100;
+
+    private const string Key = "########", Noise = "%%%%%%", Member = "?";
+
+    /// <summary>Hashes and sorted sets stay this small, so that a faster build is not measured on larger objects.</summary>
+    private const int Members = 4;
+
+    private readonly byte[] _bytes;
+    private readonly int _keyAt, _noiseAt, _memberAt;
+
+    private CommandTemplate(params string[] commands)
+    {
+        var text = string.Concat(
+            from command in commands
+            let words = command.Split(' ')
+            select $"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"))}");
+        (Name, Replies, _bytes) = (commands[0].Split(' ')[0], commands.Length, Encoding.ASCII.GetBytes(text));
+        (_keyAt, _noiseAt, _memberAt) = (Find(Key), Find(Noise), Find(Member));
+
+        int Find(string placeholder) => text.IndexOf(placeholder, StringComparison.Ordinal);
+    }
+
+    public static CommandTemplate Get { get; } = new($"GET key:{Key}");
+
+    public static CommandTemplate Set { get; } = new($"SET key:{Key} {Value(Noise)}");
+
+    /// <summary>Both commands are sent together, which saves Valkey a round trip.</summary>
+    public static CommandTemplate SetAndWait { get; } = new($"SET key:{Key} {Value(Noise)}", "WAIT 1 0");
+
+    /// <summary>The writes that are compared with SET. Each has keys of its own.</summary>
+    public static IReadOnlyList<CommandTemplate> OtherWrites { get; } =
+    [
+        new($"INCR counter:{Key}"),
+        new($"HSET hash:{Key} field{Member} {Value(Noise)}"),
+        new($"LPUSH list:{Key} {Value(Noise)}"),
+        new($"ZADD zset:{Key} 1{Noise} {Value(Member)}"),
+    ];
+
+    public string Name { get; }
+
+    public int Replies { get; }
+
+    public int Length => _bytes.Length;
+
+    /// <summary>Writes one request of <see cref="Length"/> bytes.</summary>
+    public void Write(Span<byte> output, int key, ulong random)
+    {
+        _bytes.CopyTo(output);
+        WriteDigits(output.Slice(_keyAt, Key.Length), (uint)key);
+        if (_noiseAt >= 0) WriteDigits(output.Slice(_noiseAt, Noise.Length), (uint)(random >> 32));
+        if (_memberAt >= 0) output[_memberAt] = (byte)('0' + random % Members);
+    }
+
+    private static string Value(string start) => start.PadRight(ValueBytes, 'x');
+
+    private static void WriteDigits(Span<byte> digits, uint number)
+    {
+        for (var i = digits.Length - 1; i >= 0; i--, number /= 10) digits[i] = (byte)('0' + number % 10);
+    }
+}

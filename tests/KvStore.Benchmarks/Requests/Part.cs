@@ -1,0 +1,18 @@
+namespace KvStore.Benchmarks.Requests;
+
+/// <summary>One part of the benchmark, which `--parts` can select.</summary>
+internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedCluster = false)
+{
+    public static Part Release { get; } = new("release", ReleasePart.Print, UsesSharedCluster: true);
+
+    /// <summary>In the order in which they run. The commands add keys to the shared cluster, so they use it last.</summary>
+    public static IReadOnlyList<Part> All { get; } =
+    [
+        Release,
+        new("valkey", ValkeyPart.Print, UsesSharedCluster: true),
+        new("commands", CommandsPart.Print, UsesSharedCluster: true),
+        new("kvrocks", KvrocksPart.Print),
+        new("idle", IdlePart.Print),
+        new("stages", StagesPart.Print),
+    ];
+}

@@ -1,0 +1,30 @@
+namespace KvStore.Benchmarks.Requests;
+
+/// <summary>The samples of one system under one load.</summary>
+internal sealed class Rounds
+{
+    private readonly List<Sample> _samples = [];
+
+    public IReadOnlyList<Sample> Samples => _samples;
+
+    /// <summary>
+    /// Takes each measurement once in each round, so that changes in the machine's speed affect all alike. Every other round runs
+    /// in reverse, because a measurement can pay for the compactions that its predecessor caused.
+    /// </summary>
+    public static Rounds[] Alternate(int count, params Func<Sample>[] measurements)
+    {
+        var all = Array.ConvertAll(measurements, _ => new Rounds());
+        for (var round = 0; round < count; round++)
+        {
+            var order = Enumerable.Range(0, all.Length);
+            foreach (var i in round % 2 == 0 ? order : order.Reverse()) all[i]._samples.Add(measurements[i]());
+        }
+        return all;
+    }
+
+    public double Median(Func<Sample, double> figure)
+    {
+        var sorted = _samples.Select(figure).Order().ToList();
+        return (sorted[(sorted.Count - 1) / 2] + sorted[sorted.Count / 2]) / 2;
+    }
+}

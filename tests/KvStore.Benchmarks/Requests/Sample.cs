@@ -1,0 +1,11 @@
+namespace KvStore.Benchmarks.Requests;
+
+/// <summary>One measurement: the result of a load, and what the servers used meanwhile.</summary>
+internal sealed record Sample(LoadResult Load, Usage Usage)
+{
+    public double Rate => Load.Operations / Load.Seconds;
+
+    public double CpuMicroseconds => 1e6 * PerOperation(Usage.CpuSeconds);
+
+    public double PerOperation(string counter, string? stage = null) => Usage.Total(counter, stage) / Load.Operations;
+}

@@ -1,0 +1,106 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.NetworkInformation;
+using KvStore.Benchmarks.Faults;
+using KvStore.Benchmarks.Load;
+
+namespace KvStore.Benchmarks.Requests;
+
+/// <summary>
+/// Starts the servers of the parts. It owns one warm cluster of this build, which several parts share. A part owns the other
+/// servers that it asks for, and has at most one other cluster at a time.
+/// </summary>
+internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
+{
+    public const string ThisBuild = "this build";
+
+    /// <summary>The distance between the ports of the shared cluster, of a part's cluster, and of the peers.</summary>
+    private const int PortDistance = 20;
+
+    private static readonly TimeSpan ServesWithin = TimeSpan.FromSeconds(30);
+
+    private static readonly Workload[] WarmUpLoads =
+        [.. Workload.Concurrent.BothMixes(), .. Workload.Pipelined.BothMixes(), Workload.Sequential];
+
+    private BenchCluster? _sharedCluster;
+    private Subject? _shared;
+
+    public RequestsPlan Plan => plan;
+
+    public string Folder => directory;
+
+    /// <summary>Returns three warm nodes of this build at default settings, and starts them if necessary.</summary>
+    public Subject SharedCluster()
+    {
+        _sharedCluster ??= Start(new NodeSetup(plan.App), 3, plan.PortOffset);
+        return _shared ??= Warm(ThisBuild, _sharedCluster);
+    }
+
+    public void StopSharedCluster()
+    {
+        _sharedCluster?.Dispose();
+        (_sharedCluster, _shared) = (null, null);
+    }
+
+    public BenchCluster StartCluster(string app, int size, string settings = "") =>
+        Start(new NodeSetup(app) { Settings = settings }, size, plan.PortOffset + PortDistance);
+
+    /// <summary>Writes the keys to a new cluster, and warms it up with GET and SET.</summary>
+    public Subject Warm(string name, BenchCluster cluster)
+    {
+        WaitUntilServing(cluster);
+        var subject = Subject.Of(name, plan, cluster);
+        subject.WriteEachKey(CommandTemplate.Set);
+        subject.WarmUp(WarmUpLoads, plan.WarmUp);
+        return subject;
+    }
+
+    /// <param name="number">Distinguishes the peers that run at the same time.</param>
+    public PeerServer StartPeer(string program, int number, params string[] arguments)
+    {
+        var endpoint = new IPEndPoint(IPAddress.Loopback, 6379 + plan.PortOffset + 2 * PortDistance + number);
+        RequireFree([endpoint]);
+        return PeerServer.Start(program, endpoint, Path.Combine(directory, $"peer-{number}"), arguments);
+    }
+
+    /// <summary>Tries until every node accepts a write, because nodes that are ready may not have met yet.</summary>
+    public static void WaitUntilServing(BenchCluster cluster)
+    {
+        var waited = Stopwatch.StartNew();
+        foreach (var node in cluster.Nodes)
+        {
+            using var connection = new RespConnection(node.Redis) { ReplyWithin = ServesWithin };
+            while (connection.Call("SET", "ready", "yes").Error is { } error)
+            {
+                if (waited.Elapsed > ServesWithin) throw new IOException($"Node {node.Number} does not accept writes: {error}");
+                Thread.Sleep(200);
+            }
+        }
+    }
+
+    public void Dispose() => StopSharedCluster();
+
+    /// <summary>Otherwise the load could overwrite the data of a server that already has the port.</summary>
+    private static void RequireFree(IEnumerable<IPEndPoint> endpoints)
+    {
+        var used = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port).ToList();
+        if (endpoints.FirstOrDefault(endpoint => used.Contains(endpoint.Port)) is { } taken)
+            throw new IOException($"Port {taken.Port} is in use. Choose other ports with --port-offset.");
+    }
+
+    private BenchCluster Start(NodeSetup setup, int size, int portOffset)
+    {
+        var cluster = new BenchCluster(setup with { KeepsRuntimeDefaults = true }, size, directory, portOffset);
+        try
+        {
+            RequireFree(cluster.Nodes.SelectMany(node => new[] { node.Redis, node.Web }));
+            cluster.StartNodes();
+            return cluster;
+        }
+        catch
+        {
+            cluster.Dispose();
+            throw;
+        }
+    }
+}
