@@ -10,7 +10,12 @@ namespace KvStore.EndToEnd;
 /// </summary>
 public sealed class ClusterClientsSpec
 {
-    private const string Settings = "kv-store { listeners.resp.cluster.enabled = on, cluster.partitions = 64 }";
+    /// <summary>
+    /// Slots move off a slow node, and new nodes on a busy machine can find each other slow. Here only the membership moves them.
+    /// </summary>
+    private const string Settings =
+        "kv-store { listeners.resp.cluster.enabled = on, cluster.partitions = 64, timeouts.slow-node = 1m }";
+
     private const int KeysOfEach = 32;
     private static readonly RedisKey[] Keys = [.. Enumerable.Range(0, KeysOfEach).Select(i => (RedisKey)$"dotnet:{i}")];
 
@@ -24,7 +29,7 @@ public sealed class ClusterClientsSpec
             "/usr/bin/python3", "tests/KvStore.EndToEnd.Tests/RealClients/cluster.py", group[1].ClusterPort);
         await using var dotnet = await Connect(group[1].ClusterPort);
         var rounds = 0;
-        Assert.True(await RoundFindsAll());
+        Assert.All(await RoundOfAll(), line => Assert.Equal(AtAllNodes(), line));
 
         var fourth = group.Join(Settings);
         await RingChanges.UntilStaged(group[1].Api);
@@ -50,13 +55,17 @@ public sealed class ClusterClientsSpec
         await using var plain = await Connect(group[3].Ports.Resp);
         Assert.All(await plain.GetDatabase().StringGetAsync(Keys), count => Assert.Equal(rounds, (int)count));
 
-        async Task<bool> RoundFindsAll()
+        string AtAllNodes() => $"{rounds} at {string.Join(',', Ports(group))}";
+
+        async Task<bool> RoundFindsAll() => (await RoundOfAll()).All(line => line == AtAllNodes());
+
+        async Task<string[]> RoundOfAll()
         {
             rounds++;
             var said = await Task.WhenAll(Round(dotnet.GetDatabase()), ioredis.Round(), python.Round());
             Assert.All(
                 said, line => Assert.True(line.StartsWith($"{rounds} at ", StringComparison.Ordinal), $"round {rounds}: {line}"));
-            return said.All(line => line == $"{rounds} at {string.Join(',', Ports(group))}");
+            return said;
         }
     }
 
