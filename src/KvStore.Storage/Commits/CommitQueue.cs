@@ -169,12 +169,7 @@ internal sealed class CommitQueue(
         try
         {
             log.Current.AppendBatch(sequence, batch.Count, batch.Operations);
-            ReadOnlySpan<byte> rest = batch.Operations;
-            while (Operations.TryRead(ref rest, out ValueKind kind, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value))
-            {
-                views.Active.Add(sequence, kind, key, value);
-                sequence += 1;
-            }
+            views.Active.AddBatch(sequence, batch.Operations);
         }
         catch (Exception e)
         {

@@ -1,3 +1,6 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using KvStore.Storage.CommitLog;
 using KvStore.Storage.Format;
 using KvStore.Storage.Iterators;
 using KvStore.Storage.Tables;
@@ -12,6 +15,9 @@ internal sealed unsafe class MemTable
 {
     /// <summary>The number of a key's versions that a read of an older state skips linearly before it searches instead.</summary>
     private const int MaxWalk = 8;
+
+    /// <summary>The number of keys whose searches overlap: about as many as a core has cache misses outstanding.</summary>
+    private const int PrefetchedKeys = 16;
 
     private readonly Arena _arena;
     private readonly PointIndex _index;
@@ -55,6 +61,20 @@ internal sealed unsafe class MemTable
             AddPoint(key, InternalKey.Pack(sequence, kind), value);
         Count++;
         LastSequence = sequence;
+    }
+
+    /// <summary>Adds the encoded operations of a batch, under consecutive sequence numbers.</summary>
+    internal void AddBatch(SequenceNumber sequence, ReadOnlySpan<byte> operations)
+    {
+        while (!operations.IsEmpty)
+        {
+            int count = PrefetchFirst(operations);
+            for (; count > 0 && Operations.TryRead(ref operations, out ValueKind kind, out var key, out var value); count--)
+            {
+                Add(sequence, kind, key, value);
+                sequence += 1;
+            }
+        }
     }
 
     /// <summary>
@@ -111,6 +131,22 @@ internal sealed unsafe class MemTable
             _arena.FreeAll();
             _index.Free();
         }
+    }
+
+    /// <summary>Prefetches the places of the first operations, and returns their number.</summary>
+    private int PrefetchFirst(ReadOnlySpan<byte> operations)
+    {
+        Span<SkipList.Search> searches = stackalloc SkipList.Search[PrefetchedKeys];
+        int count = 0;
+        fixed (byte* pinned = operations)
+        {
+            while (count < PrefetchedKeys && Operations.TryRead(ref operations, out _, out var key, out _))
+                searches[count++] = new SkipList.Search((byte*)Unsafe.AsPointer(ref MemoryMarshal.GetReference(key)), key.Length);
+            if (count > 1)
+                _entries.Prefetch(searches[..count]);
+        }
+
+        return count > 0 ? count : throw new InvalidOperationException("A batch ends within an operation.");
     }
 
     private void AddPoint(ReadOnlySpan<byte> key, ulong trailer, ReadOnlySpan<byte> value)

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using KvStore.Storage.Tables;
 
 namespace KvStore.Storage.Memory;
 
@@ -70,6 +71,29 @@ internal sealed unsafe class SkipList
         }
 
         return Splice(prefix, key, trailer, value);
+    }
+
+    /// <summary>
+    /// Loads the nodes that the insertions of these keys will visit into the processor's cache. A search is a chain of dependent
+    /// cache misses, so the searches advance in turn, and their misses overlap.
+    /// </summary>
+    internal void Prefetch(Span<Search> searches)
+    {
+        foreach (ref Search search in searches)
+        {
+            search.Target.Prefix = PrefixOf(new ReadOnlySpan<byte>(search.Target.Key, search.Target.Length));
+            search.Node = _head;
+            search.Level = _height - 1;
+        }
+
+        for (int open = searches.Length; open > 0;)
+        {
+            for (int i = 0; i < open; i++)
+            {
+                if (!Step(ref searches[i]))
+                    searches[i--] = searches[--open];
+            }
+        }
     }
 
     /// <summary>Returns the first node at or after (key, trailer), or null.</summary>
@@ -175,6 +199,21 @@ internal sealed unsafe class SkipList
         }
     }
 
+    /// <summary>Makes one comparison, and prefetches the node of the next. Returns false at the end of the search.</summary>
+    private static bool Step(ref Search search)
+    {
+        Link* link = Node.Links(search.Node, search.Level);
+        if (IsBefore(link, in search.Target))
+            search.Node = link->Target;
+        else if (--search.Level < 0)
+            return false;
+        Node* next = Node.Links(search.Node, search.Level)->Target;
+        BlockMemory.Prefetch(next);
+        // Most nodes that are reached on a level end there, so this is the end of the compared bytes.
+        BlockMemory.Prefetch((byte*)Node.Links(next, search.Level + 1) + search.Target.Length);
+        return true;
+    }
+
     private Node* LastBefore(in Target target)
     {
         Node* node = _head;
@@ -265,7 +304,15 @@ internal sealed unsafe class SkipList
             new((byte*)node + node->KeyOffset + node->KeyLength, node->ValueLength);
     }
 
-    private ref struct Target
+    /// <summary>A search of <see cref="Prefetch"/> for the place of a key's next entry. The key must be pinned.</summary>
+    internal struct Search(byte* key, int length)
+    {
+        internal Target Target = new() { Key = key, Length = length, Trailer = ulong.MaxValue };
+        internal Node* Node;
+        internal int Level;
+    }
+
+    internal struct Target
     {
         internal ulong Prefix;
         internal byte* Key;

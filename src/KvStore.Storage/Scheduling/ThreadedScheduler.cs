@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace KvStore.Storage.Scheduling;
@@ -9,10 +8,8 @@ namespace KvStore.Storage.Scheduling;
 /// </summary>
 public sealed class ThreadedScheduler : IEngineScheduler
 {
-    private readonly BlockingCollection<Action>[] _lanes =
-        [.. Enum.GetValues<JobLane>().Select(_ => new BlockingCollection<Action>())];
+    private readonly Lane[] _lanes = [.. Enum.GetValues<JobLane>().Select(_ => new Lane())];
     private readonly List<Thread> _threads = [];
-    private volatile bool _stopping;
 
     public ThreadedScheduler(int compactionThreads)
     {
@@ -25,19 +22,7 @@ public sealed class ThreadedScheduler : IEngineScheduler
 
     public TimeSpan Now => Stopwatch.GetElapsedTime(0);
 
-    public void Enqueue(JobLane lane, Action job)
-    {
-        if (_stopping)
-            return;
-        try
-        {
-            _lanes[(int)lane].Add(job);
-        }
-        catch (InvalidOperationException) when (_stopping)
-        {
-            // Disposed between the check and the call. The job is dropped, like every job that has not started.
-        }
-    }
+    public void Enqueue(JobLane lane, Action job) => _lanes[(int)lane].Add(job);
 
     public IDisposable After(TimeSpan delay, JobLane lane, Action job)
     {
@@ -56,27 +41,19 @@ public sealed class ThreadedScheduler : IEngineScheduler
 
     public void Dispose()
     {
-        if (_stopping)
-            return;
-        _stopping = true;
-        foreach (BlockingCollection<Action> lane in _lanes)
-            lane.CompleteAdding();
+        foreach (Lane lane in _lanes)
+            lane.Stop();
         foreach (Thread thread in _threads)
             thread.Join();
-        foreach (BlockingCollection<Action> lane in _lanes)
-            lane.Dispose();
     }
 
     private void Start(string name, JobLane lane)
     {
-        BlockingCollection<Action> jobs = _lanes[(int)lane];
+        Lane jobs = _lanes[(int)lane];
         var thread = new Thread(() =>
         {
-            foreach (Action job in jobs.GetConsumingEnumerable())
-            {
-                if (!_stopping)
-                    job();
-            }
+            while (jobs.Take() is { } job)
+                job();
         })
         {
             Name = name,
@@ -84,5 +61,46 @@ public sealed class ThreadedScheduler : IEngineScheduler
         };
         _threads.Add(thread);
         thread.Start();
+    }
+
+    /// <summary>
+    /// A queue of jobs whose threads sleep as soon as it is empty. The framework's blocking queue spins first, which after each
+    /// sync costs about as much processor time as the sync itself.
+    /// </summary>
+    private sealed class Lane
+    {
+        private readonly Queue<Action> _jobs = new();
+        private bool _isStopped;
+
+        internal void Add(Action job)
+        {
+            lock (_jobs)
+            {
+                if (_isStopped)
+                    return;
+                _jobs.Enqueue(job);
+                Monitor.Pulse(_jobs);
+            }
+        }
+
+        /// <summary>Waits for a job. Returns null once the lane is stopped.</summary>
+        internal Action? Take()
+        {
+            lock (_jobs)
+            {
+                while (!_isStopped && _jobs.Count == 0)
+                    Monitor.Wait(_jobs);
+                return _isStopped ? null : _jobs.Dequeue();
+            }
+        }
+
+        internal void Stop()
+        {
+            lock (_jobs)
+            {
+                _isStopped = true;
+                Monitor.PulseAll(_jobs);
+            }
+        }
     }
 }
