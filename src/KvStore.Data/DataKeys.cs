@@ -145,6 +145,12 @@ internal static class DataKeys
     /// <summary>A replica's state of one key: a <see cref="Core.Causality.SiblingSet"/>.</summary>
     public static byte[] State(PartitionId partition, BucketKey name) => Under(partition, StateArea, name);
 
+    /// <summary>Like <see cref="State"/>, into a buffer of <see cref="StateSize"/> bytes.</summary>
+    public static void WriteState(Span<byte> key, PartitionId partition, BucketKey name) =>
+        WriteUnder(key, partition, StateArea, name);
+
+    public static int StateSize(BucketKey name) => PartitionHeader + NameSize(name);
+
     /// <summary>All registers of one partition, in the order of their names.</summary>
     public static byte[] Registers(PartitionId partition) => InPartition(partition, RegisterArea);
 
@@ -297,11 +303,16 @@ internal static class DataKeys
     private static byte[] Under(PartitionId partition, byte area, BucketKey name)
     {
         var key = new byte[PartitionHeader + NameSize(name)];
-        key[0] = PartitionSpace;
-        BinaryPrimitives.WriteUInt16BigEndian(key.AsSpan(1), (ushort)partition.Value);
-        key[3] = area;
-        WriteName(key.AsSpan(PartitionHeader), name);
+        WriteUnder(key, partition, area, name);
         return key;
+    }
+
+    private static void WriteUnder(Span<byte> key, PartitionId partition, byte area, BucketKey name)
+    {
+        key[0] = PartitionSpace;
+        BinaryPrimitives.WriteUInt16BigEndian(key[1..], (ushort)partition.Value);
+        key[3] = area;
+        WriteName(key[PartitionHeader..], name);
     }
 
     /// <summary>

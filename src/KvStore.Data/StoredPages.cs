@@ -1,6 +1,7 @@
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Storage;
+using KvStore.Storage.Iterators;
 
 namespace KvStore.Data;
 
@@ -12,11 +13,19 @@ internal sealed class StoredPages(LsmStore store, NodeId holder, PartitionId par
 {
     public NodeId Holder => holder;
 
+    /// <summary>Called before a read that needs the disk.</summary>
+    public Action? BeforeDiskRead { get; init; }
+
     public byte[]? Read(BucketKey key, long page)
     {
         try
         {
-            return store.Get(DataKeys.Page(partition, key, page), snapshot);
+            var name = DataKeys.Page(partition, key, page);
+            var copy = new CopySink();
+            if (BeforeDiskRead is not null && store.TryGetCached(name, snapshot, ref copy) != CachedLookup.NotCached)
+                return copy.Bytes;
+            BeforeDiskRead?.Invoke();
+            return store.Get(name, snapshot);
         }
         catch (CorruptionException)
         {
@@ -26,5 +35,12 @@ internal sealed class StoredPages(LsmStore store, NodeId holder, PartitionId par
         {
             throw new CellsException(key, CellsProblem.Refused);
         }
+    }
+
+    private struct CopySink : IValueSink
+    {
+        public byte[]? Bytes;
+
+        public void Accept(ReadOnlySpan<byte> value) => Bytes = value.ToArray();
     }
 }

@@ -7,6 +7,8 @@ using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
 using KvStore.Node.Clocks;
 using KvStore.Node.Settings;
+using KvStore.Server.Requests;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Server;
@@ -15,17 +17,20 @@ namespace KvStore.Server;
 /// The listeners' access to the store. Sends each request to this node's coordinator with a request ID and a time budget, and
 /// bounds the wait for the reply. Thread-safe.
 /// </summary>
-internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings)
+internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings, IWorkQueue? queue = null)
 {
     /// <summary>The extra wait beyond a request's budget, so that the coordinator's own timeout reply arrives first.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
 
     private readonly ulong _session = (ulong)Random.Shared.NextInt64() | 1;
-    private readonly RequestSender _sender = new(coordinator, Grace);
+    private readonly RequestSender _sender = new(coordinator, Grace) { Queue = queue ?? ThreadPoolQueue.Instance };
     private readonly RequestSender _internal = new(coordinator, Grace) { IsInternal = true };
     private ulong _lastRequest;
 
     internal IActorRef Coordinator => coordinator;
+
+    /// <summary>Runs the listeners' work that follows a reply.</summary>
+    internal IWorkQueue Queue => _sender.Queue;
 
     public int MaxValueBytes => settings.Limits.ValueBytes;
 
@@ -49,8 +54,8 @@ internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settin
     public ClientProtocol.Get Get(BucketKey key) => new(NextRequest(), key, settings.Timeouts.Request) { KnowsObjects = true };
 
     /// <summary>Creates a write that replaces the key's content, whatever its type. A null value deletes.</summary>
-    public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value) =>
-        new(NextRequest(), key, value, settings.Timeouts.Request) { ReplacesObjects = true };
+    public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value, long expiresAt = 0) =>
+        new(NextRequest(), key, value, settings.Timeouts.Request) { ReplacesObjects = true, ExpiresAt = expiresAt };
 
     public ClientProtocol.DoRegister Register(BucketKey key, RegisterCommand command) =>
         new(NextRequest(), key, command, settings.Timeouts.Request);
@@ -79,6 +84,14 @@ internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settin
     /// <summary>Returns the coordinator's reply, or null on a timeout. <see cref="RequestSender"/> retries writes.</summary>
     public Task<IWireMessage?> Ask(ClientProtocol.IClientRequest request, CancellationToken cancelled) =>
         _sender.Send(request, cancelled);
+
+    /// <summary>Like <see cref="Ask"/>, but without a task: the reply goes to <paramref name="pending"/>.</summary>
+    internal void Send(ClientProtocol.IClientRequest request, PendingRequest pending, CancellationToken cancelled) =>
+        pending.Start(_sender, request, cancelled);
+
+    /// <summary>Sends a command to its key's leader. The reply goes to <paramref name="pending"/>.</summary>
+    internal void Send(BucketKey key, Invocation invocation, PendingRequest pending, CancellationToken cancelled) =>
+        Send(_sender.NextCommand(key, InvocationCodec.Encode(invocation), MaxBudget), pending, cancelled);
 
     private RequestId NextRequest() => new(_session, Interlocked.Increment(ref _lastRequest));
 }

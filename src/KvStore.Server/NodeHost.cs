@@ -19,6 +19,7 @@ using KvStore.Server.Settings;
 using KvStore.Server.WebUi;
 using KvStore.Server.WebUi.Playing;
 using KvStore.Transport;
+using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -58,18 +59,21 @@ internal static class NodeHost
     /// <param name="tls">The node's certificates; null without TLS.</param>
     /// <param name="startup">Options that apply only to this start.</param>
     /// <param name="play">The folder of a cluster started by kv up; null for any other node.</param>
+    /// <param name="loop">The event loop; null to use the thread pool.</param>
     /// <param name="stop">Completes when the process is asked to stop.</param>
     /// <param name="created">Called once the actor system has read its files.</param>
     public static async Task<int> Run(
         NodeConfiguration configuration, NodeSettings settings, ListenerSettings listeners, TlsSettings? tls, NodeStartup startup,
-        PlayFolder? play, Task stop, Action created)
+        PlayFolder? play, EventLoop? loop, Task stop, Action created)
     {
         if (!IPAddress.IsLoopback(listeners.Http.Endpoint.Address)) play = null;
         if (play is not null && !settings.Storage.InMemory)
             startup = startup with { FileSystem = new SlowDisk(play, settings.Id, TimeProvider.System).NewFileSystem() };
-        using var system = NewSystem(configuration, settings.Cluster.Name, ActorSystemSetup.Create(
+        var setup = ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(ConsoleListener.WithPassword(configuration.Settings, listeners)),
-            new KvSetup { Settings = settings, Startup = startup }, Kv.LogFilter()));
+            new KvSetup { Settings = settings, Startup = startup }, Kv.LogFilter());
+        using var system = NewSystem(
+            configuration, settings.Cluster.Name, loop is null ? setup : setup.And(new EventLoopSetup(loop)));
         created();
         if (listeners.Console is not null) ConsoleListener.Prepare(system);
         if (stop.IsCompleted) return StoppedEarly();
@@ -87,7 +91,7 @@ internal static class NodeHost
         var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
         using var playground = play is null ? null : new Playground(node, play, tls is not null, listeners.Http.Password);
-        await using var app = BuildListeners(node, address, listeners, tls);
+        await using var app = BuildListeners(node, address, listeners, tls, loop);
         WebUiEndpoints.Map(app, node, app.Services.GetRequiredService<KeySpaces>(), playground);
         await app.StartAsync();
         Announce(node, address, listeners, app.Urls);
@@ -128,7 +132,8 @@ internal static class NodeHost
         }
     }
 
-    private static WebApplication BuildListeners(KvNode node, Address address, ListenerSettings listeners, TlsSettings? tls)
+    private static WebApplication BuildListeners(
+        KvNode node, Address address, ListenerSettings listeners, TlsSettings? tls, EventLoop? loop)
     {
         // The other builders watch the working directory for settings, and would wake on every write to a data directory in it.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -153,7 +158,7 @@ internal static class NodeHost
                 FirstBucket = listeners.Resp.Bucket,
             });
         builder.Services.AddSingleton(services => new KeySpaces(
-            new KeyValueGateway(node.Coordinator, node.Settings) { Clock = NodeClock.Of(node) },
+            new KeyValueGateway(node.Coordinator, node.Settings, loop) { Clock = NodeClock.Of(node) },
             new BucketChanges(node.RingOwner), () => node.Ring, services.GetRequiredService<ListenerMetrics>()));
         builder.Services.AddSingleton(services => new RespListener(
             services.GetRequiredService<KeySpaces>(), services.GetRequiredService<RespConnections>(), listeners.Resp.Password,
@@ -170,7 +175,7 @@ internal static class NodeHost
         // An idle connection keeps its 4 KiB buffer, which saves one system call per request.
         builder.WebHost.UseSockets(
             sockets => (sockets.UnsafePreferInlineScheduling, sockets.WaitForDataBeforeAllocatingBuffer) = (true, false));
-        ListenerBindings.SpareDescriptors(builder.Services, listeners, tls);
+        ListenerBindings.SpareDescriptors(builder.Services, listeners, tls, loop);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

@@ -7,6 +7,7 @@ using KvStore.Server.Security;
 using KvStore.Server.Settings;
 using KvStore.Server.Timing;
 using KvStore.Server.WebUi.Playing;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Server;
 
@@ -29,8 +30,8 @@ internal static class Program
             foreach (var line in configuration.Remarks.Concat(RetiredSettings.GivenIn(configuration)))
                 await Console.Error.WriteLineAsync($"KvStore.Server: {line}");
             using var keys = RemotingKeys.AreWanted(configuration.Settings) ? new RemotingKeys() : null;
-            configuration = configuration.With(
-                keys is null ? TicklessScheduler.Settings : keys.Settings.WithFallback(TicklessScheduler.Settings));
+            var derived = keys is null ? TicklessScheduler.Settings : keys.Settings.WithFallback(TicklessScheduler.Settings);
+            configuration = configuration.With(derived);
             var reader = configuration.NewReader();
             var (node, listeners, process) =
                 (NodeSettings.Read(reader), ListenerSettings.Read(reader), ProcessSettings.Read(reader));
@@ -45,8 +46,11 @@ internal static class Program
             ListenerPorts.EnsureFree(listeners);
             if (tls is not null) keys?.Write(tls);
             var play = PlayFolder.Of(arguments.ConfigFile, System.Environment.GetEnvironmentVariable(PlayFolder.Variable));
+            if (process is { MeasuresStages: true, LoopThreads: > 0 }) StageMeter.Start();
+            using var loop = process.LoopThreads > 0 ? new EventLoop(process.LoopThreads) : null;
             return await NodeHost.Run(
-                configuration, node, listeners, tls, startup, play, stop!.Made, created: () => keys?.Dispose());
+                configuration.With(derived.WithFallback(process.Dispatchers)), node, listeners, tls, startup, play, loop,
+                stop!.Made, created: () => keys?.Dispose());
         }
         catch (Exception problem)
         {

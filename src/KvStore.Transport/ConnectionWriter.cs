@@ -1,3 +1,5 @@
+using KvStore.Transport.Loop;
+
 namespace KvStore.Transport;
 
 /// <summary>
@@ -10,6 +12,7 @@ namespace KvStore.Transport;
 /// </summary>
 internal sealed class ConnectionWriter(SocketChannel channel, int highWaterMark, TimeSpan flushWithin) : IThreadPoolWorkItem
 {
+    private readonly IWorkQueue _work = (IWorkQueue?)channel.Loop ?? ThreadPoolQueue.Instance;
     private readonly SendQueue _queue = new(highWaterMark);
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _hasSpoken;
@@ -22,11 +25,11 @@ internal sealed class ConnectionWriter(SocketChannel channel, int highWaterMark,
     /// <summary>Whether any bytes have been sent.</summary>
     public bool HasSpoken => _hasSpoken;
 
-    /// <summary>Queues a frame for sending on another thread. Returns false if the queue is full or closed.</summary>
+    /// <summary>Queues a frame for sending by a work item. Returns false if the queue is full or closed.</summary>
     public bool Write(ReadOnlySpan<byte> frame)
     {
         var isTaken = _queue.Add(frame, out var hasToSend);
-        if (hasToSend) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (hasToSend) _work.Post(this);
         return isTaken;
     }
 
@@ -44,7 +47,7 @@ internal sealed class ConnectionWriter(SocketChannel channel, int highWaterMark,
     /// <summary>Flushes the queue, shuts down the sending side, and lets the peer do the same.</summary>
     public void End()
     {
-        if (_queue.End()) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (_queue.End()) _work.Post(this);
         _ = CloseAfter(flushWithin);
     }
 

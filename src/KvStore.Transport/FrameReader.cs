@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace KvStore.Transport;
 
@@ -52,6 +53,7 @@ internal sealed class FrameReader(Stream stream, int greatest, Func<int, byte[]>
     }
 
     /// <summary>Reads the available bytes. Returns false at the end of the stream.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> Fill()
     {
         if (_large is not null)

@@ -7,6 +7,7 @@ using Akka.Actor;
 using Akka.Event;
 using Google.Protobuf;
 using KvStore.Transport.Connections;
+using KvStore.Transport.Loop;
 using KvStore.Transport.Tls;
 
 namespace KvStore.Transport;
@@ -18,7 +19,8 @@ namespace KvStore.Transport;
 /// <c>DirectConnection</c>.</para>
 /// <para>Thread-safe.</para>
 /// </summary>
-internal sealed class InboundHandshake(TransportSettings settings, TlsHandshake? tls, RefusalLog refusals, ILoggingAdapter log)
+internal sealed class InboundHandshake(
+    TransportSettings settings, TlsHandshake? tls, RefusalLog refusals, ILoggingAdapter log, EventLoop? loop)
 {
     /// <summary>The size limit of the first frame. An ASSOCIATE holds only names and numbers.</summary>
     private const int MaxHandshakeBytes = 4 << 10;
@@ -28,7 +30,8 @@ internal sealed class InboundHandshake(TransportSettings settings, TlsHandshake?
     /// <summary>Returns the identified peer, or null if it was refused or has disconnected.</summary>
     public async Task<InboundPeer?> Accept(Socket socket, CancellationToken stopping)
     {
-        var place = _pendingHandshakes.Add(socket);
+        LinkedListNode<IDisposable>? place = null;
+        Stream? stream = null;
         var from = (IPEndPoint?)null;
         try
         {
@@ -36,7 +39,8 @@ internal sealed class InboundHandshake(TransportSettings settings, TlsHandshake?
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
             timeout.CancelAfter(settings.HandshakeTimeout);
             settings.Apply(socket);
-            Stream stream = new NetworkStream(socket, ownsSocket: true);
+            stream = loop is null ? new NetworkStream(socket, ownsSocket: true) : new LoopStream(socket, loop, Stage.Link);
+            place = _pendingHandshakes.Add(stream);
             if (tls is not null) stream = await tls.Accept(stream, timeout.Token).ConfigureAwait(false);
             var first = new byte[FrameReader.PrefixBytes];
             await stream.ReadExactlyAsync(first, timeout.Token).ConfigureAwait(false);
@@ -51,14 +55,15 @@ internal sealed class InboundHandshake(TransportSettings settings, TlsHandshake?
             var handshake = new byte[length];
             await stream.ReadExactlyAsync(handshake, timeout.Token).ConfigureAwait(false);
             var frame = UnsafeByteOperations.UnsafeWrap(handshake);
-            if (wantsConnection) return new InboundPeer(new SocketChannel(socket, stream), null, frame);
+            if (wantsConnection) return new InboundPeer(new SocketChannel(socket, stream, loop), null, frame);
             return HandshakeOrigin.Read(frame) is { } origin
-                ? new InboundPeer(new SocketChannel(socket, stream), origin, frame)
+                ? new InboundPeer(new SocketChannel(socket, stream, loop), origin, frame)
                 : throw new RefusedException("its first bytes are not those of an actor system");
         }
         catch (Exception problem)
         {
             socket.Dispose();
+            stream?.Dispose();
             if (from is null || stopping.IsCancellationRequested) return null;
             if (problem is RefusedException) Refuse(from, problem.Message);
             else if (problem is AuthenticationException) Refuse(from, $"the TLS handshake failed ({problem.Message})");
@@ -67,7 +72,7 @@ internal sealed class InboundHandshake(TransportSettings settings, TlsHandshake?
         }
         finally
         {
-            _pendingHandshakes.Remove(place);
+            if (place is not null) _pendingHandshakes.Remove(place);
         }
     }
 

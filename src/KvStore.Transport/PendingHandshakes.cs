@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-
 namespace KvStore.Transport;
 
 /// <summary>
@@ -9,7 +7,7 @@ namespace KvStore.Transport;
 internal sealed class PendingHandshakes(int most)
 {
     private readonly Lock _gate = new();
-    private readonly LinkedList<Socket> _waiting = [];
+    private readonly LinkedList<IDisposable> _waiting = [];
 
     public int Count
     {
@@ -20,10 +18,10 @@ internal sealed class PendingHandshakes(int most)
     }
 
     /// <returns>The handle to pass to <c>Remove</c>.</returns>
-    public LinkedListNode<Socket> Add(Socket caller)
+    public LinkedListNode<IDisposable> Add(IDisposable caller)
     {
-        Socket? longest = null;
-        LinkedListNode<Socket> place;
+        IDisposable? longest = null;
+        LinkedListNode<IDisposable> place;
         lock (_gate)
         {
             if (_waiting.Count >= most)
@@ -37,7 +35,7 @@ internal sealed class PendingHandshakes(int most)
         return place;
     }
 
-    public void Remove(LinkedListNode<Socket> place)
+    public void Remove(LinkedListNode<IDisposable> place)
     {
         lock (_gate)
             if (place.List is not null) _waiting.Remove(place);

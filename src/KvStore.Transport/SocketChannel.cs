@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Transport;
 
@@ -14,14 +15,17 @@ internal sealed class SocketChannel : IDisposable
 {
     private readonly Socket _socket;
 
-    public SocketChannel(Socket socket, Stream stream)
+    public SocketChannel(Socket socket, Stream stream, EventLoop? loop)
     {
-        (_socket, Stream) = (socket, stream);
+        (_socket, Stream, Loop) = (socket, stream, loop);
         Local = (IPEndPoint)socket.LocalEndPoint!;
         Remote = (IPEndPoint)socket.RemoteEndPoint!;
     }
 
     public Stream Stream { get; }
+
+    /// <summary>The loop on which the stream does its I/O; null if it uses the thread pool.</summary>
+    public EventLoop? Loop { get; }
 
     /// <summary>Whether the connection uses TLS 1.2, the highest version that Akka.NET's own transport supports.</summary>
     public bool IsTls12 => Stream is SslStream { SslProtocol: SslProtocols.Tls12 };

@@ -10,6 +10,7 @@ using Akka.Event;
 using Akka.Remote.Transport;
 using Akka.Remote.Transport.DotNetty;
 using KvStore.Transport.Connections;
+using KvStore.Transport.Loop;
 using KvStore.Transport.Members;
 using KvStore.Transport.Tls;
 
@@ -31,6 +32,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
 
     private readonly TransportSettings _settings;
     private readonly TlsHandshake? _tls;
+    private readonly EventLoop? _loop;
     private readonly ILoggingAdapter _log;
     private readonly RefusalLog _refusals;
     private readonly InboundHandshake _reception;
@@ -49,7 +51,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
     /// <exception cref="ConfigurationException">A setting or a certificate cannot be used.</exception>
     public SocketTransport(ActorSystem system, Config config)
     {
-        (System, Config) = (system, config);
+        (System, Config, _loop) = (system, config, EventLoop.Of(system));
         _settings = TransportSettings.Read(config, system.Settings.Config);
         _tls = config.GetBoolean("enable-ssl") ? new TlsHandshake(config.GetConfig("ssl")) : null;
         if (_tls is not null && system.Settings.Setup.Get<DotNettySslSetup>().HasValue)
@@ -58,7 +60,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
                 + "Leave it out, or set akka.remote.dot-netty.tcp.transport-class back. Remoting was not started.");
         _log = Logging.GetLogger(system, typeof(SocketTransport));
         _refusals = new RefusalLog(_log, () => system.Scheduler.MonotonicClock);
-        _reception = new InboundHandshake(_settings, _tls, _refusals, _log);
+        _reception = new InboundHandshake(_settings, _tls, _refusals, _log, _loop);
         Connections = new Connector(_settings, OpenConnection, Explain);
         (SchemeIdentifier, MaximumPayloadBytes) = (_tls is null ? "tcp" : "ssl.tcp", _settings.MaxFrameBytes);
         All.AddOrUpdate(system, this);
@@ -272,25 +274,25 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         timeout.CancelAfter(_settings.ConnectWithin);
-        var socket = await Connect(
+        var (socket, stream) = await Connect(
             await HostAddresses.Resolve(peer.Host, _settings, timeout.Token).ConfigureAwait(false), peer.Port!.Value,
             timeout.Token).ConfigureAwait(false);
         try
         {
-            Stream stream = new NetworkStream(socket, ownsSocket: true);
             if (_tls is not null)
                 stream = await _tls.OpenConnection(stream, peer.Host.Trim('[', ']'), timeout.Token).ConfigureAwait(false);
-            return new SocketChannel(socket, stream);
+            return new SocketChannel(socket, stream, _loop);
         }
         catch
         {
             socket.Dispose();
+            await stream.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
 
     /// <summary>Connects to the first of the addresses that accepts.</summary>
-    private async Task<Socket> Connect(IReadOnlyList<IPAddress> addresses, int port, CancellationToken token)
+    private async Task<(Socket, Stream)> Connect(IReadOnlyList<IPAddress> addresses, int port, CancellationToken token)
     {
         for (var i = 0; ; i++)
         {
@@ -299,8 +301,11 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
             try
             {
                 _settings.Apply(socket);
-                await socket.ConnectAsync(new IPEndPoint(address, port), token).ConfigureAwait(false);
-                return socket;
+                var peer = new IPEndPoint(address, port);
+                if (_loop is not null)
+                    return (socket, await LoopStream.Connect(socket, peer, _loop, token).ConfigureAwait(false));
+                await socket.ConnectAsync(peer, token).ConfigureAwait(false);
+                return (socket, new NetworkStream(socket, ownsSocket: true));
             }
             catch (Exception problem)
             {

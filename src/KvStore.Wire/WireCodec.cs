@@ -56,22 +56,14 @@ internal static class WireCodec
     }
 
     /// <summary>Encodes a message's number followed by its fields into a new array.</summary>
-    public static byte[] EncodeNumbered(IWireMessage message)
-    {
-        var writer = Rent();
-        WriteNumbered(writer, message);
-        return Return(writer).ToArray();
-    }
+    public static byte[] EncodeNumbered(IWireMessage message) => EncodeTransient(message).ToArray();
 
-    /// <summary>
-    /// Like <see cref="EncodeNumbered(IWireMessage)"/>, but passes the bytes to a callback, which must copy them before it
-    /// returns.
-    /// </summary>
-    public static void EncodeNumbered(IWireMessage message, Action<ReadOnlySpan<byte>> copy)
+    /// <summary>Like <see cref="EncodeNumbered"/>, but the bytes last only until this thread encodes again.</summary>
+    public static ReadOnlySpan<byte> EncodeTransient(IWireMessage message)
     {
         var writer = Rent();
         WriteNumbered(writer, message);
-        copy(Return(writer));
+        return Return(writer);
     }
 
     /// <exception cref="WireFormatException">The number is unknown, or the bytes are not a valid message.</exception>

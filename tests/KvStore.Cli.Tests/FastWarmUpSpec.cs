@@ -12,6 +12,6 @@ public sealed class FastWarmUpSpec
         FastWarmUp.AddTo(environment);
 
         Assert.Equal("1", environment["DOTNET_TieredPGO"]);
-        Assert.Equal("0", environment["DOTNET_TC_CallCountingDelayMs"]);
+        Assert.Equal("0", environment["DOTNET_EnableWriteXorExecute"]);
     }
 }

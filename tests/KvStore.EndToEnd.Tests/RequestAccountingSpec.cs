@@ -4,7 +4,8 @@ using System.Text.Json;
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Compares the nodes' actor and message counters with the requests sent. Each request is a separate actor and crosses nodes.
+/// Compares the nodes' counters of requests, messages and allocations with the requests sent. Unlike times, these are steady on a
+/// busy machine.
 /// </summary>
 public sealed class RequestAccountingSpec
 {
@@ -19,7 +20,7 @@ public sealed class RequestAccountingSpec
         """;
 
     [Fact]
-    public async Task A_write_uses_one_child_actor_and_two_remote_replicas_and_a_read_one_child_and_one_replica()
+    public async Task A_write_uses_one_quorum_request_and_two_remote_replicas_and_a_read_one_request_and_one_replica()
     {
         await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(RequestAccountingSpec)), Quiet);
         using var connection = await RespClient.Connect(group[1].Ports.Resp);
@@ -43,6 +44,35 @@ public sealed class RequestAccountingSpec
         // With one request at a time nothing is batched. A batch without return traffic is acknowledged in a separate message.
         Assert.InRange(written.Messages - before.Messages, 4 * Requests, 2 * 6 * Requests);
         Assert.InRange(read.Messages - written.Messages, 2 * Requests, 2 * 2 * Requests);
+    }
+
+    /// <summary>One request at a time is the most expensive load, because no cost of a batch is shared.</summary>
+    [Theory]
+    [InlineData("GET", 1, 3, 2, 0, 9_000)]
+    [InlineData("SET", 2, 5, 7, 6, 19_000)]
+    public async Task A_request_stays_within_its_budget_of_messages_and_allocations(
+        string command, int coordinator, int quorum, int replica, int storage, int bytes)
+    {
+        await using var group = await NodeGroup.Up(
+            nodes: 3, TestPorts.OffsetOf(nameof(RequestAccountingSpec)), $"{Quiet}\nkv-store.process.measure-stages = on");
+        using var connection = await RespClient.Connect(group[1].Ports.Resp);
+        var value = new string('v', 100);
+        for (var i = 0; i < 2 * Keys; i++) Assert.Equal("OK", (await connection.Ask("SET", $"k{i % Keys}", value)).Text);
+        var before = await StageCosts.Of(group);
+        for (var i = 0; i < Requests; i++)
+        {
+            var key = $"k{i % Keys}";
+            var reply = await (command == "GET" ? connection.Ask("GET", key) : connection.Ask("SET", key, value));
+            Assert.Equal(command == "GET" ? value : "OK", reply.Text);
+        }
+        var cost = (await StageCosts.Of(group)).PerRequest(before, Requests);
+
+        // The margin is for timers, and for a request that the origin handles without forwarding it.
+        Assert.InRange(cost.Messages("coordinator"), 1, coordinator + 0.9);
+        Assert.InRange(cost.Messages("quorum"), quorum, quorum + 0.9);
+        Assert.InRange(cost.Messages("replica"), replica, replica + 0.9);
+        Assert.InRange(cost.Messages("storage"), storage, storage + 0.9);
+        Assert.InRange(cost.Bytes("port", "coordinator", "quorum", "replica", "link", "storage"), 1_000, bytes);
     }
 
     [Fact]

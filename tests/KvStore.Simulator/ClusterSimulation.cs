@@ -21,7 +21,7 @@ internal static class ClusterSimulation
     /// <summary>
     /// Mostly low thresholds, so that objects often switch between inline and paged storage and a fetch takes several steps.
     /// </summary>
-    private static readonly int[] SmallObjectBytes = [32, 128, 512, 2048, new ReplicaOptions().SmallObjectBytes];
+    private static readonly int[] SmallObjectBytes = [32, 128, 512, new ReplicaOptions().SmallObjectBytes, 16 << 10];
 
     /// <summary>Far above the minute or two that a terminating run takes.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
@@ -38,12 +38,10 @@ internal static class ClusterSimulation
             Trace = trace,
         };
         using var world = new World(options);
+        var smallBytes = SmallObjectBytes[world.Fork("objects").Next(SmallObjectBytes.Length)];
         var cluster = new SimulatedCluster(world, scenario.Nodes, scenario.Settings, scenario.Buckets)
         {
-            ReplicaOptions = new ReplicaOptions
-            {
-                SmallObjectBytes = SmallObjectBytes[world.Fork("objects").Next(SmallObjectBytes.Length)],
-            },
+            ReplicaOptions = new ReplicaOptions { SmallObjectBytes = smallBytes, FetchStepBytes = 8 * smallBytes },
         };
         for (var node = 0; node < cluster.Count; node++) cluster.Install(node, scenario.Level);
         var objects = scenario.HasObjects ? new ObjectClients(world, cluster, scenario) : null;

@@ -13,14 +13,16 @@ public sealed class DirectConnectionSpec
     private const int Room = 64 << 20;
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Frames_of_any_size_arrive_in_order_both_ways_beside_Akka_Remote(bool isTls)
+    [InlineData(false, Kind.Ours, Kind.OursOnThreadPool)]
+    [InlineData(false, Kind.OursOnThreadPool, Kind.Ours)]
+    [InlineData(true, Kind.Ours, Kind.OursOnThreadPool)]
+    [InlineData(true, Kind.OursOnThreadPool, Kind.Ours)]
+    public async Task Frames_of_any_size_arrive_in_order_both_ways_beside_Akka_Remote(bool isTls, Kind caller, Kind callee)
     {
         using var authority = new Authority("ours");
         var settings = $"akka.remote.dot-netty.tcp.maximum-frame-size = 4 MiB\n{(isTls ? authority.Settings("node") : "")}";
-        await using var here = new TestSystem(settings: settings);
-        await using var there = new TestSystem(settings: settings);
+        await using var here = new TestSystem(caller, settings: settings);
+        await using var there = new TestSystem(callee, settings: settings);
         var (connected, called) = await Connections(here, there);
         int[] sizes = [0, 1, 32_000, 32_764, 32_768, 65_536, 1 << 20, 7, 4 << 20, .. Enumerable.Repeat(100, 5_000)];
         await Task.WhenAll(Says(connected, called, sizes), Says(called, connected, sizes), here.Reaches(there));

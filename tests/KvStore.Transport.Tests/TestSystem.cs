@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Transport.Tests;
 
@@ -11,22 +13,34 @@ internal sealed class TestSystem : IAsyncDisposable
     /// <summary>The timeout for expected events. No test waits for time to pass.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
+    private readonly EventLoop? _loop;
     private readonly ConcurrentQueue<string> _log = new();
     private readonly List<(string Part, TaskCompletionSource<string> Said)> _awaited = [];
 
     public TestSystem(Kind kind = Kind.Ours, int port = 0, string settings = "")
     {
-        var transport = kind == Kind.Ours ? "transport-class = \"KvStore.Transport.SocketTransport, KvStore.Transport\"" : "";
-        System = ActorSystem.Create("test", ConfigurationFactory.ParseString(settings).WithFallback(
-            ConfigurationFactory.ParseString($$"""
+        var transport = kind == Kind.DotNetty ? "" : "transport-class = \"KvStore.Transport.SocketTransport, KvStore.Transport\"";
+        var config = ConfigurationFactory.ParseString(settings).WithFallback(ConfigurationFactory.ParseString($$"""
             akka {
               loglevel = INFO, stdout-loglevel = OFF, log-dead-letters = off, loggers = []
               actor.provider = remote
+              actor.default-dispatcher.executor = "{{EventLoopSetup.Executor}}"
               coordinated-shutdown { run-by-clr-shutdown-hook = off, exit-clr = off }
               remote.retry-gate-closed-for = 100ms
               remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}}, {{transport}} }
             }
-            """)));
+            """));
+        _loop = kind == Kind.Ours && EventLoop.IsSupported ? new EventLoop(threads: 2) : null;
+        var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config));
+        try
+        {
+            System = ActorSystem.Create("test", _loop is null ? setup : setup.And(new EventLoopSetup(_loop)));
+        }
+        catch
+        {
+            _loop?.Dispose();
+            throw;
+        }
         System.EventStream.Subscribe(System.ActorOf(Props.Create(() => new LogReader(this))), typeof(LogEvent));
         Echo = System.ActorOf(Props.Create(() => new EchoActor()), "echo");
         Order = System.ActorOf(Props.Create(() => new OrderActor()), "order");
@@ -44,7 +58,11 @@ internal sealed class TestSystem : IAsyncDisposable
 
     public string Log => string.Join('\n', _log);
 
-    public async ValueTask DisposeAsync() => await System.Terminate().WaitAsync(Timeout);
+    public async ValueTask DisposeAsync()
+    {
+        await System.Terminate().WaitAsync(Timeout);
+        _loop?.Dispose();
+    }
 
     /// <summary>
     /// Retries until the other system replies, because a message sent on a connection that has just closed is lost.

@@ -154,7 +154,7 @@ internal sealed class NodeRoute(
     private static IWireMessage Leaving(object message) =>
         message is RevocableRequest revocable ? revocable.Take()! : (IWireMessage)message;
 
-    private void Write(IWireMessage message) => WireCodec.EncodeNumbered(message, _connection!.Send);
+    private void Write(IWireMessage message) => _connection!.Send(WireCodec.EncodeTransient(message));
 
     private async Task OpenConnection(Connector connector) =>
         client.Tell(new Changed.Answered(this, await connector.OpenConnection(node.Address, call, Room)), ActorRefs.NoSender);

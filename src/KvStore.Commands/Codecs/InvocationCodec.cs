@@ -13,9 +13,12 @@ internal static class InvocationCodec
     public const byte Format = 1;
 
     /// <summary>A bound on the encoded size, in bytes.</summary>
-    public static long MaxSize(Invocation invocation) =>
-        1 + 2 * ClockCodec.MaxVarint + invocation.Name.Length
-        + invocation.Arguments.Sum(argument => (long)ClockCodec.MaxVarint + argument.Length);
+    public static long MaxSize(Invocation invocation)
+    {
+        long size = 1 + 2 * ClockCodec.MaxVarint + invocation.Name.Length;
+        for (var i = 0; i < invocation.Arguments.Count; i++) size += ClockCodec.MaxVarint + invocation.Arguments[i].Length;
+        return size;
+    }
 
     /// <summary>Encodes a command into a new buffer.</summary>
     public static ReadOnlyMemory<byte> Encode(Invocation invocation)
@@ -31,8 +34,9 @@ internal static class InvocationCodec
         var length = 1 + ClockCodec.WriteVarint(target[1..], (ulong)invocation.Name.Length);
         length += Encoding.ASCII.GetBytes(invocation.Name, target[length..]);
         length += ClockCodec.WriteVarint(target[length..], (ulong)invocation.Arguments.Count);
-        foreach (var argument in invocation.Arguments)
+        for (var i = 0; i < invocation.Arguments.Count; i++)
         {
+            var argument = invocation.Arguments[i];
             length += ClockCodec.WriteVarint(target[length..], (ulong)argument.Length);
             argument.Span.CopyTo(target[length..]);
             length += argument.Length;

@@ -12,6 +12,8 @@ internal sealed record CausalContext(VersionVector Seen, HybridTimestamp Latest)
     public static readonly CausalContext None = new(VersionVector.Empty, HybridTimestamp.None);
 
     /// <summary>Returns the context of a reader that has seen this state.</summary>
-    public static CausalContext Of(SiblingSet set) =>
-        set.IsEmpty ? None : new CausalContext(set.Context, SiblingView.Latest(set)!.Timestamp);
+    public static CausalContext Of(SiblingSet set) => set.IsEmpty ? None : new CausalContext(set.Context, LatestOf(set));
+
+    /// <summary>The <see cref="Latest"/> of a state's context.</summary>
+    public static HybridTimestamp LatestOf(SiblingSet set) => SiblingView.Latest(set)?.Timestamp ?? HybridTimestamp.None;
 }

@@ -47,7 +47,7 @@ public sealed class Sibling
     public Int128 Added => IsTotal ? Part!.Tallies[0].Sum : 0;
 
     /// <summary>Null in a plain string or delete.</summary>
-    internal ObjectPart? Part { get; private init; }
+    internal ObjectPart? Part { get; init; }
 
     /// <summary>The time at which its type and expiry were chosen.</summary>
     internal HybridTimestamp DecidedAt => Type == ObjectType.Bytes ? Timestamp : Part!.DecidedAt;
@@ -68,8 +68,9 @@ public sealed class Sibling
     public Sibling With(RequestId request, HybridTimestamp timestamp, long expiresAt) =>
         new(Dot, Value, IsTombstone) { Request = request, Timestamp = timestamp, ExpiresAt = expiresAt, Part = Part };
 
-    internal Sibling With(ObjectPart? part) =>
-        new(Dot, Value, IsTombstone) { Request = Request, Timestamp = Timestamp, ExpiresAt = ExpiresAt, Part = part };
+    internal Sibling With(ObjectPart? part) => ReferenceEquals(part, Part)
+        ? this
+        : new(Dot, Value, IsTombstone) { Request = Request, Timestamp = Timestamp, ExpiresAt = ExpiresAt, Part = part };
 
     /// <summary>Returns the same version as a tombstone, without its value.</summary>
     public Sibling AsTombstone() =>

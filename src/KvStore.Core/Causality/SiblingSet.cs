@@ -36,10 +36,12 @@ public sealed class SiblingSet
     internal CellMap Cells { get; private init; } = CellMap.None;
 
     /// <summary>Whether it has only strings and tombstones, which every release can read.</summary>
-    public bool IsPlain => Cells == CellMap.None && Array.TrueForAll(_siblings, static sibling => sibling.Part is null);
+    public bool IsPlain => Cells == CellMap.None && (_siblings is [var only]
+        ? only.Part is null
+        : Array.TrueForAll(_siblings, static sibling => sibling.Part is null));
 
     /// <summary>The number of versions that are not counter totals. More than one means concurrent writes.</summary>
-    public int HeadCount => _siblings.Count(static sibling => !sibling.IsTotal);
+    public int HeadCount => _siblings is [{ Part: null }] ? 1 : _siblings.Count(static sibling => !sibling.IsTotal);
 
     /// <summary>The number of versions, including tombstones.</summary>
     public int Count => _siblings.Length;
@@ -201,7 +203,8 @@ public sealed class SiblingSet
     {
         Invariant.Check(IsPlain && !Context.Covers(version.Dot));
         Sibling[] kept = context.Covers(Context) ? [version] : [.. Discard(context), version];
-        Array.Sort(kept, static (x, y) => x.Dot.CompareTo(y.Dot));
+        if (kept.Length > 1)
+            Array.Sort(kept, static (x, y) => x.Dot.CompareTo(y.Dot));
         return new SiblingSet(Context.Join(context).With(version.Dot), kept);
     }
 

@@ -51,6 +51,10 @@ internal static class SiblingView
     /// <param name="hidden">The number of other visible versions.</param>
     public static Sibling? LatestShown(SiblingSet set, ConflictPolicy policy, long wallMilliseconds, out int hidden)
     {
+        hidden = 0;
+        set = ObjectView.Flatten(set);
+        if (set.Siblings is [var only])
+            return only.IsDeadAt(wallMilliseconds) ? null : only;
         var shown = Shown(set, policy, wallMilliseconds);
         hidden = Math.Max(0, shown.Count - 1);
         return shown.Count switch

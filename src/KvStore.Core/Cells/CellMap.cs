@@ -71,13 +71,18 @@ internal sealed class CellMap
     /// <param name="cellsOf">The cells of each type, sorted by name.</param>
     public static CellMap Of(Func<ObjectType, Cell[]> cellsOf)
     {
-        var (roots, bytes) = (new CellNode?[Trees], 0L);
-        for (var i = 1; i < Trees; i++)
-        {
-            var root = cellsOf((ObjectType)i) is { Length: > 0 } cells ? new CellNode.Leaf(cells) : CellNode.Empty;
-            (roots[i], bytes) = (root, bytes + root.Bytes);
-        }
-        return bytes == 0 ? None : new CellMap(roots, bytes);
+        var map = None;
+        for (var i = 1; i < Trees; i++) map = map.WithAll((ObjectType)i, cellsOf((ObjectType)i));
+        return map;
+    }
+
+    /// <summary>Adds the sorted cells of a type to a small map that has none of that type.</summary>
+    internal CellMap WithAll(ObjectType type, Cell[] cells)
+    {
+        if (cells.Length == 0) return this;
+        CellNode?[] roots = [null, .. _roots.AsSpan(1)];
+        var leaf = roots[(int)type] = new CellNode.Leaf(cells);
+        return new CellMap(roots, Bytes + leaf.Bytes);
     }
 
     /// <summary>Merges two small maps, cell by cell.</summary>

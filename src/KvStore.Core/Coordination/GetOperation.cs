@@ -34,11 +34,11 @@ internal sealed class GetOperation
     private readonly Quorum _quorum;
     private readonly Func<NodeId, bool> _isReachable;
     private readonly ReadOptions _options;
-    private readonly List<(NodeId Node, State State)> _states = [];
-    private readonly List<(NodeId Node, ReadReply Answer)> _answers = [];
-    private readonly HashSet<NodeId> _repairing = [];
-    private readonly HashSet<NodeId> _unrepaired = [];
-    private readonly HashSet<NodeId> _upToDate = [];
+    private readonly List<(NodeId Node, State State)> _states;
+    private readonly List<(NodeId Node, ReadReply Answer)> _answers;
+    private NodeSet _repairing;
+    private NodeSet _unrepaired;
+    private NodeSet _upToDate;
     private PreferenceList _plan;
     private Quorum _needed;
     private SiblingSet _merged = SiblingSet.Empty;
@@ -54,9 +54,12 @@ internal sealed class GetOperation
     /// <param name="quorum">The required numbers of replies.</param>
     /// <param name="isReachable">This node's current view of reachability.</param>
     /// <param name="options">The deadline, hedging and monotonicity.</param>
-    public GetOperation(PreferenceList plan, Quorum quorum, Func<NodeId, bool> isReachable, ReadOptions options) =>
+    public GetOperation(PreferenceList plan, Quorum quorum, Func<NodeId, bool> isReachable, ReadOptions options)
+    {
         (_plan, _quorum, _needed, _isReachable, _options) =
             (plan, quorum, quorum.Among(plan.Primaries.Length), isReachable, options);
+        (_states, _answers) = (new(_needed.R), new(_needed.R));
+    }
 
     /// <summary>The counts of the replies so far.</summary>
     public OperationTally Tally => new(PrimariesAnswered(), FallbacksAnswered(), 0, 0, CountOf(State.Failed));
@@ -352,7 +355,7 @@ internal sealed class GetOperation
     }
 
     private bool IsReplicatedTo(ImmutableArray<NodeId> primaries) =>
-        _upToDate.Count(primaries.Contains) >= CopiesNeeded(primaries);
+        _upToDate.CountAmong(primaries) >= CopiesNeeded(primaries);
 
     /// <summary>Repairs the primaries of a moving partition that serve no reads now, but recently did or soon will.</summary>
     private void RepairUnasked(List<GetEffect> effects)
@@ -367,8 +370,12 @@ internal sealed class GetOperation
     /// <summary>Runs after the reply: once all queried nodes have responded, repairs the stale primaries and finishes.</summary>
     private void FinishReadRepair(List<GetEffect> effects)
     {
-        if (!_readsAll && _answers.Exists(IsStale))
-            ReadFromAll(effects);
+        for (var i = 0; !_readsAll && i < _answers.Count; i++)
+        {
+            if (IsStale(_answers[i]))
+                ReadFromAll(effects);
+        }
+
         if (CountOf(State.Asked) > 0)
             return;
         RepairStale(effects);
@@ -389,7 +396,10 @@ internal sealed class GetOperation
         if (_repairing.Contains(node))
             return;
         var missing = _merged.Cells.IsLarge ? StatesMissingAt(node) : [_merged];
-        (missing.Length == 1 ? _repairing : _unrepaired).Add(node);
+        if (missing.Length == 1)
+            _repairing.Add(node);
+        else
+            _unrepaired.Add(node);
         foreach (var state in missing)
             effects.Add(new GetEffect.Repair(node, _plan.Epoch, state));
     }

@@ -10,7 +10,7 @@ namespace KvStore.Core.Coordination;
 /// </summary>
 internal sealed class ProposalRound
 {
-    private readonly List<NodeId> _awaited = [];
+    private readonly List<NodeId> _awaited = new(capacity: 2);
     private bool _mayHaveSpread;
 
     public IReadOnlyList<NodeId> Awaited => _awaited;

@@ -27,7 +27,7 @@ internal sealed class PutOperation
     private readonly TimeSpan _deadline;
     private readonly TimeSpan _hedgeAfter;
     private readonly List<WriteSlot> _slots = [];
-    private readonly HashSet<NodeId> _failed = [];
+    private NodeSet _failed;
     private Refusal _lastRefusal;
     private PreferenceList _plan;
     private Quorum _oldQuorum;

@@ -45,11 +45,12 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public Mandate? Mandate => Calls[0].Mandate;
 
     /// <summary>The time at which the last of its senders stops waiting.</summary>
-    public TimeSpan Deadline { get; } = calls.Max(static call => call.Deadline);
+    public TimeSpan Deadline { get; } = calls is [var only] ? only.Deadline : calls.Max(static call => call.Deadline);
 
     /// <summary>The ids of the retried writes, whose replies other primaries may have cached.</summary>
-    public ImmutableArray<RequestId> Repeats { get; } =
-        [.. calls.Where(call => call.IsRepeat && !call.Function.OnlyReads).Select(call => call.Request)];
+    public ImmutableArray<RequestId> Repeats { get; } = calls is [{ IsRepeat: false }]
+        ? []
+        : [.. calls.Where(call => call.IsRepeat && !call.Function.OnlyReads).Select(call => call.Request)];
 
     /// <summary>The replies that are replicated with the change.</summary>
     public ImmutableArray<CachedReply> Answers => ImmutableCollectionsMarshal.AsImmutableArray(_replies);

@@ -66,7 +66,9 @@ internal sealed class ReplyCache
     {
         if (answers.IsEmpty) return;
         _lostUpTo ??= now;
-        Memory<byte> buffer = new byte[answers.Sum(static known => Cacheable(known.Answer).Length)];
+        var size = 0;
+        foreach (var known in answers) size += Cacheable(known.Answer).Length;
+        Memory<byte> buffer = new byte[size];
         foreach (var (request, answer) in answers)
         {
             var kept = buffer[..Cacheable(answer).Length];

@@ -21,6 +21,7 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     private readonly Queue<LinkItem> _parts = new();
     private readonly Queue<(ulong Number, int Bytes)> _inFlight = new();
     private readonly Dictionary<ulong, Waiting> _asks = [];
+    private readonly ImmutableArray<LinkItem>.Builder _batch = ImmutableArray.CreateBuilder<LinkItem>(0);
     private ulong _lastNumber = (ulong)restarts << 40;
     private ulong _lastCorrelation = (ulong)restarts << 40;
     private ulong _oldestCorrelation = (ulong)restarts << 40;
@@ -195,8 +196,8 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     /// <summary>Dequeues small messages up to the batch limits, and one part of a large message.</summary>
     private ImmutableArray<LinkItem> Take(TimeSpan now, ref int expired, out int bytes)
     {
-        var items = ImmutableArray.CreateBuilder<LinkItem>(
-            Math.Min(options.MaxBatchItems, _unsplit.Count) + Math.Min(1, _parts.Count));
+        var items = _batch;
+        items.Capacity = Math.Min(options.MaxBatchItems, _unsplit.Count) + Math.Min(1, _parts.Count);
         bytes = 0;
         while (items.Count < options.MaxBatchItems && _unsplit.TryPeek(out var item)
             && (bytes == 0 || bytes + item.Size <= options.MaxBatchBytes))

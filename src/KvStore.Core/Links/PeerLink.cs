@@ -58,6 +58,9 @@ internal sealed class PeerLink<TAsk>(
     /// <inheritdoc cref="OutboundQueue{TAsk}.OldestAskAt"/>
     public TimeSpan? OldestAskAt => _outgoing.OldestAskAt;
 
+    /// <summary>Whether any message is queued. The link keeps no body of a message that it has sent.</summary>
+    public bool HasQueued => !_outgoing.IsEmpty;
+
     /// <summary>The number of the peer's requests that await this node's reply.</summary>
     public int Unanswered => _incoming.Unanswered;
 

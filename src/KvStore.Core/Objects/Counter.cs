@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using System.Text;
 using KvStore.Core.Causality;
 
 namespace KvStore.Core.Objects;
@@ -12,8 +11,11 @@ namespace KvStore.Core.Objects;
 /// </summary>
 internal sealed class Counter
 {
+    /// <summary>The length of the lowest 128-bit number, with its sign.</summary>
+    private const int MaxDigits = 40;
+
     private readonly SiblingSet _state;
-    private readonly List<Tally> _spent = [];
+    private readonly List<Tally>? _spent;
 
     public Counter(SiblingSet state)
     {
@@ -22,7 +24,7 @@ internal sealed class Counter
         foreach (var head in state.Siblings)
         {
             if (head.IsTotal) continue;
-            foreach (var tally in head.Part?.Tallies ?? []) Raise(_spent, tally);
+            foreach (var tally in head.Part?.Tallies ?? []) Raise(_spent ??= [], tally);
             if (head.Type == ObjectType.Bytes && (Head is null || head.Timestamp >= Head.Timestamp)) Head = head;
             // Unlike a batch, a direct client write does no quorum read, so its replica may have lacked long-acknowledged
             // increments.
@@ -31,8 +33,8 @@ internal sealed class Counter
         foreach (var total in state.Siblings)
         {
             if (total.Part is not { IsTotal: true, Tallies: [var tally] }) continue;
-            if (total.Timestamp < overwrittenAt) Raise(_spent, tally);
-            var spent = _spent.Find(known => known.Name == tally.Name);
+            if (total.Timestamp < overwrittenAt) Raise(_spent ??= [], tally);
+            var spent = IndexOf(_spent, tally) is >= 0 and var index ? _spent![index] : default;
             if (spent.Last.Counter >= tally.Last.Counter) continue;
             Added += tally.Sum - spent.Sum;
             if (Latest is null || total.Timestamp >= Latest.Timestamp) Latest = total;
@@ -48,7 +50,7 @@ internal sealed class Counter
     public Int128 Added { get; }
 
     /// <summary>The spent tallies that a head records if it continues the count.</summary>
-    public ImmutableArray<Tally> Spent => [.. _spent];
+    public ImmutableArray<Tally> Spent => _spent is null ? [] : [.. _spent];
 
     /// <summary>The value; null if nothing was added since the head, or the head is not a number.</summary>
     public Int128? Value =>
@@ -57,7 +59,7 @@ internal sealed class Counter
     /// <summary>Returns all tallies, which a head records as spent if it replaces the value.</summary>
     public ImmutableArray<Tally> All()
     {
-        List<Tally> all = [.. _spent];
+        List<Tally> all = [.. Spent];
         foreach (var total in _state.Siblings)
         {
             if (total.IsTotal) Raise(all, total.Part!.Tallies[0]);
@@ -82,7 +84,12 @@ internal sealed class Counter
         return Sibling.OfValue(head.Dot, TextOf(count)).With(default, head.Timestamp, head.ExpiresAt);
     }
 
-    public static byte[] TextOf(Int128 number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
+    public static byte[] TextOf(Int128 number)
+    {
+        Span<byte> text = stackalloc byte[MaxDigits];
+        number.TryFormat(text, out var length, provider: CultureInfo.InvariantCulture);
+        return text[..length].ToArray();
+    }
 
     /// <summary>
     /// Parses a number; null unless it is formatted exactly as by <see cref="TextOf"/> and is far from overflow.
@@ -93,9 +100,18 @@ internal sealed class Counter
             ? number
             : null;
 
+    private static int IndexOf(List<Tally>? tallies, Tally tally)
+    {
+        for (var i = 0; i < tallies?.Count; i++)
+        {
+            if (tallies[i].Name == tally.Name) return i;
+        }
+        return -1;
+    }
+
     private static void Raise(List<Tally> tallies, Tally tally)
     {
-        var index = tallies.FindIndex(known => known.Name == tally.Name);
+        var index = IndexOf(tallies, tally);
         if (index < 0) tallies.Add(tally);
         else if (tally.Last.Counter > tallies[index].Last.Counter) tallies[index] = tally;
     }

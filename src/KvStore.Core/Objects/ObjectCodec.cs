@@ -41,7 +41,9 @@ internal static class ObjectCodec
         return writer.Length;
     }
 
-    /// <summary>Decodes the state; returns null if the bytes are malformed or do not match the siblings.</summary>
+    /// <summary>
+    /// Decodes the state, and takes over the validated siblings. Returns null if the bytes are malformed or do not match them.
+    /// </summary>
     public static SiblingSet? Read(ReadOnlyMemory<byte> source, VersionVector clock, Sibling[] siblings)
     {
         var reader = new FieldReader(source);
@@ -49,13 +51,16 @@ internal static class ObjectCodec
         var form = (Form)reader.Count((int)Form.DigestWithChange);
         var cells = form == Form.Inline ? ReadInline(ref reader, clock) : ReadDigest(ref reader);
         if (form == Form.DigestWithChange) cells = cells.With(ReadChange(ref reader, clock));
-        return reader.IsDone && SiblingSet.Of(clock, siblings).With(cells) is { IsPlain: false } set ? set : null;
+        return reader.IsDone && SiblingSet.Wrap(clock, siblings).With(cells) is { IsPlain: false } set ? set : null;
     }
 
-    private static long MaxSize(CellMap cells) =>
-        cells.IsEmpty
-            ? CellMap.Trees
-            : ObjectTypes.WithCells.Sum(type => cells.CountOf(type) == 0 ? 1 : CellCodec.MaxSize(cells.All(type)));
+    private static long MaxSize(CellMap cells)
+    {
+        long size = CellMap.Trees;
+        for (var type = ObjectType.Hash; type <= ObjectType.SortedSet; type++)
+            size += cells.CountOf(type) == 0 ? 0 : CellCodec.MaxSize(cells.All(type));
+        return size;
+    }
 
     private static void Write(ref FieldWriter writer, Sibling sibling)
     {
@@ -79,9 +84,10 @@ internal static class ObjectCodec
         reader.Require(kind == 0 || !sibling.IsTombstone);
         if (kind == Total) return ObjectPart.TotalOf(ReadTally(ref reader, sibling.Dot));
         var decidedAt = new HybridTimestamp(kind == 0 ? 0 : reader.Number());
-        var tallies = ImmutableArray.CreateBuilder<Tally>(0);
-        for (var left = reader.Items(); left > 0 && reader.IsValid; left--) tallies.Add(ReadTally(ref reader, reader.Dot()));
-        return ObjectPart.HeadOf((ObjectType)kind, decidedAt, tallies.DrainToImmutable());
+        ImmutableArray<Tally>.Builder? tallies = null;
+        for (var left = reader.Items(); left > 0 && reader.IsValid; left--)
+            (tallies ??= ImmutableArray.CreateBuilder<Tally>(1)).Add(ReadTally(ref reader, reader.Dot()));
+        return ObjectPart.HeadOf((ObjectType)kind, decidedAt, tallies?.DrainToImmutable() ?? []);
     }
 
     private static Tally ReadTally(ref FieldReader reader, Dot last) =>
@@ -95,9 +101,10 @@ internal static class ObjectCodec
 
     private static CellMap ReadInline(ref FieldReader reader, VersionVector clock)
     {
-        var cells = new Cell[CellMap.Trees][];
-        for (var i = 1; i < cells.Length; i++) cells[i] = CellCodec.Read(ref reader, (ObjectType)i, clock);
-        return CellMap.Of(type => cells[(int)type]);
+        var map = CellMap.None;
+        for (var type = ObjectType.Hash; type <= ObjectType.SortedSet; type++)
+            map = map.WithAll(type, CellCodec.Read(ref reader, type, clock));
+        return map;
     }
 
     private static void WriteDigest(ref FieldWriter writer, CellMap cells)

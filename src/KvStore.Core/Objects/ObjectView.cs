@@ -16,13 +16,15 @@ internal static class ObjectView
     public static SiblingSet Flatten(SiblingSet state)
     {
         if (state.IsPlain) return state;
-        if (HeadOf(state) is { } head) return SiblingSet.Of(state.Context, [head]);
+        if (HeadOf(state) is { } head) return SiblingSet.Wrap(state.Context, [head]);
         var counter = new Counter(state);
         if (counter is { Value: { } value, Latest: { } latest })
         {
-            var shown = Sibling.OfValue(latest.Dot, Counter.TextOf(value));
-            return SiblingSet.Of(
-                state.Context, [shown.With(default, SiblingView.Latest(state)!.Timestamp, counter.Head?.ExpiresAt ?? 0)]);
+            var shown = new Sibling(latest.Dot, Counter.TextOf(value), isTombstone: false)
+            {
+                Timestamp = SiblingView.Latest(state)!.Timestamp, ExpiresAt = counter.Head?.ExpiresAt ?? 0,
+            };
+            return SiblingSet.Wrap(state.Context, [shown]);
         }
         Sibling[] strings = [.. state.Siblings.ToArray().Where(static one => one is { IsTotal: false, Type: ObjectType.Bytes })
             .Select(counter.Shown)];

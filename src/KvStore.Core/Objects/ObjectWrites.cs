@@ -48,8 +48,11 @@ internal static class ObjectWrites
         var decidedAt = continues && ObjectView.HeadOf(held) is { } before && before.ExpiresAt == expiresAt
             ? before.DecidedAt
             : write.Timestamp;
-        var head = Sibling.OfValue(write.Dot, default).With(mark, write.Timestamp, expiresAt)
-            .With(ObjectPart.HeadOf(members.Type, decidedAt, OverwrittenTotals(held)));
+        var head = new Sibling(write.Dot, default, isTombstone: false)
+        {
+            Request = mark, Timestamp = write.Timestamp, ExpiresAt = expiresAt,
+            Part = ObjectPart.HeadOf(members.Type, decidedAt, OverwrittenTotals(held)),
+        };
         var cells = continues
             ? Change(held, members, write)
             : CellMap.Of(type =>
@@ -107,8 +110,10 @@ internal static class ObjectWrites
     {
         var own = Array.Find(held.Siblings.ToArray(), sibling => sibling.IsTotal && sibling.Dot.Incarnation == dot.Incarnation);
         var before = own?.Part!.Tallies[0] ?? new Tally(dot, dot.Counter, 0);
-        var total = Sibling.OfValue(dot, default).With(default, stamp, expiresAt: 0)
-            .With(ObjectPart.TotalOf(new Tally(dot, before.Began, before.Sum + added)));
+        var total = new Sibling(dot, default, isTombstone: false)
+        {
+            Timestamp = stamp, Part = ObjectPart.TotalOf(new Tally(dot, before.Began, before.Sum + added)),
+        };
         return Add(held, held.Context, total, stays: sibling => sibling != own);
     }
 
@@ -144,6 +149,6 @@ internal static class ObjectWrites
         Invariant.Check(!held.Context.Covers(sibling.Dot));
         Sibling[] siblings = [.. Array.FindAll(held.Siblings.ToArray(), stays), sibling];
         Array.Sort(siblings, static (a, b) => a.Dot.CompareTo(b.Dot));
-        return SiblingSet.Of(held.Context.Join(context).With(sibling.Dot), siblings);
+        return SiblingSet.Wrap(held.Context.Join(context).With(sibling.Dot), siblings);
     }
 }

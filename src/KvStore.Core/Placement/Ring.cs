@@ -110,8 +110,12 @@ public sealed class Ring
     public int Majority => this.Voters().Count() / 2 + 1;
 
     /// <summary>Returns an object's partition, according to its bucket's placement.</summary>
-    public PartitionId PartitionOf(BucketKey name) =>
-        PartitionOf(Token.Of(name, Buckets.Find(name.Bucket)?.Placement ?? KeyPlacement.Key));
+    public PartitionId PartitionOf(BucketKey name) => PartitionOf(Buckets.Find(name.Bucket)?.Placement switch
+    {
+        // A slot lies within one partition, so the rest of the token is not needed.
+        KeyPlacement.Tag => HashSlot.StartOf(HashSlot.Of(name.Key.Span)),
+        var placement => Token.Of(name, placement ?? KeyPlacement.Key),
+    });
 
     public PartitionId PartitionOf(Token token) => token.PartitionOf(PartitionCount);
 

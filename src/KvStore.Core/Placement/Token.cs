@@ -28,11 +28,11 @@ public readonly record struct Token(ulong Value) : IComparable<Token>
     public static Token Of(BucketKey name)
     {
         var bucket = name.Bucket.Value;
-        Span<byte> bytes = stackalloc byte[BucketName.MaxLength + 1 + Key.MaxLength];
+        Span<byte> bytes = stackalloc byte[bucket.Length + 1 + name.Key.Length];
         var length = Encoding.ASCII.GetBytes(bucket, bytes);
         bytes[length++] = 0;
         name.Key.Span.CopyTo(bytes[length..]);
-        return new Token(StableHash.Of(bytes[..(length + name.Key.Length)]));
+        return new Token(StableHash.Of(bytes));
     }
 
     /// <summary>The partition among <paramref name="partitionCount"/> (a power of two) that contains this position.</summary>

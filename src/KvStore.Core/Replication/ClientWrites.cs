@@ -81,7 +81,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
     {
         (dot, after) = (default, held);
         _recent.Remember(held, time.Now);
-        _clock.Observe(CausalContext.Of(held).Latest, time.WallMilliseconds);
+        _clock.Observe(CausalContext.LatestOf(held), time.WallMilliseconds);
         for (var i = 0; i < key.Values.Length; i++)
         {
             if (!incarnation.TryMint(out dot))
@@ -111,7 +111,7 @@ internal sealed class ClientWrites(ReplicaOptions options)
         var context = write.Context.Seen;
         if (ClaimsOwnFuture(context, dot))
             return Refusal.ContextFromFuture;
-        _clock.Observe(CausalContext.Of(held).Latest, time.WallMilliseconds);
+        _clock.Observe(CausalContext.LatestOf(held), time.WallMilliseconds);
         _clock.Observe(write.Context.Latest, time.WallMilliseconds);
         var stamp = NextStamp(time);
         if (write.Members is { } members)

@@ -16,7 +16,7 @@ internal sealed class PendingFetches(
     /// <summary>Starts a fetch. A fallback refuses the waiting calls instead if it would have to copy too much.</summary>
     public void Begin(PendingKey pending, LargeMerge merge, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        pending.Fetch = new CellFetch(pending.Key, merge, stores.Pages!, stepBytes: 8L * options.SmallObjectBytes);
+        pending.Fetch = new CellFetch(pending.Key, merge, stores.Pages!, options.FetchStepBytes);
         if (state.Role == ReplicaRole.Primary || merge.Arriving.Cells.Bytes - merge.Held.Cells.Bytes <= options.MaxFallbackBytes)
             effects.Add(new ReplicaEffect.Fetch(pending.Fetch));
         else

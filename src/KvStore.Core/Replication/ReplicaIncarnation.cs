@@ -10,7 +10,9 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal sealed class ReplicaIncarnation(ulong leaseBlock)
 {
-    private readonly SortedDictionary<long, ulong> _mintedBefore = [];
+    /// <summary>The stores in flight that have minted dots, in the order of their tickets. Most end in that order.</summary>
+    private readonly List<(StoreTicket Ticket, ulong MintedBefore)> _storing = [];
+
     private CounterLease? _lease;
     private bool _isRequested;
 
@@ -50,18 +52,25 @@ internal sealed class ReplicaIncarnation(ulong leaseBlock)
     public void OnIssued(StoreTicket ticket, ulong mintedBefore)
     {
         if (LastMinted > mintedBefore)
-            _mintedBefore.Add(ticket.Value, mintedBefore);
+            _storing.Add((ticket, mintedBefore));
     }
 
     /// <summary>A store is done.</summary>
-    public void OnStored(StoreTicket ticket) => _mintedBefore.Remove(ticket.Value);
+    public void OnStored(StoreTicket ticket)
+    {
+        var index = 0;
+        while (index < _storing.Count && _storing[index].Ticket.Value < ticket.Value)
+            index++;
+        if (index < _storing.Count && _storing[index].Ticket == ticket)
+            _storing.RemoveAt(index);
+    }
 
     /// <summary>Adds to <paramref name="earlier"/> the counter up to which all writes of this incarnation are stored.</summary>
     public VersionVector Origins(VersionVector earlier)
     {
         if (_lease is null)
             return earlier;
-        var stored = _mintedBefore.Count > 0 ? _mintedBefore.First().Value : _lease.LastTaken;
+        var stored = _storing.Count > 0 ? _storing[0].MintedBefore : _lease.LastTaken;
         return stored == 0 ? earlier : earlier.With(new Dot(_lease.Incarnation, stored));
     }
 
@@ -69,7 +78,7 @@ internal sealed class ReplicaIncarnation(ulong leaseBlock)
     public void End()
     {
         _lease = null;
-        _mintedBefore.Clear();
+        _storing.Clear();
     }
 
     /// <summary>Asks for the next incarnation, once.</summary>

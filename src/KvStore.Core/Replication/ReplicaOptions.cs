@@ -12,8 +12,16 @@ internal sealed record ReplicaOptions
     /// </summary>
     public long MaxObjectBytes { get; init; } = 6 << 20;
 
-    /// <summary>The maximum bytes of cells in a key's record. A larger object is stored in pages.</summary>
-    public int SmallObjectBytes { get; init; } = 16 << 10;
+    /// <summary>
+    /// The maximum bytes of cells in a key's record. A larger object is stored in pages, and only its changes are replicated.
+    /// </summary>
+    public int SmallObjectBytes { get; init; } = 1 << 10;
+
+    /// <summary>The maximum bytes of cells with which a handoff sends a large object in full.</summary>
+    public int MaxStreamedObjectBytes => 16 * SmallObjectBytes;
+
+    /// <summary>The approximate bytes of cells that one step of a fetch requests.</summary>
+    public int FetchStepBytes { get; init; } = 128 << 10;
 
     /// <summary>The maximum bytes of a large object that a fallback fetches in order to store a change to it.</summary>
     public long MaxFallbackBytes { get; init; } = 8 << 20;

@@ -24,7 +24,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     private const int MaxWaiting = 100_000;
     private static readonly TimeSpan PushBudget = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<BucketKey, (ReplicaActor.DropCopy Drop, IActorRef Hints)> _waiting = [];
+    private readonly Dictionary<BucketKey, (ReplicaMessages.DropCopy Drop, IActorRef Hints)> _waiting = [];
     private readonly Queue<RetireEffect.Push> _pushes = new();
     private readonly object _retry = new();
     private RetireRound? _round;
@@ -35,7 +35,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     /// Drops a copy at once if there is nothing to retire. Otherwise notifies <paramref name="hints"/> after the retirement, and
     /// that actor requests the drop again unless it has a new hint for the key by then.
     /// </summary>
-    public void Drop(ReplicaActor.DropCopy drop, IActorRef hints)
+    public void Drop(ReplicaMessages.DropCopy drop, IActorRef hints)
     {
         if (host.Replica.IsRetired || host.Replica.Role == ReplicaRole.Primary) DropNow(drop, hints);
         else if (_waiting.Count < MaxWaiting)
@@ -98,7 +98,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
         foreach (var (drop, hints) in drops) hints.Tell(new HintActor.CopyRetired(drop));
     }
 
-    private void DropNow(ReplicaActor.DropCopy drop, IActorRef hints)
+    private void DropNow(ReplicaMessages.DropCopy drop, IActorRef hints)
     {
         var call = host.Call(_ =>
         {

@@ -28,10 +28,12 @@ internal sealed class Alarms(IScheduler scheduler)
     public TimeSpan Now => scheduler.MonotonicClock;
 
     /// <summary>Sets a new alarm, and cancels the one that it replaces, if any.</summary>
-    public void Set(ref Alarm? alarm, TimeSpan after, IActorRef recipient)
+    public void Set(ref Alarm? alarm, TimeSpan after, IActorRef recipient) => SetAt(ref alarm, Now + after, recipient);
+
+    /// <summary>Like <see cref="Set"/>, for a time on the clock of <see cref="Now"/>.</summary>
+    public void SetAt(ref Alarm? alarm, TimeSpan due, IActorRef recipient)
     {
         Cancel(alarm);
-        var due = scheduler.MonotonicClock + after;
         lock (_gate)
         {
             // This thread may have been delayed past the due time, and slots that the wheel has passed are not scanned again.

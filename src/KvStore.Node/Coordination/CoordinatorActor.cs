@@ -11,13 +11,14 @@ using KvStore.Node.Counting;
 using KvStore.Node.Health;
 using KvStore.Node.Routing;
 using KvStore.Node.Settings;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// /user/kv/coordinator: routes client requests. A plain read or write (a Get or Put message) gets a short-lived child that
-/// contacts the replicas, replies once and stops. A command (a Redis command that is evaluated at the leader) goes to a
+/// /user/kv/coordinator: routes client requests. A plain read or write (a Get or Put message) runs in a short-lived
+/// <see cref="AggregateActor"/>. A command (a Redis command that is evaluated at the leader) goes to a
 /// <see cref="LeaderActor"/>, and a request on a strong key to the <see cref="StrongLeadersActor"/>.
 /// <para>Writes and commands run at the leader of their partition, so that only replicas assign write IDs (dots), a hot key does
 /// not accumulate siblings, and proposers of a strong key do not compete. The <see cref="RequestRouter"/> takes them to an
@@ -25,16 +26,17 @@ namespace KvStore.Node.Coordination;
 /// to the first reachable primary and run without a term.</para>
 /// <para>A failed child is not restarted, and its client times out with an unknown outcome. An invariant violation is
 /// escalated.</para>
-/// Invariants: (1) there are at most <c>requests-in-flight</c> request actors, and further requests are rejected at once with
+/// Invariants: (1) there are at most <c>requests-in-flight</c> open requests, and further requests are rejected at once with
 /// BUSY; (2) no request is forwarded in a cycle, even if the nodes have different rings; (3) no request runs while the
 /// <see cref="VersionGate"/> is closed.
 /// </summary>
-internal sealed class CoordinatorActor : ReceiveActor
+internal sealed class CoordinatorActor : UntypedActor
 {
     private readonly RequestContext _context;
     private readonly RequestCapacity _requestSlots;
     private readonly RequestRouter _router;
     private readonly Candidacies _candidacies;
+    private readonly Aggregates _aggregates;
     private readonly LeaderTable _leaders = new();
     private readonly HashSet<IActorRef> _closingLeaders = [];
     private LeaderTable.Entry? _strongLeaders;
@@ -46,39 +48,10 @@ internal sealed class CoordinatorActor : ReceiveActor
         (_context, _requestSlots) = (context, capacity);
         _candidacies = new Candidacies(context, Self);
         _router = new RequestRouter(context, Self, OnRouted, RunWithoutTerm);
-        Receive<ClientProtocol.Get>(OnGet);
-        Receive<ClientProtocol.Put>(put => OnPut(put, new Arrival(Sender)));
-        Receive<LeaderProtocol.RoutedRequest>(routed => OnRouted(routed, Sender));
-        Receive<ClientProtocol.DoRegister>(request => OnRegister(request, new Arrival(Sender)));
-        Receive<ClientProtocol.RunCommand>(OnClientCommand);
-        Receive<InternalCommand>(message => OnCommand(message.Command, new Arrival(Sender)));
-        Receive<ClientProtocol.ListKeys>(OnList);
-        Receive<QuorumCount.CountKeys>(OnCount);
-        Receive<ClientProtocol.ChangeBucket>(OnChangeBucket);
-        Receive<ClientProtocol.GetRing>(OnGetRing);
-        Receive<WaitingRequest.Resumed>(resumed => OnResumed(resumed.Request, resumed.Budget));
-        Receive<RequestEnded>(_ => _requestSlots.Release());
-        Receive<AttemptRef.Failed>(_router.OnAttemptFailed);
-        Receive<LeaderProtocol.LeaderFound>(_router.OnLeaderFound);
-        Receive<AvailabilityChanged>(_ => _router.OnAvailabilityChanged());
-        Receive<Alarm>(_router.OnAlarm);
-        Receive<LeaderProtocol.FindLeader>(lookup => _candidacies.OnLookup(lookup, Sender));
-        Receive<LeaderProtocol.PreVoteCast>(_candidacies.OnPreVote);
-        Receive<LeaderProtocol.TermPromised>(_candidacies.OnPromised);
-        Receive<ReplicaProtocol.ReplicaRefused>(_ => { }); // a voter is asked again at the next lookup
-        Receive<ReplicaProtocol.LeadershipRequest>(
-            ask => Leader(ask.Partition).Actor.Forward(ask), ask => ask.Partition.Value < _context.Ring.PartitionCount);
-        Receive<CloseLeaders>(_ => OnClose());
-        Receive<LeaderActor.LeaderClosed>(_ => OnLeaderClosed(Sender));
-        Receive<Terminated>(ended =>
-        {
-            if (ended.ActorRef.Equals(_strongLeaders?.Actor)) _strongLeaders = null;
-            else _leaders.Remove(ended.ActorRef);
-            OnLeaderClosed(ended.ActorRef);
-        });
+        _aggregates = new Aggregates(Context, context.Alarms);
     }
 
-    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+    private TimeSpan Now => _context.Alarms.Now;
 
     public static Props Props(RequestContext context, int maxInFlight)
     {
@@ -110,12 +83,62 @@ internal sealed class CoordinatorActor : ReceiveActor
     {
         Context.System.EventStream.Unsubscribe(Self);
         _router.Stop();
+        _aggregates.Stop();
+    }
+
+    protected override void OnReceive(object message)
+    {
+        StageMeter.CountMessage(Stage.Coordinator);
+        switch (message)
+        {
+            case ClientProtocol.Get get: OnGet(get); break;
+            case ClientProtocol.Put put: OnPut(put, new Arrival(Sender)); break;
+            case LeaderProtocol.RoutedRequest routed: OnRouted(routed, Sender); break;
+            case ClientProtocol.RunCommand command: OnClientCommand(command); break;
+            case StartBatch start: _aggregates.Start(start.Batch); break;
+            case ClientProtocol.DoRegister request: OnRegister(request, new Arrival(Sender)); break;
+            case InternalCommand own: OnCommand(own.Command, new Arrival(Sender)); break;
+            case ClientProtocol.ListKeys list: OnList(list); break;
+            case QuorumCount.CountKeys count: OnCount(count); break;
+            case ClientProtocol.ChangeBucket change: OnChangeBucket(change); break;
+            case ClientProtocol.GetRing ask: OnGetRing(ask); break;
+            case WaitingRequest.Resumed resumed: OnResumed(resumed.Request, resumed.Budget); break;
+            case RequestEnded: _requestSlots.Release(); break;
+            case AttemptRef.Failed failed: _router.OnAttemptFailed(failed); break;
+            case LeaderProtocol.LeaderFound found: _router.OnLeaderFound(found); break;
+            case AvailabilityChanged: _router.OnAvailabilityChanged(); break;
+            case Alarm alarm: OnAlarm(alarm); break;
+            case LeaderProtocol.FindLeader lookup: _candidacies.OnLookup(lookup, Sender); break;
+            case LeaderProtocol.PreVoteCast vote: _candidacies.OnPreVote(vote); break;
+            case LeaderProtocol.TermPromised promised: _candidacies.OnPromised(promised); break;
+            case ReplicaProtocol.ReplicaRefused: break; // a voter is asked again at the next lookup
+            case ReplicaProtocol.LeadershipRequest ask when ask.Partition.Value < _context.Ring.PartitionCount:
+                Leader(ask.Partition).Actor.Forward(ask);
+                break;
+            case CloseLeaders: OnClose(); break;
+            case LeaderActor.LeaderClosed: OnLeaderClosed(Sender); break;
+            case Terminated ended: OnTerminated(ended.ActorRef); break;
+            default: Unhandled(message); break;
+        }
+    }
+
+    private void OnAlarm(Alarm alarm)
+    {
+        _router.OnAlarm(alarm);
+        _aggregates.OnAlarm(alarm);
+    }
+
+    private void OnTerminated(IActorRef leader)
+    {
+        if (leader.Equals(_strongLeaders?.Actor)) _strongLeaders = null;
+        else _leaders.Remove(leader);
+        OnLeaderClosed(leader);
     }
 
     private void OnGet(ClientProtocol.Get get)
     {
         if (Admit(get, Sender, asRegister: false, get.Quorum, out _, out var quorum))
-            StartChild(QuorumRead.Props(_context, PreferenceListOf(get.Key, quorum), quorum, get, Sender), "get");
+            Start(new QuorumRead(_context, PreferenceListOf(get.Key, quorum), quorum, get, Sender, _requestSlots), "get");
     }
 
     /// <summary>Runs a routed request if this node is the leader of the request's term, or relays it to that leader.</summary>
@@ -196,7 +219,7 @@ internal sealed class CoordinatorActor : ReceiveActor
                 Mandate = arrival.Mandate,
                 EarlierAttempts = arrival.EarlierAttempts,
             };
-            StartChild(QuorumWrite.Props(_context, plan, quorum, write, client), "put");
+            Start(new QuorumWrite(_context, plan, quorum, write, client, _requestSlots), "put");
         }
     }
 
@@ -407,7 +430,7 @@ internal sealed class CoordinatorActor : ReceiveActor
         if (ask.Known < _context.Ring.Epoch) Sender.Tell(new ClientProtocol.RingReply(_context.Ring));
     }
 
-    private static TimeSpan TimeToStart(ClientProtocol.ILeaderRequest request)
+    private TimeSpan TimeToStart(ClientProtocol.ILeaderRequest request)
     {
         if (request.StartBy is not { } startBy) return request.Budget;
         var left = startBy - Now;
@@ -428,6 +451,13 @@ internal sealed class CoordinatorActor : ReceiveActor
 
     private PreferenceList PreferenceListOf(BucketKey key, Quorum quorum) => _context.Ring.PreferenceList(key, quorum.N);
 
+    private void Start(QuorumRequest request, string kind)
+    {
+        _requestSlots.Take();
+        _context.Requests.OnStarted(kind);
+        _aggregates.Start(request);
+    }
+
     private void StartChild(Props props, string kind)
     {
         _requestSlots.Take();
@@ -444,6 +474,9 @@ internal sealed class CoordinatorActor : ReceiveActor
     }
 
     public sealed class LeadersClosed : ILocalMessage;
+
+    /// <summary>From a leader: runs a batch in the present aggregate actor.</summary>
+    public sealed record StartBatch(QuorumBatch Batch) : ILocalMessage;
 
     /// <summary>Sent by a child when it stops, to release its slot.</summary>
     public sealed class RequestEnded : ILocalMessage

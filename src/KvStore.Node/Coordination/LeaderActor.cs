@@ -6,12 +6,13 @@ using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// /user/kv/coordinator/leader-N: runs the commands of one partition that this node leads, and starts a child for each batch.
+/// /user/kv/coordinator/leader-N: forms batches from the commands of one partition that this node leads.
 /// Commands that are bound to a term go to its <see cref="ElectedLeader"/>, and all others to its <see cref="Leader"/>.
 /// <para>A child of the coordinator. If it fails, its commands time out at their senders, and the next command starts a new
 /// actor.</para>
@@ -29,6 +30,7 @@ internal sealed class LeaderActor : UntypedActor
     private readonly List<LeaderEffect> _effects = [];
     private readonly Dictionary<(NodeId By, NodeId For), IActorRef> _requesters = [];
     private readonly Func<NodeId, bool> _isReachable;
+    private readonly Func<TimeSpan> _clock;
     private Ring? _ring;
     private PreferenceList _plan = null!;
     private Alarm? _alarm;
@@ -37,16 +39,15 @@ internal sealed class LeaderActor : UntypedActor
 
     public LeaderActor(RequestContext context, PartitionId partition, LeaderCapacity.Share slots)
     {
-        (_context, _partition, _slots, _isReachable) = (context, partition, slots, context.IsReachable);
+        (_context, _partition, _slots, _isReachable) = (context, partition, slots, context.Reaches);
+        _clock = () => context.Alarms.Now;
         _leader = new Leader(context.Self);
     }
 
-    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+    private TimeSpan Now => _context.Alarms.Now;
 
     public static Props Props(RequestContext context, PartitionId partition, LeaderCapacity.Share slots) =>
         LocalProps.Of(() => new LeaderActor(context, partition, slots));
-
-    protected override SupervisorStrategy SupervisorStrategy() => KvSupervision.OfRequests;
 
     protected override void PostStop()
     {
@@ -56,6 +57,7 @@ internal sealed class LeaderActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
+        StageMeter.CountMessage(Stage.Coordinator);
         switch (message)
         {
             case Run run:
@@ -110,7 +112,7 @@ internal sealed class LeaderActor : UntypedActor
             var seed = CommandSeed.Of(request.Request, ++_seedCounter);
             Call(
                 run, command.Keys,
-                new CommandFunction(command, seed, _context.MaxValueBytes, () => Now, _context.Ring.Level, _context.Cursors));
+                new CommandFunction(command, seed, _context.MaxValueBytes, _clock, _context.Ring.Level, _context.Cursors));
         }
     }
 
@@ -164,8 +166,8 @@ internal sealed class LeaderActor : UntypedActor
         {
             // Batches are counted under the label "turn", which is kept for compatibility.
             _context.Requests.OnStarted("turn");
-            Context.ActorOf(
-                QuorumBatch.Props(_context, _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N), commandBatch, reads));
+            var plan = _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N);
+            Context.Parent.Tell(new CoordinatorActor.StartBatch(new QuorumBatch(_context, plan, commandBatch, reads, Self)));
             return;
         }
         foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);

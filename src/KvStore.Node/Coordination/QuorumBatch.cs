@@ -13,13 +13,14 @@ namespace KvStore.Node.Coordination;
 /// <summary>
 /// Runs one batch: reads from R primaries if necessary (<see cref="BatchRead"/>), has the local replica run the commands,
 /// replicates the change, and replies to all callers after W acknowledgments.
-/// <para>A child of the leader, which it notifies when the callers have their replies. It stops when every primary has the change
-/// or a hint.</para>
+/// <para>It notifies its leader when the callers have their replies, and finishes when every primary has the change or a
+/// hint.</para>
 /// </summary>
 internal sealed class QuorumBatch : WriteDriver
 {
     private readonly CommandBatch _batch;
-    private readonly TimeSpan _startedAt = Now;
+    private readonly IActorRef _leader;
+    private readonly TimeSpan _startedAt;
     private readonly bool _reads;
     private BatchRead? _read;
     private TimeSpan? _confirmedAt;
@@ -28,22 +29,19 @@ internal sealed class QuorumBatch : WriteDriver
     private bool _changesNothing;
     private bool _isReplicaDone;
 
-    public QuorumBatch(RequestContext context, PreferenceList plan, CommandBatch batch, bool reads)
-        : base(context, plan, QuorumOf(batch, Now - context.StartedAt), batch.Bucket.Name, batch.Mandate) =>
-        (_batch, _reads) = (batch, reads);
+    public QuorumBatch(RequestContext context, PreferenceList plan, CommandBatch batch, bool reads, IActorRef leader)
+        : base(context, plan, QuorumOf(batch, context.Alarms.Now - context.StartedAt), batch.Bucket.Name, batch.Mandate) =>
+        (_batch, _reads, _leader, _startedAt) = (batch, reads, leader, Now);
 
     private TimeSpan Remaining =>
         _batch.Deadline - Now is var left && left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
 
-    public static Props Props(RequestContext context, PreferenceList plan, CommandBatch batch, bool reads) =>
-        Akka.Actor.Props.CreateBy(new RequestProducer<QuorumBatch>(() => new QuorumBatch(context, plan, batch, reads)));
-
-    protected override void PreStart()
+    public override void OnStart()
     {
         if (_reads)
         {
             _confirmedAt = Now;
-            _read = new BatchRead(Node, Plan, Quorum, _batch, Self);
+            _read = new BatchRead(Node, Plan, Quorum, _batch, this);
             ContinueRead(_read);
         }
         else
@@ -52,15 +50,15 @@ internal sealed class QuorumBatch : WriteDriver
         }
     }
 
-    protected override void PostStop()
+    public override void OnEnded()
     {
         _read?.Stop();
-        base.PostStop();
+        base.OnEnded();
         // After a failure the callers time out, and the leader continues with the next batch.
-        if (!_hasReplied) Context.Parent.Tell(new Ended(_batch, IsDone: false, ConfirmedAt: null));
+        if (!_hasReplied) _leader.Tell(new Ended(_batch, IsDone: false, ConfirmedAt: null));
     }
 
-    protected override void OnReceive(object message)
+    public override void OnMessage(object message)
     {
         switch (message)
         {
@@ -70,22 +68,22 @@ internal sealed class QuorumBatch : WriteDriver
                 _read.OnMessage(tagged);
                 ContinueRead(_read);
                 break;
-            case ReplicaActor.ReplicaMinted when _batch.States.IsEmpty:
+            case ReplicaMessages.ReplicaMinted when _batch.States.IsEmpty:
                 OnUnchanged();
                 break;
             case ReplicaProtocol.ReplicaStored when _changesNothing:
                 // The replica's final message for a batch that changes nothing.
                 _isReplicaDone = true;
-                if (_hasReplied) Context.Stop(Self);
+                if (_hasReplied) IsFinished = true;
                 break;
             default:
-                base.OnReceive(message);
+                base.OnMessage(message);
                 break;
         }
     }
 
     protected override void Mint(PutEffect.Mint mint) => Node.ReplicaOf(Node.Self, Plan.Partition, mint.Epoch)
-        .Tell(new ReplicaActor.RunBatch(mint.Epoch, Plan.Partition, _batch));
+        .Tell(new ReplicaMessages.RunBatch(mint.Epoch, Plan.Partition, _batch), this);
 
     protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
         new(send.Epoch, Plan.Partition, _batch.States[0].Key, _batch.States[0].Set, send.FallbackFor, Remaining)
@@ -127,7 +125,7 @@ internal sealed class QuorumBatch : WriteDriver
     {
         if (isCurrent) Succeed(confirmedAt: null);
         else Fail(RequestResult.NotDone, CommandFailure.Unreachable);
-        if (_isReplicaDone) Context.Stop(Self);
+        if (_isReplicaDone) IsFinished = true;
     }
 
     private void ContinueRead(BatchRead read)
@@ -170,7 +168,7 @@ internal sealed class QuorumBatch : WriteDriver
     private void Abort(CommandFailure failure)
     {
         Fail(RequestResult.NotDone, failure);
-        Context.Stop(Self);
+        IsFinished = true;
     }
 
     /// <summary>Sends each caller the result of its command.</summary>
@@ -192,10 +190,10 @@ internal sealed class QuorumBatch : WriteDriver
     {
         _hasReplied = true;
         RequestCounters.OnBatch(result, Now - _startedAt);
-        Context.Parent.Tell(new Ended(_batch, result == RequestResult.Done, confirmedAt));
+        _leader.Tell(new Ended(_batch, result == RequestResult.Done, confirmedAt));
     }
 
-    /// <summary>To the parent: the callers have their replies, and the next batch on these keys may start.</summary>
+    /// <summary>To the leader: the callers have their replies, and the next batch on these keys may start.</summary>
     /// <param name="Batch">The batch.</param>
     /// <param name="IsDone">Whether its change, if any, was acknowledged.</param>
     /// <param name="ConfirmedAt">The time at which it sent its quorum read, or a write that R primaries acknowledged; otherwise

@@ -7,29 +7,22 @@ using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
-using KvStore.Node.Clocks;
 using KvStore.Node.Hints;
 using KvStore.Node.Replication;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
 
-/// <summary>
-/// Coordinates one plain write. A child of the coordinator that lives for one request. An exception stops it, and the client's
-/// request then times out with an unknown outcome.
-/// </summary>
+/// <summary>Coordinates one plain write. It holds a slot of the coordinator until it ends.</summary>
 internal sealed class QuorumWrite(
-    RequestContext context, PreferenceList plan, Quorum quorum, QuorumWrite.Write write, IActorRef client)
+    RequestContext context, PreferenceList plan, Quorum quorum, QuorumWrite.Write write, IActorRef client, RequestCapacity slots)
     : WriteDriver(context, plan, quorum, write.Put.Key.Bucket, write.Mandate)
 {
     private readonly ClientProtocol.Put _put = write.Put;
-    private readonly TimeSpan _began = Now;
+    private readonly TimeSpan _began = context.Alarms.Now;
     private RepeatedWriteRead? _read;
 
-    public static Props Props(RequestContext context, PreferenceList plan, Quorum quorum, Write write, IActorRef client) =>
-        Akka.Actor.Props.CreateBy(new RequestProducer<QuorumWrite>(() => new QuorumWrite(context, plan, quorum, write, client)));
-
-    protected override void PreStart()
+    public override void OnStart()
     {
         if (write is not { EarlierAttempts: { } earlier, Mandate: { } mandate })
         {
@@ -37,13 +30,13 @@ internal sealed class QuorumWrite(
             return;
         }
         _read = new RepeatedWriteRead(Node, Plan, _put, mandate, earlier);
-        _read.Start(new TaggedRef(Self, tag: 0));
+        _read.Start(new TaggedRef(this, tag: 0));
         WriteIfRead(_read);
     }
 
-    protected override void OnReceive(object message)
+    public override void OnMessage(object message)
     {
-        if (message is not Tagged { Tag: 0 } tagged) base.OnReceive(message);
+        if (message is not Tagged { Tag: 0 } tagged) base.OnMessage(message);
         else if (_read is { IsDone: false } read)
         {
             read.OnMessage(tagged.Answer);
@@ -51,17 +44,17 @@ internal sealed class QuorumWrite(
         }
     }
 
-    protected override void PostStop()
+    public override void OnEnded()
     {
         _read?.Stop();
-        base.PostStop();
-        Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
+        base.OnEnded();
+        slots.Release();
     }
 
     /// <summary>If this node is a fallback, the hint actor records a hint before the write is stored.</summary>
     protected override void Mint(PutEffect.Mint mint) =>
         (mint.FallbackFor is null ? Node.ReplicaOf(Node.Self, Plan.Partition, mint.Epoch) : Node.Hints).Tell(
-            new ReplicaActor.MintReplica(mint.Epoch, Plan.Partition, _put.Key, Request(), mint.FallbackFor));
+            new ReplicaMessages.MintReplica(mint.Epoch, Plan.Partition, _put.Key, Request(), mint.FallbackFor), this);
 
     protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
         new(send.Epoch, Plan.Partition, _put.Key, send.Set, send.FallbackFor, _put.Budget) { Term = TermOf(send) };
@@ -72,7 +65,7 @@ internal sealed class QuorumWrite(
     protected override void Reply(PutOutcome outcome)
     {
         RequestCounters.OnWritten(outcome.Result, Now - _began);
-        client.Tell(ReplyOf(outcome));
+        client.Tell(ReplyOf(outcome), Aggregate);
     }
 
     private void Start(TimeSpan timeout) =>
@@ -95,7 +88,7 @@ internal sealed class QuorumWrite(
         Context = write.Context,
         Policy = write.Bucket.Conflicts,
         StartBy = _put.StartBy ?? _began + _put.Budget,
-        ExpiresAt = write.Bucket.ExpiryOf(_put.ExpiresAt, NodeClock.Get(Context.System).Now),
+        ExpiresAt = write.Bucket.ExpiryOf(_put.ExpiresAt, Node.Clock.Now),
     };
 
     private IWireMessage ReplyOf(PutOutcome outcome) => outcome.Refusal == Refusal.WrongType
@@ -108,7 +101,7 @@ internal sealed class QuorumWrite(
         };
 
     /// <summary>A write with its decoded causal context and the bucket whose rules apply to it.</summary>
-    public sealed record Write(ClientProtocol.Put Put, CausalContext Context, BucketDefinition Bucket)
+    public readonly record struct Write(ClientProtocol.Put Put, CausalContext Context, BucketDefinition Bucket)
     {
         /// <summary>The term in which it runs; null if it runs without one.</summary>
         public Mandate? Mandate { get; init; }

@@ -13,16 +13,15 @@ namespace KvStore.Node.Coordination;
 
 /// <summary>
 /// Runs a quorum read of one key. It passes replica replies, ring changes and timeouts to a <see cref="GetOperation"/>, and
-/// performs the resulting effects in order. A subclass handles the outcome. Owned by one actor; it is not an actor itself,
-/// because a batch reads many keys concurrently.
+/// performs the resulting effects in order. A subclass handles the outcome. Owned by one <see cref="QuorumRequest"/>, which
+/// may read many keys concurrently.
 /// </summary>
 internal abstract class ReadDriver(RequestContext context, PreferenceList plan, BucketKey key, TimeSpan timeout)
 {
     private readonly List<GetEffect> _effects = [];
     private GetOperation _operation = null!;
     private NodeId _refusedBy;
-    private Alarm? _hedge;
-    private Alarm? _deadline;
+    private RequestTimers _timers = new();
 
     /// <summary>The preference list under the newest ring that this read has seen.</summary>
     public PreferenceList Plan { get; private set; } = plan;
@@ -33,7 +32,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     protected IActorRef Self { get; private set; } = ActorRefs.Nobody;
 
     /// <summary>Whether the read and its repairs are complete.</summary>
-    protected bool IsFinished { get; private set; }
+    public bool IsFinished { get; private set; }
 
     /// <summary>The states that are merged into the outcome.</summary>
     protected IEnumerable<SiblingSet> States => _operation.States;
@@ -69,8 +68,9 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
                 _operation.OnTimeout(_effects);
                 break;
             case Alarm alarm:
-                if (alarm == _hedge) _operation.OnHedge(_effects);
-                else if (alarm == _deadline) _operation.OnTimeout(_effects);
+                var expired = _timers.OnAlarm(alarm);
+                if (expired == RequestTimers.Timer.Hedge) _operation.OnHedge(_effects);
+                else if (expired == RequestTimers.Timer.Deadline) _operation.OnTimeout(_effects);
                 break;
             default:
                 return false;
@@ -82,8 +82,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     /// <summary>Cancels the timeouts, and discards the effects that have not been performed.</summary>
     public virtual void Stop()
     {
-        context.Alarms.Cancel(_hedge);
-        context.Alarms.Cancel(_deadline);
+        _timers.Stop(context.Alarms);
         _effects.Clear();
     }
 
@@ -106,7 +105,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
             Monotonic = monotonic,
             IsSlow = context.IsSlow,
         };
-        (Self, _operation) = (self, new GetOperation(Plan, quorum, isUsable ?? context.IsReachable, options));
+        (Self, _operation) = (self, new GetOperation(Plan, quorum, isUsable ?? context.Reaches, options));
         _effects.Clear();
         _operation.Start(_effects);
         Perform();
@@ -119,6 +118,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     {
         for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
         _effects.Clear();
+        if (!IsFinished) _timers.Arm(context.Alarms, Self);
     }
 
     private void Perform(GetEffect effect)
@@ -138,10 +138,10 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
                     Self);
                 break;
             case GetEffect.StartTimer timer:
-                context.Alarms.Set(ref _deadline, timer.After, Self);
+                _timers.StartDeadline(context.Alarms.Now + timer.After);
                 break;
             case GetEffect.StartHedgeTimer timer:
-                context.Alarms.Set(ref _hedge, timer.After, Self);
+                _timers.StartHedge(context.Alarms.Now + timer.After);
                 break;
             case GetEffect.Reply reply:
                 OnOutcome(reply.Outcome);

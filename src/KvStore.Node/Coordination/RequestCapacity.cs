@@ -3,8 +3,8 @@ using KvStore.Core;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// Counts and limits the requests that a coordinator has in flight. Owned by the coordinator actor. It survives a restart of that
-/// actor, because the new instance receives the final messages of the old instance's children.
+/// Counts and limits the requests that a coordinator has in flight. Only the coordinator takes slots; any thread may release one.
+/// It survives a restart of the coordinator, whose old children release their slots when they stop.
 /// </summary>
 internal sealed class RequestCapacity(int count)
 {
@@ -12,9 +12,9 @@ internal sealed class RequestCapacity(int count)
 
     public int Limit => count;
 
-    public bool IsFull => _taken >= count;
+    public bool IsFull => Volatile.Read(ref _taken) >= count;
 
-    public void Take() => _taken++;
+    public void Take() => Interlocked.Increment(ref _taken);
 
-    public void Release() => Invariant.Check(--_taken >= 0);
+    public void Release() => Invariant.Check(Interlocked.Decrement(ref _taken) >= 0);
 }

@@ -4,13 +4,14 @@ using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Node.Clocks;
 using KvStore.Node.Membership;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 
 namespace KvStore.Node.Coordination;
 
-/// <summary>The immutable dependencies that the request actors of one coordinator share.</summary>
+/// <summary>The immutable dependencies that the requests of one coordinator share.</summary>
 /// <param name="Current">The current ring. It is set before the first request.</param>
 /// <param name="RingOwner">The ring owner actor, which can fetch a newer ring.</param>
 /// <param name="Peers">The other nodes.</param>
@@ -31,11 +32,14 @@ internal sealed record RequestContext(
     /// <summary>The time at which this node began to accept requests, on the scheduler's monotonic clock.</summary>
     public TimeSpan StartedAt { get; init; }
 
-    /// <summary>Counts the request actors.</summary>
+    /// <summary>Counts the requests.</summary>
     public required RequestCounters Requests { get; init; }
 
     /// <summary>Delivers the timeouts of requests.</summary>
     public required Alarms Alarms { get; init; }
+
+    /// <summary>The node's clock, for expiry.</summary>
+    public required NodeClock Clock { get; init; }
 
     /// <summary>The maximum size of a value that a command may write, in bytes.</summary>
     public int MaxValueBytes { get; init; } = LimitSettings.LargestString;
@@ -72,5 +76,9 @@ internal sealed record RequestContext(
     /// </summary>
     public Func<NodeId, bool> IsSlow { get; } = Peers.Health.IsSlow;
 
-    public bool IsReachable(NodeId node) => node == Self || (Peers.IsLinkUsable(node) && Reachability.IsReachable(node));
+    /// <summary><see cref="IsReachable"/> as a delegate, so that requests need not allocate one.</summary>
+    public Func<NodeId, bool> Reaches { get; } =
+        node => node == Peers.Self || (Peers.IsLinkUsable(node) && Reachability.IsReachable(node));
+
+    public bool IsReachable(NodeId node) => Reaches(node);
 }

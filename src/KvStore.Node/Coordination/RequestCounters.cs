@@ -13,7 +13,7 @@ public sealed class RequestCounters
     private static readonly Meter Meter = new("KvStore.Requests");
 
     private static readonly Counter<long> StartedRequests = Meter.CreateCounter<long>(
-        "kv.requests.started", "{request}", "Requests coordinated here, each in a child actor of its own, by kind");
+        "kv.requests.started", "{request}", "Requests coordinated here, by kind");
 
     private static readonly Counter<long> RefusedRequests = Meter.CreateCounter<long>(
         "kv.requests.refused", "{request}", "Requests rejected before they started: busy, or invalid");
@@ -50,7 +50,7 @@ public sealed class RequestCounters
     /// <summary>The request latencies of the whole process, which is also the scope of the meter.</summary>
     internal static LatencyBuckets Times { get; } = new();
 
-    /// <summary>The number of request actors started.</summary>
+    /// <summary>The number of requests and batches of commands that were started.</summary>
     public long Started => Interlocked.Read(ref _started);
 
     /// <summary>The number of terms that this node has won.</summary>

@@ -14,13 +14,13 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// The base of the short-lived actors that run a quorum write. It passes replica replies, ring changes and timeouts to a
-/// <see cref="PutOperation"/>, performs the resulting effects in order, and stops when the operation finishes. A subclass
+/// The base of the requests that run a quorum write. It passes replica replies, ring changes and timeouts to a
+/// <see cref="PutOperation"/>, performs the resulting effects in order, and finishes with the operation. A subclass
 /// supplies the data to write and replies to the clients.
 /// </summary>
 internal abstract class WriteDriver(
     RequestContext context, PreferenceList plan, Quorum quorum, BucketName bucket, Mandate? mandate)
-    : UntypedActor
+    : QuorumRequest
 {
     /// <summary>The correlation tag of the replies to a term check. Subclasses use non-negative tags.</summary>
     private const long CheckTag = -1;
@@ -28,12 +28,12 @@ internal abstract class WriteDriver(
     private readonly List<PutEffect> _effects = [];
     private PutOperation _operation = null!;
     private NodeId _refusedBy;
+    private ReplicaProtocol.StoreReplica? _toPrimaries;
     private (IActorRef Replica, Proposal? Proposal) _minted;
     private (TermCheckDriver Driver, Action<bool> Done)? _check;
-    private Alarm? _hedge;
-    private Alarm? _deadline;
+    private RequestTimers _timers = new();
 
-    protected static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+    protected TimeSpan Now => context.Alarms.Now;
 
     protected RequestContext Node => context;
 
@@ -49,7 +49,7 @@ internal abstract class WriteDriver(
 
     protected void StartWrite(TimeSpan timeout, bool primariesFirst, NodeId origin)
     {
-        _operation = new PutOperation(context.Self, Plan, quorum, context.IsReachable, timeout, context.Timeouts.Replica)
+        _operation = new PutOperation(context.Self, Plan, quorum, context.Reaches, timeout, context.Timeouts.Replica)
         {
             PrimariesFirst = primariesFirst,
             HasTerm = mandate is not null,
@@ -78,29 +78,28 @@ internal abstract class WriteDriver(
     /// <summary>Asks a majority whether the term is still current, and passes the result to the callback.</summary>
     protected void CheckTerm(Action<bool> done)
     {
-        var driver = new TermCheckDriver(context, Plan, mandate!, new TaggedRef(Self, CheckTag));
+        var driver = new TermCheckDriver(context, Plan, mandate!, new TaggedRef(this, CheckTag));
         _check = (driver, done);
         driver.Start();
         EndCheck(driver.Result);
     }
 
-    protected override void PostStop()
+    public override void OnEnded()
     {
         _check?.Driver.Stop();
         if (_check is not null && _minted.Proposal is { } unsent)
-            _minted.Replica.Tell(new ReplicaActor.Verdict(unsent, ProposalVerdict.Rejected));
-        context.Alarms.Cancel(_hedge);
-        context.Alarms.Cancel(_deadline);
+            _minted.Replica.Tell(new ReplicaMessages.Verdict(unsent, ProposalVerdict.Rejected));
+        _timers.Stop(context.Alarms);
     }
 
-    protected override void OnReceive(object message)
+    public override void OnMessage(object message)
     {
         switch (message)
         {
-            case ReplicaActor.ReplicaMinted m:
-                _minted = (Sender, m.Proposal);
+            case ReplicaMessages.ReplicaMinted m:
+                _minted = (m.Replica, m.Proposal);
                 if (m.Proposal is null || !_operation.NeedsTermCheck) _operation.OnMinted(m.Dot, m.Set, _effects);
-                else CheckTerm(isCurrent => _operation.OnMinted(m.Dot, m.Set, _effects, isOutdated: !isCurrent));
+                else CheckTermOf(m);
                 break;
             case Tagged { Tag: CheckTag } reply:
                 _check?.Driver.OnMessage(reply.Answer);
@@ -125,15 +124,20 @@ internal abstract class WriteDriver(
                 _operation.OnTimeout(_effects);
                 break;
             case Alarm alarm:
-                if (alarm == _hedge) _operation.OnHedge(_effects);
-                else if (alarm == _deadline) _operation.OnTimeout(_effects);
-                break;
-            default:
-                Unhandled(message);
+                var expired = _timers.OnAlarm(alarm);
+                if (expired == RequestTimers.Timer.Hedge) _operation.OnHedge(_effects);
+                else if (expired == RequestTimers.Timer.Deadline) _operation.OnTimeout(_effects);
                 break;
         }
         Perform();
     }
+
+    private ReplicaProtocol.StoreReplica SharedMessageOf(PutEffect.Send send) => send.FallbackFor is not null ? MessageOf(send)
+        : _toPrimaries?.Epoch == send.Epoch ? _toPrimaries
+        : _toPrimaries = MessageOf(send);
+
+    private void CheckTermOf(ReplicaMessages.ReplicaMinted minted) =>
+        CheckTerm(isCurrent => _operation.OnMinted(minted.Dot, minted.Set, _effects, isOutdated: !isCurrent));
 
     private void EndCheck(bool? isCurrent)
     {
@@ -147,6 +151,7 @@ internal abstract class WriteDriver(
     {
         for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
         _effects.Clear();
+        if (!IsFinished) _timers.Arm(context.Alarms, this);
     }
 
     private void Perform(PutEffect effect)
@@ -157,16 +162,17 @@ internal abstract class WriteDriver(
                 Mint(mint);
                 break;
             case PutEffect.Send send:
-                context.ReplicaOf(send.Node, Plan.Partition, send.Epoch).Tell(MessageOf(send));
+                context.ReplicaOf(send.Node, Plan.Partition, send.Epoch).Tell(SharedMessageOf(send), this);
                 break;
             case PutEffect.SendVerdict verdict:
-                if (_minted.Proposal is { } proposal) _minted.Replica.Tell(new ReplicaActor.Verdict(proposal, verdict.Verdict));
+                if (_minted.Proposal is { } proposal)
+                    _minted.Replica.Tell(new ReplicaMessages.Verdict(proposal, verdict.Verdict));
                 break;
             case PutEffect.StartTimer timer:
-                context.Alarms.Set(ref _deadline, timer.After, Self);
+                _timers.StartDeadline(Now + timer.After);
                 break;
             case PutEffect.StartHedgeTimer timer:
-                context.Alarms.Set(ref _hedge, timer.After, Self);
+                _timers.StartHedge(Now + timer.After);
                 break;
             case PutEffect.Reply { Outcome: { Refusal: Refusal.StaleTerm } outcome }:
                 // Report a deposed leader as unreachable, so that the origin retries the request.
@@ -176,7 +182,7 @@ internal abstract class WriteDriver(
                 Reply(reply.Outcome);
                 break;
             case PutEffect.RefreshRing refresh:
-                context.RingOwner.Tell(new RingCommands.AwaitEpoch(_refusedBy, refresh.AtLeast));
+                context.RingOwner.Tell(new RingCommands.AwaitEpoch(_refusedBy, refresh.AtLeast), this);
                 break;
             case PutEffect.LeaveHint hint:
                 KeepHint(hint.Primary, hint.Set);
@@ -185,7 +191,7 @@ internal abstract class WriteDriver(
                 context.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(Plan.Partition, dirty.Primary));
                 break;
             case PutEffect.Finish:
-                Context.Stop(Self);
+                IsFinished = true;
                 break;
             default:
                 throw new UnreachableException();

@@ -1,9 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Causality;
 using KvStore.Data;
 using KvStore.Node.Counting;
 using KvStore.Node.Settings;
 using KvStore.Storage;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node.Disk;
@@ -18,12 +20,13 @@ namespace KvStore.Node.Disk;
 /// instance (generation) of this actor is ignored; (3) an action passed to <see cref="WhenSettled"/> runs when all of its
 /// writer's earlier writes have completed and are visible, and none of its later ones are.</para>
 /// </summary>
-internal sealed class StorageActor : ReceiveActor, IWithTimers
+internal sealed class StorageActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan DiskFullPause = TimeSpan.FromMilliseconds(250);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly EventLoop? _loop = EventLoop.Of(Context.System);
     private readonly NodeDisk _disk;
     private readonly IActorRef _self = Context.Self;
     private readonly IActorRef[] _readers;
@@ -31,9 +34,10 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     private readonly long _generation;
     private readonly Progress _progress = new(new OperationTimer(Context.System.Scheduler));
     private readonly WriteBatch _gathered = new();
+    private readonly byte[] _stateBuffer = new byte[StorageProtocol.CommitState.MaxBytes];
+    private readonly List<StorageProtocol.WriteTicket> _tickets = [];
     private readonly Queue<Settling> _settling = new();
     private readonly Dictionary<IActorRef, Queue<object>> _held = [];
-    private List<StorageProtocol.WriteTicket> _tickets = [];
     private long _submitted;
     private bool _synced;
     private bool _isTimed;
@@ -47,25 +51,6 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
         _readers = [.. _readTimers.Select((timer, i) =>
             Context.ActorOf(ReaderActor.Props(disk, timer).WithDispatcher(StorageSettings.ReaderDispatcher), $"reader-{i + 1}"))];
         disk.UseTimers(_progress.Timer, _readTimers);
-        Receive<StorageProtocol.Commit>(OnCommit);
-        Receive<StorageProtocol.WriteRecord>(record => Gather([record.Write]), _ => !_isClosed);
-        Receive<SubmitGathered>(_ => Submit());
-        Receive<Retry>(_ => OnRetry());
-        Receive<BatchEnded>(OnBatchEnded);
-        Receive<StorageProtocol.Load>(load => ReadKey(load.Partition.Value, load));
-        Receive<StorageProtocol.ReadRecord>(read => ReadKey(read.Partition.Value, read));
-        Receive<StorageProtocol.ListStates>(list => ReaderOf(list.Partition.Value).Tell(list));
-        Receive<StorageProtocol.ListDue>(list => ReaderOf(list.Partition.Value).Tell(list));
-        Receive<StorageProtocol.ListNames>(list => ReaderOf(list.Request.Partition.Value).Tell(list));
-        Receive<StorageProtocol.OpenReplica>(open => WhenSettled(open.ReplyTo, () =>
-            ReaderOf(open.Partition.Value).Tell(new ReaderActor.Open(open, _generation))));
-        Receive<StorageProtocol.Scan>(scan => WhenSettled(scan.ReplyTo, () =>
-            ReaderOf(scan.Partition.Value).Tell(new ReaderActor.ScanSnapshot(scan, _disk.Store.Snapshot()))));
-        Receive<Recounts.Request>(recount => WhenSettled(recount.ReplyTo, () =>
-            ReaderOf(recount.Partition.Value).Tell(new Recounts.AtSnapshot(recount, _disk.Store.Snapshot()))));
-        Receive<StorageProtocol.Settle>(settle => WhenSettled(settle.ReplyTo, () =>
-            settle.ReplyTo.Tell(new StorageProtocol.Settled(settle.WriterId, _generation))));
-        Receive<StorageProtocol.CloseDisk>(_ => OnClose(Sender));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -87,6 +72,51 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
         WhenSettled(_self, () => Context.System.EventStream.Publish(new StorageProtocol.StorageRestarted(_generation)));
     }
 
+    protected override void OnReceive(object message)
+    {
+        StageMeter.CountMessage(Stage.Storage);
+        switch (message)
+        {
+            case StorageProtocol.TicketedWrite commit: OnCommit(commit); break;
+            case SubmitGathered: Submit(); break;
+            case StorageProtocol.Load load: ReadKey(load.Partition.Value, load); break;
+            case StorageProtocol.ReadRecord read: ReadKey(read.Partition.Value, read); break;
+            case StorageProtocol.WriteRecord record when !_isClosed: Gather([record.Write]); break;
+            case Retry: OnRetry(); break;
+            case BatchEnded ended: OnBatchEnded(ended); break;
+            case StorageProtocol.ListStates list: ReaderOf(list.Partition.Value).Tell(list); break;
+            case StorageProtocol.ListDue list: ReaderOf(list.Partition.Value).Tell(list); break;
+            case StorageProtocol.ListNames list: ReaderOf(list.Request.Partition.Value).Tell(list); break;
+            case StorageProtocol.CloseDisk: OnClose(Sender); break;
+            default: OnOrderedRead(message); break;
+        }
+    }
+
+    /// <summary>Handles the requests that must see their sender's earlier writes.</summary>
+    private void OnOrderedRead(object message)
+    {
+        switch (message)
+        {
+            case StorageProtocol.OpenReplica open:
+                WhenSettled(open.ReplyTo, () => ReaderOf(open.Partition.Value).Tell(new ReaderActor.Open(open, _generation)));
+                break;
+            case StorageProtocol.Scan scan:
+                WhenSettled(scan.ReplyTo, () =>
+                    ReaderOf(scan.Partition.Value).Tell(new ReaderActor.ScanSnapshot(scan, _disk.Store.Snapshot())));
+                break;
+            case Recounts.Request recount:
+                WhenSettled(recount.ReplyTo, () =>
+                    ReaderOf(recount.Partition.Value).Tell(new Recounts.AtSnapshot(recount, _disk.Store.Snapshot())));
+                break;
+            case StorageProtocol.Settle settle:
+                WhenSettled(settle.ReplyTo, () => settle.ReplyTo.Tell(new StorageProtocol.Settled(settle.WriterId, _generation)));
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
     private IActorRef ReaderOf(int partition) => _readers[partition % _readers.Length];
 
     /// <summary>
@@ -98,34 +128,53 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
         ReaderOf(partition).Tell(read);
     }
 
-    private void OnCommit(StorageProtocol.Commit commit)
+    private void OnCommit(StorageProtocol.TicketedWrite commit)
     {
         if (commit.Ticket.Generation != _generation || _isClosed) return;
         if (_held.Count > 0 && _held.TryGetValue(commit.Ticket.ReplyTo, out var held)) held.Enqueue(commit);
         else Gather(commit);
     }
 
-    private void Gather(StorageProtocol.Commit commit)
+    private void Gather(StorageProtocol.TicketedWrite write)
     {
-        _tickets.Add(commit.Ticket);
-        _synced |= commit.Synced;
-        Gather(commit.Writes);
+        _tickets.Add(write.Ticket);
+        if (write is StorageProtocol.Commit commit)
+        {
+            _synced |= commit.Synced;
+            Gather(commit.Writes);
+        }
+        else Gather((StorageProtocol.CommitState)write);
+    }
+
+    private void Gather(StorageProtocol.CommitState commit)
+    {
+        Span<byte> key = stackalloc byte[DataKeys.StateSize(commit.Name)];
+        DataKeys.WriteState(key, commit.Partition, commit.Name);
+        _gathered.Put(key, _stateBuffer.AsSpan(0, SiblingSetCodec.Write(_stateBuffer, commit.State)));
+        SubmitSoon();
     }
 
     private void Gather(IReadOnlyList<StorageProtocol.DataWrite> writes)
     {
-        foreach (var write in writes)
+        for (var i = 0; i < writes.Count; i++)
         {
+            var write = writes[i];
             if (write.End is { } end) _gathered.DeleteRange(write.Key, end);
             else if (write.Value is { } value) _gathered.Put(write.Key, value.Span);
             else _gathered.Delete(write.Key);
         }
+        SubmitSoon();
+    }
+
+    private void SubmitSoon()
+    {
         if (_gathered.Bytes >= _disk.Settings.GatherBytes) Submit();
         else if (!_submitQueued)
         {
-            // The message queues behind the current contents of the mailbox, which become the batch.
+            // The writes that arrive before this message become the batch.
             _submitQueued = true;
-            _self.Tell(SubmitGathered.Instance);
+            if (_loop is null) _self.Tell(SubmitGathered.Instance);
+            else DeferredTell.Tell(_loop, _self, SubmitGathered.Instance);
         }
     }
 
@@ -133,7 +182,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     {
         _submitQueued &= isRetry;
         if (_gathered.Count == 0 || (_disk.IsBehind && !_disk.IsFull && !isRetry)) return;
-        var (tickets, self, progress) = (_tickets, _self, _progress);
+        var (tickets, self, progress) = (_tickets.ToArray(), _self, _progress);
         // A batch that the engine does not accept yet is timed from its first attempt.
         if (!_isTimed) progress.Timer.Begin();
         _isTimed = true;
@@ -146,6 +195,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
             Pause(result);
             return;
         }
+        StageMeter.CountSystemCall();
         StorageMetrics.CountBatch(_gathered.Count, _gathered.Bytes);
         _disk.IsBehind = _disk.IsFull;
         _submitted++;
@@ -153,7 +203,8 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
             foreach (var ticket in tickets)
                 if (ticket.WantsLogged) ticket.ReplyTo.Tell(new StorageProtocol.Logged(ticket.WriterId, ticket.Tag));
         _gathered.Clear();
-        (_tickets, _synced, _isTimed) = ([], false, false);
+        _tickets.Clear();
+        (_synced, _isTimed) = (false, false);
         if (isComplete) End(self, progress, tickets, new WriteCompletion(result.Sequence, null));
     }
 
@@ -162,7 +213,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
     /// this actor is woken only if it has work to do.
     /// </summary>
     private static void End(
-        IActorRef self, Progress progress, List<StorageProtocol.WriteTicket> tickets, WriteCompletion completion)
+        IActorRef self, Progress progress, StorageProtocol.WriteTicket[] tickets, WriteCompletion completion)
     {
         if (completion.IsDone)
             foreach (var ticket in tickets) ticket.ReplyTo.Tell(new StorageProtocol.Committed(ticket.WriterId, ticket.Tag));
@@ -236,7 +287,7 @@ internal sealed class StorageActor : ReceiveActor, IWithTimers
         var held = _held[writer];
         while (held.TryDequeue(out var next))
         {
-            if (next is StorageProtocol.Commit commit)
+            if (next is StorageProtocol.TicketedWrite commit)
             {
                 Gather(commit);
                 continue;

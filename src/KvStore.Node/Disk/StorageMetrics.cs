@@ -18,14 +18,18 @@ internal static class StorageMetrics
         Meter.CreateHistogram<int>("kv.storage.batch.records", description: "records in one batch");
     private static readonly Histogram<int> BatchBytes =
         Meter.CreateHistogram<int>("kv.storage.batch.size", "By", "bytes in one batch");
-    private static readonly Counter<long> MemoryReads =
-        Meter.CreateCounter<long>("kv.storage.reads.memory", description: "reads served from memory");
     private static readonly Counter<long> DiskReads =
         Meter.CreateCounter<long>("kv.storage.reads.disk", description: "reads handed to a reader");
     private static readonly Counter<long> DamagedKeys =
         Meter.CreateCounter<long>("kv.replica.damaged", description: "keys found unreadable");
     private static readonly Counter<long> BusyReplicas =
         Meter.CreateCounter<long>("kv.replica.busy", description: "writes refused because the engine was behind");
+
+    /// <summary>Observed instead of recorded, because each request has several.</summary>
+    private static long _memoryReads;
+
+    static StorageMetrics() => Meter.CreateObservableCounter(
+        "kv.storage.reads.memory", () => Interlocked.Read(ref _memoryReads), description: "reads served from memory");
 
     internal static void CountBatch(int records, int bytes)
     {
@@ -34,7 +38,11 @@ internal static class StorageMetrics
         BatchBytes.Record(bytes);
     }
 
-    internal static void Count(CachedLookup answer) => (answer == CachedLookup.NotCached ? DiskReads : MemoryReads).Add(1);
+    internal static void Count(CachedLookup answer)
+    {
+        if (answer == CachedLookup.NotCached) DiskReads.Add(1);
+        else Interlocked.Increment(ref _memoryReads);
+    }
 
     internal static void CountDamage() => DamagedKeys.Add(1);
 

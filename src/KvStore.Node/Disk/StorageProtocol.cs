@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
 using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
@@ -33,7 +34,20 @@ internal static class StorageProtocol
     /// acknowledgment waits for a sync, and <see cref="Committed"/>.
     /// </summary>
     /// <param name="Synced">Whether to sync before the acknowledgment, regardless of the sync setting.</param>
-    public sealed record Commit(WriteTicket Ticket, IReadOnlyList<DataWrite> Writes, bool Synced) : ILocalMessage;
+    public sealed record Commit(WriteTicket Ticket, IReadOnlyList<DataWrite> Writes, bool Synced) : TicketedWrite(Ticket);
+
+    /// <summary>
+    /// Like an unsynced <see cref="Commit"/> of one small state, which the storage actor encodes directly into its batch.
+    /// </summary>
+    public sealed record CommitState(WriteTicket Ticket, PartitionId Partition, BucketKey Name, SiblingSet State)
+        : TicketedWrite(Ticket)
+    {
+        /// <summary>The limit on <see cref="SiblingSetCodec.MaxSize"/>.</summary>
+        public const int MaxBytes = 32 << 10;
+    }
+
+    /// <summary>A write that is acknowledged.</summary>
+    public abstract record TicketedWrite(WriteTicket Ticket) : ILocalMessage;
 
     /// <summary>Writes a record with the next batch. There is no reply.</summary>
     public sealed record WriteRecord(DataWrite Write) : ILocalMessage;

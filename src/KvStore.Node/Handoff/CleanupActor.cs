@@ -101,7 +101,7 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
                 if (!DataKeys.TryReadState(states.Key, out _, out var name)
                     || !SiblingSetCodec.TryRead(states.Value.ToArray(), out var set))
                     continue;
-                _hints.Tell(new HintActor.CopyRetired(new ReplicaActor.DropCopy(partition, name, set.Hash)));
+                _hints.Tell(new HintActor.CopyRetired(new ReplicaMessages.DropCopy(partition, name, set.Hash)));
                 (_after, offered) = (name, offered + 1);
             }
         }

@@ -21,6 +21,9 @@ internal sealed record HandoffContext(
     NodeId Self, NodeDisk Disk, IActorRef Storage, IActorRef Replicas, CurrentRing Ring, Func<NodeId, IActorRef> NodeOf,
     IActorRef RingOwner)
 {
+    /// <summary>The bytes of cells up to which a stream carries a large object itself, instead of its digest.</summary>
+    public int MaxStreamedObjectBytes { get; init; }
+
     /// <summary>Sends a message to the ring owners of all members, because any of them may be coordinating the move.</summary>
     public void Announce(IWireMessage fact)
     {

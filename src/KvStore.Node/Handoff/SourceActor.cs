@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Data;
@@ -125,13 +126,33 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
         for (; states.Valid && bytes < read.Bytes; states.Next())
         {
             var value = states.Value.ToArray();
-            bytes += states.Key.Length + value.Length;
             if (!DataKeys.TryReadState(states.Key, out _, out var name) || !SiblingSetCodec.TryRead(value, out var set))
                 throw new StorageException($"a record in {_handoff.Partition} is not a valid key state");
-            items.Add(HandoffItem.Of(name, set));
+            var sent = WithCells(name, set);
+            bytes += states.Key.Length + value.Length + (sent == set ? 0 : (int)sent.Cells.Bytes);
+            items.Add(HandoffItem.Of(name, sent));
         }
         isEnd = !states.Valid;
         return items.DrainToImmutable();
+    }
+
+    /// <summary>
+    /// Replaces the digest of an object of few pages with its cells. A fetch of each would be slow, and would bypass the
+    /// bandwidth limit.
+    /// </summary>
+    private SiblingSet WithCells(BucketKey name, SiblingSet set)
+    {
+        if (!set.Cells.IsLarge || set.Cells.Bytes > _context.MaxStreamedObjectBytes) return set;
+        var cells = set.Cells.On(new StoredPages(_context.Disk.Store, _context.Self, _handoff.Partition, _snapshot), name);
+        try
+        {
+            return set.With(CellMap.Of(type => [.. cells.All(type)]));
+        }
+        catch (CellsException)
+        {
+            // The receiver's fetch finds the damage too, and reports it to the replica.
+            return set;
+        }
     }
 
     private void Release()

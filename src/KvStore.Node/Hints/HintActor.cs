@@ -49,7 +49,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         Receive<ReplicaProtocol.StoreReplica>(m => Admit(
             m, m.FallbackFor, m.Partition,
             [(m.Key, m.Set.ValueBytes()), .. m.Others.Select(other => (other.Key, other.Set.ValueBytes()))]));
-        Receive<ReplicaActor.MintReplica>(m => Admit(m, m.FallbackFor, m.Partition, [(m.Key, m.Write.Value.Length)]));
+        Receive<ReplicaMessages.MintReplica>(m => Admit(m, m.FallbackFor, m.Partition, [(m.Key, m.Write.Value.Length)]));
         Receive<KeepHint>(OnKeep);
         Receive<CopyStored>(OnStored);
         Receive<HintDelivery.Delivered>(OnDelivered);
@@ -208,7 +208,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
                 Write(remove.Hint, null);
                 if (remove.DropsCopy && _deliveredHash != 0)
                     _context.Replicas.Tell(
-                        new ReplicaActor.DropCopy(remove.Hint.Partition, remove.Hint.Key, _deliveredHash), Self);
+                        new ReplicaMessages.DropCopy(remove.Hint.Partition, remove.Hint.Key, _deliveredHash), Self);
                 break;
             case HintEffect.MarkDirty dirty:
                 _dirtied++;
@@ -252,7 +252,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     /// A primary has adopted all dots that this node minted as a fallback in the partition. The copy may be dropped unless a hint
     /// refers to it by now.
     /// </summary>
-    public sealed record CopyRetired(ReplicaActor.DropCopy Drop) : ILocalMessage;
+    public sealed record CopyRetired(ReplicaMessages.DropCopy Drop) : ILocalMessage;
 
     /// <summary>Requests a <see cref="HintStatus"/>.</summary>
     public sealed class GetStatus : ILocalMessage

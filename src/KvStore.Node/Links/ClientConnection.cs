@@ -35,7 +35,7 @@ internal sealed class ClientConnection(
         if (message is IWireMessage reply) Reply(reply);
     }
 
-    private void Reply(IWireMessage reply) => WireCodec.EncodeNumbered(reply, connection.Send);
+    private void Reply(IWireMessage reply) => connection.Send(WireCodec.EncodeTransient(reply));
 
     /// <summary>Decodes a copy of the pooled frame, because a written value stays in memory for a long time.</summary>
     private void OnFrame(ArraySegment<byte> frame)

@@ -58,6 +58,9 @@ internal sealed class LinkRouter
         if (_routes.TryConnect()) _network.OpenConnection(_peer.Address, PeerLinkActor.NameOf(_self.Node), _link);
     }
 
+    /// <summary>Whether <see cref="Send"/> has copied its message when it returns.</summary>
+    public bool CopiesOnSend => _routes.Active is SocketConnection;
+
     /// <summary>Sends a message on the link's active route.</summary>
     public void Send(IWireMessage message) => (_routes.Active ?? _remote).Tell(message, _link);
 

@@ -4,6 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Transport;
 using KvStore.Transport.Connections;
+using KvStore.Transport.Loop;
 using KvStore.Transport.Members;
 
 namespace KvStore.Node.Links;
@@ -15,6 +16,7 @@ namespace KvStore.Node.Links;
 internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options = null) : IPeerNetwork
 {
     private readonly IActorRefProvider _provider = ((ExtendedActorSystem)system).Provider;
+    private readonly EventLoop? _loop = EventLoop.Of(system);
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(RemotingNetwork));
 
     /// <summary>
@@ -61,7 +63,7 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
 
     public void Leave(string name) => SocketTransport.Of(system)?.Connections.Leave(name);
 
-    public void TellAfterOthers(IActorRef link, object message) => DeferredTell.Tell(link, message);
+    public void TellAfterOthers(IActorRef link, object message) => DeferredTell.Tell(_loop, link, message);
 
     private async Task OpenConnection(Connector connections, Address address, string name, IActorRef link)
     {

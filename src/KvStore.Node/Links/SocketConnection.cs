@@ -14,10 +14,9 @@ internal sealed class SocketConnection : PeerConnection
     private readonly DirectConnection _connection;
     private readonly IActorRef _link;
     private readonly ILoggingAdapter _log;
-    private readonly Action<ReadOnlySpan<byte>> _send;
 
     public SocketConnection(DirectConnection connection, IActorRef link, ILoggingAdapter log) : base(link) =>
-        (_connection, _link, _log, _send) = (connection, link, log, connection.Send);
+        (_connection, _link, _log) = (connection, link, log);
 
     public override void End() => _connection.End();
 
@@ -30,7 +29,7 @@ internal sealed class SocketConnection : PeerConnection
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is IWireMessage wireMessage) WireCodec.EncodeNumbered(wireMessage, _send);
+        if (message is IWireMessage wireMessage) _connection.Send(WireCodec.EncodeTransient(wireMessage));
     }
 
     private void OnFrame(ArraySegment<byte> frame)

@@ -78,8 +78,8 @@ internal sealed partial class AcceptorActor : ReceiveActor
         Receive<StorageProtocol.RecordRead>(OnRead, m => m.WriterId == _writerId);
         Receive<StorageProtocol.Committed>(m => OnCommitted(m.Tag), m => m.WriterId == _writerId);
         Receive<StorageProtocol.StorageRestarted>(_ => Open());
-        Receive<ReplicaActor.FollowRing>(_ => DeleteGone());
-        Receive<ReplicaActor.CloseReplica>(_ => OnClose());
+        Receive<ReplicaMessages.FollowRing>(_ => DeleteGone());
+        Receive<ReplicaMessages.CloseReplica>(_ => OnClose());
         Receive<CountMessage>(_counts.Handle);
     }
 
@@ -270,7 +270,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
     private void OnClose()
     {
         _counts.Save();
-        Context.Parent.Tell(new ReplicaActor.ReplicaClosed(_partition));
+        Context.Parent.Tell(new ReplicaMessages.ReplicaClosed(_partition));
         Context.Stop(Self);
     }
 

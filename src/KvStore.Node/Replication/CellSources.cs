@@ -6,6 +6,7 @@ using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.AntiEntropy;
 using KvStore.Storage;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
@@ -36,7 +37,11 @@ internal sealed class CellSources(IReplicaHost host, LsmStore store)
             _snapshots.Remove(source);
             _snapshots.Add(source with { LastUsedAt = host.Now.Now });
             Sweep();
-            var cells = source.State.Cells.On(new StoredPages(store, host.Self, host.Partition, source.Snapshot), ask.Key);
+            var pages = new StoredPages(store, host.Self, host.Partition, source.Snapshot)
+            {
+                BeforeDiskRead = EventLoop.BeforeBlocking,
+            };
+            var cells = source.State.Cells.On(pages, ask.Key);
             return new ReplicaProtocol.CellsReply(source.State, cells.IsLarge ? CellSource.Answer(cells, ask.Queries) : []);
         }
         catch (Exception e) when (e is CellsException or StorageException)
@@ -53,6 +58,7 @@ internal sealed class CellSources(IReplicaHost host, LsmStore store)
     {
         // Adds the snapshot before reading it, so that it is released if the read fails.
         _snapshots.Add(new Source(key, store.Snapshot(), SiblingSet.Empty, host.Now.Now));
+        EventLoop.BeforeBlocking();
         if (SiblingSetCodec.TryRead(store.Get(DataKeys.State(host.Partition, key), _snapshots[^1].Snapshot), out var state))
             _snapshots[^1] = _snapshots[^1] with { State = state };
         return _snapshots[^1];

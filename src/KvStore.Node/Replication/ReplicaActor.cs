@@ -15,7 +15,9 @@ using KvStore.Node.Clocks;
 using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Node.Handoff;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
+using static KvStore.Node.Replication.ReplicaMessages;
 
 namespace KvStore.Node.Replication;
 
@@ -28,7 +30,7 @@ namespace KvStore.Node.Replication;
 /// <para>A restart of this actor or of the storage actor ends the calls in flight with an unknown outcome, and reloads the
 /// metadata after all earlier storage requests. Storage replies to requests from before the restart are ignored.</para>
 /// </summary>
-internal sealed class ReplicaActor : ReceiveActor, IWithTimers
+internal sealed class ReplicaActor : UntypedActor, IWithTimers
 {
     /// <summary>The number of pages in which a large partition is listed.</summary>
     private const int PagesOfLarge = 16;
@@ -69,44 +71,6 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         _retirement = new ReplicaRetirement(_host, context.Settings.AntiEntropy);
         _fetches = new ReplicaFetches(_host, context, Self, _host.WritePages);
         _sources = new CellSources(_host, context.Disk.Store);
-        Receive<MintReplica>(OnMint);
-        Receive<Verdict>(OnVerdict);
-        Receive<RunBatch>(OnBatch);
-        Receive<ReplicaProtocol.StoreReplica>(OnStore);
-        Receive<ReplicaProtocol.ReadReplica>(OnRead);
-        Receive<ReplicaProtocol.ListReplica>(OnList);
-        Receive<StorageProtocol.Logged>(m => OnLogged(m.Tag), m => m.WriterId == _disk.WriterId);
-        Receive<StorageProtocol.Committed>(m => OnCommitted(m.Tag), m => m.WriterId == _disk.WriterId);
-        Receive<StorageProtocol.Loaded>(OnLoaded, m => m.WriterId == _disk.WriterId);
-        Receive<StorageProtocol.Scanned>(OnScanned, m => m.WriterId == _disk.WriterId);
-        Receive<StorageProtocol.ReplicaOpened>(OnOpened, m => m.WriterId == _disk.WriterId);
-        Receive<StorageProtocol.StorageRestarted>(_ => Open());
-        Receive<CloseReplica>(_ => OnClose());
-        Receive<FollowRing>(_ => WhenOpen(ApplyRing));
-        Receive<ReplicaProtocol.CountReplica>(OnCount);
-        Receive<CountMessage>(_counts.Handle);
-        Receive<ReplicaProtocol.AskCells>(OnCellsRequest);
-        Receive<ReplicaProtocol.FenceReplica>(OnFence);
-        Receive<LeaderProtocol.RequestPreVote>(OnPreVote);
-        Receive<LeaderProtocol.PromiseTerm>(OnPromise);
-        Receive<ExpireProposals>(_ => OnExpireProposals());
-        Receive<HandoffMessages.PrepareSource>(OnPrepareSource);
-        Receive<HandoffMessages.StoreStreamed>(OnStoreStreamed);
-        Receive<HandoffMessages.MarkFilled>(OnMarkFilled);
-        Receive<ReplicaExchanges.Start>(OnStartExchange);
-        Receive<ReplicaProtocol.ExchangeStep>(step => WhenOpen(() => _exchanges.OnStep(step)));
-        Receive<ReplicaReaping.Start>(OnStartReaping);
-        Receive<ReplicaProtocol.AskReap>(ask => WhenOpen(() => _reaping.OnProposed(ask, Sender)));
-        Receive<ReplicaProtocol.CommitReap>(commit => WhenOpen(() => _reaping.OnCommitted(commit)));
-        Receive<DropCopy>(drop => WhenOpen(() => _retirement.Drop(drop, Sender)));
-        Receive<ReplicaProtocol.AskSeen>(ask => WhenOpen(() => _retirement.OnSeenRequest(ask, Sender)));
-        Receive<ReplicaProtocol.AdoptOrigins>(adopt => WhenOpen(() => _retirement.OnAdopt(adopt, Sender)));
-        Receive<Tagged>(reply => WhenOpen(() => _fetches.OnAnswer(reply)), reply => reply.Tag < 0);
-        Receive<Tagged>(_host.OnReply);
-        Receive<StorageProtocol.Listed>(_host.OnListed, m => m.WriterId == _disk.WriterId);
-        Receive<StorageProtocol.DueListed>(_host.OnDueListed, m => m.WriterId == _disk.WriterId);
-        Receive<ReplicaHost.Due>(due => WhenOpen(due.Action));
-        Receive<AntiEntropyActor.ReportIfIncomplete>(_ => WhenOpen(_reporter.RepeatIncomplete));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -128,6 +92,62 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         _reaping.Abort();
         _sources.ReleaseAll();
         base.PostStop();
+    }
+
+    protected override void OnReceive(object message)
+    {
+        StageMeter.CountMessage(Stage.Replica);
+        switch (message)
+        {
+            case ReplicaProtocol.ReadReplica m: OnRead(m); break;
+            case ReplicaProtocol.StoreReplica m: OnStore(m); break;
+            case StorageProtocol.Committed m when m.WriterId == _disk.WriterId: OnCommitted(m.Tag); break;
+            case MintReplica m: OnMint(m); break;
+            case Verdict m: OnVerdict(m); break;
+            case RunBatch m: OnBatch(m); break;
+            case StorageProtocol.Logged m when m.WriterId == _disk.WriterId: OnLogged(m.Tag); break;
+            case StorageProtocol.Loaded m when m.WriterId == _disk.WriterId: OnLoaded(m); break;
+            default: OnRareMessage(message); break;
+        }
+    }
+
+    /// <summary>Separate from the messages of reads and writes, because its closures are allocated on entry.</summary>
+    private void OnRareMessage(object message)
+    {
+        switch (message)
+        {
+            case ReplicaProtocol.ListReplica m: OnList(m); break;
+            case StorageProtocol.Scanned m when m.WriterId == _disk.WriterId: OnScanned(m); break;
+            case StorageProtocol.ReplicaOpened m when m.WriterId == _disk.WriterId: OnOpened(m); break;
+            case StorageProtocol.StorageRestarted: Open(); break;
+            case CloseReplica: OnClose(); break;
+            case FollowRing: WhenOpen(ApplyRing); break;
+            case ReplicaProtocol.CountReplica m: OnCount(m); break;
+            case CountMessage m: _counts.Handle(m); break;
+            case ReplicaProtocol.AskCells m: OnCellsRequest(m); break;
+            case ReplicaProtocol.FenceReplica m: OnFence(m); break;
+            case LeaderProtocol.RequestPreVote m: OnPreVote(m); break;
+            case LeaderProtocol.PromiseTerm m: OnPromise(m); break;
+            case ExpireProposals: OnExpireProposals(); break;
+            case HandoffMessages.PrepareSource m: OnPrepareSource(m); break;
+            case HandoffMessages.StoreStreamed m: OnStoreStreamed(m); break;
+            case HandoffMessages.MarkFilled m: OnMarkFilled(m); break;
+            case ReplicaExchanges.Start m: OnStartExchange(m); break;
+            case ReplicaProtocol.ExchangeStep step: WhenOpen(() => _exchanges.OnStep(step)); break;
+            case ReplicaReaping.Start m: OnStartReaping(m); break;
+            case ReplicaProtocol.AskReap ask: WhenOpen(() => _reaping.OnProposed(ask, Sender)); break;
+            case ReplicaProtocol.CommitReap commit: WhenOpen(() => _reaping.OnCommitted(commit)); break;
+            case DropCopy drop: WhenOpen(() => _retirement.Drop(drop, Sender)); break;
+            case ReplicaProtocol.AskSeen ask: WhenOpen(() => _retirement.OnSeenRequest(ask, Sender)); break;
+            case ReplicaProtocol.AdoptOrigins adopt: WhenOpen(() => _retirement.OnAdopt(adopt, Sender)); break;
+            case Tagged { Tag: < 0 } reply: WhenOpen(() => _fetches.OnAnswer(reply)); break;
+            case Tagged reply: _host.OnReply(reply); break;
+            case StorageProtocol.Listed m when m.WriterId == _disk.WriterId: _host.OnListed(m); break;
+            case StorageProtocol.DueListed m when m.WriterId == _disk.WriterId: _host.OnDueListed(m); break;
+            case ReplicaHost.Due due: WhenOpen(due.Action); break;
+            case AntiEntropyActor.ReportIfIncomplete: WhenOpen(_reporter.RepeatIncomplete); break;
+            default: Unhandled(message); break;
+        }
     }
 
     private void Open()
@@ -163,7 +183,10 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
     {
         var stoppedCleanly = opened.Meta is not null && _context.Disk.TakesOver(_partition);
         var tree = ReplicaDisk.TreeOf(opened.Tree, stoppedCleanly);
-        var pages = new StoredPages(_context.Disk.Store, _context.Self, _partition);
+        var pages = new StoredPages(_context.Disk.Store, _context.Self, _partition)
+        {
+            BeforeDiskRead = EventLoop.BeforeBlocking,
+        };
         var replica = new Replica(_partition, meta, stoppedCleanly, tree, _context.Options) { Pages = pages };
         _driver.Start(replica, stoppedCleanly ? null : meta.Tenure);
     }
@@ -386,10 +409,7 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
         return false;
     }
 
-    /// <summary>
-    /// Like <see cref="IfOpen"/>, for messages that may be ignored while the replica is not open. A handler that returned false
-    /// would mark the message as unhandled.
-    /// </summary>
+    /// <summary>Like <see cref="IfOpen"/>, for messages that may be ignored while the replica is not open.</summary>
     private void WhenOpen(Action action) => IfOpen(action);
 
     /// <summary>
@@ -531,57 +551,5 @@ internal sealed class ReplicaActor : ReceiveActor, IWithTimers
             _counts.Save();
             _disk.Close(Replica);
         }
-    }
-
-    /// <summary>
-    /// Assigns an ID (dot) to a write that this node coordinates, and stores it or, in a term, proposes it. The replies are
-    /// <see cref="ReplicaMinted"/> and then <see cref="ReplicaProtocol.ReplicaStored"/>, or
-    /// <see cref="ReplicaProtocol.ReplicaRefused"/>. Local only.
-    /// </summary>
-    public sealed record MintReplica(
-        RingEpoch Epoch, PartitionId Partition, BucketKey Key, WriteRequest Write, NodeId? FallbackFor) : ILocalMessage;
-
-    /// <summary>Runs a batch, and handles its change as <see cref="MintReplica"/> does a write. Local only.</summary>
-    public sealed record RunBatch(RingEpoch Epoch, PartitionId Partition, CommandBatch Batch) : ILocalMessage;
-
-    /// <summary>The dot of a write and the key's resulting state, which is to be sent to the other replicas.</summary>
-    public sealed record ReplicaMinted(Dot Dot, SiblingSet Set) : ILocalMessage
-    {
-        /// <summary>The write, if the replica holds it back until it gets a <see cref="Verdict"/>.</summary>
-        public Proposal? Proposal { get; init; }
-    }
-
-    /// <summary>From a write's coordinator: whether another primary has stored the proposed write.</summary>
-    public sealed record Verdict(Proposal Proposal, ProposalVerdict Value) : ILocalMessage;
-
-    /// <summary>To the parent, once: the replica now accepts all kinds of requests.</summary>
-    public sealed record ReplicaReady(PartitionId Partition) : ILocalMessage;
-
-    /// <summary>
-    /// Makes the replica reject new requests, finish those in flight, save its state for the next start, and stop.
-    /// </summary>
-    public sealed class CloseReplica : ILocalMessage
-    {
-        public static readonly CloseReplica Instance = new();
-    }
-
-    /// <summary>To the parent: the replica has saved its state.</summary>
-    public sealed record ReplicaClosed(PartitionId Partition) : ILocalMessage;
-
-    /// <summary>
-    /// Makes the replica apply the current ring now, so that the keys of dropped buckets are deleted without waiting for a
-    /// request.
-    /// </summary>
-    public sealed class FollowRing : ILocalMessage
-    {
-        public static readonly FollowRing Instance = new();
-    }
-
-    /// <summary>Drops a copy that was stored for a primary, unless it has changed since it was delivered.</summary>
-    public sealed record DropCopy(PartitionId Partition, BucketKey Key, ulong Hash) : ILocalMessage;
-
-    private sealed class ExpireProposals : ILocalMessage
-    {
-        public static readonly ExpireProposals Instance = new();
     }
 }

@@ -6,6 +6,7 @@ using KvStore.Node.Disk;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Node.Sweeping;
+using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
 
@@ -26,6 +27,9 @@ internal sealed record ReplicaContext(
     /// <summary>Returns true if this node is a primary of the partition in the current ring.</summary>
     public bool IsPrimary(PartitionId partition) =>
         Ring is var ring && ring.PreferenceList(partition, ring.Replicas).IsPrimary(Self);
+
+    /// <summary>This node's acknowledgment of a write, which is always the same.</summary>
+    public ReplicaProtocol.ReplicaStored Stored => field ??= new(Self, Disk.AcknowledgesDurable);
 
     /// <summary>The other nodes.</summary>
     public required Peers Peers { get; init; }

@@ -34,6 +34,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     private long _lastTag;
     private bool _lastReadMissedCache;
 
+    /// <summary>The replica's actor.</summary>
+    public IActorRef Owner => self;
+
     /// <summary>The id of the current session. Every request carries it, and every reply returns it.</summary>
     public long WriterId { get; private set; }
 
@@ -79,7 +82,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// </summary>
     public SiblingSet? TryRead(BucketKey name)
     {
-        _lastReadMissedCache = !context.Disk.TryLoad(DataKeys.State(partition, name), out var result);
+        _lastReadMissedCache = !TryLoadCached(name, out var result);
         return _lastReadMissedCache ? null : result.Set;
     }
 
@@ -88,10 +91,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// </summary>
     public bool TryLoad(BucketKey name, out LoadResult result)
     {
-        var key = DataKeys.State(partition, name);
         (var missedCache, _lastReadMissedCache, result) = (_lastReadMissedCache, false, default);
-        if (!missedCache && context.Disk.TryLoad(key, out result)) return true;
-        context.Storage.Tell(new StorageProtocol.Load(self, WriterId, partition, name, key));
+        if (!missedCache && TryLoadCached(name, out result)) return true;
+        context.Storage.Tell(new StorageProtocol.Load(self, WriterId, partition, name, DataKeys.State(partition, name)));
         return false;
     }
 
@@ -100,11 +102,17 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <param name="wallMilliseconds">The current time, for hint records.</param>
     public void Store(ReplicaEffect.Store store, bool wantsLogged, long wallMilliseconds)
     {
+        var (wasDue, due) = (DueKey.Of(store.Key, store.Before ?? SiblingSet.Empty), DueKey.Of(store.Key, store.Set));
+        if (wasDue == due && _batch.Count == 0 && IsOneSmallRecord(store))
+        {
+            context.Storage.Tell(
+                new StorageProtocol.CommitState(TicketOf(store.Ticket.Value, wantsLogged), partition, store.Key, store.Set));
+            return;
+        }
         // In a conditional expression, null would be converted to an empty value instead of an absent one.
         ReadOnlyMemory<byte>? bytes = null;
         if (!store.Set.IsEmpty) bytes = BytesOf(store.Set);
         _batch.Add(new StorageProtocol.DataWrite(DataKeys.State(partition, store.Key), bytes));
-        var (wasDue, due) = (DueKey.Of(store.Key, store.Before ?? SiblingSet.Empty), DueKey.Of(store.Key, store.Set));
         if (wasDue is { } removed && wasDue != due) _batch.Add(DueRecord(removed, isPresent: false));
         if (due is { } added && wasDue != due) _batch.Add(DueRecord(added, isPresent: true));
         if (store.Pages is { } pages) _batch.AddRange(WritesOf(store.Key, pages));
@@ -230,6 +238,18 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
             synced: true);
     }
 
+    private bool TryLoadCached(BucketKey name, out LoadResult result)
+    {
+        Span<byte> key = stackalloc byte[DataKeys.StateSize(name)];
+        DataKeys.WriteState(key, partition, name);
+        return context.Disk.TryLoad(key, out result);
+    }
+
+    /// <summary>A large object does not qualify, because only this actor may read its pages.</summary>
+    private static bool IsOneSmallRecord(ReplicaEffect.Store store) =>
+        store is { Pages: null, HasMoreInBatch: false, FallbackFor.Count: 0, Set: { IsEmpty: false, Cells.IsLarge: false } }
+        && SiblingSetCodec.MaxSize(store.Set) <= StorageProtocol.CommitState.MaxBytes;
+
     private IEnumerable<StorageProtocol.DataWrite> WritesOf(BucketKey name, PageBatch pages)
     {
         if (pages.DeletesFrom is { } first)
@@ -254,7 +274,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     private StorageProtocol.DataWrite MetaRecord(ReplicaMeta meta) => new(DataKeys.Meta(partition), ReplicaMetaCodec.Write(meta));
 
     private void Send(long tag, StorageProtocol.DataWrite[] writes, bool synced, bool wantsLogged = false) =>
-        context.Storage.Tell(
-            new StorageProtocol.Commit(
-                new StorageProtocol.WriteTicket(self, WriterId, Generation, tag, wantsLogged), writes, synced));
+        context.Storage.Tell(new StorageProtocol.Commit(TicketOf(tag, wantsLogged), writes, synced));
+
+    private StorageProtocol.WriteTicket TicketOf(long tag, bool wantsLogged) => new(self, WriterId, Generation, tag, wantsLogged);
 }

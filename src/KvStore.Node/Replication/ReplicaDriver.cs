@@ -158,7 +158,9 @@ internal sealed class ReplicaDriver(
                     "The key {Key} in {Partition} cannot be read. The copies on other nodes replace it", damaged.Key, partition);
                 break;
             case ReplicaEffect.Minted minted:
-                calls.Notify(minted.Call, new ReplicaActor.ReplicaMinted(minted.Dot, minted.Set) { Proposal = minted.Proposal });
+                calls.Notify(
+                    minted.Call,
+                    new ReplicaMessages.ReplicaMinted(disk.Owner, minted.Dot, minted.Set) { Proposal = minted.Proposal });
                 break;
             default:
                 Complete(effect);
@@ -173,7 +175,7 @@ internal sealed class ReplicaDriver(
         {
             case ReplicaEffect.Stored stored:
                 if (calls.TryCallBack(stored.Call, result)) break;
-                calls.Reply(stored.Call, new ReplicaProtocol.ReplicaStored(context.Self, context.Disk.AcknowledgesDurable));
+                calls.Reply(stored.Call, context.Stored);
                 break;
             case ReplicaEffect.Answered read:
                 if (calls.TryCallBack(read.Call, result)) break;

@@ -27,7 +27,7 @@ internal sealed class ReplicaReporter(PartitionId partition, NodeDisk disk, IAct
         disk.Keys[partition.Value] = replica.Tree.Keys;
         if (_wasReady || !isReady) return;
         _wasReady = true;
-        parent.Tell(new ReplicaActor.ReplicaReady(partition));
+        parent.Tell(new ReplicaMessages.ReplicaReady(partition));
     }
 
     /// <summary>Makes the next report publish the event again if the replica is still incomplete.</summary>

@@ -52,8 +52,8 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
             read => ReplicaOf(read.Partition).Forward(read), read => HasValidPartition(read) && !IsAhead(read));
         Receive<ReplicaProtocol.StoreReplica>(
             store => ReplicaOf(store.Partition).Forward(store), store => HasValidPartition(store) && !IsAhead(store));
-        Receive<ReplicaActor.MintReplica>(request => ReplicaOf(request.Partition).Forward(request));
-        Receive<ReplicaActor.RunBatch>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaMessages.MintReplica>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaMessages.RunBatch>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaProtocol.IReplicaRequest>(Hold, IsAhead);
         Receive<CurrentRing.RingChanged>(changed => OnRing(changed.Ring));
         Receive<HoldTimedOut>(_ => ReleaseHeld());
@@ -62,7 +62,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<HandoffMessages.PrepareSource>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<HandoffMessages.StoreStreamed>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<HandoffMessages.MarkFilled>(request => ReplicaOf(request.Partition).Forward(request));
-        Receive<ReplicaActor.DropCopy>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaMessages.DropCopy>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaReaping.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<AntiEntropyActor.ReportIfIncomplete>(request =>
@@ -70,7 +70,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
             foreach (var replica in Context.GetChildren()) replica.Tell(request);
         });
         Receive<CountMessage.Asked>(OnCountOfStrong);
-        Receive<ReplicaActor.ReplicaReady>(OnReady);
+        Receive<ReplicaMessages.ReplicaReady>(OnReady);
         Receive<GetReady>(_ =>
         {
             _readyRequester = Sender;
@@ -81,7 +81,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
             foreach (var replica in Context.GetChildren()) replica.Tell(restarted);
         });
         Receive<CloseReplicas>(_ => OnClose());
-        Receive<ReplicaActor.ReplicaClosed>(_ => { _closing.Remove(Sender); });
+        Receive<ReplicaMessages.ReplicaClosed>(_ => { _closing.Remove(Sender); });
         Receive<Terminated>(OnTerminated);
         Receive<CloseTimedOut>(_ => ReportClosed(isClean: false));
     }
@@ -153,7 +153,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     private void OnRing(Ring ring)
     {
         if (ring.Buckets.GoneSince(_servedAt) is not null || ring.Epoch.Generation > _servedAt.Generation)
-            foreach (var replica in Context.GetChildren()) replica.Tell(ReplicaActor.FollowRing.Instance);
+            foreach (var replica in Context.GetChildren()) replica.Tell(ReplicaMessages.FollowRing.Instance);
         _servedAt = ring.Epoch;
         ReleaseHeld();
     }
@@ -197,7 +197,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         if (_closeRequester is null) AcceptorOf(asked.Request.Partition).Tell(asked);
     }
 
-    private void OnReady(ReplicaActor.ReplicaReady ready)
+    private void OnReady(ReplicaMessages.ReplicaReady ready)
     {
         _awaited.Remove(ready.Partition);
         ReplyIfReady();
@@ -219,7 +219,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         {
             _closing.Add(replica);
             Context.Watch(replica);
-            replica.Tell(ReplicaActor.CloseReplica.Instance);
+            replica.Tell(ReplicaMessages.CloseReplica.Instance);
         }
         if (_closing.Count == 0) ReportClosed(isClean: true);
     }

@@ -23,22 +23,27 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
     /// on this node: a read uses the result of a quorum read, and an unconditional write, such as a plain SET, becomes a quorum
     /// write.
     /// </summary>
-    public async Task<Outcome<Reply>> Run(BucketKey key, KeyCommand command, Invocation invocation, CancellationToken cancelled)
+    public void Start(BucketKey key, KeyCommand command, Invocation invocation, IKeyCaller caller, CancellationToken cancelled)
     {
         if (command.Access == AccessMode.Updates || command.ReadsMembers)
-            return Problems.OfCommand(await gateway.Run(key, invocation, cancelled), command.IsRead);
-        if (command.Access == AccessMode.Reads)
-        {
-            var answer = await gateway.Ask(gateway.Get(key), cancelled);
-            if (answer is not ClientProtocol.GetDone { Result: GetResult.Done } done) return Problems.OfRead(answer);
-            var at = gateway.CurrentContext();
-            return command.Run(Show(done.State, at.Now), at).Answer;
-        }
-        var decision = command.Run(KeyValue.Nothing, gateway.CurrentContext());
-        if (decision.Change is not { } change) return decision.Answer;
-        var after = change.After(KeyValue.Nothing);
-        var put = gateway.Put(key, after.BytesOrNull) with { ExpiresAt = after.ExpiresAt };
-        return Problems.OfWrite(await gateway.Ask(put, cancelled), isRepeatable: true) is { } problem ? problem : decision.Answer;
+            gateway.Send(key, invocation, new LeaderRequest(caller, command.IsRead), cancelled);
+        else if (command.Access == AccessMode.Reads)
+            gateway.Send(gateway.Get(key), new ReadRequest(caller, this, command), cancelled);
+        else Write(key, command.Run(KeyValue.Nothing, gateway.CurrentContext()), caller, cancelled);
+    }
+
+    private void Write(BucketKey key, Decision decision, IKeyCaller caller, CancellationToken cancelled)
+    {
+        if (decision.Change?.After(KeyValue.Nothing) is not { } after) caller.OnOutcome(decision.Answer);
+        else
+            gateway.Send(
+                gateway.Put(key, after.BytesOrNull, after.ExpiresAt), new WriteRequest(caller, decision.Answer), cancelled);
+    }
+
+    private Reply Evaluate(KeyCommand read, SiblingSet state)
+    {
+        var at = gateway.CurrentContext();
+        return read.Run(Show(state, at.Now), at).Answer;
     }
 
     private async Task<Outcome<KeyValue>> Read(ClientProtocol.Get get, CancellationToken cancelled)
@@ -54,5 +59,19 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
         var held = KeyValue.Of(state, policy, now, out var hidden);
         if (hidden > 0) metrics.SiblingsHidden.Add(1);
         return held;
+    }
+
+    private sealed class ReadRequest(IKeyCaller caller, EventualKeys keys, KeyCommand command) : KeyRequest(caller)
+    {
+        protected override Outcome<Reply> OutcomeOf(IWireMessage? reply) =>
+            reply is ClientProtocol.GetDone { Result: GetResult.Done } done
+                ? keys.Evaluate(command, done.State)
+                : Problems.OfRead(reply);
+    }
+
+    private sealed class WriteRequest(IKeyCaller caller, Reply whenDone) : KeyRequest(caller)
+    {
+        protected override Outcome<Reply> OutcomeOf(IWireMessage? reply) =>
+            Problems.OfWrite(reply, isRepeatable: true) is { } problem ? problem : whenDone;
     }
 }

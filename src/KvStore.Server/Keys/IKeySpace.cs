@@ -18,6 +18,22 @@ internal interface IKeySpace
     /// <param name="key">The key.</param>
     /// <param name="command">The parsed command.</param>
     /// <param name="invocation">The command as the client sent it, for running it on another node.</param>
+    /// <param name="caller">Receives the result, possibly before this method returns.</param>
     /// <param name="cancelled">Signals that the client has disconnected.</param>
-    Task<Outcome<Reply>> Run(BucketKey key, KeyCommand command, Invocation invocation, CancellationToken cancelled);
+    void Start(BucketKey key, KeyCommand command, Invocation invocation, IKeyCaller caller, CancellationToken cancelled);
+
+    /// <summary>Like <see cref="Start"/>, for a caller that awaits the result.</summary>
+    Task<Outcome<Reply>> Run(BucketKey key, KeyCommand command, Invocation invocation, CancellationToken cancelled)
+    {
+        var caller = new AwaitingCaller();
+        Start(key, command, invocation, caller, cancelled);
+        return caller.Task.WaitAsync(cancelled);
+    }
+
+    private sealed class AwaitingCaller : TaskCompletionSource<Outcome<Reply>>, IKeyCaller
+    {
+        public void OnOutcome(Outcome<Reply> outcome) => SetResult(outcome);
+
+        public void OnFailure(Exception failure) => SetException(failure);
+    }
 }

@@ -19,7 +19,6 @@ internal sealed class StrongKeys(KeyValueGateway gateway) : IKeySpace
         };
 
     /// <summary>Runs the command on the key's leader.</summary>
-    public async Task<Outcome<Reply>> Run(
-        BucketKey key, KeyCommand command, Invocation invocation, CancellationToken cancelled) =>
-        Problems.OfCommand(await gateway.Run(key, invocation, cancelled), command.IsRead);
+    public void Start(BucketKey key, KeyCommand command, Invocation invocation, IKeyCaller caller, CancellationToken cancelled) =>
+        gateway.Send(key, invocation, new LeaderRequest(caller, command.IsRead), cancelled);
 }

@@ -1,3 +1,5 @@
+using KvStore.Transport.Loop;
+
 namespace KvStore.Server.Resp;
 
 /// <summary>
@@ -10,12 +12,13 @@ namespace KvStore.Server.Resp;
 /// <item>A waiter always proceeds once all bytes are released.</item>
 /// </list>
 /// </summary>
-internal sealed class ByteBudget
+/// <param name="queue">Resumes the reader as deferred work, so that it then finds room for many commands.</param>
+internal sealed class ByteBudget(IWorkQueue queue)
 {
     private readonly Lock _lock = new();
     private long _held;
     private (long Bytes, long Most) _wanted;
-    private TaskCompletionSource? _waiting;
+    private Waiter? _waiting;
 
     /// <summary>Reserves bytes, waiting until they fit or nothing else is held.</summary>
     /// <param name="bytes">The number of bytes to reserve.</param>
@@ -27,7 +30,7 @@ internal sealed class ByteBudget
         {
             if (TryTake(bytes, most)) return ValueTask.CompletedTask;
             _wanted = (bytes, most);
-            _waiting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _waiting = new Waiter();
             return new ValueTask(_waiting.Task.WaitAsync(closed));
         }
     }
@@ -39,7 +42,7 @@ internal sealed class ByteBudget
         {
             _held += by;
             if (_waiting is null || !TryTake(_wanted.Bytes, _wanted.Most)) return;
-            _waiting.SetResult();
+            queue.Defer(_waiting);
             _waiting = null;
         }
     }
@@ -49,5 +52,14 @@ internal sealed class ByteBudget
         if (_held > 0 && _held + bytes > most) return false;
         _held += bytes;
         return true;
+    }
+
+    private sealed class Waiter : TaskCompletionSource, IThreadPoolWorkItem
+    {
+        public void Execute()
+        {
+            StageMeter.Enter(Stage.Port);
+            SetResult();
+        }
     }
 }

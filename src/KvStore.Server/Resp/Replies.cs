@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using KvStore.Commands;
+using KvStore.Server.Keys;
 
 namespace KvStore.Server.Resp;
 
@@ -21,6 +22,9 @@ internal static class Replies
         Reply.Marked marked => new RespReply.Marked(marked.Mark, Of(marked.Plain)),
         _ => throw new UnreachableException(),
     };
+
+    public static RespReply Of(Outcome<Reply> outcome) =>
+        outcome.TryGet(out var reply, out var problem) ? Of(reply) : RespArguments.Error(problem);
 
     public static RespReply.Error Of(Reply.Error error) => new(error.Code, error.Text);
 }

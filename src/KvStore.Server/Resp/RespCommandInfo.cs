@@ -12,6 +12,11 @@ internal sealed record RespCommandInfo : CommandMetadata
     public Func<RespRequest, ValueTask<RespResult>> Execute { get; init; }
 
     /// <summary>
+    /// Starts the command's common form without a task. If it is null or returns false, <see cref="Execute"/> runs instead.
+    /// </summary>
+    public Func<RespRequest, IKeyCaller, bool>? TryStart { get; init; }
+
+    /// <summary>
     /// Builds the invocation that is sent to the leader in a transaction; null if the command cannot run there.
     /// </summary>
     public Func<RespRequest, ValueTask<Outcome<Invocation>>>? Resolve { get; init; }

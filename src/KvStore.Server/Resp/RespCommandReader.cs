@@ -22,6 +22,9 @@ internal sealed class RespCommandReader(RespLimits limits)
     /// <summary>Redis's limit on an argument's size. Above it, the error does not explain this store's lower limit.</summary>
     private const int MaxInRedis = 512 * 1024 * 1024;
 
+    /// <summary>The limits of a small command. Whatever keeps one of its arguments keeps all of them in memory.</summary>
+    private const int SmallBytes = 512, SmallArguments = 16;
+
     /// <summary>The arguments of the current array that have arrived so far.</summary>
     private List<ReadOnlyMemory<byte>> _taken = [];
 
@@ -44,6 +47,11 @@ internal sealed class RespCommandReader(RespLimits limits)
     public bool TryRead(ref ReadOnlySequence<byte> buffer, out RespCommand command)
     {
         command = null!;
+        if (_announced == 0 && TryReadSmall(buffer.FirstSpan, ref command) is > 0 and var length)
+        {
+            buffer = buffer.Slice(length);
+            return true;
+        }
         while (!buffer.IsEmpty)
         {
             var reader = new SequenceReader<byte>(buffer);
@@ -53,15 +61,52 @@ internal sealed class RespCommandReader(RespLimits limits)
             var (arguments, discarded) = (_taken, _discarded);
             (_taken, _announced, _bytes, _discarded) = ([], 0, 0, 0);
             if (arguments.Count == 0) continue;
-            var name = NameOf(arguments[0]);
-            command = new RespCommand(name.ToUpperInvariant(), arguments.GetRange(1, arguments.Count - 1))
+            var name = CommandName.Of(arguments[0].Span);
+            command = new RespCommand(name.Upper, arguments.GetRange(1, arguments.Count - 1))
             {
-                NameAsSent = name,
+                NameAsSent = name.AsSent,
                 DiscardedBytes = discarded,
             };
             return true;
         }
         return false;
+    }
+
+    /// <summary>
+    /// Parses the common case, a small array that has arrived completely, and copies its arguments into one buffer. Returns its
+    /// length, or 0 for any other input, which the general parser then accepts or refuses.
+    /// </summary>
+    private int TryReadSmall(ReadOnlySpan<byte> input, ref RespCommand command)
+    {
+        input = input[..Math.Min(input.Length, Math.Min(SmallBytes, Math.Min(limits.MaxArgumentBytes, limits.MaxCommandBytes)))];
+        var at = 0;
+        var count = SmallLength(input, (byte)'*', ref at);
+        if (count <= 0 || count > Math.Min(SmallArguments, limits.MaxArguments)) return 0;
+        Span<(int Start, int Length)> parts = stackalloc (int, int)[SmallArguments];
+        for (var i = 0; i < count; i++)
+        {
+            var length = SmallLength(input, (byte)'$', ref at);
+            if (length < 0 || at + length > input.Length || !input[(at + length)..].StartsWith("\r\n"u8)) return 0;
+            (parts[i], at) = ((at, length), at + length + 2);
+        }
+        var first = count > 1 ? parts[1].Start : at;
+        var (copy, arguments) = (input[first..at].ToArray(), new ReadOnlyMemory<byte>[count - 1]);
+        for (var i = 1; i < count; i++) arguments[i - 1] = copy.AsMemory(parts[i].Start - first, parts[i].Length);
+        var name = CommandName.Of(input.Slice(parts[0].Start, parts[0].Length));
+        command = new RespCommand(name.Upper, arguments) { NameAsSent = name.AsSent };
+        return at;
+    }
+
+    /// <summary>Reads a line with a marker and up to four digits. Returns -1 for anything else.</summary>
+    private static int SmallLength(ReadOnlySpan<byte> input, byte marker, ref int at)
+    {
+        if (at >= input.Length || input[at] != marker) return -1;
+        var (length, end) = (0, at + 1);
+        for (; end < input.Length && end <= at + 4 && char.IsAsciiDigit((char)input[end]); end++)
+            length = (10 * length) + input[end] - '0';
+        if (end == at + 1 || !input[end..].StartsWith("\r\n"u8)) return -1;
+        at = end + 2;
+        return length;
     }
 
     /// <summary>Returns false if the array is incomplete, and leaves the reader at the start of the incomplete part.</summary>
@@ -108,7 +153,7 @@ internal sealed class RespCommandReader(RespLimits limits)
     }
 
     private bool IsAtPayload() =>
-        _taken.Count == RestoreCommands.PayloadIndex && RestoreCommands.Includes(NameOf(_taken[0]).ToUpperInvariant());
+        _taken.Count == RestoreCommands.PayloadIndex && RestoreCommands.Includes(CommandName.Of(_taken[0].Span).Upper);
 
     /// <summary>Consumes what has arrived of a payload that is not kept. Returns false until all of it has.</summary>
     private bool Discard(ref SequenceReader<byte> reader, long left)
@@ -133,7 +178,7 @@ internal sealed class RespCommandReader(RespLimits limits)
         length = 0;
         if (!reader.TryPeek(out var first)) return false;
         if (first != marker)
-            throw new RespProtocolException($"Protocol error: expected '{(char)marker}', got '{Printable(first)}'");
+            throw new RespProtocolException($"Protocol error: expected '{(char)marker}', got '{CommandName.Printable(first)}'");
         if (!reader.TryReadTo(out ReadOnlySequence<byte> line, "\r\n"u8))
         {
             if (reader.Remaining > maxLine) throw new RespProtocolException($"Protocol error: {what}");
@@ -160,21 +205,8 @@ internal sealed class RespCommandReader(RespLimits limits)
         if (line.Length > limits.MaxInlineBytes) throw new RespProtocolException("Protocol error: too big inline request");
         _taken = InlineArguments.Split(line.ToArray(), limits.MaxArguments);
         // A web page can make a browser POST to this port, and the lines of the body would run as commands.
-        if (_taken.Count > 0 && NameOf(_taken[0]).ToUpperInvariant() is "POST" or "HOST:")
+        if (_taken.Count > 0 && CommandName.Of(_taken[0].Span).Upper is "POST" or "HOST:")
             throw new RespProtocolException("Protocol error: this is the Redis port, and the request is HTTP");
         return true;
     }
-
-    private static string NameOf(ReadOnlyMemory<byte> bytes)
-    {
-        // Errors echo the name as it was sent, so limit its length and replace control characters.
-        const int maxName = 128;
-        var name = bytes.Span[..Math.Min(bytes.Length, maxName)];
-        return string.Create(name.Length, bytes, static (chars, source) =>
-        {
-            for (var i = 0; i < chars.Length; i++) chars[i] = Printable(source.Span[i]);
-        });
-    }
-
-    private static char Printable(byte b) => b is >= 32 and < 127 ? (char)b : '?';
 }

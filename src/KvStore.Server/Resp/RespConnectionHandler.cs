@@ -24,6 +24,9 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
 {
     private static readonly TimeSpan RepliesArriveWithin = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The time that a client has to receive its replies after it has closed its sending side, as socat does.</summary>
+    private static readonly TimeSpan HalfOpenFor = TimeSpan.FromSeconds(1);
+
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         var output = connection.Transport.Output;
@@ -31,10 +34,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
         var descriptor = connection.Features.Get<IConnectionSocketFeature>()?.Socket.Handle ?? -1;
         if (listener.Connections.TryEnter(peer, local, descriptor) is not { } session)
         {
-            RespWriter.Write(
-                output, new RespReply.Error("ERR", "max number of clients reached; nothing was done, try another node"),
-                RespVersion.Resp2);
-            await output.FlushAsync();
+            await RefuseAsFull(output);
             return;
         }
         if (connection.Features.Get<SlotDirectory>() is { } slots) session.Slots = new SlotClient(slots);
@@ -46,44 +46,65 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
         using var endsReading = stopping.Register(input.CancelPendingRead);
         try
         {
-            await Serve(session, input, output, stopping, gone.Token);
+            await Serve(session, input, output, gone, stopping);
         }
-        catch (Exception left) when (left is ConnectionResetException or ConnectionAbortedException or OperationCanceledException)
+        catch (Exception left) when (left is IOException or ObjectDisposedException or OperationCanceledException)
         {
             // Disconnecting in the middle of a request is normal and is not reported. A client that does not read is aborted,
             // because its unsent replies would keep the connection open.
             if (left is ConnectionAbortedException unread) connection.Abort(unread);
+            // Discards the unsent replies, which Kestrel's TLS layer would otherwise try to send again.
+            await output.CompleteAsync(left);
         }
         finally
         {
-            await gone.CancelAsync();
             listener.Connections.Leave(session);
         }
     }
 
-    private async Task Serve(
-        RespSession session, PipeReader input, PipeWriter output, CancellationToken stopping, CancellationToken gone)
+    private static async Task RefuseAsFull(PipeWriter output)
     {
-        var pipeline = new RespPipeline(listener.Commands, session, output, limits, metrics);
-        var replies = pipeline.WriteReplies(gone);
-        RespReply.Error? unreadable = null;
+        RespWriter.Write(
+            output, new RespReply.Error("ERR", "max number of clients reached; nothing was done, try another node"),
+            RespVersion.Resp2);
+        try
+        {
+            await output.FlushAsync();
+        }
+        catch (IOException left)
+        {
+            await output.CompleteAsync(left);
+        }
+    }
+
+    private async Task Serve(
+        RespSession session, PipeReader input, PipeWriter output, CancellationTokenSource gone, CancellationToken stopping)
+    {
+        var pipeline = new RespPipeline(listener.Commands, session, output, limits, metrics, listener.Spaces.Gateway.Queue);
+        var replies = pipeline.WriteReplies(gone.Token);
+        var commands = ReadCommands(session, input, pipeline, gone, stopping);
         try
         {
             // Wait until the client stops sending, the node stops accepting commands, or the client closes the connection.
-            await await Task.WhenAny(ReadCommands(session, input, pipeline, stopping, gone), replies);
+            var first = await Task.WhenAny(commands, replies);
+            var unreadable = first.Exception?.InnerException as RespProtocolException;
+            if (unreadable is null) await first;
+            pipeline.Complete();
+            await replies;
+            if (unreadable is not null)
+            {
+                RespWriter.Write(output, new RespReply.Error("ERR", unreadable.Message), session.Version);
+                await output.FlushAsync(gone.Token);
+            }
+            if (commands.IsCompleted && (unreadable is not null || stopping.IsCancellationRequested))
+                await LetRepliesArrive(input, gone.Token);
         }
-        catch (RespProtocolException problem)
+        finally
         {
-            unreadable = new RespReply.Error("ERR", problem.Message);
+            // The pipes' buffers return to a pool with the connection, so nothing may use them afterwards.
+            await gone.CancelAsync();
+            await Task.WhenAll(commands, replies).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        pipeline.Complete();
-        await replies;
-        if (unreadable is not null)
-        {
-            RespWriter.Write(output, unreadable, session.Version);
-            await output.FlushAsync(gone);
-        }
-        if (unreadable is not null || stopping.IsCancellationRequested) await LetRepliesArrive(input, gone);
     }
 
     /// <summary>
@@ -111,13 +132,13 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
     }
 
     private async Task ReadCommands(
-        RespSession session, PipeReader input, RespPipeline pipeline, CancellationToken stopping, CancellationToken gone)
+        RespSession session, PipeReader input, RespPipeline pipeline, CancellationTokenSource gone, CancellationToken stopping)
     {
         var reader = new RespCommandReader(session.IsAuthenticated ? limits : RespLimits.BeforeAuthentication);
         var wasAuthenticated = session.IsAuthenticated;
         while (true)
         {
-            var read = await input.ReadAsync(gone);
+            var read = await input.ReadAsync(gone.Token);
             var buffer = read.Buffer;
             session.Activity.LastReadAt = Stopwatch.GetTimestamp();
             if (buffer.Length > session.Activity.UnparsedBytes)
@@ -126,7 +147,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             {
                 while (!stopping.IsCancellationRequested && reader.TryRead(ref buffer, out var command))
                 {
-                    if (!await pipeline.Begin(command, gone)) return;
+                    if (!await pipeline.Begin(command, gone.Token)) return;
                     if (session.IsAuthenticated == wasAuthenticated) continue;
                     wasAuthenticated = session.IsAuthenticated;
                     reader = new RespCommandReader(wasAuthenticated ? limits : RespLimits.BeforeAuthentication);
@@ -137,6 +158,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
                 session.Activity.UnparsedBytes = buffer.Length;
                 input.AdvanceTo(buffer.Start, buffer.End);
             }
+            if (read.IsCompleted) gone.CancelAfter(HalfOpenFor);
             if (read.IsCompleted || stopping.IsCancellationRequested) return;
         }
     }

@@ -1,11 +1,9 @@
-using System.Diagnostics;
 using System.IO.Pipelines;
-using System.Threading.Channels;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Scripts;
 using KvStore.Server.Resp.Commands;
-using KvStore.Server.Resp.Statistics;
+using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Server.Resp;
@@ -18,7 +16,7 @@ namespace KvStore.Server.Resp;
 /// Invariants:
 /// <list type="number">
 /// <item>A command sees the connection's earlier writes: it starts after every earlier command that shares a key with it has
-/// finished. Keys are hashed to a fixed number of queues (lanes); a collision only causes extra waiting.</item>
+/// finished (<see cref="CommandOrder"/>).</item>
 /// <item>A command that changes the session runs alone.</item>
 /// <item>At most <see cref="RespLimits.MaxInFlight"/> commands are in flight, and a large command starts after all earlier ones
 /// have finished.</item>
@@ -31,30 +29,35 @@ namespace KvStore.Server.Resp;
 /// </list>
 /// </summary>
 internal sealed class RespPipeline(
-    RespCommandTable commands, RespSession session, PipeWriter output, RespLimits limits, ListenerMetrics metrics)
+    RespCommandTable commands, RespSession session, PipeWriter output, RespLimits limits, ListenerMetrics metrics,
+    IWorkQueue? queue = null)
 {
     private const int FlushBytes = 64 * 1024;
-    private const int Lanes = 256;
-    private const int LargeBytes = 64 * 1024;
+
+    /// <summary>A command with more bytes or keys than these runs alone.</summary>
+    private const int LargeBytes = 64 * 1024, ManyKeys = 256;
 
     /// <summary>The memory overhead of each unfinished command or unsent reply, and of each argument.</summary>
     private const int CommandSize = 256, ArgumentSize = 48;
 
+    private readonly CommandOrder _order = new();
+    private readonly ByteBudget _budget = new(queue ?? ThreadPoolQueue.Instance);
+    private readonly WakeSignal _hasReplies = new(queue ?? ThreadPoolQueue.Instance);
+
     /// <summary>
-    /// The completion of each lane's last command. It excludes the reply, because lanes live as long as the connection.
+    /// The ends of the list of commands in reply order, whose length the byte budget limits. The reader appends to it, and the
+    /// reply writer takes the command after <see cref="_written"/>.
     /// </summary>
-    private readonly Task[] _lanes = [.. Enumerable.Repeat(Task.CompletedTask, Lanes)];
+    private PipelinedCommand? _first, _written, _last;
 
-    private readonly ByteBudget _budget = new();
-
-    /// <summary>The commands in reply order. The byte budget limits the length of this queue.</summary>
-    private readonly Channel<InFlight> _inFlight = Channel.CreateUnbounded<InFlight>(
-        new UnboundedChannelOptions { SingleReader = true, SingleWriter = true });
+    private volatile bool _isComplete;
 
     /// <summary>
     /// Incremented when a flush starts and when it ends. While it is odd, replies are waiting for the client to read.
     /// </summary>
     private long _flushes;
+
+    private PipelinedCommand? NextToWrite => _written is null ? Volatile.Read(ref _first) : _written.Next;
 
     /// <summary>
     /// Starts a command, waiting for capacity if necessary. Returns false if the connection must end after this command.
@@ -75,36 +78,38 @@ internal sealed class RespPipeline(
         {
             var size = CommandSize + reply.Size;
             await ReserveBytes(size, closed);
-            var immediate = NewInFlight(
-                info?.Name ?? "unknown", Stopwatch.GetTimestamp(), Task.FromResult<RespResult>(reply), size);
-            return Enqueue(immediate, statistics, reply is RespReply.Error);
+            Enqueue(new PipelinedCommand(this, info?.Name ?? "unknown", session.Version)
+            {
+                ReservedBytes = size, Statistics = statistics, IsRejected = reply is RespReply.Error,
+            }).Finish(reply);
+            return true;
         }
 
         var toExecute = command.Name == "EXEC" ? open : null;
         if (toExecute is not null) session.Transaction = null;
+        var argumentBytes = toExecute?.Bytes ?? BytesOf(command.Arguments);
         // Each command reserves at least an equal share of the budget, which enforces MaxInFlight.
         var bytes = Math.Max(
             limits.MaxBytesInFlight / limits.MaxInFlight,
-            toExecute is null
-                ? BytesOf(command.Arguments) + ReplyReservation(info!, command.Arguments)
-                : ReservationFor(toExecute));
+            argumentBytes + (toExecute is null ? ReplyReservation(info!, command.Arguments) : ReplyReservation(toExecute)));
         await ReserveBytes(bytes, closed);
         var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed)
         {
             Transaction = toExecute,
         };
-        if (info!.Has(CommandFlags.ChangesSession))
-        {
-            await Task.WhenAll(_lanes);
-            var startedAt = Stopwatch.GetTimestamp();
-            var result = await info.Execute(request);
-            return Enqueue(NewInFlight(info.Name, startedAt, Task.FromResult(result), bytes), statistics) && !result.CloseAfter;
-        }
-        return Enqueue(Start(info, request, bytes), statistics);
+        var next = new PipelinedCommand(this, info!.Name, session.Version) { ReservedBytes = bytes, Statistics = statistics };
+        if (info.Has(CommandFlags.ChangesSession)) return await ChangeSession(next, info, request);
+        if (EarlierOf(Enqueue(next), info, request, argumentBytes) is { } earlier) _ = next.ExecuteAfter(earlier, info, request);
+        else next.Execute(info, request);
+        return true;
     }
 
     /// <summary>Signals that no more commands will arrive.</summary>
-    public void Complete() => _inFlight.Writer.TryComplete();
+    public void Complete()
+    {
+        _isComplete = true;
+        _hasReplies.Set();
+    }
 
     /// <summary>
     /// Writes replies in order, and flushes when the next is not ready. Ends after the last one, or when the client closes
@@ -112,28 +117,55 @@ internal sealed class RespPipeline(
     /// </summary>
     public async Task WriteReplies(CancellationToken closed)
     {
-        var queue = _inFlight.Reader;
-        while (await queue.WaitToReadAsync(closed))
+        await using var wakesOnClose = closed.Register(_hasReplies.Set);
+        while (true)
         {
-            while (queue.TryRead(out var next))
+            closed.ThrowIfCancellationRequested();
+            var isLast = _isComplete;
+            while (NextToWrite is { IsFinished: true } next)
             {
-                if (!next.End.IsCompleted && !await Flush(closed)) return;
-                await next.End;
-                if (!await Write((await next.Execution).Reply, next.Version, closed)) return;
-                Finish(next);
-                next = null;
+                if (!await Write(next, closed)) return;
             }
-            if (!await Flush(closed)) return;
+            if (!await Flush(closed) || (isLast && NextToWrite is null)) return;
+            await _hasReplies.Wait();
         }
     }
 
-    /// <summary>Releases the budget of a command whose reply has been written, and records its statistics.</summary>
-    private void Finish(InFlight command)
+    /// <summary>Replaces a finished command's reservation with the size of its reply.</summary>
+    internal void Charge(PipelinedCommand command, RespReply reply)
     {
+        var size = reply.Size;
+        if (size > limits.ValueSizes?.Bytes) ObserveValues(reply);
+        SetReservation(command, CommandSize + size);
+        session.Activity.ChangeUnsent(1, command.ReservedBytes);
+    }
+
+    internal void OnFinished() => _hasReplies.Set();
+
+    private async ValueTask<bool> ChangeSession(PipelinedCommand command, RespCommandInfo info, RespRequest request)
+    {
+        await _order.AddAlone(command);
+        var result = await info.Execute(request);
+        // The reply to HELLO is in the version that it has selected.
+        command.Version = session.Version;
+        Enqueue(command).Finish(result.Reply);
+        return !result.CloseAfter;
+    }
+
+    /// <summary>Writes the first command's reply, releases its budget, and records its statistics.</summary>
+    private async ValueTask<bool> Write(PipelinedCommand command, CancellationToken closed)
+    {
+        var reply = command.TakeReply();
+        if (!await Write(reply, command.Version, closed)) return false;
+        // Otherwise an old command that is still referenced would keep all later ones alive.
+        _written?.Next = null;
+        (_first, _written) = (null, command);
+        var errorCode = (reply as RespReply.Error)?.Code;
         session.Activity.ChangeUnsent(-1, -command.ReservedBytes);
         SetReservation(command, 0);
-        metrics.Answered(command.Command, command.StartedAt, command.ErrorCode is not null);
-        session.Statistics.RecordReply(command.Statistics, command.IsRejected ? null : command.Duration, command.ErrorCode);
+        metrics.Answered(command.Name, command.StartedAt, errorCode is not null);
+        session.Statistics.RecordReply(command.Statistics, command.IsRejected ? null : command.Duration, errorCode);
+        return true;
     }
 
     /// <summary>
@@ -181,83 +213,22 @@ internal sealed class RespPipeline(
         }
     }
 
-    private InFlight Start(RespCommandInfo info, RespRequest request, long bytes)
+    /// <summary>Returns the end of the earlier commands that a command must wait for, or null if there are none.</summary>
+    private Task? EarlierOf(PipelinedCommand command, RespCommandInfo info, RespRequest request, long argumentBytes)
     {
         var (range, arguments) = request.Transaction is { } transaction
             ? (KeyRange.All, transaction.Keys)
             : info.LocateKeys(request.Arguments);
-        // A command with more keys than lanes touches almost every lane anyway.
         var keys = range.CountOf(arguments.Count);
         var awaitsEarlier =
             request.Transaction?.Commands.Any(queued => queued.Info.AwaitsEarlier?.Invoke(queued.Command.Arguments) == true)
             ?? info.AwaitsEarlier?.Invoke(arguments) == true;
-        if (awaitsEarlier || info.Has(CommandFlags.TouchesAnyKey) || keys > Lanes
-            || (request.Transaction?.Bytes ?? BytesOf(request.Arguments)) > LargeBytes)
-        {
-            var alone = NewInFlight(
-                info.Name, Stopwatch.GetTimestamp(), ExecuteAfter(Task.WhenAll(_lanes), info, request), bytes);
-            Array.Fill(_lanes, alone.End);
-            return alone;
-        }
-        Span<int> mine = stackalloc int[keys];
-        var count = 0;
-        var last = range.LastOf(arguments.Count);
-        for (var i = range.First; i <= last; i += range.Step) mine[count++] = LaneOf(arguments[i - 1].Span);
-        var before = Unfinished(mine[..count]);
-        var started = NewInFlight(
-            info.Name, Stopwatch.GetTimestamp(),
-            before.IsCompletedSuccessfully ? ExecuteNow(info, request) : ExecuteAfter(before, info, request), bytes);
-        foreach (var lane in mine[..count]) _lanes[lane] = started.End;
-        return started;
-    }
-
-    private Task Unfinished(ReadOnlySpan<int> lanes)
-    {
-        List<Task>? open = null;
-        foreach (var lane in lanes)
-        {
-            if (!_lanes[lane].IsCompleted) (open ??= []).Add(_lanes[lane]);
-        }
-        return open is null ? Task.CompletedTask : Task.WhenAll(open);
-    }
-
-    private static async Task<RespResult> ExecuteAfter(Task before, RespCommandInfo info, RespRequest request)
-    {
-        await before;
-        return await info.Execute(request);
-    }
-
-    private static Task<RespResult> ExecuteNow(RespCommandInfo info, RespRequest request)
-    {
-        try
-        {
-            return info.Execute(request).AsTask();
-        }
-        catch (Exception problem)
-        {
-            // Treat it as an asynchronous failure, which the reply writer observes.
-            return Task.FromException<RespResult>(problem);
-        }
-    }
-
-    private InFlight NewInFlight(string command, long startedAt, Task<RespResult> execution, long bytes)
-    {
-        var inFlight = new InFlight(command, startedAt, execution, session.Version) { ReservedBytes = bytes };
-        if (execution.IsCompletedSuccessfully) SetReservation(inFlight, execution.Result.Reply);
-        else inFlight.End = EndOf(inFlight);
-        return inFlight;
-    }
-
-    private async Task EndOf(InFlight command) => SetReservation(command, (await command.Execution).Reply);
-
-    /// <summary>Replaces a finished command's reservation with the size of its reply.</summary>
-    private void SetReservation(InFlight command, RespReply reply)
-    {
-        (command.ErrorCode, command.Duration) = ((reply as RespReply.Error)?.Code, Stopwatch.GetElapsedTime(command.StartedAt));
-        var size = reply.Size;
-        if (size > limits.ValueSizes?.Bytes) ObserveValues(reply);
-        SetReservation(command, CommandSize + size);
-        session.Activity.ChangeUnsent(1, command.ReservedBytes);
+        if (awaitsEarlier || info.Has(CommandFlags.TouchesAnyKey) || keys > ManyKeys || argumentBytes > LargeBytes)
+            return _order.AddAlone(command);
+        Span<int> hashes = stackalloc int[keys];
+        var (count, last) = (0, range.LastOf(arguments.Count));
+        for (var i = range.First; i <= last; i += range.Step) hashes[count++] = CommandOrder.HashOf(arguments[i - 1].Span);
+        return _order.Add(command, hashes[..count]);
     }
 
     private void ObserveValues(RespReply reply)
@@ -267,16 +238,17 @@ internal sealed class RespPipeline(
         foreach (var item in array.Items) ObserveValues(item);
     }
 
-    private void SetReservation(InFlight command, long bytes)
+    private void SetReservation(PipelinedCommand command, long bytes)
     {
         _budget.Change(bytes - command.ReservedBytes);
         command.ReservedBytes = bytes;
     }
 
-    private bool Enqueue(InFlight command, CommandStatistics? statistics, bool isRejected = false)
+    private PipelinedCommand Enqueue(PipelinedCommand command)
     {
-        (command.Statistics, command.IsRejected) = (statistics, isRejected);
-        return _inFlight.Writer.TryWrite(command);
+        if (_last is null) Volatile.Write(ref _first, command);
+        else _last.Next = command;
+        return _last = command;
     }
 
     private RespReply.Error? CheckSizes(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
@@ -303,11 +275,9 @@ internal sealed class RespPipeline(
             (long)info.Keys.CountOf(arguments.Count) * (limits.ValueSizes?.Bytes ?? limits.MaxValueBytes),
             RespLimits.MaxReplyBytes);
 
-    private long ReservationFor(RespTransaction transaction) =>
-        transaction.Bytes
-        + Math.Min(
-            transaction.Commands.Sum(step => CommandSize + ReplyReservation(step.Info, step.Command.Arguments)),
-            RespLimits.MaxReplyBytes);
+    private long ReplyReservation(RespTransaction transaction) => Math.Min(
+        transaction.Commands.Sum(step => CommandSize + ReplyReservation(step.Info, step.Command.Arguments)),
+        RespLimits.MaxReplyBytes);
 
     /// <summary>Flushes the output. Returns false if the connection is closed.</summary>
     private async ValueTask<bool> Flush(CancellationToken closed)
@@ -320,49 +290,10 @@ internal sealed class RespPipeline(
         return !flushed.IsCompleted;
     }
 
-    /// <summary>Hashes a key to a lane. The seed differs per process, so that clients cannot choose colliding keys.</summary>
-    internal static int LaneOf(ReadOnlySpan<byte> key)
-    {
-        var hash = new HashCode();
-        hash.AddBytes(key);
-        return hash.ToHashCode() & (Lanes - 1);
-    }
-
     private static long BytesOf(IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {
         var bytes = (long)arguments.Count * ArgumentSize;
-        foreach (var argument in arguments) bytes += argument.Length;
+        for (var i = 0; i < arguments.Count; i++) bytes += arguments[i].Length;
         return bytes;
-    }
-
-    /// <summary>A command that is unfinished, or whose reply has not been written.</summary>
-    private sealed class InFlight(string command, long startedAt, Task<RespResult> execution, RespVersion version)
-    {
-        public string Command => command;
-
-        public long StartedAt => startedAt;
-
-        public Task<RespResult> Execution => execution;
-
-        public RespVersion Version => version;
-
-        /// <summary>
-        /// Completes when the command has finished and its reply is charged to the byte budget. It has no result, because lanes
-        /// must not keep the reply.
-        /// </summary>
-        public Task End { get; set; } = Task.CompletedTask;
-
-        /// <summary>The bytes that the command holds in the budget.</summary>
-        public long ReservedBytes { get; set; }
-
-        /// <summary>Null unless the reply is an error.</summary>
-        public string? ErrorCode { get; set; }
-
-        public TimeSpan Duration { get; set; }
-
-        /// <summary>Null for an unknown command.</summary>
-        public CommandStatistics? Statistics { get; set; }
-
-        public bool IsRejected { get; set; }
     }
 }

@@ -37,7 +37,14 @@ internal sealed partial class DescriptorLimitedListeners(
         if (isTimeToSay && Interlocked.CompareExchange(ref _saidAt, Stopwatch.GetTimestamp(), before) == before)
             LogRefusal(log, descriptors.FirstReserved, descriptors.Most);
         // Close gracefully, because an abort would discard the message.
-        await connection.Transport.Output.WriteAsync(words);
+        try
+        {
+            await connection.Transport.Output.WriteAsync(words);
+        }
+        catch (IOException)
+        {
+            // The client has already left.
+        }
         await connection.DisposeAsync();
     }
 

@@ -1,7 +1,10 @@
+using System.Net;
 using System.Security.Authentication;
 using KvStore.Server.Resp;
 using KvStore.Server.Resp.Slots;
+using KvStore.Server.Resp.Sockets;
 using KvStore.Server.Settings;
+using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -61,13 +64,21 @@ internal static class ListenerBindings
     }
 
     /// <summary>Registers the descriptor-limited listener factory. Kestrel uses the factory that was registered last.</summary>
-    public static void SpareDescriptors(IServiceCollection services, ListenerSettings listeners, TlsSettings? tls) =>
+    public static void SpareDescriptors(
+        IServiceCollection services, ListenerSettings listeners, TlsSettings? tls, EventLoop? loop = null)
+    {
         services.AddSingleton<IConnectionListenerFactory>(provider => new DescriptorLimitedListeners(
-            ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider), FileDescriptors.OfThisProcess(),
-            endpoint => tls is not null ? default(ReadOnlyMemory<byte>)
-                : endpoint.Equals(listeners.Resp.Endpoint) || endpoint.Equals(listeners.Resp.Cluster)
-                ? TooManyForRedis : TooManyForHttp,
+            Sockets(ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider)), FileDescriptors.OfThisProcess(),
+            endpoint => tls is not null ? default(ReadOnlyMemory<byte>) : IsRedis(endpoint) ? TooManyForRedis : TooManyForHttp,
             provider.GetRequiredService<ILogger<DescriptorLimitedListeners>>()));
+
+        IConnectionListenerFactory Sockets(SocketTransportFactory kestrel) =>
+            loop is null ? kestrel : new LoopListeners(loop, IsRedis, kestrel);
+
+        // By reference, because the ports of several listeners may be 0.
+        bool IsRedis(EndPoint endpoint) =>
+            ReferenceEquals(endpoint, listeners.Resp.Endpoint) || ReferenceEquals(endpoint, listeners.Resp.Cluster);
+    }
 
     private static void Secure(ListenOptions listen, TlsSettings tls, int most)
     {

@@ -1,5 +1,8 @@
 using System.Text.RegularExpressions;
+using Akka.Configuration;
 using KvStore.Node.Settings;
+using KvStore.Server.Timing;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Server.Settings;
 
@@ -7,6 +10,29 @@ namespace KvStore.Server.Settings;
 /// <param name="RunsAsBatch">Whether waking threads do not preempt running ones (<see cref="BatchScheduling"/>).</param>
 internal sealed partial record ProcessSettings(bool RunsAsBatch)
 {
+    /// <summary>The coordinator and the links are single actors, so more threads than this are unlikely to help.</summary>
+    private const int MaxAutomaticThreads = 8;
+
+    private const int MaxThreads = 64;
+
+    private static readonly string[] OnLoop =
+    [
+        "akka.actor.default-dispatcher", "akka.actor.internal-dispatcher", "akka.remote.default-remote-dispatcher",
+        StorageSettings.WriterDispatcher,
+    ];
+
+    /// <summary>The threads of the event loop; 0 if the node runs on the thread pool.</summary>
+    public int LoopThreads { get; init; }
+
+    /// <summary>Whether <see cref="StageMeter"/> is on.</summary>
+    public bool MeasuresStages { get; init; }
+
+    /// <summary>The executors of a standalone node. Those that the operator has chosen take precedence.</summary>
+    public Config Dispatchers => ConfigurationFactory.ParseString(string.Join(
+        '\n',
+        (LoopThreads > 0 ? OnLoop : []).Select(dispatcher => $"{dispatcher}.executor = \"{EventLoopSetup.Executor}\"")
+            .Append($"{StorageSettings.ReaderDispatcher}.executor = \"{BlockingExecutor.Setting}\"")));
+
     /// <summary>Reads the settings and records errors in the reader. The result is valid only if there are none.</summary>
     public static ProcessSettings Read(SettingsReader reader)
     {
@@ -19,8 +45,17 @@ internal sealed partial record ProcessSettings(bool RunsAsBatch)
             reader.Mistake(
                 namePath,
                 $"'{name}' is not a cluster name. It has letters from a to z, digits, and '-' after the first character");
-        return new ProcessSettings(scheduling == "batch");
+        var threads = ThreadsOf(reader, "kv-store.process.loop-threads");
+        return new ProcessSettings(scheduling == "batch")
+        {
+            LoopThreads = EventLoop.IsSupported ? threads : 0,
+            MeasuresStages = reader.Flag("kv-store.process.measure-stages"),
+        };
     }
+
+    private static int ThreadsOf(SettingsReader reader, string path) => reader.Text(path) == "auto"
+        ? Math.Min(Environment.ProcessorCount, MaxAutomaticThreads)
+        : reader.Int(path, 0, MaxThreads);
 
     /// <summary>Matches the actor system names that Akka.NET accepts.</summary>
     [GeneratedRegex("^[a-zA-Z0-9][a-zA-Z0-9-]*\\z")]

@@ -51,7 +51,7 @@ internal sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
 
-    protected override DateTimeOffset TimeNow => DateTimeOffset.Now;
+    protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
     /// <summary>The number of pending items, including cancelled ones.</summary>
     internal int Count

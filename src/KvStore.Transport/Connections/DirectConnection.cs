@@ -21,13 +21,15 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
     public Task Closed => _outlet.Closed;
 
     /// <summary>
-    /// Sends a frame now, or as soon as the socket accepts more. If the thread pool has pending work, the send is queued behind
-    /// it: no thread has to be woken, and frames added meanwhile share one system call. After the end, the frame is lost like any
-    /// frame in flight.
+    /// Sends a frame now, or as soon as the socket accepts more. Without an event loop, the send is queued behind any pending
+    /// work of the thread pool: no thread has to be woken, and frames added meanwhile share one system call. After the end, the
+    /// frame is lost like any frame in flight.
     /// </summary>
     public void Send(ReadOnlySpan<byte> frame)
     {
-        var isTaken = ThreadPool.PendingWorkItemCount > 0 ? _outlet.Write(frame) : _outlet.WriteHere(frame);
+        var isTaken = channel.Loop is null && ThreadPool.PendingWorkItemCount > 0
+            ? _outlet.Write(frame)
+            : _outlet.WriteHere(frame);
         if (!isTaken && !_outlet.IsEnding) Cut($"the peer is not reading, and more than {room:N0} bytes are queued for it");
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Core.Links;
 
 namespace KvStore.Wire.Formats;
@@ -36,9 +37,11 @@ internal static class BatchFormats
         var (process, to, number, acknowledged) = (reader.Number(), reader.Number(), reader.Number(), reader.Number());
         var wantsAck = reader.Flag();
         var sentAt = TimeSpan.FromTicks((long)reader.Number(long.MaxValue / 2));
-        var items = reader.List(
-            WireLimits.MaxBatch, MinItem, (ref WireReader source) => ReadItem(ref source, sentAt));
-        return new LinkBatch(process, to, number, acknowledged, wantsAck, sentAt, items);
+        var items = new LinkItem[reader.Items(WireLimits.MaxBatch, MinItem)];
+        for (var i = 0; i < items.Length; i++)
+            items[i] = ReadItem(ref reader, sentAt);
+        return new LinkBatch(
+            process, to, number, acknowledged, wantsAck, sentAt, ImmutableCollectionsMarshal.AsImmutableArray(items));
     }
 
     /// <summary>Writes an item. The deadline is 1 plus the microseconds left when the batch was sent, or 0 for none.</summary>

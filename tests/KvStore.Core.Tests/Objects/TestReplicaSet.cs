@@ -13,7 +13,12 @@ internal sealed class TestReplicaSet
 
     public TestReplicaSet(int smallBytes = Usual)
     {
-        var options = new ReplicaOptions { SmallObjectBytes = smallBytes, MaxFallbackBytes = 100_000 };
+        var options = new ReplicaOptions
+        {
+            SmallObjectBytes = smallBytes,
+            FetchStepBytes = (int)Math.Min(8L * smallBytes, int.MaxValue),
+            MaxFallbackBytes = 100_000,
+        };
         All = [.. new[] { Nodes.A, Nodes.B, Nodes.C }.Select(node => new TestReplica(this, node, ReplicaMeta.New, options))];
         Fallback = new TestReplica(this, Nodes.D, ReplicaMeta.StandIn, options);
     }

@@ -36,7 +36,7 @@ public sealed class InterruptedExchangeSpec(ITestOutputHelper output) : TestKit(
             replicas.Tell(new ReplicaProtocol.ReadReplica(RingEpoch.First, Partition, key, Soon), TestActor);
         }
         while (ExpectMsg<object>(Soon) is ReplicaExchanges.Ended && ExpectMsg<ReplicaProtocol.ReplicaRead>(Soon) is not null);
-        replicas.Tell(new ReplicaActor.MintReplica(RingEpoch.First, Partition, key, null!, FallbackFor: null));
+        replicas.Tell(new ReplicaMessages.MintReplica(RingEpoch.First, Partition, key, null!, FallbackFor: null));
 
         var ended = ExpectMsg<ReplicaExchanges.Ended>(Soon);
         Assert.Equal(

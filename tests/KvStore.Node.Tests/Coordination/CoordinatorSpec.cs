@@ -5,6 +5,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
 using KvStore.Node.Membership;
 using KvStore.Node.Replication;
@@ -39,45 +40,79 @@ public sealed class CoordinatorSpec : TestKit
             AntiEntropy = TestActor,
             Requests = new RequestCounters(),
             Alarms = new Alarms(Sys.Scheduler),
+            Clock = NodeClock.Get(Sys),
         };
     }
 
+    private ReplicaProtocol.ReplicaRead NotFound => new(_settings.Id, ReadReply.NotFound);
+
     [Fact]
-    public void A_failed_request_is_not_rerun_and_frees_its_slot_once()
+    public async Task A_failed_request_ends_alone_and_frees_its_slot_once()
     {
         var coordinator = Start(_context);
-        var child = Begin(coordinator);
-        Watch(child);
-        child.Tell(new ReplicaProtocol.ReplicaRead(_settings.Id, null!));
-        ExpectTerminated(child);
+        var (failing, other) = (Begin(coordinator), Begin(coordinator));
+
+        failing.Tell(new ReplicaProtocol.ReplicaRead(_settings.Id, null!));
+        failing.Tell(NotFound);
+        other.Tell(NotFound);
+
+        Assert.Equal(_requests, ExpectMsg<ClientProtocol.GetDone>().Request.Sequence);
+        await UntilNoChildren(coordinator);
+        HasTwoPlaces(coordinator);
+    }
+
+    [Fact]
+    public async Task A_restarted_coordinator_has_as_many_slots_as_before()
+    {
+        var coordinator = Start(_context with { Contexts = null! });
+        Begin(coordinator);
+        coordinator.Tell(new ClientProtocol.Put(Next(), new BucketKey(BucketName.Default, default), null, Budget), TestActor);
+        await UntilNoChildren(coordinator);
 
         HasTwoPlaces(coordinator);
     }
 
     [Fact]
-    public void A_restarted_coordinator_has_as_many_slots_as_before()
+    public async Task An_aggregate_that_is_stopped_frees_the_slots_of_its_requests_and_is_replaced()
     {
-        var coordinator = Start(_context with { Contexts = null! });
-        var child = Begin(coordinator);
-        Watch(child);
-        coordinator.Tell(new ClientProtocol.Put(Next(), new BucketKey(BucketName.Default, default), null, Budget), TestActor);
-        ExpectTerminated(child);
+        var coordinator = Start(_context);
+        var (first, second) = (Begin(coordinator), Begin(coordinator));
+
+        Sys.Stop(first.Aggregate);
+        Sys.Stop(second.Aggregate);
+        await UntilNoChildren(coordinator);
 
         HasTwoPlaces(coordinator);
+    }
+
+    [Fact]
+    public async Task Requests_share_aggregates_which_stop_when_their_requests_have_ended()
+    {
+        const int requests = (2 * AggregateRequests.Capacity) + 1;
+        var coordinator = Sys.ActorOf(CoordinatorActor.Props(_context, requests), "coordinator");
+        for (var i = 0; i < requests; i++) coordinator.Tell(Get(), TestActor);
+        var open = Enumerable.Range(0, requests).Select(_ => AwaitRead()).ToList();
+        Assert.InRange(open.DistinctBy(request => request.Aggregate.Path.Name).Count(), 3, requests / 4);
+
+        foreach (var request in open) request.Tell(NotFound);
+
+        var replies = open.Select(_ => ExpectMsg<ClientProtocol.GetDone>().Request.Sequence).Order();
+        Assert.Equal(Enumerable.Range(1, requests).Select(number => (ulong)number), replies.ToList());
+        await UntilNoChildren(coordinator);
     }
 
     [Theory]
-    [InlineData("in its constructor")]
+    [InlineData("before it has an operation")]
     [InlineData("in its first step")]
     public async Task A_request_that_cannot_begin_takes_no_slot(string where)
     {
         var coordinator = Start(
-            where == "in its constructor" ? _context with { Timeouts = null! } : _context with { Replicas = null! });
+            where == "in its first step" ? _context with { Replicas = null! } : _context with { Timeouts = null! });
         for (var i = 0; i < 3; i++)
         {
             coordinator.Tell(Get(), TestActor);
-            await AwaitConditionAsync(
-                () => Task.FromResult(_context.Requests.Started > i && !((ActorRefWithCell)coordinator).Children.Any()));
+            await AwaitConditionAsync(() => Task.FromResult(_context.Requests.Started > i));
+            await UntilNoChildren(coordinator);
         }
 
         for (var i = 0; i < 2; i++)
@@ -107,7 +142,7 @@ public sealed class CoordinatorSpec : TestKit
     {
         var (coordinator, ring, key) = StartBesideAnother();
         coordinator.Tell(PutOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() }, TestActor);
-        ExpectMsg<ReplicaActor.MintReplica>();
+        ExpectMsg<ReplicaMessages.MintReplica>();
         coordinator.Tell(DoOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() }, TestActor);
         ExpectMsg<ReplicaProtocol.ReadRegister>();
     }
@@ -128,7 +163,7 @@ public sealed class CoordinatorSpec : TestKit
         coordinator.Tell(PutOf(key) with { ForwardedAtEpoch = ring.Epoch }, TestActor);
         Assert.Equal(ring.Epoch, ExpectMsg<ClientProtocol.Put>().ForwardedAtEpoch);
         coordinator.Tell(PutOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() }, TestActor);
-        ExpectMsg<ReplicaActor.MintReplica>();
+        ExpectMsg<ReplicaMessages.MintReplica>();
     }
 
     /// <summary>Starts in a two-node ring whose other node is reachable and is the key's first primary in both buckets.</summary>
@@ -169,12 +204,24 @@ public sealed class CoordinatorSpec : TestKit
         ExpectMsg<ClientProtocol.Busy>();
     }
 
-    /// <summary>Starts a request, and returns its child actor.</summary>
-    private IActorRef Begin(IActorRef coordinator)
+    private QuorumRequest Begin(IActorRef coordinator)
     {
         coordinator.Tell(Get(), TestActor);
+        return AwaitRead();
+    }
+
+    /// <summary>Returns the next request that reads from the replica.</summary>
+    private QuorumRequest AwaitRead()
+    {
         ExpectMsg<ReplicaProtocol.ReadReplica>();
-        return LastSender;
+        return Assert.IsAssignableFrom<QuorumRequest>(LastSender);
+    }
+
+    /// <summary>Waits until the coordinator has handled its mailbox, and the children that it has started have stopped.</summary>
+    private async Task UntilNoChildren(IActorRef coordinator)
+    {
+        await coordinator.Ask<ActorIdentity>(new Identify(null), Budget);
+        await AwaitConditionAsync(() => Task.FromResult(!((ActorRefWithCell)coordinator).Children.Any()), Budget);
     }
 
     private void Change(IActorRef coordinator) =>

@@ -5,6 +5,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
@@ -39,6 +40,7 @@ public sealed class RegisterRewriteActorSpec : TestKit
             AntiEntropy = TestActor,
             Requests = new RequestCounters(),
             Alarms = new Alarms(Sys.Scheduler),
+            Clock = NodeClock.Get(Sys),
         };
     }
 

@@ -60,6 +60,25 @@ public sealed class RespConnectionHandlerSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_client_that_closes_its_sending_side_gets_its_replies()
+    {
+        await Send("PING\r\n");
+        await _toServer.Writer.CompleteAsync();
+        await Serve().WaitAsync(Timeout);
+        Assert.Equal("+PONG\r\n", await Receive("+PONG\r\n".Length));
+    }
+
+    [Fact]
+    public async Task A_client_that_closes_its_sending_side_and_never_reads_is_disconnected()
+    {
+        var served = Serve();
+        await Send(string.Concat(Enumerable.Repeat("PING\r\n", 20_000)));
+        await _toServer.Writer.CompleteAsync();
+        await served.WaitAsync(Timeout);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Receive(1));
+    }
+
+    [Fact]
     public async Task A_client_that_keeps_sending_and_never_reads_is_cut_off()
     {
         var served = Serve(new RespLimits { MaxBytesInFlight = 10_000, ReadsWithin = TimeSpan.FromMilliseconds(1) });

@@ -10,9 +10,9 @@ namespace KvStore.Server.Tests.Resp;
 /// <summary>Tests ordering on one connection, with commands whose completion the test controls.</summary>
 public sealed class RespPipelineSpec : IDisposable
 {
-    /// <summary>Ten keys in different lanes, so that they do not wait for each other.</summary>
+    /// <summary>Ten keys with different hashes, so that they do not wait for each other.</summary>
     private static readonly string[] Apart =
-        [.. Enumerable.Range(0, 1000).Select(i => $"{i}").DistinctBy(key => RespPipeline.LaneOf(Encoding.ASCII.GetBytes(key)))
+        [.. Enumerable.Range(0, 1000).Select(i => $"{i}").DistinctBy(key => CommandOrder.HashOf(Encoding.ASCII.GetBytes(key)))
             .Take(10)];
 
     private static readonly string A = Apart[0];

@@ -16,7 +16,9 @@ internal sealed class KeyAccess(KeySpaces spaces)
         from definition in CommandTable.All
         where !definition.Has(CommandFlags.Internal)
         let command = new RespCommandInfo(definition, Run) { Resolve = AsSent }
-        from offered in command.Name == RestoreCommands.Restore ? RestoreCommands.All(command, this) : [command]
+        from offered in command.Name == RestoreCommands.Restore ? RestoreCommands.All(command, this)
+            : definition.Keys == KeyRange.One ? [command with { TryStart = TryStart }]
+            : [command]
         select offered;
 
     /// <summary>Returns the command unchanged, for forwarding to the leader.</summary>
@@ -35,7 +37,18 @@ internal sealed class KeyAccess(KeySpaces spaces)
             : Find(request, invocation.Arguments[0]).TryGet(out var target, out var unknown)
                 ? await target.Space.Run(target.Key, one, invocation, request.Cancelled)
                 : unknown;
-        return run.TryGet(out var reply, out var problem) ? Replies.Of(reply) : RespArguments.Error(problem);
+        return Replies.Of(run);
+    }
+
+    /// <summary>Starts a valid command on one key, without a task. Returns false, having done nothing, for any other.</summary>
+    private bool TryStart(RespRequest request, IKeyCaller caller)
+    {
+        var invocation = new Invocation(request.Name, request.Arguments);
+        if (!CommandTable.TryParse(invocation, out var command, out _) || command is not KeyCommand one
+            || !Find(request, invocation.Arguments[0]).TryGet(out var target, out _))
+            return false;
+        target.Space.Start(target.Key, one, invocation, caller, request.Cancelled);
+        return true;
     }
 
     public async Task<Outcome<Reply>> RunTogether(RespRequest request, Command command, Invocation invocation) =>

@@ -1,4 +1,6 @@
-namespace KvStore.Server.Tests;
+using KvStore.Server.Requests;
+
+namespace KvStore.Server.Tests.Requests;
 
 public sealed class SessionNumbersSpec
 {

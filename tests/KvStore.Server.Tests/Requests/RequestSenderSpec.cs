@@ -5,9 +5,10 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Server.Requests;
 using KvStore.Wire;
 
-namespace KvStore.Server.Tests;
+namespace KvStore.Server.Tests.Requests;
 
 /// <summary>Tests how a listener retries a command whose leader was lost. The test plays the coordinator.</summary>
 public sealed class RequestSenderSpec : TestKit

@@ -1,0 +1,65 @@
+using Akka.Actor;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
+using KvStore.Core.Replication;
+using KvStore.Wire;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>The local messages of a <see cref="ReplicaActor"/>.</summary>
+internal static class ReplicaMessages
+{
+    /// <summary>
+    /// Assigns an ID (dot) to a write that this node coordinates, and stores it or, in a term, proposes it. The replies are
+    /// <see cref="ReplicaMinted"/> and then <see cref="ReplicaProtocol.ReplicaStored"/>, or
+    /// <see cref="ReplicaProtocol.ReplicaRefused"/>. Local only.
+    /// </summary>
+    public sealed record MintReplica(
+        RingEpoch Epoch, PartitionId Partition, BucketKey Key, WriteRequest Write, NodeId? FallbackFor) : ILocalMessage;
+
+    /// <summary>Runs a batch, and handles its change as <see cref="MintReplica"/> does a write. Local only.</summary>
+    public sealed record RunBatch(RingEpoch Epoch, PartitionId Partition, CommandBatch Batch) : ILocalMessage;
+
+    /// <summary>The dot of a write and the key's resulting state, which is to be sent to the other replicas.</summary>
+    public sealed record ReplicaMinted(IActorRef Replica, Dot Dot, SiblingSet Set) : ILocalMessage
+    {
+        /// <summary>The write, if the replica holds it back until it gets a <see cref="Verdict"/>.</summary>
+        public Proposal? Proposal { get; init; }
+    }
+
+    /// <summary>From a write's coordinator: whether another primary has stored the proposed write.</summary>
+    public sealed record Verdict(Proposal Proposal, ProposalVerdict Value) : ILocalMessage;
+
+    /// <summary>To the parent, once: the replica now accepts all kinds of requests.</summary>
+    public sealed record ReplicaReady(PartitionId Partition) : ILocalMessage;
+
+    /// <summary>
+    /// Makes the replica reject new requests, finish those in flight, save its state for the next start, and stop.
+    /// </summary>
+    public sealed class CloseReplica : ILocalMessage
+    {
+        public static readonly CloseReplica Instance = new();
+    }
+
+    /// <summary>To the parent: the replica has saved its state.</summary>
+    public sealed record ReplicaClosed(PartitionId Partition) : ILocalMessage;
+
+    /// <summary>
+    /// Makes the replica apply the current ring now, so that the keys of dropped buckets are deleted without waiting for a
+    /// request.
+    /// </summary>
+    public sealed class FollowRing : ILocalMessage
+    {
+        public static readonly FollowRing Instance = new();
+    }
+
+    /// <summary>Drops a copy that was stored for a primary, unless it has changed since it was delivered.</summary>
+    public sealed record DropCopy(PartitionId Partition, BucketKey Key, ulong Hash) : ILocalMessage;
+
+    /// <summary>The replica's own timer.</summary>
+    public sealed class ExpireProposals : ILocalMessage
+    {
+        public static readonly ExpireProposals Instance = new();
+    }
+}

@@ -1,0 +1,263 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+
+namespace KvStore.Transport.Loop;
+
+/// <summary>
+/// Runs a node's actors and its socket I/O on the same threads, so that a request passes from the socket to the actors and back
+/// without waking another thread. A turn of the loop polls the sockets, runs the ready work, and then runs the deferred work,
+/// which sends what the turn has produced. The more requests arrive during a turn, the larger the batches of the next one.
+/// <para>A thread needs one of a fixed number of slots to take work. A further slot is used only while there is a backlog. A
+/// watchdog passes the slot of a thread that stays in one item to another thread, so a long script or a blocked system call
+/// delays other work only briefly. Go's scheduler treats system calls in the same way.</para>
+/// <para>Thread-safe. Linux only.</para>
+/// <para>Invariants: (1) at least one thread holds a slot until the loop is disposed; (2) at most one thread polls; (3) work is
+/// never left in a queue while all slot holders sleep; (4) a continuous stream of ready work delays polling and deferred work by
+/// at most <see cref="LongestTurn"/>.</para>
+/// </summary>
+internal sealed class EventLoop : IWorkQueue, IDisposable
+{
+    /// <summary>The limit on threads, including those that are blocked in an item.</summary>
+    private const int MaxThreads = 256;
+
+    /// <summary>The number of items between two readings of the clock.</summary>
+    private const int ItemsPerCheck = 16;
+
+    /// <summary>The number of items between two checks of the watchdog from which the loop counts as busy.</summary>
+    private const int BusyItems = 200;
+
+    /// <summary>A thread loses its slot if the watchdog finds it in the same item twice.</summary>
+    private static readonly TimeSpan WatchWhenBusy = TimeSpan.FromMilliseconds(10), WatchWhenIdle = TimeSpan.FromMilliseconds(50);
+
+    private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(4);
+
+    /// <summary>The length of a turn from which a second thread saves more time than waking it costs.</summary>
+    private static readonly TimeSpan BacklogAfter = TimeSpan.FromMicroseconds(250);
+
+    [ThreadStatic]
+    private static (EventLoop Loop, Worker Worker)? _current;
+
+    private readonly ConcurrentQueue<IThreadPoolWorkItem> _ready = new();
+    private readonly ConcurrentQueue<IThreadPoolWorkItem> _deferred = new();
+    private readonly object _gate = new();
+    private readonly List<Worker> _workers = [];
+    private readonly Stack<Worker> _parked = new();
+    private readonly int _slots;
+    private int _taken;
+    private bool _isPolling;
+    private bool _isDisposed;
+
+    /// <summary>Whether all slot holders may be asleep, so that new work must interrupt the poll.</summary>
+    private bool _needsWake;
+
+    /// <param name="threads">The number of threads that run work at the same time, unless one is blocked.</param>
+    public EventLoop(int threads)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(threads, 1);
+        _slots = threads;
+        lock (_gate) TryGrantSlot();
+        new Thread(Watch) { IsBackground = true, Name = "kv-watchdog" }.UnsafeStart();
+    }
+
+    public static bool IsSupported => Poller.IsSupported;
+
+    internal Poller Poller { get; } = new();
+
+    private bool HasWork => !_ready.IsEmpty || !_deferred.IsEmpty;
+
+    /// <summary>Returns the loop of an actor system, or null if the system runs on Akka.NET's own executors.</summary>
+    public static EventLoop? Of(ActorSystem system) => EventLoopSetup.LoopIn(system.Settings);
+
+    /// <summary>
+    /// Announces that the calling item is about to block, so that other work need not wait for the watchdog. It does nothing on a
+    /// thread of no loop.
+    /// </summary>
+    public static void BeforeBlocking()
+    {
+        if (_current is not var (loop, worker)) return;
+        lock (loop._gate) loop.Replace(worker);
+    }
+
+    public void Post(IThreadPoolWorkItem work)
+    {
+        _ready.Enqueue(work);
+        WakeIfAsleep();
+    }
+
+    /// <summary>Queues an item that runs when no other work is ready.</summary>
+    public void Defer(IThreadPoolWorkItem work)
+    {
+        _deferred.Enqueue(work);
+        WakeIfAsleep();
+    }
+
+    /// <summary>Ends the threads once they have finished their turns. Work that is queued later does not run.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            Monitor.Pulse(_gate);
+            while (_parked.TryPop(out var worker)) worker.Granted.Release();
+        }
+        Poller.Dispose();
+    }
+
+    /// <summary>Enqueuing is a full fence, so either this sees the flag or the thread that sets it sees the work.</summary>
+    private void WakeIfAsleep()
+    {
+        if (Volatile.Read(ref _needsWake) && Interlocked.Exchange(ref _needsWake, false)) Poller.Interrupt();
+    }
+
+    private void Work(Worker worker)
+    {
+        _current = (this, worker);
+        worker.Granted.Wait();
+        while (!Volatile.Read(ref _isDisposed))
+        {
+            RunTurn(worker);
+            if (!PollOrContinue(worker)) worker.Granted.Wait();
+        }
+    }
+
+    /// <summary>Not inlined, so that the stack of a sleeping thread does not keep the last item alive.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void RunTurn(Worker worker)
+    {
+        var began = Stopwatch.GetTimestamp();
+        for (var count = 1; worker.HasSlot && (_ready.TryDequeue(out var work) || _deferred.TryDequeue(out work)); count++)
+        {
+            StageMeter.Enter(Stage.Other);
+            worker.Steps++;
+            work.Execute();
+            worker.Steps++;
+            if (count % ItemsPerCheck != 0) continue;
+            var elapsed = Stopwatch.GetElapsedTime(began);
+            if (elapsed > BacklogAfter && _slots > 1 && !_ready.IsEmpty) ShareBacklog();
+            if (elapsed < LongestTurn) continue;
+            while (_deferred.TryDequeue(out var overdue)) _ready.Enqueue(overdue);
+            return;
+        }
+    }
+
+    /// <summary>Polls the sockets, unless another thread does. Returns false if the thread has no slot, and must park.</summary>
+    private bool PollOrContinue(Worker worker)
+    {
+        bool mayBlock;
+        lock (_gate)
+        {
+            if (_isDisposed) return true;
+            if (!worker.HasSlot || _isPolling) return (worker.HasSlot && !TryReleaseSlot(worker)) || Park(worker);
+            _isPolling = true;
+            Interlocked.Exchange(ref _needsWake, _taken == 1);
+            mayBlock = !HasWork;
+        }
+        StageMeter.Enter(Stage.Loop);
+        var events = Poller.Wait(mayBlock);
+        Volatile.Write(ref _needsWake, false);
+        Poller.Dispatch(events);
+        lock (_gate) _isPolling = false;
+        return true;
+    }
+
+    /// <summary>Releases a slot while another thread polls, unless there is work. REQUIRES: the gate is held.</summary>
+    private bool TryReleaseSlot(Worker worker)
+    {
+        if (_taken == 2) Interlocked.Exchange(ref _needsWake, true);
+        if (HasWork) return false;
+        worker.HasSlot = false;
+        _taken--;
+        return true;
+    }
+
+    private bool Park(Worker worker)
+    {
+        _parked.Push(worker);
+        return false;
+    }
+
+    private void ShareBacklog()
+    {
+        if (Volatile.Read(ref _isPolling)) Poller.Interrupt();
+        else if (Volatile.Read(ref _taken) < _slots)
+        {
+            lock (_gate)
+            {
+                if (_taken < _slots) TryGrantSlot();
+            }
+        }
+    }
+
+    /// <summary>Gives a slot to the thread that parked last, or to a new one. REQUIRES: the gate is held.</summary>
+    private bool TryGrantSlot()
+    {
+        if (_isDisposed || !(_parked.TryPop(out var worker) || TryStartThread(out worker))) return false;
+        _taken++;
+        worker.HasSlot = true;
+        worker.Granted.Release();
+        return true;
+    }
+
+    private bool TryStartThread(out Worker worker)
+    {
+        var started = worker = new Worker();
+        if (_workers.Count == MaxThreads) return false;
+        try
+        {
+            new Thread(() => Work(started)) { IsBackground = true, Name = "kv-loop" }.UnsafeStart();
+        }
+        catch (OutOfMemoryException) when (_workers.Count > 0)
+        {
+            // The runtime reports the process's limit on threads in this way.
+            return false;
+        }
+        _workers.Add(worker);
+        return true;
+    }
+
+    private void Watch()
+    {
+        lock (_gate)
+        {
+            while (!_isDisposed) Monitor.Wait(_gate, ReplaceStalled() ? WatchWhenBusy : WatchWhenIdle);
+        }
+    }
+
+    /// <summary>Replaces the threads that are in the same item as at the last call. Returns whether the loop is busy.</summary>
+    private bool ReplaceStalled()
+    {
+        var isBusy = false;
+        for (var i = _workers.Count - 1; i >= 0; i--)
+        {
+            var worker = _workers[i];
+            var (steps, before) = (worker.Steps, worker.StepsSeen);
+            var isInItem = worker.HasSlot && steps % 2 == 1;
+            (worker.StepsSeen, isBusy) = (steps, isBusy || isInItem || (steps - before) / 2 >= BusyItems);
+            if (isInItem && steps == before) Replace(worker);
+        }
+        return isBusy;
+    }
+
+    /// <summary>Passes a thread's slot to another thread, if there is one. REQUIRES: the gate is held.</summary>
+    private void Replace(Worker worker)
+    {
+        if (!worker.HasSlot || !TryGrantSlot()) return;
+        worker.HasSlot = false;
+        _taken--;
+    }
+
+    private sealed class Worker
+    {
+        /// <summary>Changed only under the gate.</summary>
+        public volatile bool HasSlot;
+
+        /// <summary>Incremented before and after each item, so it is odd while one runs.</summary>
+        public volatile uint Steps;
+
+        public uint StepsSeen { get; set; }
+
+        public SemaphoreSlim Granted { get; } = new(0);
+    }
+}

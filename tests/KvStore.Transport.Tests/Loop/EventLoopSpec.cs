@@ -1,0 +1,107 @@
+using KvStore.Transport.Loop;
+
+namespace KvStore.Transport.Tests.Loop;
+
+public sealed class EventLoopSpec
+{
+    private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private Task Done => _done.Task.WaitAsync(TestSystem.Timeout);
+
+    [Fact]
+    public async Task Deferred_work_runs_after_ready_work_that_was_queued_later()
+    {
+        using var loop = new EventLoop(threads: 1);
+        var (readyOn, deferredAfterReady) = (0, true);
+        var (postedOn, deferredOn) = (0, 0);
+        loop.Post(new Work(() =>
+        {
+            postedOn = Environment.CurrentManagedThreadId;
+            loop.Defer(new Work(() =>
+            {
+                (deferredOn, deferredAfterReady) = (Environment.CurrentManagedThreadId, Volatile.Read(ref readyOn) != 0);
+                _done.SetResult();
+            }));
+            loop.Post(new Work(() => Volatile.Write(ref readyOn, Environment.CurrentManagedThreadId)));
+        }));
+
+        await Done;
+        // The order holds within one thread. If this machine pauses it, the watchdog adds another.
+        Assert.True(deferredAfterReady || deferredOn != postedOn);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public async Task Every_item_runs_once_however_the_loop_sleeps_and_wakes(int threads)
+    {
+        const int producers = 4, rounds = 2_000, fanOut = 40;
+        using var loop = new EventLoop(threads);
+        var runs = 0;
+
+        await Task.WhenAll(Enumerable.Range(0, producers).Select(_ => Task.Run(Produce))).WaitAsync(TestSystem.Timeout);
+
+        Assert.Equal(producers * rounds * fanOut, runs);
+
+        // Each round waits for its last item, so a lost wake-up would stop it.
+        async Task Produce()
+        {
+            for (var round = 0; round < rounds; round++)
+            {
+                var (ended, left) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), fanOut);
+                var item = new Work(() =>
+                {
+                    Interlocked.Increment(ref runs);
+                    if (Interlocked.Decrement(ref left) == 0) ended.SetResult();
+                });
+                loop.Post(new Work(() =>
+                {
+                    for (var i = 1; i < fanOut; i++) loop.Post(item);
+                }));
+                loop.Defer(item);
+                await ended.Task;
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Blocked_items_do_not_hold_up_the_others(bool announces)
+    {
+        const int blocked = 5;
+        using var loop = new EventLoop(threads: 1);
+        using var arrived = new CountdownEvent(blocked);
+        var left = blocked;
+        for (var i = 0; i < blocked; i++)
+        {
+            loop.Post(new Work(() =>
+            {
+                if (announces) EventLoop.BeforeBlocking();
+                arrived.Signal();
+                if (arrived.Wait(TestSystem.Timeout) && Interlocked.Decrement(ref left) == 0)
+                    loop.Defer(new Work(_done.SetResult));
+            }));
+        }
+
+        await Done;
+        Assert.Equal(0, left);
+    }
+
+    [Fact]
+    public async Task Endless_ready_work_does_not_starve_deferred_work()
+    {
+        using var loop = new EventLoop(threads: 1);
+        Work? endless = null;
+        endless = new Work(() =>
+        {
+            if (!_done.Task.IsCompleted) loop.Post(endless!);
+        });
+        loop.Post(endless);
+        loop.Post(endless);
+        loop.Defer(new Work(_done.SetResult));
+
+        await Done;
+        Assert.True(_done.Task.IsCompletedSuccessfully);
+    }
+}
