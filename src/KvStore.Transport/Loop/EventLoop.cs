@@ -7,15 +7,15 @@ namespace KvStore.Transport.Loop;
 
 /// <summary>
 /// Runs a node's actors and its socket I/O on the same threads, so that a request passes from the socket to the actors and back
-/// without waking another thread. A turn of the loop polls the sockets, runs the ready work, and then runs the deferred work,
-/// which sends what the turn has produced. The more requests arrive during a turn, the larger the batches of the next one.
+/// without waking another thread. An iteration polls the sockets, runs the ready work, and then runs the deferred work, which
+/// sends the output. The more requests arrive during an iteration, the larger the batches of the next one.
 /// <para>A thread needs one of a fixed number of slots to take work. A further slot is used only while there is a backlog. A
 /// watchdog passes the slot of a thread that stays in one item to another thread, so a long script or a blocked system call
 /// delays other work only briefly. Go's scheduler treats system calls in the same way.</para>
 /// <para>Thread-safe. Linux only.</para>
 /// <para>Invariants: (1) at least one thread holds a slot until the loop is disposed; (2) at most one thread polls; (3) work is
-/// never left in a queue while all slot holders sleep; (4) a continuous stream of ready work delays polling and deferred work by
-/// at most <see cref="LongestTurn"/>.</para>
+/// never left in a queue while all slot holders sleep; (4) an iteration ends at most <see cref="ItemsPerCheck"/> items after
+/// <see cref="IterationLimit"/>, so ready work cannot starve polling or deferred work.</para>
 /// </summary>
 internal sealed class EventLoop : IWorkQueue, IDisposable
 {
@@ -31,9 +31,9 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
     /// <summary>A thread loses its slot if the watchdog finds it in the same item twice.</summary>
     private static readonly TimeSpan WatchWhenBusy = TimeSpan.FromMilliseconds(10), WatchWhenIdle = TimeSpan.FromMilliseconds(50);
 
-    private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(4);
+    private static readonly TimeSpan IterationLimit = TimeSpan.FromMilliseconds(4);
 
-    /// <summary>The length of a turn from which a second thread saves more time than waking it costs.</summary>
+    /// <summary>The length of an iteration from which a second thread saves more time than waking it costs.</summary>
     private static readonly TimeSpan BacklogAfter = TimeSpan.FromMicroseconds(250);
 
     [ThreadStatic]
@@ -93,7 +93,7 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
         WakeIfAsleep();
     }
 
-    /// <summary>Ends the threads once they have finished their turns. Work that is queued later does not run.</summary>
+    /// <summary>Ends the threads once they have finished their iterations. Work that is queued later does not run.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -117,14 +117,14 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
         worker.Granted.Wait();
         while (!Volatile.Read(ref _isDisposed))
         {
-            RunTurn(worker);
+            RunIteration(worker);
             if (!PollOrContinue(worker)) worker.Granted.Wait();
         }
     }
 
     /// <summary>Not inlined, so that the stack of a sleeping thread does not keep the last item alive.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private void RunTurn(Worker worker)
+    private void RunIteration(Worker worker)
     {
         var began = Stopwatch.GetTimestamp();
         for (var count = 1; worker.HasSlot && (_ready.TryDequeue(out var work) || _deferred.TryDequeue(out work)); count++)
@@ -136,7 +136,7 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
             if (count % ItemsPerCheck != 0) continue;
             var elapsed = Stopwatch.GetElapsedTime(began);
             if (elapsed > BacklogAfter && _slots > 1 && !_ready.IsEmpty) ShareBacklog();
-            if (elapsed < LongestTurn) continue;
+            if (elapsed < IterationLimit) continue;
             while (_deferred.TryDequeue(out var overdue)) _ready.Enqueue(overdue);
             return;
         }
