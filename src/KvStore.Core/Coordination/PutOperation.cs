@@ -71,6 +71,12 @@ internal sealed class PutOperation
     /// <summary>This node's current view of which nodes are slow.</summary>
     public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
 
+    /// <summary>
+    /// Whether a slow node has left an earlier request unanswered for longer than the hedge delay. A write that has met its
+    /// quorum does not wait for such a node.
+    /// </summary>
+    public Func<NodeId, bool> IsOverdue { get; init; } = static _ => false;
+
     /// <summary>The node that received the write from its client. It may retry at a new leader if it loses this one.</summary>
     public NodeId Origin { get; init; }
 
@@ -250,18 +256,19 @@ internal sealed class PutOperation
 
     /// <summary>
     /// Sends the write to a fallback for each primary that has not acknowledged, if the quorum is still unmet. Once it is met,
-    /// treats slow primaries as unreachable, so that finished writes do not pile up in memory while a disk hangs.
+    /// stops waiting for slow primaries.
     /// </summary>
     public void OnHedge(List<PutEffect> effects)
     {
+        if (_finished || _set is null)
+            return;
         if (_replied)
         {
-            foreach (var slot in _slots.FindAll(slot => slot.PrimaryPending && slot.Primary != _self && IsSlow(slot.Primary)))
-                OnRefused(slot.Primary, Refusal.Unreachable, RingEpoch.None, effects);
+            StopWaitingForSlow(static _ => true, effects);
+            CheckQuorum(effects);
+            return;
         }
 
-        if (_finished || _replied || _set is null)
-            return;
         var wasProposed = _proposal is not null;
         if (wasProposed)
             ReviewProposal(_proposal!, effects);
@@ -511,8 +518,24 @@ internal sealed class PutOperation
             Reply(RequestResult.Done, PutReason.None, Refusal.None, effects);
         else if (!_replied && !StillPossible())
             Reply(RequestResult.Unknown, PutReason.QuorumImpossible, _lastRefusal, effects);
+        if (_replied)
+            StopWaitingForSlow(IsOverdue, effects);
         if (_slots.TrueForAll(static slot => !slot.Pending) && _awaitedEpoch <= _plan.Epoch)
             Finish(effects);
+    }
+
+    /// <summary>
+    /// Treats the selected slow primaries as unreachable, so that answered writes do not pile up in memory while a disk hangs.
+    /// </summary>
+    private void StopWaitingForSlow(Func<NodeId, bool> isSelected, List<PutEffect> effects)
+    {
+        foreach (var slot in _slots)
+        {
+            if (!slot.PrimaryPending || slot.Primary == _self || !IsSlow(slot.Primary) || !isSelected(slot.Primary))
+                continue;
+            _failed.Add(slot.Primary);
+            Fail(slot, slot.Primary, effects);
+        }
     }
 
     private bool StillPossible() =>

@@ -24,8 +24,8 @@ internal sealed class AggregateActor(AggregateRequests requests) : UntypedActor
     {
         StageMeter.CountMessage(Stage.Quorum);
         if (message is Seal) _isSealed = true;
-        else if (Sender is not QuorumRequest request) Unhandled(message);
-        else if (requests.IsOpen(request)) Run(request, message);
+        else if (Sender is not RequestAddress address) Unhandled(message);
+        else if (requests.Find(address) is { } request) Run(request, message);
         if (_isSealed && _open == 0) Context.Stop(Self);
     }
 

@@ -1,3 +1,5 @@
+using Akka.Actor;
+
 namespace KvStore.Node.Coordination;
 
 /// <summary>
@@ -13,19 +15,21 @@ internal sealed class AggregateRequests
     private int _added;
 
     /// <summary>Returns false if the actor has had all its requests, or has stopped.</summary>
-    public bool TryAdd(QuorumRequest request)
+    public bool TryAdd(QuorumRequest request, IActorRef aggregate)
     {
         lock (_gate)
         {
             if (_added == Capacity) return false;
-            _open[request.Index = _added++] = request;
+            request.Self = new RequestAddress(aggregate, _added);
+            _open[_added++] = request;
             return true;
         }
     }
 
-    public bool IsOpen(QuorumRequest request) => _open[request.Index] is not null;
+    /// <summary>Returns the request at an address, or null if it has ended.</summary>
+    public QuorumRequest? Find(RequestAddress address) => _open[address.Index];
 
-    public void Remove(QuorumRequest request) => _open[request.Index] = null;
+    public void Remove(QuorumRequest request) => _open[request.Self.Index] = null;
 
     /// <summary>Refuses further requests, and returns the open ones.</summary>
     public List<QuorumRequest> Close()

@@ -16,15 +16,14 @@ internal sealed class Aggregates(IActorContext coordinator, Alarms alarms)
 
     public void Start(QuorumRequest request)
     {
-        while (_newest?.Requests.TryAdd(request) != true)
+        while (_newest is not var (actor, open) || !open.TryAdd(request, actor))
         {
             Seal();
             var requests = new AggregateRequests();
             _newest = (coordinator.ActorOf(AggregateActor.Props(requests), $"quorum-{++_started}"), requests);
             alarms.Set(ref _sealing, OpenFor, coordinator.Self);
         }
-        request.Aggregate = _newest.Value.Actor;
-        request.Tell(AggregateActor.Start.Instance, ActorRefs.NoSender);
+        request.Self.Tell(AggregateActor.Start.Instance, ActorRefs.NoSender);
     }
 
     public void OnAlarm(Alarm alarm)

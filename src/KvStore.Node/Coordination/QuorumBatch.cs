@@ -41,7 +41,7 @@ internal sealed class QuorumBatch : WriteDriver
         if (_reads)
         {
             _confirmedAt = Now;
-            _read = new BatchRead(Node, Plan, Quorum, _batch, this);
+            _read = new BatchRead(Node, Plan, Quorum, _batch, Self);
             ContinueRead(_read);
         }
         else
@@ -83,7 +83,7 @@ internal sealed class QuorumBatch : WriteDriver
     }
 
     protected override void Mint(PutEffect.Mint mint) => Node.ReplicaOf(Node.Self, Plan.Partition, mint.Epoch)
-        .Tell(new ReplicaMessages.RunBatch(mint.Epoch, Plan.Partition, _batch), this);
+        .Tell(new ReplicaMessages.RunBatch(mint.Epoch, Plan.Partition, _batch), Self);
 
     protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
         new(send.Epoch, Plan.Partition, _batch.States[0].Key, _batch.States[0].Set, send.FallbackFor, Remaining)

@@ -16,7 +16,7 @@ internal sealed class QuorumRead(
 
     public override void OnStart()
     {
-        _driver.Start(this, quorum);
+        _driver.Start(Self, quorum);
         IsFinished = _driver.IsFinished;
     }
 
@@ -42,7 +42,7 @@ internal sealed class QuorumRead(
         protected override void OnOutcome(GetOutcome outcome)
         {
             RequestCounters.OnRead(outcome, Node.Alarms.Now - _began);
-            client.Tell(ReplyOf(outcome), ((QuorumRequest)Self).Aggregate);
+            client.Tell(ReplyOf(outcome), ((RequestAddress)Self).Aggregate);
         }
 
         private IWireMessage ReplyOf(GetOutcome outcome)

@@ -30,7 +30,7 @@ internal sealed class QuorumWrite(
             return;
         }
         _read = new RepeatedWriteRead(Node, Plan, _put, mandate, earlier);
-        _read.Start(new TaggedRef(this, tag: 0));
+        _read.Start(new TaggedRef(Self, tag: 0));
         WriteIfRead(_read);
     }
 
@@ -54,7 +54,7 @@ internal sealed class QuorumWrite(
     /// <summary>If this node is a fallback, the hint actor records a hint before the write is stored.</summary>
     protected override void Mint(PutEffect.Mint mint) =>
         (mint.FallbackFor is null ? Node.ReplicaOf(Node.Self, Plan.Partition, mint.Epoch) : Node.Hints).Tell(
-            new ReplicaMessages.MintReplica(mint.Epoch, Plan.Partition, _put.Key, Request(), mint.FallbackFor), this);
+            new ReplicaMessages.MintReplica(mint.Epoch, Plan.Partition, _put.Key, Request(), mint.FallbackFor), Self);
 
     protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
         new(send.Epoch, Plan.Partition, _put.Key, send.Set, send.FallbackFor, _put.Budget) { Term = TermOf(send) };
@@ -65,7 +65,7 @@ internal sealed class QuorumWrite(
     protected override void Reply(PutOutcome outcome)
     {
         RequestCounters.OnWritten(outcome.Result, Now - _began);
-        client.Tell(ReplyOf(outcome), Aggregate);
+        client.Tell(ReplyOf(outcome), Self.Aggregate);
     }
 
     private void Start(TimeSpan timeout) =>

@@ -36,7 +36,11 @@ internal sealed record RequestContext(
     public required RequestCounters Requests { get; init; }
 
     /// <summary>Delivers the timeouts of requests.</summary>
-    public required Alarms Alarms { get; init; }
+    public required Alarms Alarms
+    {
+        get;
+        init => (field, IsOverdue) = (value, node => value.Now - Peers.Find(node)?.OldestRequestAt > Timeouts.Replica);
+    }
 
     /// <summary>The node's clock, for expiry.</summary>
     public required NodeClock Clock { get; init; }
@@ -75,6 +79,9 @@ internal sealed record RequestContext(
     /// Tests whether a node, which may be this one, is slow. A delegate, so that requests need not allocate one.
     /// </summary>
     public Func<NodeId, bool> IsSlow { get; } = Peers.Health.IsSlow;
+
+    /// <summary>Tests whether a request to a peer has been unanswered for longer than the replica timeout.</summary>
+    public Func<NodeId, bool> IsOverdue { get; private init; } = null!;
 
     /// <summary><see cref="IsReachable"/> as a delegate, so that requests need not allocate one.</summary>
     public Func<NodeId, bool> Reaches { get; } =

@@ -54,6 +54,7 @@ internal abstract class WriteDriver(
             PrimariesFirst = primariesFirst,
             HasTerm = mandate is not null,
             IsSlow = context.IsSlow,
+            IsOverdue = context.IsOverdue,
             Origin = origin,
         };
         _operation.Start(_effects);
@@ -78,7 +79,7 @@ internal abstract class WriteDriver(
     /// <summary>Asks a majority whether the term is still current, and passes the result to the callback.</summary>
     protected void CheckTerm(Action<bool> done)
     {
-        var driver = new TermCheckDriver(context, Plan, mandate!, new TaggedRef(this, CheckTag));
+        var driver = new TermCheckDriver(context, Plan, mandate!, new TaggedRef(Self, CheckTag));
         _check = (driver, done);
         driver.Start();
         EndCheck(driver.Result);
@@ -151,7 +152,7 @@ internal abstract class WriteDriver(
     {
         for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
         _effects.Clear();
-        if (!IsFinished) _timers.Arm(context.Alarms, this);
+        if (!IsFinished) _timers.Arm(context.Alarms, Self);
     }
 
     private void Perform(PutEffect effect)
@@ -162,7 +163,7 @@ internal abstract class WriteDriver(
                 Mint(mint);
                 break;
             case PutEffect.Send send:
-                context.ReplicaOf(send.Node, Plan.Partition, send.Epoch).Tell(SharedMessageOf(send), this);
+                context.ReplicaOf(send.Node, Plan.Partition, send.Epoch).Tell(SharedMessageOf(send), Self);
                 break;
             case PutEffect.SendVerdict verdict:
                 if (_minted.Proposal is { } proposal)
@@ -182,7 +183,7 @@ internal abstract class WriteDriver(
                 Reply(reply.Outcome);
                 break;
             case PutEffect.RefreshRing refresh:
-                context.RingOwner.Tell(new RingCommands.AwaitEpoch(_refusedBy, refresh.AtLeast), this);
+                context.RingOwner.Tell(new RingCommands.AwaitEpoch(_refusedBy, refresh.AtLeast), Self);
                 break;
             case PutEffect.LeaveHint hint:
                 KeepHint(hint.Primary, hint.Set);

@@ -78,17 +78,19 @@ internal sealed class PeerAddress(NodeId node, Address address)
     /// </summary>
     internal void Remember(PeerStartRecord last) => Starts.Admit(node, last.DataSet, last.Start, last.Process);
 
-    /// <summary>Called by the link's actor with the send time of its oldest unanswered request, or null.</summary>
-    internal void SetOldestRequest(TimeSpan? sentAt) => Volatile.Write(ref _oldestRequestTicks, sentAt?.Ticks ?? -1);
+    /// <summary>The send time of the link's oldest unanswered request, or null. Only the link's actor sets it.</summary>
+    internal TimeSpan? OldestRequestAt
+    {
+        get => Volatile.Read(ref _oldestRequestTicks) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
+        set => Volatile.Write(ref _oldestRequestTicks, value?.Ticks ?? -1);
+    }
 
     /// <summary>Called by the link's actor when the peer has refused a request.</summary>
     internal void OnRefused() => Volatile.Write(ref _hasRefused, true);
 
     /// <summary>Returns the link's state for the health actor, and clears the record of refusals.</summary>
-    internal PeerActivity TakeActivity(bool isReachable) => new(
-        node, Process, isReachable,
-        Volatile.Read(ref _oldestRequestTicks) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null,
-        Interlocked.Exchange(ref _hasRefused, false));
+    internal PeerActivity TakeActivity(bool isReachable) =>
+        new(node, Process, isReachable, OldestRequestAt, Interlocked.Exchange(ref _hasRefused, false));
 
     /// <summary>
     /// Numbers the links to this peer in this process, from 0, so that a link never accepts replies meant for an earlier one.

@@ -14,16 +14,16 @@ namespace KvStore.Transport.Loop;
 /// delays other work only briefly. Go's scheduler treats system calls in the same way.</para>
 /// <para>Thread-safe. Linux only.</para>
 /// <para>Invariants: (1) at least one thread holds a slot until the loop is disposed; (2) at most one thread polls; (3) work is
-/// never left in a queue while all slot holders sleep; (4) an iteration ends at most <see cref="ItemsPerCheck"/> items after
-/// <see cref="IterationLimit"/>, so ready work cannot starve polling or deferred work.</para>
+/// never left in a queue while all slot holders sleep; (4) an iteration starts no item after <see cref="IterationLimit"/>,
+/// so ready work cannot starve polling or deferred work.</para>
 /// </summary>
 internal sealed class EventLoop : IWorkQueue, IDisposable
 {
     /// <summary>The limit on threads, including those that are blocked in an item.</summary>
     private const int MaxThreads = 256;
 
-    /// <summary>The number of items between two readings of the clock.</summary>
-    private const int ItemsPerCheck = 16;
+    /// <summary>The number of items between two attempts to wake a further thread, each of which may be a system call.</summary>
+    private const int ItemsPerWake = 16;
 
     /// <summary>The number of items between two checks of the watchdog from which the loop counts as busy.</summary>
     private const int BusyItems = 200;
@@ -133,9 +133,8 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
             worker.Steps++;
             work.Execute();
             worker.Steps++;
-            if (count % ItemsPerCheck != 0) continue;
             var elapsed = Stopwatch.GetElapsedTime(began);
-            if (elapsed > BacklogAfter && _slots > 1 && !_ready.IsEmpty) ShareBacklog();
+            if (count % ItemsPerWake == 0 && elapsed > BacklogAfter && _slots > 1 && !_ready.IsEmpty) ShareBacklog();
             if (elapsed < IterationLimit) continue;
             while (_deferred.TryDequeue(out var overdue)) _ready.Enqueue(overdue);
             return;

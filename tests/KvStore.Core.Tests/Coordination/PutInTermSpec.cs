@@ -16,6 +16,7 @@ public sealed class PutInTermSpec
     private readonly List<PutEffect> _effects = [];
     private readonly HashSet<NodeId> _unreachable = [];
     private readonly HashSet<NodeId> _slow = [];
+    private readonly HashSet<NodeId> _overdue = [];
 
     [Fact]
     public void The_first_acknowledgment_accepts_the_proposal_and_the_local_one_completes_the_quorum()
@@ -155,6 +156,27 @@ public sealed class PutInTermSpec
         Assert.Equal([B, C, D, E], Recipients());
     }
 
+    [Theory]
+    [InlineData(false, true, "never")]
+    [InlineData(true, false, "at the hedge")]
+    [InlineData(true, true, "at the reply")]
+    public void An_answered_write_stops_waiting_for_a_slow_primary(bool isSlow, bool isOverdue, string when)
+    {
+        if (isSlow) _slow.Add(C);
+        if (isOverdue) _overdue.Add(C);
+        var put = Proposed();
+        put.OnAck(B, durable: true, _effects);
+        Assert.Equal([B, C], Recipients());
+
+        put.OnAck(A, durable: true, _effects);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
+        Assert.Equal(when == "at the reply", Recipients().Contains(D));
+        put.OnHedge(_effects);
+        put.OnAck(D, durable: true, _effects);
+        Assert.Equal(when == "never" ? [B, C] : [B, C, D], Recipients());
+        Assert.Equal(when == "never" ? 0 : 1, _effects.OfType<PutEffect.Finish>().Count());
+    }
+
     [Fact]
     public void A_batch_is_never_stored_with_fallbacks_alone()
     {
@@ -193,6 +215,7 @@ public sealed class PutInTermSpec
             HasTerm = true,
             Origin = A,
             IsSlow = _slow.Contains,
+            IsOverdue = _overdue.Contains,
             PrimariesFirst = primariesFirst,
         };
         put.Start(_effects);

@@ -204,17 +204,17 @@ public sealed class CoordinatorSpec : TestKit
         ExpectMsg<ClientProtocol.Busy>();
     }
 
-    private QuorumRequest Begin(IActorRef coordinator)
+    private RequestAddress Begin(IActorRef coordinator)
     {
         coordinator.Tell(Get(), TestActor);
         return AwaitRead();
     }
 
     /// <summary>Returns the next request that reads from the replica.</summary>
-    private QuorumRequest AwaitRead()
+    private RequestAddress AwaitRead()
     {
         ExpectMsg<ReplicaProtocol.ReadReplica>();
-        return Assert.IsAssignableFrom<QuorumRequest>(LastSender);
+        return Assert.IsAssignableFrom<RequestAddress>(LastSender);
     }
 
     /// <summary>Waits until the coordinator has handled its mailbox, and the children that it has started have stopped.</summary>
