@@ -152,21 +152,7 @@ internal sealed class PutOperation
         if (_finished || _set is null)
             return;
         foreach (var slot in _slots)
-        {
-            if (slot.Primary == from)
-            {
-                slot.PrimaryAcked = true;
-                slot.PrimaryPending = false;
-                slot.Durable |= durable;
-            }
-            else if (slot.Fallback == from)
-            {
-                slot.FallbackAcked = true;
-                slot.FallbackPending = false;
-                slot.Durable |= durable;
-            }
-        }
-
+            slot.OnAck(from, durable);
         if (_proposal is not null)
             Accept(effects);
         else
@@ -246,7 +232,7 @@ internal sealed class PutOperation
 
         foreach (var slot in _slots)
         {
-            CarryOver(before, slot);
+            slot.CarryOver(before, _slots);
             if (!slot.PrimaryAcked && !slot.FallbackAcked)
                 Replicate(slot, effects);
         }
@@ -460,33 +446,6 @@ internal sealed class PutOperation
             slot.Fallback = null;
             if (!slot.PrimaryPending && !slot.PrimaryAcked)
                 ReplacePrimary(slot, effects);
-        }
-    }
-
-    /// <summary>
-    /// Carries acknowledgments over from the previous plan. A node counts for itself if it is now a primary, and otherwise for
-    /// the primary that it replaces.
-    /// </summary>
-    private void CarryOver(WriteSlot[] before, WriteSlot slot)
-    {
-        foreach (var old in before)
-        {
-            if (old.Primary == slot.Primary)
-            {
-                slot.PrimaryAcked |= old.PrimaryAcked;
-                slot.Hinted |= old.Hinted;
-                slot.Durable |= old.Durable;
-                if (old is { FallbackAcked: true, Fallback: { } fallback } && (slot.Fallback ?? fallback) == fallback
-                    && !_slots.Exists(other => other.Primary == fallback))
-                {
-                    (slot.Fallback, slot.FallbackAcked) = (old.Fallback, true);
-                }
-            }
-            else if (old.Fallback == slot.Primary && old.FallbackAcked)
-            {
-                slot.PrimaryAcked = true;
-                slot.Durable |= old.Durable;
-            }
         }
     }
 

@@ -40,4 +40,43 @@ internal sealed class WriteSlot(NodeId primary)
 
     /// <summary>Whether a reply from the primary or its fallback is pending.</summary>
     public bool Pending => PrimaryPending || FallbackPending;
+
+    /// <summary>Records an acknowledgment, if it is from this slot's primary or fallback.</summary>
+    public void OnAck(NodeId from, bool durable)
+    {
+        if (from == Primary)
+            (PrimaryAcked, PrimaryPending) = (true, false);
+        else if (from == Fallback)
+            (FallbackAcked, FallbackPending) = (true, false);
+        else
+            return;
+        Durable |= durable;
+    }
+
+    /// <summary>
+    /// Carries acknowledgments over from the slots of the previous plan. A node counts for itself if it is now a primary, and
+    /// otherwise for the primary that it replaces.
+    /// </summary>
+    public void CarryOver(WriteSlot[] previous, List<WriteSlot> current)
+    {
+        foreach (var old in previous)
+        {
+            if (old.Primary == Primary)
+            {
+                PrimaryAcked |= old.PrimaryAcked;
+                Hinted |= old.Hinted;
+                Durable |= old.Durable;
+                if (old is { FallbackAcked: true, Fallback: { } fallback } && (Fallback ?? fallback) == fallback
+                    && !current.Exists(other => other.Primary == fallback))
+                {
+                    (Fallback, FallbackAcked) = (fallback, true);
+                }
+            }
+            else if (old.Fallback == Primary && old.FallbackAcked)
+            {
+                PrimaryAcked = true;
+                Durable |= old.Durable;
+            }
+        }
+    }
 }
