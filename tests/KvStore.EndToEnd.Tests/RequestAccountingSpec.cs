@@ -67,11 +67,12 @@ public sealed class RequestAccountingSpec
         }
         var cost = (await StageCosts.Of(group)).PerRequest(before, Requests);
 
-        // The margin is for timers, and for a request that the origin handles without forwarding it.
+        // The upper margin is for timers. The lower one is for the last writes, which the third replica may not have stored yet.
+        // A request that the origin handles without forwarding it needs one message of a coordinator.
         Assert.InRange(cost.Messages("coordinator"), 1, coordinator + 0.9);
-        Assert.InRange(cost.Messages("quorum"), quorum, quorum + 0.9);
-        Assert.InRange(cost.Messages("replica"), replica, replica + 0.9);
-        Assert.InRange(cost.Messages("storage"), storage, storage + 0.9);
+        Assert.InRange(cost.Messages("quorum"), quorum - 0.1, quorum + 0.9);
+        Assert.InRange(cost.Messages("replica"), replica - 0.1, replica + 0.9);
+        Assert.InRange(cost.Messages("storage"), storage - 0.1, storage + 0.9);
         Assert.InRange(cost.Bytes("port", "coordinator", "quorum", "replica", "link", "storage"), 1_000, bytes);
     }
 
