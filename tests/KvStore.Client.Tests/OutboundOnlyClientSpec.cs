@@ -63,8 +63,8 @@ public sealed class OutboundOnlyClientSpec
     {
         const string listening = "0A";
         if (!OperatingSystem.IsLinux()) return [];
-        var own = Directory.GetFiles("/proc/self/fd")
-            .Select(file => File.ResolveLinkTarget(file, returnFinalTarget: false)?.Name ?? "").ToHashSet();
+        // A descriptor may be closed after it was listed. LinkTarget is then null, whereas ResolveLinkTarget throws.
+        var own = Directory.GetFiles("/proc/self/fd").Select(file => new FileInfo(file).LinkTarget).ToHashSet();
         return [.. from table in (string[])["/proc/self/net/tcp", "/proc/self/net/tcp6"]
                    from line in File.ReadLines(table).Skip(1)
                    let fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)

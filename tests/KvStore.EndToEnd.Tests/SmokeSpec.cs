@@ -55,10 +55,21 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     public void All_threads_of_a_node_use_the_batch_scheduling_policy()
     {
         const int policyAfterName = 38, batch = 3;
-        var threads = Directory.GetDirectories($"/proc/{Cluster.Pid(1)}/task")
-            .Select(thread => File.ReadAllText(Path.Combine(thread, "stat")).Split(") ")[^1].Split(' ')).ToList();
-        Assert.InRange(threads.Count, 5, 200);
-        Assert.All(threads, stat => Assert.Equal($"{batch}", stat[policyAfterName]));
+        var policies = Directory.GetDirectories($"/proc/{Cluster.Pid(1)}/task").SelectMany(PolicyOf).ToList();
+        Assert.InRange(policies.Count, 5, 200);
+        Assert.All(policies, policy => Assert.Equal($"{batch}", policy));
+
+        static string[] PolicyOf(string thread)
+        {
+            try
+            {
+                return [File.ReadAllText(Path.Combine(thread, "stat")).Split(") ")[^1].Split(' ')[policyAfterName]];
+            }
+            catch (IOException)
+            {
+                return []; // the thread ended after it was listed
+            }
+        }
     }
 
     [Fact]

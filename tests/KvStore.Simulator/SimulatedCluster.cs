@@ -210,8 +210,11 @@ internal sealed class SimulatedCluster
     /// <summary>Replaces the node's disk with an empty one.</summary>
     public void Wipe(int index) => _nodes[index].Files = new MemoryFileSystem();
 
-    /// <summary>Makes the node's replicas treat its disk as full.</summary>
-    public void ReportFullDisk(int index, bool isFull = true) => Node(index)!.Disk.IsFull = Node(index)!.Disk.IsBehind = isFull;
+    /// <summary>Makes the node's replicas treat its disk as full. Has no effect on a node that is not running.</summary>
+    public void ReportFullDisk(int index, bool isFull = true)
+    {
+        if (Node(index) is { Disk: var disk }) disk.IsFull = disk.IsBehind = isFull;
+    }
 
     public void Isolate(int index) => _world.Network.Isolate(Machine(index));
 
