@@ -24,8 +24,14 @@ public enum Compression : byte
 {
     None = 0,
 
-    /// <summary>Brotli at quality 1, the only codec in the class library that works on spans without allocating.</summary>
+    /// <summary>Brotli at quality 1. <see cref="Zstd"/> is faster and compresses better.</summary>
     Brotli = 1,
+
+    /// <summary>LZ4, the fastest. Releases before 0.3.0 cannot read it.</summary>
+    Lz4 = 2,
+
+    /// <summary>Zstandard at level 1, which gives the smallest tables. Releases before 0.3.0 cannot read it.</summary>
+    Zstd = 3,
 }
 
 /// <summary>
@@ -44,7 +50,14 @@ public sealed record EngineOptions
     /// <summary>The Bloom filter bits per key in a table; 0 disables the filter.</summary>
     public int BloomBitsPerKey { get; init; } = 10;
 
+    /// <summary>The compression of the data blocks in new tables.</summary>
     public Compression Compression { get; init; } = Compression.None;
+
+    /// <summary>
+    /// The compression in level 0, or null for <see cref="Compression"/>. Its tables are short-lived, and writers wait if they
+    /// are written too slowly, so a faster codec suits them.
+    /// </summary>
+    public Compression? Level0Compression { get; init; }
 
     /// <summary>
     /// The size of one partition of a two-level index. A table gets a second level if its index would exceed 16 partitions.
@@ -102,6 +115,12 @@ public sealed record EngineOptions
     public double TombstoneCompactionRatio { get; init; } = 0.5;
 
     /// <summary>
+    /// How often the store checks whether deleted and overwritten data fill a third of its tables, and if so compacts all of
+    /// them; 0 for never.
+    /// </summary>
+    public TimeSpan ReclaimInterval { get; init; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>
     /// The disk space held in reserve and released when the disk is full, so that deletes and compactions can make room; 0 for
     /// none.
     /// </summary>
@@ -128,6 +147,8 @@ public sealed record EngineOptions
         Require(BlockSize is >= 64 and <= 4 << 20, nameof(BlockSize), "64 to 4 MiB");
         Require(BlockRestartInterval >= 1, nameof(BlockRestartInterval), "at least 1");
         Require(BloomBitsPerKey is >= 0 and <= 64, nameof(BloomBitsPerKey), "0 to 64");
+        Require(Enum.IsDefined(Compression), nameof(Compression), "a member of its enumeration");
+        Require(Enum.IsDefined(Level0Compression ?? Compression), nameof(Level0Compression), "a member of its enumeration");
         Require(BlockCacheBytes >= 0, nameof(BlockCacheBytes), "0 or more");
         Require(MaxOpenTables >= 1, nameof(MaxOpenTables), "at least 1");
         Require(Level0CompactionTrigger >= 1, nameof(Level0CompactionTrigger), "at least 1");
@@ -140,6 +161,7 @@ public sealed record EngineOptions
         Require(CompactionThreads is >= 1 and <= 64, nameof(CompactionThreads), "1 to 64");
         Require(CompactionBytesPerSecond >= 0, nameof(CompactionBytesPerSecond), "0 or more");
         Require(TombstoneCompactionRatio > 0, nameof(TombstoneCompactionRatio), "more than 0");
+        Require(ReclaimInterval >= TimeSpan.Zero && ReclaimInterval.TotalDays <= 1, nameof(ReclaimInterval), "0 to 1 day");
         Require(ReserveBytes >= 0, nameof(ReserveBytes), "0 or more");
         Require(MaxKeyBytes is >= 1 and <= 32 << 10, nameof(MaxKeyBytes), "1 to 32 KiB");
         Require(MaxValueBytes is >= 1 and <= 256 << 20, nameof(MaxValueBytes), "1 to 256 MiB");

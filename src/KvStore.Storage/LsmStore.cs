@@ -32,6 +32,7 @@ public sealed class LsmStore : IDisposable
     private readonly WriteAdmission _admission;
     private readonly CommitQueue _commits;
     private readonly BackgroundWork _background;
+    private readonly SpaceReclaimer _reclaimer;
     private int _disposed;
 
     private LsmStore(StoreContext context, IDisposable held, Recovery recovery)
@@ -46,6 +47,7 @@ public sealed class LsmStore : IDisposable
         _admission = new WriteAdmission(context, _log, _views, _space);
         _commits = new CommitQueue(context, _log, _views, _admission, recovery.LastSequence);
         _background = new BackgroundWork(context, _catalog, _views, _log, _commits, _admission, _space);
+        _reclaimer = new SpaceReclaimer(context, _views, _commits, _admission, _background);
         _admission.Schedule = _background.Schedule;
         _space.Regained = _background.Look;
     }
@@ -330,12 +332,37 @@ public sealed class LsmStore : IDisposable
     }
 
     /// <summary>
-    /// Flushes, then merges all tables in a range down to one level; a null bound is open. Blocks until it has finished.
+    /// Flushes, then rewrites all tables in a range into one level; a null bound is open. Blocks until it has finished.
     /// </summary>
     public void Compact(byte[]? begin = null, byte[]? end = null)
     {
         Flush();
         _background.CompactRange(begin, end);
+    }
+
+    /// <summary>
+    /// Like <see cref="Compact"/> for the whole store, but runs in the background and yields to other compactions. It ends early
+    /// if a table is corrupt. <see cref="StoreStatistics.CompactionRemainingBytes"/> reports its progress.
+    /// </summary>
+    public void StartCompaction()
+    {
+        lock (_context.Gate)
+        {
+            _context.Health.ThrowIfFailed();
+            ObjectDisposedException.ThrowIf(_context.Closing, this);
+            _background.RequestFull();
+        }
+    }
+
+    /// <summary>
+    /// Overrides <see cref="EngineOptions.Compression"/> and <see cref="EngineOptions.Level0Compression"/> until the store is
+    /// closed. Existing tables keep their compression until a compaction rewrites them.
+    /// </summary>
+    public void SetCompression(Compression compression, Compression level0Compression)
+    {
+        if (!Enum.IsDefined(compression) || !Enum.IsDefined(level0Compression))
+            throw new ArgumentException("The compression must be a member of its enumeration. Nothing was changed.");
+        _context.SetCompression(compression, level0Compression);
     }
 
     /// <summary>Returns when no flush or compaction is due.</summary>
@@ -358,7 +385,11 @@ public sealed class LsmStore : IDisposable
     public StoreStatistics Statistics()
     {
         lock (_context.Gate)
-            return StoreStatistics.Of(_context, _catalog.Current, _views, LastSequence, _background.Damage, _space.IsFull);
+        {
+            var statistics = StoreStatistics.Of(
+                _context, _catalog.Current, _views, LastSequence, _background.Damage, _space.IsFull);
+            return statistics with { CompactionRemainingBytes = _background.FullRemainingBytes };
+        }
     }
 
     /// <summary>
@@ -421,6 +452,7 @@ public sealed class LsmStore : IDisposable
         {
             _log.PrepareSpare();
             _background.Schedule();
+            _reclaimer.ScheduleCheck();
         }
     }
 

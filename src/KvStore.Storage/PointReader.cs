@@ -22,16 +22,24 @@ internal static class PointReader
     /// <param name="snapshot">The newest write that the read may see.</param>
     /// <param name="cachedOnly">Whether to return <see cref="LookupState.NotCached"/> instead of reading from disk.</param>
     /// <param name="sink">Receives the value, if there is one.</param>
+    /// <param name="coveredBelow">Entries with a lower sequence number count as deleted.</param>
     [SkipLocalsInit]
     internal static LookupState Get<TSink>(
-        TableCache cache, ReadView view, ReadOnlySpan<byte> key, SequenceNumber snapshot, bool cachedOnly, ref TSink sink)
+        TableCache cache, ReadView view, ReadOnlySpan<byte> key, SequenceNumber snapshot, bool cachedOnly, ref TSink sink,
+        SequenceNumber coveredBelow = default)
         where TSink : struct, IValueSink, allows ref struct
     {
         Span<byte> lookup = key.Length <= OnStack
             ? stackalloc byte[OnStack + InternalKey.TrailerSize]
             : new byte[key.Length + InternalKey.TrailerSize];
         lookup = lookup[..InternalKey.Write(lookup, key, snapshot, ValueKind.Lookup)];
-        var query = new Query { Ranges = view.MayHaveRangeTombstones, Snapshot = snapshot, CachedOnly = cachedOnly };
+        var query = new Query
+        {
+            Ranges = view.MayHaveRangeTombstones,
+            Snapshot = snapshot,
+            CachedOnly = cachedOnly,
+            Covered = coveredBelow,
+        };
 
         LookupState state = GetFrom(view.Active, lookup, ref query, ref sink);
         if (state != LookupState.Absent)
@@ -44,6 +52,20 @@ internal static class PointReader
         }
 
         return GetFromTables(cache, view.Tables, lookup, ref query, ref sink);
+    }
+
+    /// <summary>Whether no read at or after <paramref name="horizon"/> returns the entry with this internal key.</summary>
+    internal static bool IsObsolete(TableCache cache, ReadView view, ReadOnlySpan<byte> internalKey, SequenceNumber horizon)
+    {
+        var sequence = new SequenceNumber(InternalKey.Trailer(internalKey) >> 8);
+        if (sequence > horizon)
+            return false;
+        ReadOnlySpan<byte> key = InternalKey.UserKey(internalKey);
+        var sink = default(NoSink);
+        // The second lookup finds only a newer value.
+        return Get(cache, view, key, horizon, cachedOnly: false, ref sink) != LookupState.Found
+            || Get(cache, view, key, horizon, cachedOnly: false, ref sink, new SequenceNumber(sequence.Value + 1))
+                == LookupState.Found;
     }
 
     private static LookupState GetFrom<TSink>(

@@ -44,6 +44,14 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
     }
 
     private bool _closing;
+    private volatile Compression _compression = options.Compression;
+    private volatile Compression _level0Compression = options.Level0Compression ?? options.Compression;
+
+    internal void SetCompression(Compression deeper, Compression level0) => (_compression, _level0Compression) = (deeper, level0);
+
+    /// <summary>Returns the options for a new table of a level.</summary>
+    internal EngineOptions TableOptions(int level) =>
+        Options with { Compression = level == 0 ? _level0Compression : _compression };
 
     internal string PathOf(string name) => $"{Directory}/{name}";
 

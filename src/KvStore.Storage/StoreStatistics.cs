@@ -73,6 +73,9 @@ public sealed record StoreStatistics
     /// <summary>The corruption that background work has found.</summary>
     public required IReadOnlyList<CorruptionException> Damage { get; init; }
 
+    /// <summary>The bytes of tables that a full compaction in the background has yet to rewrite, or null if none runs.</summary>
+    public long? CompactionRemainingBytes { get; init; }
+
     internal static StoreStatistics Of(
         StoreContext context,
         TableSet tables,

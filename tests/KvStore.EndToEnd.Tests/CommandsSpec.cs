@@ -108,6 +108,22 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
+    public async Task Compact_frees_the_space_of_an_overwritten_value_on_every_node()
+    {
+        var noise = new byte[60_000];
+        new Random(1).NextBytes(noise);
+        await Done("put", "bulky", Convert.ToBase64String(noise), "--w", "3");
+        Assert.Equal(["done", "done", "done"], Lines(await Done("compact")).Select(line => line[1]));
+        await Done("put", "bulky", "small", "--w", "3");
+
+        var nodes = Json(await Done("compact", "--json")).GetProperty("nodes").EnumerateArray().ToList();
+        Assert.Equal(3, nodes.Count);
+        Assert.All(nodes, node => Assert.InRange(
+            node.GetProperty("bytes_after").GetInt64(), 1, node.GetProperty("bytes_before").GetInt64() - 50_000));
+        Assert.Equal("small", (await Done("get", "bulky")).Output);
+    }
+
+    [Fact]
     public async Task A_node_that_is_named_by_its_address_needs_no_files()
     {
         var node = $"127.0.0.1:{Cluster.HttpPort(3)}";
@@ -171,7 +187,7 @@ public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
         [
             "up", "down", "status", "node", "ring", "locate", "explain", "put", "get", "delete", "bucket", "join", "leave",
             "remove", "replace", "plan", "commit", "cancel", "clear", "transfers", "hints", "anti-entropy", "repair", "stats",
-            "console", "recover", "dump", "test", "bench", "sim",
+            "compact", "console", "recover", "dump", "test", "bench", "sim",
         ];
         Assert.All(commands, command => Assert.Contains($"\n  {command} ", help, StringComparison.Ordinal));
         Assert.Equal(help, (await Programs.Kv("--help")).Output);

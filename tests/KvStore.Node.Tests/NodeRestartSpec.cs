@@ -190,6 +190,22 @@ public sealed class NodeRestartSpec : IAsyncLifetime
         Assert.InRange(done, 1, keys - 1);
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("kv-store.storage.compression = none", false)]
+    [InlineData("kv-store.node.max-cluster-version = 3", false)]
+    public async Task Tables_are_compressed_unless_the_setting_or_the_cluster_version_forbids_it(string more, bool isCompressed)
+    {
+        const int valueBytes = 500_000;
+        var value = new string('v', valueBytes);
+        var first = await Start(init: true, more);
+        Assert.Equal(RequestResult.Done, (await Put(first, "k", value)).Result);
+        first.Disk.Store.Flush();
+        Assert.Equal(isCompressed, first.Disk.Store.Statistics().Levels[0].Bytes < valueBytes);
+        await StopInOrder();
+        Assert.Equal(value, await Get(await Start(more: more), "k"));
+    }
+
     [Fact]
     public async Task After_a_failed_sync_nothing_is_acknowledged_and_the_node_stops()
     {

@@ -22,8 +22,8 @@ internal static class AllCommands
             .. RingCommands.Create(), .. MembershipCommands.Create(), TransfersCommand.Create(), .. WhereCommands.Create(),
             .. DataCommands.Create(), BackupCommand.Create(), RestoreCommand.Create(), ExportCommand.Create(),
             ImportCommand.Create(), UpgradeCommand.Create(), BucketCommands.Create(), .. HealingCommands.Create(),
-            ConsoleCommand.Create(), .. InspectionCommands.Create(), RecoverCommand.Create(), PlayCommand.Create(),
-            CertCommand.Create(), CompletionCommand.Create(), .. ScriptVerbs.Create(),
+            CompactCommand.Create(), ConsoleCommand.Create(), .. InspectionCommands.Create(), RecoverCommand.Create(),
+            PlayCommand.Create(), CertCommand.Create(), CompletionCommand.Create(), .. ScriptVerbs.Create(),
         ];
         foreach (var command in others) root.Add(command);
         return root;

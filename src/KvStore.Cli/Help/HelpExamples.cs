@@ -44,6 +44,7 @@ internal static class HelpExamples
         ["hints"] = ["hints"],
         ["anti-entropy"] = ["anti-entropy"],
         ["repair"] = ["repair"],
+        ["compact"] = ["compact"],
         ["stats"] = ["stats", "stats --json"],
         ["console"] = ["console", "console 127.0.0.1:9110 cluster show"],
         ["sst"] = ["sst dump .kv/1/data/000123.sst"],

@@ -186,6 +186,12 @@ public sealed class NodeDisk : IExtension
         }
     }
 
+    /// <summary>Starts to compress new tables once no node can go back to a release that cannot read them.</summary>
+    internal void OnClusterVersion(int version)
+    {
+        if (version >= ClusterVersion.V4) Store.SetCompression(Settings.Compressions.Deeper, Settings.Compressions.Level0);
+    }
+
     /// <summary>Sets the timers from which <see cref="Health"/> is read. Called whenever the storage actor starts.</summary>
     internal void UseTimers(OperationTimer writes, OperationTimer[] reads) => (_writeTimer, _readTimers) = (writes, reads);
 

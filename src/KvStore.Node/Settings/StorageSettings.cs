@@ -20,6 +20,9 @@ public sealed record StorageSettings(
     /// </summary>
     public bool InMemory { get; init; }
 
+    /// <summary>The compression of new tables, once the cluster version allows it.</summary>
+    internal (Compression Level0, Compression Deeper) Compressions { get; init; }
+
     internal static StorageSettings Read(SettingsReader reader)
     {
         var directory = reader.Text($"{Section}.directory");
@@ -39,6 +42,7 @@ public sealed record StorageSettings(
             reader.Int($"{Section}.readers", 1, 256))
         {
             InMemory = reader.Flag($"{Section}.in-memory") || !OperatingSystem.IsLinux(),
+            Compressions = ReadCompressions(reader),
         };
     }
 
@@ -58,6 +62,21 @@ public sealed record StorageSettings(
         CompactionBytesPerSecond = CompactionRate,
         ReserveBytes = InMemory ? 0 : ReserveBytes,
     };
+
+    private static (Compression Level0, Compression Deeper) ReadCompressions(SettingsReader reader)
+    {
+        const string path = $"{Section}.compression";
+        switch (reader.Text(path))
+        {
+            case "by-level": return (Compression.Lz4, Compression.Zstd);
+            case "lz4": return (Compression.Lz4, Compression.Lz4);
+            case "zstd": return (Compression.Zstd, Compression.Zstd);
+            case "none": return default;
+            default:
+                reader.Mistake(path, "must be by-level, lz4, zstd or none");
+                return default;
+        }
+    }
 
     private static Durability ReadSync(SettingsReader reader)
     {

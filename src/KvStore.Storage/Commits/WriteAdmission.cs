@@ -29,6 +29,9 @@ internal sealed class WriteAdmission(StoreContext context, LogSegments log, Stor
     /// <summary>Schedules any background work that is due. Set when the store is constructed.</summary>
     internal Action Schedule { get; set; } = () => { };
 
+    /// <summary>Invoked once, under the gate, when the next write arrives.</summary>
+    internal Action? OnNextWrite { get; set; }
+
     /// <summary>Delays a writer while compaction is behind. Called outside the gate.</summary>
     internal WriteResult Delay(long bytes, in WriteOptions options)
     {
@@ -58,6 +61,8 @@ internal sealed class WriteAdmission(StoreContext context, LogSegments log, Stor
     /// <summary>Ensures that the active memtable has room. REQUIRES: the gate is held; waiting releases it.</summary>
     internal WriteResult MakeRoom(bool onlyDeletes, in WriteOptions options)
     {
+        OnNextWrite?.Invoke();
+        OnNextWrite = null;
         while (true)
         {
             context.Health.ThrowIfFailed();

@@ -30,6 +30,8 @@ internal sealed class BackgroundWork(
     private readonly RateLimiter _limiter = new(
         context.Scheduler, context.Options.CompactionBytesPerSecond, () => context.Closing);
     private readonly List<CorruptionException> _damage = [];
+    private FullCompaction? _full;
+    private bool _isFullRequested;
     private bool _flushing;
     private bool _manual;
 
@@ -37,6 +39,10 @@ internal sealed class BackgroundWork(
     internal int Running { get; private set; }
 
     internal bool IsIdle => !_flushing && Running == 0 && views.ImmutableCount == 0;
+
+    /// <summary>The bytes that the full compaction has yet to rewrite, or null if there is none. Read under the gate.</summary>
+    internal long? FullRemainingBytes =>
+        _isFullRequested ? catalog.Current.All.Sum(table => table.FileSize) : _full?.RemainingBytes(catalog.Current);
 
     internal IReadOnlyList<CorruptionException> Damage
     {
@@ -53,6 +59,8 @@ internal sealed class BackgroundWork(
         admission.Level0Tables = catalog.Current.Levels[0].Length;
         if (context.Closing || context.Health.Failure is not null)
             return;
+        if (_isFullRequested && views.ImmutableCount == 0)
+            BeginFull();
         if (!_flushing && views.ImmutableCount > 0)
         {
             _flushing = true;
@@ -73,7 +81,17 @@ internal sealed class BackgroundWork(
             Schedule();
     }
 
-    /// <summary>Merges everything in a range down to the deepest level that holds any of it, on the calling thread.</summary>
+    /// <summary>
+    /// Starts a flush and a full compaction in the background, as soon as possible. It supersedes one that is running. REQUIRES:
+    /// the gate is held.
+    /// </summary>
+    internal void RequestFull()
+    {
+        _isFullRequested = true;
+        Schedule();
+    }
+
+    /// <summary>Runs a full compaction of the tables in a range on the calling thread.</summary>
     internal void CompactRange(byte[]? begin, byte[]? end)
     {
         lock (context.Gate)
@@ -85,8 +103,13 @@ internal sealed class BackgroundWork(
 
         try
         {
-            for (int level = 0; level < TableSet.LevelCount - 1; level++)
-                CompactLevel(level, begin, end);
+            FullCompaction full = NewFullCompaction() with { Range = (begin, end) };
+            while (full.Next(catalog.Current) is { } step)
+            {
+                RunCompaction(step);
+                lock (context.Gate)
+                    views.Publish();
+            }
         }
         finally
         {
@@ -130,7 +153,37 @@ internal sealed class BackgroundWork(
         SequenceNumber oldest = context.Snapshots.With(() => commits.Visible)[0];
         var avoid = new HashSet<FileNumber>(_busy);
         avoid.UnionWith(_quarantined);
-        return CompactionPicker.Pick(catalog.Current, context.Options, avoid, oldest);
+        return CompactionPicker.Pick(catalog.Current, context.Options, avoid, oldest) ?? PickFullStep();
+    }
+
+    private FullCompaction NewFullCompaction() => new(commits.Visible, catalog.NewNumber(), catalog.Current.Depth);
+
+    private void BeginFull()
+    {
+        try
+        {
+            // The newest tombstones are in the memtable. If the disk has no room, its periodic check schedules another attempt.
+            if (views.Active.Count > 0 && !admission.TryRotate())
+                space.NoteFull();
+            else
+                (_full, _isFullRequested) = (NewFullCompaction(), false);
+        }
+        catch (StoreFailedException)
+        {
+            context.Scheduler.Enqueue(JobLane.Commit, commits.NotifyWaitersIfFailed);
+        }
+    }
+
+    /// <summary>Returns the next step of the full compaction, if no other work is running that could change it.</summary>
+    private Compaction? PickFullStep()
+    {
+        if (_full is null || !IsIdle)
+            return null;
+        // A quarantined table would block it forever.
+        Compaction? step = _quarantined.Count == 0 ? _full.Next(catalog.Current) : null;
+        if (step is null)
+            _full = null;
+        return step;
     }
 
     private void Begin(Compaction compaction)
@@ -220,8 +273,10 @@ internal sealed class BackgroundWork(
             Interlocked.Add(ref context.Counters.CompactionReadBytes, compaction.InputBytes);
             Interlocked.Add(ref context.Counters.CompactionWrittenBytes, edit.Added.Sum(added => added.Table.FileSize));
             double seconds = (context.Scheduler.Now - start).TotalSeconds;
+            // Writers are throttled by their uncompressed bytes.
+            long merged = compaction.All.Sum(table => table.RawBytes);
             if (seconds > 0.01)
-                admission.MergeBytesPerSecond = (admission.MergeBytesPerSecond + (long)(compaction.InputBytes / seconds)) / 2;
+                admission.MergeBytesPerSecond = (admission.MergeBytesPerSecond + (long)(merged / seconds)) / 2;
         }
         finally
         {
@@ -247,22 +302,6 @@ internal sealed class BackgroundWork(
             Interlocked.Add(ref context.Counters.DroppedTables, compaction.Inputs.Length);
             Compact(compaction);
         }
-    }
-
-    private void CompactLevel(int level, byte[]? begin, byte[]? end)
-    {
-        TableSet tables = catalog.Current;
-        bool bottom = level >= tables.Depth - 1;
-        Compaction? compaction = null;
-        if (!bottom || level == 0)
-            compaction = CompactionPicker.PickRange(tables, level, level + 1, begin, end);
-        else if (tables.Overlapping(level, begin, end).Any(table => table.Tombstones + table.RangeTombstones > 0))
-            compaction = CompactionPicker.PickRange(tables, level, level, begin, end);
-        if (compaction is null)
-            return;
-        RunCompaction(compaction);
-        lock (context.Gate)
-            views.Publish();
     }
 
     /// <summary>Runs background work and handles its failures.</summary>

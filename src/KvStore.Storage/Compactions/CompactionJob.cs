@@ -46,7 +46,7 @@ internal static class CompactionJob
         var filter = new EntryFilter(snapshots, ranges, new DeeperTables(tables, compaction.OutputLevel));
         List<RangeTombstone> kept = new EntryFilter(snapshots, ranges, new DeeperTables(tables, compaction.OutputLevel))
             .KeptRanges();
-        using var writing = new TableWriting(context, catalog, kept, context.Options.TargetTableBytes);
+        using var writing = new TableWriting(context, catalog, compaction.OutputLevel, kept, context.Options.TargetTableBytes);
         using InternalIterator entries = Open(context, compaction);
         long unpaced = 0;
         for (entries.SeekToFirst(); entries.Valid; entries.Next())

@@ -37,17 +37,6 @@ internal static class CompactionPicker
         return tables.BytesOf(level) / target;
     }
 
-    /// <summary>
-    /// Picks a level's tables in a range, and those that they overlap in the output level. Returns null if there are none.
-    /// </summary>
-    internal static Compaction? PickRange(TableSet tables, int level, int outputLevel, byte[]? begin, byte[]? end)
-    {
-        TableInfo[] inputs = level == 0 && tables.Overlapping(0, begin, end).Any()
-            ? tables.Levels[0]
-            : [.. tables.Overlapping(level, begin, end)];
-        return inputs.Length == 0 ? null : Build(tables, level, outputLevel, inputs);
-    }
-
     /// <summary>Picks the tables whose entries are all deleted by the range tombstones.</summary>
     internal static Compaction[] PickCovered(
         TableSet tables,
@@ -65,6 +54,31 @@ internal static class CompactionPicker
         }
 
         return [.. found];
+    }
+
+    /// <summary>Returns the oldest table of level 0 with all that overlap it, directly or not, newest first.</summary>
+    internal static TableInfo[] OldestOfLevel0(TableSet tables)
+    {
+        TableInfo[] level0 = tables.Levels[0];
+        var chosen = new List<TableInfo> { level0[^1] };
+        for (bool grew = true; grew;)
+        {
+            TableInfo[] more = [.. level0.Where(table => !chosen.Contains(table) && chosen.Any(other => Overlap(table, other)))];
+            chosen.AddRange(more);
+            grew = more.Length > 0;
+        }
+
+        return [.. level0.Where(chosen.Contains)];
+    }
+
+    /// <summary>Returns the compaction of the inputs with the tables that they overlap in the output level.</summary>
+    internal static Compaction Build(TableSet tables, int level, int outputLevel, TableInfo[] inputs)
+    {
+        byte[] begin = inputs.Select(table => InternalKey.UserKey(table.Smallest).ToArray()).Min(ByteOrder.Instance)!;
+        byte[] end = inputs.Select(table => InternalKey.UserKey(table.Largest).ToArray()).Max(ByteOrder.Instance)!;
+        TableInfo[] overlapped = level == outputLevel ? [] : [.. tables.Overlapping(outputLevel, begin, end)];
+        bool move = inputs.Length == 1 && overlapped.Length == 0 && level != outputLevel;
+        return new Compaction(move ? CompactionKind.Move : CompactionKind.Merge, level, outputLevel, inputs, overlapped);
     }
 
     private static bool Covers(RangeTombstone tombstone, TableInfo table, SequenceNumber[] snapshots)
@@ -97,18 +111,9 @@ internal static class CompactionPicker
 
     private static Compaction? PickLevel0(TableSet tables, IReadOnlySet<FileNumber> busy)
     {
-        TableInfo[] level0 = tables.Levels[0];
-        if (level0.Any(table => busy.Contains(table.Number)))
+        if (tables.Levels[0].Any(table => busy.Contains(table.Number)))
             return null;
-        var chosen = new List<TableInfo> { level0[^1] };
-        for (bool grew = true; grew;)
-        {
-            TableInfo[] more = [.. level0.Where(table => !chosen.Contains(table) && chosen.Any(other => Overlap(table, other)))];
-            chosen.AddRange(more);
-            grew = more.Length > 0;
-        }
-
-        Compaction compaction = Build(tables, 0, 1, [.. level0.Where(chosen.Contains)]);
+        Compaction compaction = Build(tables, 0, 1, OldestOfLevel0(tables));
         return compaction.All.Any(table => busy.Contains(table.Number)) ? null : compaction;
     }
 
@@ -135,15 +140,6 @@ internal static class CompactionPicker
 
     private static bool IsMostlyTombstones(TableInfo table, EngineOptions options) =>
         table.RangeTombstones > 0 || table.Tombstones >= Math.Max(1, options.TombstoneCompactionRatio * table.Entries);
-
-    private static Compaction Build(TableSet tables, int level, int outputLevel, TableInfo[] inputs)
-    {
-        byte[] begin = inputs.Select(table => InternalKey.UserKey(table.Smallest).ToArray()).Min(ByteOrder.Instance)!;
-        byte[] end = inputs.Select(table => InternalKey.UserKey(table.Largest).ToArray()).Max(ByteOrder.Instance)!;
-        TableInfo[] overlapped = level == outputLevel ? [] : [.. tables.Overlapping(outputLevel, begin, end)];
-        bool move = inputs.Length == 1 && overlapped.Length == 0 && level != outputLevel;
-        return new Compaction(move ? CompactionKind.Move : CompactionKind.Merge, level, outputLevel, inputs, overlapped);
-    }
 
     private static bool Overlap(TableInfo a, TableInfo b) =>
         TableSet.Overlaps(a, InternalKey.UserKey(b.Smallest).ToArray(), InternalKey.UserKey(b.Largest).ToArray());

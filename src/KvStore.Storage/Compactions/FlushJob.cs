@@ -14,7 +14,7 @@ internal static class FlushJob
     {
         var edit = new ManifestEdit { FirstLog = firstLogAfter, LastSequence = memtable.LastSequence };
         var filter = new EntryFilter(snapshots, memtable.RangeTombstones(), deeper: null);
-        using var writing = new TableWriting(context, catalog, filter.KeptRanges(), long.MaxValue);
+        using var writing = new TableWriting(context, catalog, level: 0, filter.KeptRanges(), long.MaxValue);
         using InternalIterator entries = memtable.NewIterator();
         int seen = 0;
         for (entries.SeekToFirst(); entries.Valid; entries.Next())

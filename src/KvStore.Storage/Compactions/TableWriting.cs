@@ -10,7 +10,7 @@ namespace KvStore.Storage.Compactions;
 /// split at table boundaries. Disposing it without <see cref="Finish"/> deletes everything that it wrote.
 /// </summary>
 internal sealed class TableWriting(
-    StoreContext context, TableCatalog catalog, List<RangeTombstone> ranges, long targetBytes) : IDisposable
+    StoreContext context, TableCatalog catalog, int level, List<RangeTombstone> ranges, long targetBytes) : IDisposable
 {
     private readonly List<TableInfo> _finished = [];
     private readonly List<FileNumber> _created = [];
@@ -73,7 +73,7 @@ internal sealed class TableWriting(
         _number = catalog.NewNumber();
         _file = context.Files.Create(context.PathOf(FileNames.Table(_number)));
         _created.Add(_number);
-        return _builder = new TableBuilder(_file, _number, context.Options);
+        return _builder = new TableBuilder(_file, _number, context.TableOptions(level));
     }
 
     private bool InReach(RangeTombstone range) => _cut is null || ByteOrder.Instance.Compare(range.End, _cut) > 0;

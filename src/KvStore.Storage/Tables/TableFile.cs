@@ -115,13 +115,13 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
     public BlockPin Decompress(BlockLocation location, byte* stored, Compression compression)
     {
         var bytes = new ReadOnlySpan<byte>(stored, location.Size);
-        if (compression != Compression.Brotli)
+        if (compression > Compression.Zstd)
             throw new UnsupportedFormatException(
                 Path, $"the block at offset {location.Offset} uses compression {(byte)compression}, which is not supported");
         if (!BlockCodec.TryReadLength(bytes, out int length))
             throw Damaged(location.Offset, "a compressed block's length is out of range");
         byte* contents = BlockMemory.Allocate(length);
-        if (BlockCodec.TryDecompress(bytes, new Span<byte>(contents, length)))
+        if (BlockCodec.TryDecompress(compression, bytes, new Span<byte>(contents, length)))
             return new BlockPin(contents, length, null);
         BlockMemory.Free(contents);
         throw Damaged(location.Offset, "a compressed block does not decompress");

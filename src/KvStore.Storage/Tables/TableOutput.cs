@@ -26,7 +26,7 @@ internal sealed class TableOutput(IWritableFile file, FileNumber number)
             throw new ArgumentException(
                 $"A block of {contents.Length} bytes is over the limit of {TableFormat.MaxBlockSize}.", nameof(contents));
         ReadOnlySpan<byte> stored = contents;
-        if (compression != Compression.None && BlockCodec.TryCompress(contents, ref _compressed, out int size))
+        if (BlockCodec.TryCompress(compression, contents, ref _compressed, out int size))
             stored = _compressed.AsSpan(0, size);
         else
             compression = Compression.None;

@@ -149,6 +149,47 @@ public sealed unsafe class TableReader : IDisposable
 
     internal IndexCursor NewIndexCursor(bool fillCache) => new(_file, _index, _indexLevels, fillCache);
 
+    /// <summary>Passes the internal key and the value length of each entry in one data block to a visitor.</summary>
+    /// <param name="at">Selects the block by its position in the table's data: at least 0, and less than 1.</param>
+    /// <param name="visit">Is never invoked for a table that has only range tombstones.</param>
+    internal void VisitBlock(double at, Action<ReadOnlySpan<byte>, int> visit)
+    {
+        BlockLocation location = BlockAt((long)(at * Properties.DataSize));
+        if (location.IsNone)
+            return;
+        BlockPin pin = _file.Pin(location, fillCache: false);
+        try
+        {
+            var cursor = new BlockCursor();
+            cursor.Reset(pin.View);
+            bool whole = cursor.SeekToFirst();
+            for (; whole && cursor.Valid; whole = cursor.Next())
+                visit(cursor.Key, cursor.Value.Length);
+            if (!whole)
+                throw Misfit(location);
+        }
+        finally
+        {
+            pin.Release();
+        }
+    }
+
+    private BlockLocation BlockAt(long offset)
+    {
+        IndexCursor index = NewIndexCursor(fillCache: true);
+        try
+        {
+            index.SeekToFirst();
+            while (index.Valid && index.Block.End <= offset)
+                index.Next();
+            return index.Valid ? index.Block : BlockLocation.None;
+        }
+        finally
+        {
+            index.Dispose();
+        }
+    }
+
     // Replaces the location of an index partition with that of the data block that may hold the key.
     private LookupState FindInPartition(byte* key, int length, ulong trailer, bool cachedOnly, ref BlockLocation location)
     {

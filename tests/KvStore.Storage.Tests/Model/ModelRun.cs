@@ -54,11 +54,14 @@ public sealed class ModelRun : IDisposable
             case < 780: Walk(); break;
             case < 800: Snapshot(); break;
             case < 820: CheckSnapshot(); break;
+            case < 830: _scheduler.Advance(TimeSpan.FromSeconds(15)); break;
+            case < 833: _store.StartCompaction(); break;
             case < 980: _scheduler.RunOne(); break;
             case < 988: _store.Sync(); _model.AllDurable(); break;
             case < 992: _store.Flush(); break;
             case < 994: Check(); break;
-            case < 996: _store.Compact(); break;
+            case < 995: _store.Compact(); break;
+            case < 996: _store.Compact(AnyKey(), AnyKey()); break;
             case < 998: Reopen(); break;
             default: Crash(); break;
         }
@@ -311,13 +314,15 @@ public sealed class ModelRun : IDisposable
         BlockSize = 128 << _random.Next(6),
         BlockRestartInterval = 1 + _random.Next(16),
         BloomBitsPerKey = _random.Next(3) * 5,
-        Compression = (Compression)_random.Next(2),
+        Compression = (Compression)_random.Next(4),
+        Level0Compression = (Compression)_random.Next(4),
         IndexPartitionSize = 64 << _random.Next(6),
         BlockCacheBytes = _random.Next(2) * 64 << 10,
         MaxOpenTables = 1 + _random.Next(10),
         LevelBaseBytes = 4096 << _random.Next(5),
         LevelMultiplier = 2 + _random.Next(9),
         TargetTableBytes = 1024 << _random.Next(5),
+        ReclaimInterval = TimeSpan.FromSeconds(_random.Next(2) * 15),
         ReserveBytes = 0,
     };
 }

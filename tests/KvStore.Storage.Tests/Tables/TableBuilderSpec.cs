@@ -94,16 +94,19 @@ public sealed class TableBuilderSpec
         table.Verify();
     }
 
-    [Fact]
-    public void Compression_shrinks_repetitive_data_and_leaves_the_rest()
+    [Theory]
+    [InlineData(Compression.Brotli)]
+    [InlineData(Compression.Lz4)]
+    [InlineData(Compression.Zstd)]
+    public void Compression_shrinks_repetitive_data_and_leaves_the_rest(Compression compression)
     {
         var random = new Random(1);
         IEnumerable<Entry> Table(Func<string> value) => Enumerable.Range(0, 500).Select(i => Entry.Put($"{i:D6}", 1, value()));
-        var brotli = new EngineOptions { Compression = Compression.Brotli };
+        var options = new EngineOptions { Compression = compression };
         string Noise() => new([.. Enumerable.Range(0, 100).Select(_ => (char)random.Next(256))]);
 
-        long repeated = _files.Write(1, Table(() => new string('x', 100)), brotli).FileSize;
-        TableInfo noise = _files.Write(2, Table(Noise), brotli);
+        long repeated = _files.Write(1, Table(() => new string('x', 100)), options).FileSize;
+        TableInfo noise = _files.Write(2, Table(Noise), options);
 
         Assert.InRange(repeated, 1, 15_000);
         Assert.InRange(noise.FileSize, noise.RawBytes * 9 / 10, noise.RawBytes * 11 / 10);

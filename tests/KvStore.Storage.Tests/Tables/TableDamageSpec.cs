@@ -17,6 +17,8 @@ public sealed class TableDamageSpec
     [Theory]
     [InlineData(Compression.None, 64 * 1024)]
     [InlineData(Compression.Brotli, 5)]
+    [InlineData(Compression.Lz4, 5)]
+    [InlineData(Compression.Zstd, 64 * 1024)]
     public void Every_flipped_bit_is_found_when_read_and_when_checked(Compression compression, int indexPartitionSize)
     {
         var options = new EngineOptions { BlockSize = 200, Compression = compression, IndexPartitionSize = indexPartitionSize };
@@ -138,19 +140,19 @@ public sealed class TableDamageSpec
     }
 
     [Theory]
-    [InlineData(int.MaxValue)]
-    [InlineData(-1)]
-    [InlineData(0)]
-    [InlineData(100_000)]
-    public void A_compressed_block_with_another_length_is_damage(int length)
+    [InlineData(Compression.Brotli)]
+    [InlineData(Compression.Lz4)]
+    [InlineData(Compression.Zstd)]
+    public void A_compressed_block_with_another_length_is_damage(Compression compression)
     {
-        _files.Write(Number, _entries, new EngineOptions { Compression = Compression.Brotli });
+        _files.Write(Number, _entries, new EngineOptions { Compression = compression });
         BlockLocation block = Blocks()[0];
-        Rewrite(block, stored => BinaryPrimitives.WriteInt32LittleEndian(stored, length));
-
-        using TableReader table = _files.Open(Number);
-
-        Assert.Throws<CorruptionException>(table.Verify);
+        foreach (int length in new[] { int.MaxValue, -1, 0, 100, 100_000 })
+        {
+            Rewrite(block, stored => BinaryPrimitives.WriteInt32LittleEndian(stored, length));
+            using TableReader table = _files.Open(Number);
+            Assert.Throws<CorruptionException>(table.Verify);
+        }
     }
 
     [Fact]

@@ -46,7 +46,7 @@ internal static class TableEntries
         BlockSize = random.Next(3) switch { 0 => 64, 1 => 512, _ => 4096 },
         BlockRestartInterval = random.Next(3) switch { 0 => 1, 1 => 3, _ => 16 },
         BloomBitsPerKey = random.Next(2) * 10,
-        Compression = random.Next(2) == 0 ? Compression.None : Compression.Brotli,
+        Compression = (Compression)random.Next(4),
         IndexPartitionSize = random.Next(2) == 0 ? 50 : 64 * 1024,
     };
 

@@ -10,7 +10,7 @@ namespace KvStore.Storage.Tests.Tables;
 /// </summary>
 public sealed class TableGoldenSpec
 {
-    // Brotli's output depends on the class library, so that file is only read.
+    // A codec's output depends on the version of its library, so the compressed files are only read.
     [Theory]
     [InlineData("sstable-v1.sst", 64 * 1024)]
     [InlineData("sstable-v1-two-level.sst", 60)]
@@ -21,6 +21,8 @@ public sealed class TableGoldenSpec
         {
             File.WriteAllBytes(Path.Combine(SourceDirectory(), name), written);
             File.WriteAllBytes(Path.Combine(SourceDirectory(), "sstable-v1-brotli.sst"), Write(Compression.Brotli, 64 * 1024));
+            File.WriteAllBytes(Path.Combine(SourceDirectory(), "sstable-v1-lz4.sst"), Write(Compression.Lz4, 64 * 1024));
+            File.WriteAllBytes(Path.Combine(SourceDirectory(), "sstable-v1-zstd.sst"), Write(Compression.Zstd, 64 * 1024));
         }
         Assert.Equal(Convert.ToHexString(File.ReadAllBytes(Path.Combine(SourceDirectory(), name))), Convert.ToHexString(written));
     }
@@ -29,6 +31,8 @@ public sealed class TableGoldenSpec
     [InlineData("sstable-v1.sst")]
     [InlineData("sstable-v1-two-level.sst")]
     [InlineData("sstable-v1-brotli.sst")]
+    [InlineData("sstable-v1-lz4.sst")]
+    [InlineData("sstable-v1-zstd.sst")]
     public void The_reader_reads_what_releases_wrote(string name)
     {
         var files = new TableFiles { [TableFiles.PathOf(42)] = File.ReadAllBytes(Path.Combine(SourceDirectory(), name)) };

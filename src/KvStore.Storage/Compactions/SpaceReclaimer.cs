@@ -1,0 +1,81 @@
+using KvStore.Storage.Commits;
+using KvStore.Storage.Format;
+using KvStore.Storage.Scheduling;
+
+namespace KvStore.Storage.Compactions;
+
+/// <summary>
+/// Starts a full compaction when much of the store is garbage. Other compactions are triggered by the sizes of the levels, so
+/// they never run once writes have stopped. It checks every <see cref="EngineOptions.ReclaimInterval"/>, and has no timer while
+/// nothing changes.
+/// </summary>
+internal sealed class SpaceReclaimer(
+    StoreContext context, StoreViews views, CommitQueue commits, WriteAdmission admission, BackgroundWork background)
+{
+    /// <summary>At this share, a full compaction rewrites two bytes for each byte that it frees.</summary>
+    private const double MinShare = 1.0 / 3;
+
+    /// <summary>Garbage of fewer intervals' writes than this is left to the compactions that these writes trigger.</summary>
+    private const int MinIntervalsOfWrites = 4;
+
+    private long _writtenBytes;
+
+    internal void ScheduleCheck()
+    {
+        if (context.Options.ReclaimInterval > TimeSpan.Zero)
+            context.Scheduler.After(context.Options.ReclaimInterval, JobLane.Compaction, Check);
+    }
+
+    private void Check()
+    {
+        long written;
+        bool isRunning;
+        lock (context.Gate)
+        {
+            if (context.Closing || context.Health.Failure is not null)
+                return;
+            (written, _writtenBytes) = (context.Counters.WrittenBytes - _writtenBytes, context.Counters.WrittenBytes);
+            isRunning = background.FullRemainingBytes is not null;
+        }
+
+        // Read before the estimate: a snapshot that is released during it may leave garbage that the estimate did not count.
+        bool hasSnapshots = context.Snapshots.Count > 0;
+        bool isDue = !isRunning && background.Damage.Count == 0
+            && HasGarbage(Math.Max(context.Options.MemtableBytes / 32, MinIntervalsOfWrites * written));
+        lock (context.Gate)
+        {
+            if (context.Closing)
+                return;
+            if (isDue)
+                background.RequestFull();
+            if (!isRunning && !hasSnapshots && written == 0 && context.Counters.WrittenBytes == _writtenBytes)
+                admission.OnNextWrite = ScheduleCheck;
+            else
+                ScheduleCheck();
+        }
+    }
+
+    /// <param name="minBytes">The least garbage that is worth a full compaction, before compression.</param>
+    private bool HasGarbage(long minBytes)
+    {
+        ReadView view = views.Take();
+        try
+        {
+            long bytes = view.Tables.All.Sum(table => table.RawBytes);
+            if (bytes < minBytes)
+                return false;
+            SequenceNumber horizon = context.Snapshots.With(() => commits.Visible)[0];
+            double share = GarbageEstimate.ShareOf(context.TableCache, view, horizon);
+            return share >= MinShare && share * bytes >= minBytes;
+        }
+        catch (StorageException)
+        {
+            // A full compaction could not read this table either. Reads and other compactions report the failure.
+            return false;
+        }
+        finally
+        {
+            view.Release();
+        }
+    }
+}
