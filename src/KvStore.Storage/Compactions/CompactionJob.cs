@@ -46,7 +46,9 @@ internal static class CompactionJob
         var filter = new EntryFilter(snapshots, ranges, new DeeperTables(tables, compaction.OutputLevel));
         List<RangeTombstone> kept = new EntryFilter(snapshots, ranges, new DeeperTables(tables, compaction.OutputLevel))
             .KeptRanges();
-        using var writing = new TableWriting(context, catalog, compaction.OutputLevel, kept, context.Options.TargetTableBytes);
+        // Level 0 is limited by its number of tables.
+        long targetBytes = compaction.OutputLevel == 0 ? long.MaxValue : context.Options.TargetTableBytes;
+        using var writing = new TableWriting(context, catalog, compaction.OutputLevel, kept, targetBytes);
         using InternalIterator entries = Open(context, compaction);
         long unpaced = 0;
         for (entries.SeekToFirst(); entries.Valid; entries.Next())

@@ -14,6 +14,9 @@ namespace KvStore.Storage.Compactions;
 /// </summary>
 internal static class CompactionPicker
 {
+    /// <summary>Level 0 is merged into one table of its own while it overlaps over this many times its size.</summary>
+    private const int MaxLevel0Amplification = 3;
+
     internal static Compaction? Pick(
         TableSet tables, EngineOptions options, IReadOnlySet<FileNumber> busy, SequenceNumber oldestSnapshot)
     {
@@ -114,6 +117,13 @@ internal static class CompactionPicker
         if (tables.Levels[0].Any(table => busy.Contains(table.Number)))
             return null;
         Compaction compaction = Build(tables, 0, 1, OldestOfLevel0(tables));
+        // Otherwise a few small flushes, such as those of checkpoints, would rewrite level 1, and the next backup would copy it.
+        if (compaction.Inputs is { Length: > 1 } inputs && inputs.Length == tables.Levels[0].Length
+            && compaction.Overlapped.Sum(table => table.RawBytes) > MaxLevel0Amplification * inputs.Sum(table => table.RawBytes))
+        {
+            return Build(tables, 0, 0, inputs);
+        }
+
         return compaction.All.Any(table => busy.Contains(table.Number)) ? null : compaction;
     }
 

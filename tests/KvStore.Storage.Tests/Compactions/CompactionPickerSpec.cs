@@ -23,6 +23,15 @@ public class CompactionPickerSpec
         Assert.Equal((0, 1, 2, 1), (picked.Level, picked.OutputLevel, picked.Inputs.Length, picked.Overlapped.Length));
     }
 
+    [Theory]
+    [InlineData(500, 0, 0)]
+    [InlineData(900, 1, 1)]
+    public void Level_0_is_merged_within_itself_while_it_is_small_beside_level_1(long size, int outputLevel, int overlapped)
+    {
+        Compaction picked = Pick(Set((1, "a", "z", 4000), (0, "a", "z", size), (0, "b", "y", size)))!;
+        Assert.Equal((2, outputLevel, overlapped), (picked.Inputs.Length, picked.OutputLevel, picked.Overlapped.Length));
+    }
+
     [Fact]
     public void A_table_that_overlaps_nothing_is_moved()
     {
