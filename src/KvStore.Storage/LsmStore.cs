@@ -342,7 +342,7 @@ public sealed class LsmStore : IDisposable
 
     /// <summary>
     /// Like <see cref="Compact"/> for the whole store, but runs in the background and yields to other compactions. It ends early
-    /// if a table is corrupt. <see cref="StoreStatistics.CompactionRemainingBytes"/> reports its progress.
+    /// if a table is corrupt or the disk fills. <see cref="StoreStatistics.CompactionRemainingBytes"/> reports its progress.
     /// </summary>
     public void StartCompaction()
     {
@@ -388,7 +388,11 @@ public sealed class LsmStore : IDisposable
         {
             var statistics = StoreStatistics.Of(
                 _context, _catalog.Current, _views, LastSequence, _background.Damage, _space.IsFull);
-            return statistics with { CompactionRemainingBytes = _background.FullRemainingBytes };
+            return statistics with
+            {
+                CompactionRemainingBytes = _background.FullRemainingBytes,
+                CompactionWasAbandoned = _background.IsFullAbandoned,
+            };
         }
     }
 

@@ -76,6 +76,9 @@ public sealed record StoreStatistics
     /// <summary>The bytes of tables that a full compaction in the background has yet to rewrite, or null if none runs.</summary>
     public long? CompactionRemainingBytes { get; init; }
 
+    /// <summary>Whether the last such compaction ended early, because the disk was full or a table is corrupt.</summary>
+    public bool CompactionWasAbandoned { get; init; }
+
     internal static StoreStatistics Of(
         StoreContext context,
         TableSet tables,

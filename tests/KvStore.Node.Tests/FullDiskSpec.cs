@@ -26,7 +26,9 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
         for (var i = 0; i < Old; i++) Assert.Equal(RequestResult.Done, (await Put(node, $"old{i}", [1])).Result);
 
         files.CapacityBytes -= files.FreeBytes("/data");
-        for (var i = 0; !node.Disk.IsFull; i++) await Put(node, $"new{i}", new byte[500_000]);
+        var incompressible = new byte[500_000];
+        new Random(1).NextBytes(incompressible);
+        for (var i = 0; !node.Disk.IsFull; i++) await Put(node, $"new{i}", incompressible);
 
         for (var i = 1; i < Old; i++) Assert.Equal(RequestResult.Done, (await Put(node, $"old{i}", null)).Result);
         Assert.Equal(RequestResult.Done, (await Run(node, "DEL", "old0")).Result);

@@ -42,14 +42,15 @@ public sealed partial class LayeringSpec
             "A new project needs a row in LayeringSpec and in ARCHITECTURE.md:");
 
     [Fact]
-    public void Storage_Core_and_Commands_depend_on_the_BCL_alone() =>
+    public void Storage_Core_and_Commands_depend_only_on_the_BCL_and_two_codecs() =>
         Repository.AssertNone(
             from project in (string[])["KvStore.Storage", "KvStore.Core", "KvStore.Commands"]
-            let text = Repository.Text($"src/{project}/{project}.csproj")
-            where text.Contains("PackageReference", StringComparison.Ordinal)
-                || text.Contains("FrameworkReference", StringComparison.Ordinal)
-            select project,
-            "These use no packages:");
+            from line in Repository.Text($"src/{project}/{project}.csproj").Split('\n')
+            where line.Contains("PackageReference", StringComparison.Ordinal)
+                || line.Contains("FrameworkReference", StringComparison.Ordinal)
+            where project != "KvStore.Storage" || line.Split('"') is not [_, "K4os.Compression.LZ4" or "ZstdSharp.Port", _]
+            select $"{project}: {line.Trim()}",
+            "These use no packages, except for the engine's codecs:");
 
     [Fact]
     public void Nothing_in_src_references_tests() =>

@@ -82,7 +82,9 @@ internal static class CompactCommand
     {
         public bool IsRunning => Last?.Is("running") == true;
 
-        public string State => Last is not { } last ? "no answer" : last.Number("damage") > 0 ? "damaged" : Done;
+        public string State => Last is not { } last ? "no answer"
+            : !last.Is("abandoned") ? Done
+            : last.Number("damage") > 0 ? "damaged" : "no space";
 
         public long? Before => BytesOf(First, "table_bytes");
 

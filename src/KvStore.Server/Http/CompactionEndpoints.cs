@@ -25,6 +25,7 @@ internal static class CompactionEndpoints
         {
             schema = 1,
             running = statistics.CompactionRemainingBytes is not null,
+            abandoned = statistics.CompactionWasAbandoned,
             remaining_bytes = statistics.CompactionRemainingBytes ?? 0,
             table_bytes = statistics.Levels.Sum(level => level.Bytes),
             damage = statistics.Damage.Count,

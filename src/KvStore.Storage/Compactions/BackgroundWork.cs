@@ -31,6 +31,7 @@ internal sealed class BackgroundWork(
         context.Scheduler, context.Options.CompactionBytesPerSecond, () => context.Closing);
     private readonly List<CorruptionException> _damage = [];
     private FullCompaction? _full;
+    private Compaction? _fullStep;
     private bool _isFullRequested;
     private bool _flushing;
     private bool _manual;
@@ -43,6 +44,9 @@ internal sealed class BackgroundWork(
     /// <summary>The bytes that the full compaction has yet to rewrite, or null if there is none. Read under the gate.</summary>
     internal long? FullRemainingBytes =>
         _isFullRequested ? catalog.Current.All.Sum(table => table.FileSize) : _full?.RemainingBytes(catalog.Current);
+
+    /// <summary>Whether the last full compaction ended early. Read under the gate.</summary>
+    internal bool IsFullAbandoned { get; private set; }
 
     internal IReadOnlyList<CorruptionException> Damage
     {
@@ -87,7 +91,7 @@ internal sealed class BackgroundWork(
     /// </summary>
     internal void RequestFull()
     {
-        _isFullRequested = true;
+        (_isFullRequested, IsFullAbandoned) = (true, false);
         Schedule();
     }
 
@@ -180,10 +184,11 @@ internal sealed class BackgroundWork(
         if (_full is null || !IsIdle)
             return null;
         // A quarantined table would block it forever.
-        Compaction? step = _quarantined.Count == 0 ? _full.Next(catalog.Current) : null;
-        if (step is null)
+        IsFullAbandoned = _quarantined.Count > 0;
+        _fullStep = IsFullAbandoned ? null : _full.Next(catalog.Current);
+        if (_fullStep is null)
             _full = null;
-        return step;
+        return _fullStep;
     }
 
     private void Begin(Compaction compaction)
@@ -251,6 +256,9 @@ internal sealed class BackgroundWork(
         lock (context.Gate)
         {
             End(compaction);
+            // A full compaction is optional, so it must not fill the disk again and again.
+            if (!done && ReferenceEquals(compaction, _fullStep))
+                (_full, IsFullAbandoned) = (null, true);
             views.Publish();
             context.Scheduler.Wake(context.Gate);
             if (done || !space.IsFull)

@@ -24,7 +24,7 @@ internal static class CompactionPicker
             .Where(level => Score(tables, options, level) >= 1)
             .OrderByDescending(level => Score(tables, options, level)))
         {
-            if (PickFrom(tables, level, busy) is { } sized)
+            if (PickFrom(tables, options, level, busy) is { } sized)
                 return sized;
         }
 
@@ -97,10 +97,10 @@ internal static class CompactionPicker
         return order < 0 || (order == 0 && InternalKey.Kind(table.Largest) == ValueKind.RangeDelete);
     }
 
-    private static Compaction? PickFrom(TableSet tables, int level, IReadOnlySet<FileNumber> busy)
+    private static Compaction? PickFrom(TableSet tables, EngineOptions options, int level, IReadOnlySet<FileNumber> busy)
     {
         if (level == 0)
-            return PickLevel0(tables, busy);
+            return PickLevel0(tables, options, busy);
         return tables.Levels[level]
             .Where(table => !busy.Contains(table.Number))
             .Select(table => Build(tables, level, level + 1, [table]))
@@ -112,20 +112,25 @@ internal static class CompactionPicker
     private static double BytesDraggedAlong(Compaction compaction) =>
         (double)compaction.Overlapped.Sum(table => table.FileSize) / Math.Max(1, compaction.Inputs[0].FileSize);
 
-    private static Compaction? PickLevel0(TableSet tables, IReadOnlySet<FileNumber> busy)
+    private static Compaction? PickLevel0(TableSet tables, EngineOptions options, IReadOnlySet<FileNumber> busy)
     {
         if (tables.Levels[0].Any(table => busy.Contains(table.Number)))
             return null;
         Compaction compaction = Build(tables, 0, 1, OldestOfLevel0(tables));
-        // Otherwise a few small flushes, such as those of checkpoints, would rewrite level 1, and the next backup would copy it.
-        if (compaction.Inputs is { Length: > 1 } inputs && inputs.Length == tables.Levels[0].Length
-            && compaction.Overlapped.Sum(table => table.RawBytes) > MaxLevel0Amplification * inputs.Sum(table => table.RawBytes))
-        {
-            return Build(tables, 0, 0, inputs);
-        }
-
+        if (compaction.Inputs.Length == tables.Levels[0].Length && StaysInLevel0(compaction, options))
+            return Build(tables, 0, 0, compaction.Inputs);
         return compaction.All.Any(table => busy.Contains(table.Number)) ? null : compaction;
     }
+
+    /// <summary>
+    /// Whether the inputs are too small to be worth rewriting level 1, as the flushes of checkpoints are. Tombstones are small
+    /// too, but free space only when they move down.
+    /// </summary>
+    private static bool StaysInLevel0(Compaction compaction, EngineOptions options) =>
+        compaction.Inputs is { Length: > 1 } inputs
+        && compaction.Overlapped.Sum(table => table.RawBytes) > MaxLevel0Amplification * inputs.Sum(table => table.RawBytes)
+        && inputs.All(table => table.RangeTombstones == 0)
+        && inputs.Sum(table => table.Tombstones) < options.TombstoneCompactionRatio * inputs.Sum(table => table.Entries);
 
     private static Compaction? PickTombstones(
         TableSet tables, EngineOptions options, IReadOnlySet<FileNumber> busy, SequenceNumber oldestSnapshot)

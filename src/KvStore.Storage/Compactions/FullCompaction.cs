@@ -4,8 +4,8 @@ using KvStore.Storage.Manifests;
 namespace KvStore.Storage.Compactions;
 
 /// <summary>
-/// A compaction of everything that a store held at one moment, down to the deepest level. It proceeds one table at a time, from
-/// the top, so it needs little extra disk space and other compactions can run between its steps. Later writes do not prolong it.
+/// A compaction of everything that a store held at one moment, down to the deepest level. It proceeds from the top, in steps of
+/// the size of other compactions, which can run in between. Later writes do not prolong it.
 /// </summary>
 /// <param name="Through">The newest write that it includes.</param>
 /// <param name="FirstNew">Tables from this number on were written after its start.</param>

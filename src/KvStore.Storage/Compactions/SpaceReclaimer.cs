@@ -1,5 +1,6 @@
 using KvStore.Storage.Commits;
 using KvStore.Storage.Format;
+using KvStore.Storage.Manifests;
 using KvStore.Storage.Scheduling;
 
 namespace KvStore.Storage.Compactions;
@@ -17,6 +18,9 @@ internal sealed class SpaceReclaimer(
 
     /// <summary>Garbage of fewer intervals' writes than this is left to the compactions that these writes trigger.</summary>
     private const int MinIntervalsOfWrites = 4;
+
+    /// <summary>Allows for the error of the estimate.</summary>
+    private const double SpaceMargin = 1.25;
 
     private long _writtenBytes;
 
@@ -41,7 +45,7 @@ internal sealed class SpaceReclaimer(
         // Read before the estimate: a snapshot that is released during it may leave garbage that the estimate did not count.
         bool hasSnapshots = context.Snapshots.Count > 0;
         bool isDue = !isRunning && background.Damage.Count == 0
-            && HasGarbage(Math.Max(context.Options.MemtableBytes / 32, MinIntervalsOfWrites * written));
+            && IsWorthwhile(Math.Max(context.Options.MemtableBytes / 32, MinIntervalsOfWrites * written));
         lock (context.Gate)
         {
             if (context.Closing)
@@ -56,7 +60,7 @@ internal sealed class SpaceReclaimer(
     }
 
     /// <param name="minBytes">The least garbage that is worth a full compaction, before compression.</param>
-    private bool HasGarbage(long minBytes)
+    private bool IsWorthwhile(long minBytes)
     {
         ReadView view = views.Take();
         try
@@ -66,7 +70,7 @@ internal sealed class SpaceReclaimer(
                 return false;
             SequenceNumber horizon = context.Snapshots.With(() => commits.Visible)[0];
             double share = GarbageEstimate.ShareOf(context.TableCache, view, horizon);
-            return share >= MinShare && share * bytes >= minBytes;
+            return share >= MinShare && share * bytes >= minBytes && HasRoom(view.Tables, share);
         }
         catch (StorageException)
         {
@@ -77,5 +81,14 @@ internal sealed class SpaceReclaimer(
         {
             view.Release();
         }
+    }
+
+    /// <summary>Whether the output of each step fits on the disk. It exceeds neither the input nor all live data.</summary>
+    private bool HasRoom(TableSet tables, double garbageShare)
+    {
+        EngineOptions options = context.Options;
+        long step = Math.Max(tables.BytesOf(0) + tables.BytesOf(1), (options.LevelMultiplier + 2) * options.TargetTableBytes);
+        double live = (1 - garbageShare) * tables.All.Sum(table => table.FileSize);
+        return context.Files.FreeBytes(context.Directory) >= SpaceMargin * Math.Min(step, live);
     }
 }

@@ -33,6 +33,10 @@ public class CompactionPickerSpec
     }
 
     [Fact]
+    public void Tombstones_leave_level_0_however_small_they_are() =>
+        Assert.Equal(1, Pick(Set((1, "a", "z", 4000, 0), (0, "a", "z", 10, 90), (0, "b", "y", 10, 30)))!.OutputLevel);
+
+    [Fact]
     public void A_table_that_overlaps_nothing_is_moved()
     {
         Compaction picked = Pick(Set((0, "a", "b", 10), (0, "x", "z", 10), (1, "m", "n", 10)))!;

@@ -90,6 +90,7 @@ public sealed class ReclaimSpec : IDisposable
         _store.StartCompaction();
         _scheduler.RunAll();
         Assert.Single(_store.Statistics().Damage);
+        Assert.True(_store.Statistics().CompactionWasAbandoned);
         Assert.Null(_store.Statistics().CompactionRemainingBytes);
     }
 
@@ -146,6 +147,26 @@ public sealed class ReclaimSpec : IDisposable
 
         Assert.True(_store.Put(Key(0), "x"u8).IsDone);
         Assert.NotNull(_store.Get(Key(19)));
+    }
+
+    [Fact]
+    public void A_compaction_that_does_not_fit_is_not_started_and_is_abandoned_if_requested()
+    {
+        for (int i = 0; i < Keys; i += 2)
+            _store.Put(Key(i), "x"u8);
+        _store.Flush();
+        _scheduler.RunAll();
+        _files.CapacityBytes = 1 << 30;
+        _files.CapacityBytes -= _files.FreeBytes("/store") - (100 << 10);
+        long compactions = _store.Statistics().Compactions;
+        PassMinute(() => Assert.False(_store.Statistics().DiskIsFull));
+        Assert.Equal(compactions, _store.Statistics().Compactions);
+
+        _store.StartCompaction();
+        _scheduler.RunAll();
+        Assert.True(_store.Statistics().CompactionWasAbandoned);
+        Assert.Null(_store.Statistics().CompactionRemainingBytes);
+        Assert.NotNull(_store.Get(Key(1)));
     }
 
     [Fact]
