@@ -43,14 +43,14 @@ public sealed class GossipActorSpec : TestKit
     }
 
     [Fact]
-    public void After_a_failure_earlier_suspicions_make_no_peer_unreachable()
+    public async Task After_a_failure_earlier_suspicions_make_no_peer_unreachable()
     {
         var gossip = Sys.ActorOf(GossipActor.Props(_node, TestActor), "gossip");
         NextCount();
         _node.Reachability.Publish(new Reachability(1, [Other]));
         Fail(gossip);
-        NextCount();
-        NextCount();
+        // Only the restarted actor can reply. A heartbeat could be from before the failure.
+        await gossip.Ask(GossipActor.GetHeartbeats.Instance, Timeout);
         Assert.True(_node.Reachability.IsReachable(Other));
     }
 
