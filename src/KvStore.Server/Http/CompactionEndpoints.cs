@@ -1,3 +1,4 @@
+using KvStore.Node;
 using KvStore.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -8,13 +9,13 @@ namespace KvStore.Server.Http;
 /// <summary>HTTP routes that start a full compaction of this node's store, and report its progress.</summary>
 internal static class CompactionEndpoints
 {
-    public static void Map(IEndpointRouteBuilder routes, LsmStore store)
+    public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
-        routes.MapRead("/v1/compaction", () => Progress(store));
+        routes.MapRead("/v1/compaction", () => Progress(node.Disk.Store));
         routes.MapPost("/v1/compaction", () =>
         {
-            store.StartCompaction();
-            return Progress(store);
+            node.Disk.Store.StartCompaction();
+            return Progress(node.Disk.Store);
         });
     }
 

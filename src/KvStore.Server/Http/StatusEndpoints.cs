@@ -25,7 +25,7 @@ internal static class StatusEndpoints
         HealingEndpoints.Map(routes, node);
         KeyEndpoints.Map(routes, node);
         StatsEndpoints.Map(routes, node);
-        CompactionEndpoints.Map(routes, node.Disk.Store);
+        CompactionEndpoints.Map(routes, node);
         routes.MapRead("/v1/status", () => Status(node, address));
     }
 
