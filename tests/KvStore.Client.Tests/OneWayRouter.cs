@@ -9,6 +9,7 @@ internal sealed class OneWayRouter : IAsyncDisposable
 {
     private readonly TcpListener _port = new(IPAddress.Loopback, 0);
     private readonly ConcurrentBag<TcpClient> _open = [];
+    private readonly CancellationTokenSource _stopping = new();
     private readonly Task _serving;
     private volatile int _target;
     private volatile TaskCompletionSource? _pause;
@@ -42,8 +43,11 @@ internal sealed class OneWayRouter : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _port.Dispose();
+        // The loop ends first: an accept on a closed listener throws one of several exceptions, depending on the timing.
+        await _stopping.CancelAsync();
         await _serving;
+        _port.Dispose();
+        _stopping.Dispose();
         Resume();
         Cut();
     }
@@ -52,9 +56,9 @@ internal sealed class OneWayRouter : IAsyncDisposable
     {
         try
         {
-            while (true) _ = PassOn(await _port.AcceptTcpClientAsync());
+            while (true) _ = PassOn(await _port.AcceptTcpClientAsync(_stopping.Token));
         }
-        catch (Exception end) when (end is SocketException or ObjectDisposedException)
+        catch (OperationCanceledException)
         {
             // The router has stopped.
         }
