@@ -30,9 +30,7 @@ internal sealed class BackgroundWork(
     private readonly RateLimiter _limiter = new(
         context.Scheduler, context.Options.CompactionBytesPerSecond, () => context.Closing);
     private readonly List<CorruptionException> _damage = [];
-    private FullCompaction? _full;
-    private Compaction? _fullStep;
-    private bool _isFullRequested;
+    private readonly FullCompactionProgress _full = new();
     private bool _flushing;
     private bool _manual;
 
@@ -42,11 +40,11 @@ internal sealed class BackgroundWork(
     internal bool IsIdle => !_flushing && Running == 0 && views.ImmutableCount == 0;
 
     /// <summary>The bytes that the full compaction has yet to rewrite, or null if there is none. Read under the gate.</summary>
-    internal long? FullRemainingBytes =>
-        _isFullRequested ? catalog.Current.All.Sum(table => table.FileSize) : _full?.RemainingBytes(catalog.Current);
+    internal long? FullRemainingBytes => context.Health.Failure is null ? _full.RemainingBytes(catalog.Current) : null;
 
     /// <summary>Whether the last full compaction ended early. Read under the gate.</summary>
-    internal bool IsFullAbandoned { get; private set; }
+    internal bool IsFullAbandoned =>
+        _full.IsAbandoned || (context.Health.Failure is not null && (_full.IsRequested || _full.IsRunning));
 
     internal IReadOnlyList<CorruptionException> Damage
     {
@@ -63,7 +61,7 @@ internal sealed class BackgroundWork(
         admission.Level0Tables = catalog.Current.Levels[0].Length;
         if (context.Closing || context.Health.Failure is not null)
             return;
-        if (_isFullRequested && views.ImmutableCount == 0)
+        if (_full.IsRequested && views.ImmutableCount == 0)
             BeginFull();
         if (!_flushing && views.ImmutableCount > 0)
         {
@@ -91,7 +89,7 @@ internal sealed class BackgroundWork(
     /// </summary>
     internal void RequestFull()
     {
-        (_isFullRequested, IsFullAbandoned) = (true, false);
+        _full.Request();
         Schedule();
     }
 
@@ -166,11 +164,13 @@ internal sealed class BackgroundWork(
     {
         try
         {
-            // The newest tombstones are in the memtable. If the disk has no room, its periodic check schedules another attempt.
-            if (views.Active.Count > 0 && !admission.TryRotate())
-                space.NoteFull();
+            // The newest tombstones are in the memtable.
+            if (views.Active.Count == 0 || admission.TryRotate())
+                _full.Begin(NewFullCompaction());
+            else if (space.IsFull)
+                _full.Abandon();
             else
-                (_full, _isFullRequested) = (NewFullCompaction(), false);
+                space.NoteFull(); // This releases the reserve, and its periodic check schedules another attempt.
         }
         catch (StoreFailedException)
         {
@@ -181,14 +181,12 @@ internal sealed class BackgroundWork(
     /// <summary>Returns the next step of the full compaction, if no other work is running that could change it.</summary>
     private Compaction? PickFullStep()
     {
-        if (_full is null || !IsIdle)
+        if (!_full.IsRunning || !IsIdle)
             return null;
         // A quarantined table would block it forever.
-        IsFullAbandoned = _quarantined.Count > 0;
-        _fullStep = IsFullAbandoned ? null : _full.Next(catalog.Current);
-        if (_fullStep is null)
-            _full = null;
-        return _fullStep;
+        if (_quarantined.Count > 0)
+            _full.Abandon();
+        return _full.NextStep(catalog.Current);
     }
 
     private void Begin(Compaction compaction)
@@ -215,6 +213,7 @@ internal sealed class BackgroundWork(
             firstLogAfter = views.FirstLogAfterOldest();
         }
 
+        bool wasFull = space.IsFull;
         bool done = Guarded([], () =>
         {
             // Entries must be visible before they reach a table, because a compaction may drop only what no future read can see.
@@ -247,6 +246,8 @@ internal sealed class BackgroundWork(
             context.Scheduler.Wake(context.Gate);
             if (done)
                 Schedule();
+            else if (wasFull)
+                _full.Abandon(); // Even the reserve is too small for the flush that it waits for.
         }
     }
 
@@ -256,9 +257,8 @@ internal sealed class BackgroundWork(
         lock (context.Gate)
         {
             End(compaction);
-            // A full compaction is optional, so it must not fill the disk again and again.
-            if (!done && ReferenceEquals(compaction, _fullStep))
-                (_full, IsFullAbandoned) = (null, true);
+            if (!done)
+                _full.OnFailed(compaction);
             views.Publish();
             context.Scheduler.Wake(context.Gate);
             if (done || !space.IsFull)

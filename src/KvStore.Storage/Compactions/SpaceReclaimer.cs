@@ -24,6 +24,15 @@ internal sealed class SpaceReclaimer(
 
     private long _writtenBytes;
 
+    private enum Verdict
+    {
+        NotDue,
+        Due,
+
+        /// <summary>It is due once the disk has more room, which needs no write to the store.</summary>
+        NoRoom,
+    }
+
     internal void ScheduleCheck()
     {
         if (context.Options.ReclaimInterval > TimeSpan.Zero)
@@ -44,15 +53,17 @@ internal sealed class SpaceReclaimer(
 
         // Read before the estimate: a snapshot that is released during it may leave garbage that the estimate did not count.
         bool hasSnapshots = context.Snapshots.Count > 0;
-        bool isDue = !isRunning && background.Damage.Count == 0
-            && IsWorthwhile(Math.Max(context.Options.MemtableBytes / 32, MinIntervalsOfWrites * written));
+        Verdict verdict = isRunning || background.Damage.Count > 0
+            ? Verdict.NotDue
+            : Judge(Math.Max(context.Options.MemtableBytes / 32, MinIntervalsOfWrites * written));
         lock (context.Gate)
         {
             if (context.Closing)
                 return;
-            if (isDue)
+            if (verdict == Verdict.Due)
                 background.RequestFull();
-            if (!isRunning && !hasSnapshots && written == 0 && context.Counters.WrittenBytes == _writtenBytes)
+            bool isUnchanged = written == 0 && context.Counters.WrittenBytes == _writtenBytes;
+            if (verdict != Verdict.NoRoom && !isRunning && !hasSnapshots && isUnchanged)
                 admission.OnNextWrite = ScheduleCheck;
             else
                 ScheduleCheck();
@@ -60,22 +71,24 @@ internal sealed class SpaceReclaimer(
     }
 
     /// <param name="minBytes">The least garbage that is worth a full compaction, before compression.</param>
-    private bool IsWorthwhile(long minBytes)
+    private Verdict Judge(long minBytes)
     {
         ReadView view = views.Take();
         try
         {
             long bytes = view.Tables.All.Sum(table => table.RawBytes);
             if (bytes < minBytes)
-                return false;
+                return Verdict.NotDue;
             SequenceNumber horizon = context.Snapshots.With(() => commits.Visible)[0];
             double share = GarbageEstimate.ShareOf(context.TableCache, view, horizon);
-            return share >= MinShare && share * bytes >= minBytes && HasRoom(view.Tables, share);
+            return share < MinShare || share * bytes < minBytes ? Verdict.NotDue
+                : HasRoom(view.Tables, share) ? Verdict.Due
+                : Verdict.NoRoom;
         }
         catch (StorageException)
         {
             // A full compaction could not read this table either. Reads and other compactions report the failure.
-            return false;
+            return Verdict.NotDue;
         }
         finally
         {

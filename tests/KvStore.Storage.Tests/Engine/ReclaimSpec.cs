@@ -156,8 +156,7 @@ public sealed class ReclaimSpec : IDisposable
             _store.Put(Key(i), "x"u8);
         _store.Flush();
         _scheduler.RunAll();
-        _files.CapacityBytes = 1 << 30;
-        _files.CapacityBytes -= _files.FreeBytes("/store") - (100 << 10);
+        LeaveFree(100 << 10);
         long compactions = _store.Statistics().Compactions;
         PassMinute(() => Assert.False(_store.Statistics().DiskIsFull));
         Assert.Equal(compactions, _store.Statistics().Compactions);
@@ -167,6 +166,41 @@ public sealed class ReclaimSpec : IDisposable
         Assert.True(_store.Statistics().CompactionWasAbandoned);
         Assert.Null(_store.Statistics().CompactionRemainingBytes);
         Assert.NotNull(_store.Get(Key(1)));
+    }
+
+    [Fact]
+    public void Garbage_is_freed_without_a_write_once_the_disk_has_room_for_it()
+    {
+        for (int i = 0; i < Keys; i += 2)
+            _store.Put(Key(i), "x"u8);
+        _store.Flush();
+        _scheduler.RunAll();
+        LeaveFree(100 << 10);
+        PassMinute();
+        Assert.InRange(TableBytes, Full, 2 * Full);
+
+        _files.CapacityBytes = 1 << 30;
+        PassMinute();
+        Assert.InRange(TableBytes, 1, Full * 6 / 10);
+    }
+
+    [Fact]
+    public void A_requested_compaction_is_abandoned_if_other_programs_keep_the_disk_full()
+    {
+        PutAll(100);
+        _scheduler.RunAll();
+        LeaveFree(0);
+        _store.StartCompaction();
+        for (int step = 0; _store.Statistics().CompactionRemainingBytes is not null; step++)
+        {
+            Assert.InRange(step, 0, 1000);
+            LeaveFree(0);
+            if (!_scheduler.RunOne())
+                _scheduler.Advance(TimeSpan.FromMilliseconds(200));
+        }
+
+        Assert.True(_store.Statistics().CompactionWasAbandoned);
+        Assert.Equal(100, _store.Get(Key(1))!.Length);
     }
 
     [Fact]
@@ -192,6 +226,12 @@ public sealed class ReclaimSpec : IDisposable
         TargetTableBytes = 128 << 10,
         ReserveBytes = 1 << 20,
     });
+
+    private void LeaveFree(long bytes)
+    {
+        _files.CapacityBytes = 1 << 30;
+        _files.CapacityBytes -= _files.FreeBytes("/store") - bytes;
+    }
 
     private void PutAll(int valueBytes)
     {
