@@ -68,6 +68,12 @@ public sealed record EngineOptions
     /// <summary>Bytes of table blocks kept in memory.</summary>
     public long BlockCacheBytes { get; init; } = 64L << 20;
 
+    /// <summary>
+    /// Whether the indexes and filters of open tables count toward <see cref="BlockCacheBytes"/>. They may take three quarters of
+    /// it; beyond that, the least recently used tables are closed.
+    /// </summary>
+    public bool CacheIncludesIndexes { get; init; }
+
     /// <summary>The maximum number of open table files.</summary>
     public int MaxOpenTables { get; init; } = 1000;
 

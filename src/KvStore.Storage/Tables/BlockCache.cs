@@ -56,6 +56,13 @@ public sealed unsafe class BlockCache : IDisposable
         return ShardOf(hash).TryPin(hash, file, offset, out pin);
     }
 
+    /// <summary>Sets the part of the capacity that other data uses, and evicts blocks to free it.</summary>
+    internal void Reserve(long bytes)
+    {
+        foreach (BlockCacheShard shard in _shards)
+            shard.Reserve(bytes / _shards.Length);
+    }
+
     /// <summary>Counts a block that must be read from its file.</summary>
     internal void NoteMiss() => _misses++;
 

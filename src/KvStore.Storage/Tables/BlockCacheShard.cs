@@ -20,6 +20,7 @@ internal sealed unsafe class BlockCacheShard
     private readonly BlockCacheSlot* _slots;
     private uint _hand;     // The next slot for the CLOCK hand.
     private long _used;
+    private long _reserved;
     private long _evictedHits;
 
     public BlockCacheShard(long capacity, int typicalBlockSize)
@@ -53,6 +54,16 @@ internal sealed unsafe class BlockCacheShard
         }
     }
 
+    /// <summary>Sets the part of the capacity that is not for blocks, and evicts unpinned blocks to free it.</summary>
+    public void Reserve(long bytes)
+    {
+        lock (_lock)
+        {
+            _reserved = Math.Min(bytes, _capacity);
+            MakeRoom(0);
+        }
+    }
+
     public bool TryPin(ulong hash, ulong file, long offset, out BlockPin pin)
     {
         BlockCacheSlot* slot = Find(hash, file, offset);
@@ -77,7 +88,7 @@ internal sealed unsafe class BlockCacheShard
                 return new BlockPin(slot->Memory, slot->Length, slot);
             }
 
-            if (charge > _capacity || !MakeRoom(charge) || (slot = EmptySlot(hash)) == null)
+            if (charge > _capacity - _reserved || !MakeRoom(charge) || (slot = EmptySlot(hash)) == null)
                 return new BlockPin(memory, length, null);
             slot->File = file;
             slot->Offset = offset;
@@ -130,7 +141,7 @@ internal sealed unsafe class BlockCacheShard
     private bool MakeRoom(int charge)
     {
         uint slots = _bucketCount * SlotsPerBucket;
-        for (long steps = (BlockCacheSlot.MostUses + 1L) * slots; _used + charge > _capacity; steps--)
+        for (long steps = (BlockCacheSlot.MostUses + 1L) * slots; _used + charge > _capacity - _reserved; steps--)
         {
             if (steps == 0)
                 return false;

@@ -5,8 +5,8 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage.Tables;
 
 /// <summary>
-/// The open tables of a store: at most <see cref="EngineOptions.MaxOpenTables"/>, plus those in use. Owned by the engine.
-/// Thread-safe.
+/// The open tables of a store: at most <see cref="EngineOptions.MaxOpenTables"/>, or as many as
+/// <see cref="EngineOptions.CacheIncludesIndexes"/> allows, plus those in use. Owned by the engine. Thread-safe.
 /// <para>Invariants:
 /// 1. Leasing an open table takes one atomic addition and no lock.
 /// 2. A table is closed once the cache has evicted it and its last lease is returned.
@@ -15,9 +15,14 @@ namespace KvStore.Storage.Tables;
 public sealed class TableCache(IFileSystem fileSystem, string directory, EngineOptions options, BlockCache? blocks) : IDisposable
 {
     private const int WorthSweeping = 16;
+
+    /// <summary>Without this, a store with a tiny cache would open a table for each read.</summary>
+    private const long MinIndexBytes = 1 << 20;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<FileNumber, OpenTable> _open = [];
     private readonly Queue<OpenTable> _clock = new(); // In opening order; a recently used table gets a second chance.
+    private long _memorySize;
     private bool _disposed;
 
     /// <summary>The number of tables that the cache keeps open.</summary>
@@ -46,9 +51,12 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
         get
         {
             lock (_lock)
-                return _open.Values.Sum(table => table.Reader.MemorySize);
+                return _memorySize;
         }
     }
+
+    private bool HasTooMany => _open.Count > options.MaxOpenTables
+        || (options.CacheIncludesIndexes && _memorySize > Math.Max(MinIndexBytes, options.BlockCacheBytes / 4 * 3));
 
     /// <summary>Opens the table if necessary, and keeps it open until the lease is disposed.</summary>
     /// <exception cref="StorageException">The file is missing, damaged or of another format.</exception>
@@ -80,7 +88,8 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
         OpenTable? open;
         lock (_lock)
         {
-            _open.Remove(number, out open);
+            if (_open.Remove(number, out open))
+                Charge(-open.Reader.MemorySize);
             if (_clock.Count > (2 * _open.Count) + WorthSweeping)
                 Sweep();
         }
@@ -97,6 +106,7 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
             _disposed = true;
             tables = [.. _open.Values];
             _open.Clear();
+            _memorySize = 0;
             _clock.Clear();
         }
         foreach (OpenTable table in tables)
@@ -125,6 +135,7 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
             }
             opened.TryAcquire();
             _open[info.Number] = opened;
+            Charge(opened.Reader.MemorySize);
             _clock.Enqueue(opened);
             Volatile.Write(ref info.CacheSlot, opened);
         }
@@ -144,6 +155,13 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
         }
     }
 
+    private void Charge(long bytes)
+    {
+        _memorySize += bytes;
+        if (options.CacheIncludesIndexes)
+            blocks?.Reserve(_memorySize);
+    }
+
     /// <summary>Removes evicted tables from the queue, which nothing else does while few tables are open.</summary>
     private void Sweep()
     {
@@ -160,7 +178,7 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
         List<OpenTable> abandoned = [];
         lock (_lock)
         {
-            for (int turns = 2 * _clock.Count; _open.Count > options.MaxOpenTables && turns > 0; turns--)
+            for (int turns = 2 * _clock.Count; HasTooMany && turns > 0; turns--)
             {
                 OpenTable table = _clock.Dequeue();
                 if (!_open.TryGetValue(table.Reader.Info.Number, out OpenTable? current) || current != table)
@@ -172,6 +190,7 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
                     continue;
                 }
                 _open.Remove(table.Reader.Info.Number);
+                Charge(-table.Reader.MemorySize);
                 abandoned.Add(table);
             }
         }

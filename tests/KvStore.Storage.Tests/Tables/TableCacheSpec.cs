@@ -45,6 +45,25 @@ public sealed class TableCacheSpec : IDisposable
     }
 
     [Fact]
+    public void Indexes_and_filters_share_the_capacity_of_the_block_cache()
+    {
+        var options = new EngineOptions { BlockCacheBytes = 2 << 20, CacheIncludesIndexes = true, BloomBitsPerKey = 64 };
+        Entry[] entries = [.. Enumerable.Range(0, 30_000).Select(n => Entry.Put($"key{n:D6}", 1, "value"))];
+        using var blocks = new BlockCache(options.BlockCacheBytes);
+        using var cache = new TableCache(_files, "db", options, blocks);
+        for (ulong number = 11; number <= 20; number++)
+        {
+            using TableLease lease = cache.Acquire(_files.Write(number, entries, options));
+            for (int n = 0; n < entries.Length; n += 50)
+                Assert.Equal(LookupState.Found, lease.Reader.Get(Entry.Bytes($"key{n:D6}"), 9, out _));
+            Assert.InRange(blocks.UsedBytes + cache.MemorySize, 1, options.BlockCacheBytes);
+        }
+
+        Assert.InRange(cache.OpenTables, 4, 6);
+        Assert.True(blocks.UsedBytes > options.BlockCacheBytes / 5);
+    }
+
+    [Fact]
     public void A_table_on_lease_stays_open_while_others_come_and_go()
     {
         TableLease lease = _cache.Acquire(_tables[0]);
