@@ -3,6 +3,7 @@ using Akka.TestKit.Xunit2;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
@@ -19,7 +20,7 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
     private ulong _requests;
 
     [Fact]
-    public async Task Deletes_work_while_writes_are_refused()
+    public async Task Deletes_work_while_writes_are_refused_with_the_reason()
     {
         var files = new MemoryFileSystem { CapacityBytes = 256 << 20 };
         var node = await TestNodes.Start(Sys, init: true, files);
@@ -28,28 +29,37 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
         files.CapacityBytes -= files.FreeBytes("/data");
         var incompressible = new byte[500_000];
         new Random(1).NextBytes(incompressible);
-        for (var i = 0; !node.Disk.IsFull; i++) await Put(node, $"new{i}", incompressible);
+        for (var i = 0; !node.Disk.IsFull; i++) await Put<IWireMessage>(node, $"new{i}", incompressible);
+        await AwaitAssertAsync(() => Assert.Equal(SlowReason.DiskFull, node.SlowReasonOf(node.Settings.Id)), Timeout);
 
         for (var i = 1; i < Old; i++) Assert.Equal(RequestResult.Done, (await Put(node, $"old{i}", null)).Result);
-        Assert.Equal(RequestResult.Done, (await Run(node, "DEL", "old0")).Result);
-        Assert.Equal(RequestResult.NotDone, (await Run(node, "INCR", "refused")).Result);
-        Assert.True(node.Disk.IsFull);
-        Assert.NotEqual(RequestResult.Done, (await Put(node, "refused", [1])).Result);
+        Assert.Equal(RequestResult.Done, (await Run<ClientProtocol.CommandDone>(node, "DEL", "old0")).Result);
+        AssertDiskFull(await Run<ClientProtocol.BadRequest>(node, "INCR", "refused"));
+        AssertDiskFull(await Put<ClientProtocol.BadRequest>(node, "refused", [1]));
     }
 
-    private Task<ClientProtocol.CommandDone> Run(KvNode node, string command, string key) =>
-        node.Coordinator.Ask<ClientProtocol.CommandDone>(
+    private static void AssertDiskFull(ClientProtocol.BadRequest refusal)
+    {
+        Assert.True(refusal.IsTemporary);
+        Assert.StartsWith("The disk is full on node", refusal.Reason, StringComparison.Ordinal);
+    }
+
+    private Task<T> Run<T>(KvNode node, string command, string key) =>
+        node.Coordinator.Ask<T>(
             new ClientProtocol.RunCommand(
                 new RequestId(1, ++_requests), new BucketKey(BucketName.Default, Key.Of(key)),
                 InvocationCodec.Encode(new Invocation(command, [Key.Of(key).Memory])), Timeout),
             Timeout);
 
-    private Task<ClientProtocol.PutDone> Put(KvNode node, string key, byte[]? value)
+    private Task<ClientProtocol.PutDone> Put(KvNode node, string key, byte[]? value) =>
+        Put<ClientProtocol.PutDone>(node, key, value);
+
+    private Task<T> Put<T>(KvNode node, string key, byte[]? value)
     {
         ReadOnlyMemory<byte>? bytes = null;
         if (value is not null) bytes = value;
         var put = new ClientProtocol.Put(
             new RequestId(1, ++_requests), new BucketKey(BucketName.Default, Key.Of(key)), bytes, TimeSpan.FromSeconds(5));
-        return node.Coordinator.Ask<ClientProtocol.PutDone>(put, Timeout);
+        return node.Coordinator.Ask<T>(put, Timeout);
     }
 }

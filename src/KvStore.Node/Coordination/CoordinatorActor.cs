@@ -92,11 +92,11 @@ internal sealed class CoordinatorActor : UntypedActor
         switch (message)
         {
             case ClientProtocol.Get get: OnGet(get); break;
-            case ClientProtocol.Put put: OnPut(put, new Arrival(Sender)); break;
+            case ClientProtocol.Put put: OnPut(put, ArrivalOf(put)); break;
             case LeaderProtocol.RoutedRequest routed: OnRouted(routed, Sender); break;
             case ClientProtocol.RunCommand command: OnClientCommand(command); break;
             case StartBatch start: _aggregates.Start(start.Batch); break;
-            case ClientProtocol.DoRegister request: OnRegister(request, new Arrival(Sender)); break;
+            case ClientProtocol.DoRegister request: OnRegister(request, ArrivalOf(request)); break;
             case InternalCommand own: OnCommand(own.Command, new Arrival(Sender)); break;
             case ClientProtocol.ListKeys list: OnList(list); break;
             case QuorumCount.CountKeys count: OnCount(count); break;
@@ -134,6 +134,8 @@ internal sealed class CoordinatorActor : UntypedActor
         else _leaders.Remove(leader);
         OnLeaderClosed(leader);
     }
+
+    private Arrival ArrivalOf(ClientProtocol.ILeaderRequest request) => new(FullDiskReply.For(Sender, _context, request.Key));
 
     private void OnGet(ClientProtocol.Get get)
     {
@@ -246,7 +248,7 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         if (request.Key.Bucket.IsReserved && Sender is not Links.ReplyRef && !InternalBuckets.OnlyReads(request))
             Refuse(request, Sender, InternalBuckets.Refusal(request.Key.Bucket));
-        else OnCommand(request, new Arrival(Sender));
+        else OnCommand(request, ArrivalOf(request));
     }
 
     private void OnCommand(ClientProtocol.RunCommand request, in Arrival arrival)
