@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Node.Coordination;
 using KvStore.Node.Links;
@@ -21,9 +20,9 @@ internal static class ClientListener
     /// <summary>The send buffer limit for a slow client, in bytes: two replies of the maximum size.</summary>
     private const int BufferBytes = 64 << 20;
 
-    public static void Open(
-        ActorSystem system, IActorRef coordinator, ClusterId cluster, NodeId node, Func<StorageHealth> storage)
+    public static void Open(ActorSystem system, IActorRef coordinator, NodeContext node)
     {
+        var cluster = node.Ring.Value!.Cluster;
         var transport = SocketTransport.Of(system);
         if (transport is null && !system.Settings.HasCluster) return;
         var stopped = coordinator.WatchAsync();
@@ -31,7 +30,7 @@ internal static class ClientListener
         if (transport is null) return;
         var log = Logging.GetLogger(system, typeof(ClientListener));
         Answer(ClientHandshake.ForRing, message => message is ClientProtocol.GetRing);
-        Answer(ClientHandshake.For(cluster, node),
+        Answer(ClientHandshake.For(cluster, node.Settings.Id),
             message => message is ClientProtocol.GetRing or ClientProtocol.IClientRequest or ClientProtocol.ChangeBucket);
 
         void Answer(string name, Func<IWireMessage, bool> accepts) =>
@@ -41,7 +40,8 @@ internal static class ClientListener
         // for a timeout.
         async Task Serve(DirectConnection connection, Func<IWireMessage, bool> accepts)
         {
-            var client = new ClientConnection(connection, coordinator, accepts, system.Scheduler, storage, log);
+            var client = new ClientConnection(
+                connection, coordinator, accepts, system.Scheduler, () => node.Disk.Health, node.RequestMemory, log);
             if (await Task.WhenAny(client.Read(), stopped) == stopped) connection.End();
         }
     }

@@ -6,6 +6,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
 using KvStore.Node.Clocks;
+using KvStore.Node.Memory;
 using KvStore.Node.Settings;
 using KvStore.Server.Requests;
 using KvStore.Transport.Loop;
@@ -36,6 +37,9 @@ internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settin
 
     /// <summary>Shared by all Redis connections of the node.</summary>
     public ValueSizeEstimate ValueSizes { get; } = new(settings.Limits.ValueBytes);
+
+    /// <summary>The memory that the requests of all listeners share.</summary>
+    public RequestMemory Memory { get; init; } = new(settings.Memory.RequestBytes);
 
     /// <summary>The default and maximum time budget of a request.</summary>
     public TimeSpan MaxBudget => settings.Timeouts.Request;

@@ -158,7 +158,11 @@ internal static class NodeHost
                 FirstBucket = listeners.Resp.Bucket,
             });
         builder.Services.AddSingleton(services => new KeySpaces(
-            new KeyValueGateway(node.Coordinator, node.Settings, loop) { Clock = NodeClock.Of(node) },
+            new KeyValueGateway(node.Coordinator, node.Settings, loop)
+            {
+                Clock = NodeClock.Of(node),
+                Memory = node.RequestMemory,
+            },
             new BucketChanges(node.RingOwner), () => node.Ring, services.GetRequiredService<ListenerMetrics>()));
         builder.Services.AddSingleton(services => new RespListener(
             services.GetRequiredService<KeySpaces>(), services.GetRequiredService<RespConnections>(), listeners.Resp.Password,

@@ -40,6 +40,11 @@ internal static class Program
             if (process.RunsAsBatch && BatchScheduling.Begin() is { } why)
                 await Console.Error.WriteLineAsync(
                     $"KvStore.Server: kv-store.process.scheduling = batch does not work here ({why}). The node runs anyway.");
+            if (node.Memory.IsStrict && !node.Storage.InMemory)
+            {
+                ProcessMemory.LimitHeap(node.Memory.HeapBytes(node.Storage));
+                NativeHeap.LimitRetention();
+            }
             node = node.Under(FolderOf(arguments.ConfigFile));
             var startup = new NodeStartup(NodeId.Read(RandomNumberGenerator.GetBytes(NodeId.Size))) { Init = arguments.Init };
             if (arguments.Recover) return await RecoverMode.Run(configuration, node, startup, arguments);

@@ -9,6 +9,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.Links;
+using KvStore.Node.Memory;
 using KvStore.Transport;
 using KvStore.Wire;
 
@@ -39,7 +40,8 @@ public sealed class FrozenNodeSpec : TestKit, IAsyncLifetime
             var coordinator = _nodes.ActorOf(Props.Create(() => new Coordinator(node, _ring, _started)));
             SocketTransport.Of(_nodes)!.Connections.Answer(
                 ClientHandshake.For(Rings.Cluster, node), 1 << 20, connection => _ = new ClientConnection(
-                    connection, coordinator, static _ => true, _nodes.Scheduler, static () => default, NoLogger.Instance).Read());
+                    connection, coordinator, static _ => true, _nodes.Scheduler, static () => default,
+                    new RequestMemory(1 << 20), NoLogger.Instance).Read());
         }
     }
 

@@ -15,15 +15,18 @@ internal sealed class RealCluster : IAsyncDisposable
 
     private readonly int _nodes;
 
-    /// <summary>Null for the default.</summary>
-    private int? _partitions;
+    /// <summary>A setting as an environment variable, NAME=VALUE; null for none.</summary>
+    private string? _setting;
 
     private RealCluster(int nodes, int portOffset) => (_nodes, _portOffset) = (nodes, portOffset);
 
     /// <summary>A cluster with <see cref="TestLength.Partitions"/> partitions.</summary>
     /// <param name="more">Further arguments of kv up.</param>
     public static Task<RealCluster> Up(int nodes, int portOffset, params string[] more) =>
-        new RealCluster(nodes, portOffset) { _partitions = TestLength.Partitions }.Create(more);
+        new RealCluster(nodes, portOffset) { _setting = $"KV_STORE__CLUSTER__PARTITIONS={TestLength.Partitions}" }.Create(more);
+
+    public static Task<RealCluster> UpWithSetting(int nodes, int portOffset, string variable) =>
+        new RealCluster(nodes, portOffset) { _setting = variable }.Create([]);
 
     public static Task<RealCluster> UpWithDefaults(int nodes, int portOffset) => new RealCluster(nodes, portOffset).Create([]);
 
@@ -55,10 +58,9 @@ internal sealed class RealCluster : IAsyncDisposable
     public RealNode JoiningNode(int number, string settings = "") => RealNode.JoiningNode(
         Path.Combine(_directory, $"{number}"), NodePorts.Of(_portOffset, number), RemotingPort(1), settings);
 
-    public Task<Ended> Kv(params string[] arguments) => _partitions is null
+    public Task<Ended> Kv(params string[] arguments) => _setting is null
         ? Programs.Kv([.. arguments, "--data", _directory])
-        : Programs.Run(
-            "env", [$"KV_STORE__CLUSTER__PARTITIONS={_partitions}", "dotnet", Programs.Cli, .. arguments, "--data", _directory]);
+        : Programs.Run("env", [_setting, "dotnet", Programs.Cli, .. arguments, "--data", _directory]);
 
     /// <summary>Like <see cref="Kv"/>, with another build.</summary>
     public Task<Ended> KvOf(NodeBuild build, params string[] arguments) =>

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Health;
 using KvStore.Node.Coordination;
+using KvStore.Node.Memory;
 using KvStore.Transport.Connections;
 using KvStore.Wire;
 
@@ -10,25 +11,33 @@ namespace KvStore.Node.Links;
 
 /// <summary>
 /// The node's end of a client's direct connection. Forwards requests to the coordinator, and sends messages told to this ref back
-/// to the client. It answers pings itself, and refuses the requests that it reads after their deadline. Thread-safe.
+/// to the client. It answers pings itself, and refuses the requests that it reads after their deadline. After a large request, it
+/// stops reading until the node has memory for another. Thread-safe.
 /// </summary>
 /// <param name="connection">The connection.</param>
 /// <param name="coordinator">The actor that handles the requests.</param>
 /// <param name="accepts">Selects the messages that are allowed on this connection.</param>
 /// <param name="time">The node's clock.</param>
 /// <param name="storage">Returns the state of the node's storage.</param>
+/// <param name="memory">The node's memory for requests.</param>
 /// <param name="log">The node's log.</param>
 internal sealed class ClientConnection(
     DirectConnection connection, IActorRef coordinator, Func<IWireMessage, bool> accepts, ITimeProvider time,
-    Func<StorageHealth> storage, ILoggingAdapter log)
+    Func<StorageHealth> storage, RequestMemory memory, ILoggingAdapter log)
     : MinimalActorRef
 {
+    private readonly LargeRequests _large = new(memory.Open());
+
     public override ActorPath Path { get; } = coordinator.Path / "line";
 
     public override IActorRefProvider Provider => ((IInternalActorRef)coordinator).Provider;
 
     /// <summary>Reads requests until either side closes the connection.</summary>
-    public async Task Read() => log.Debug("A client connection has closed: {0}", await connection.Read(OnFrame));
+    public async Task Read()
+    {
+        log.Debug("A client connection has closed: {0}", await connection.Read(OnFrame, _large.WaitForRoom));
+        _large.Close();
+    }
 
     protected override void TellInternal(object message, IActorRef sender)
     {
@@ -48,12 +57,14 @@ internal sealed class ClientConnection(
             var timed = message as ClientConnectionProtocol.Timed;
             if (timed is not null) message = WireCodec.DecodeNumbered(bytes = timed.Request);
             var now = time.MonotonicClock;
+            _large.Expire(now);
             if (message is ClientConnectionProtocol.Ping ping)
                 Reply(new ClientConnectionProtocol.Pong(ping.SentAt, now, storage()));
             else if (!accepts(message))
                 log.Warning("A client has sent {0}, which is not a request. It was dropped", message.GetType().Name);
-            else if (timed is null) coordinator.Tell(message, this);
-            else if (now < timed.StartBy) coordinator.Tell(ClientDeadline.Apply(message, timed.StartBy, now), this);
+            else if (timed is null) coordinator.Tell(message, _large.Charge(this, bytes.Length, now));
+            else if (now < timed.StartBy)
+                coordinator.Tell(ClientDeadline.Apply(message, timed.StartBy, now), _large.Charge(this, bytes.Length, now));
             else
             {
                 RequestCounters.OnRefused("expired");

@@ -23,6 +23,8 @@ public sealed record NodeSettings(
     /// <summary>Section <c>akka.remote.dot-netty.tcp</c>.</summary>
     public required RemotingSettings Remoting { get; init; }
 
+    internal MemoryBudget Memory { get; init; } = MemoryBudget.Automatic(null, ProcessMemory.Available, isStandalone: false);
+
     /// <exception cref="SettingsException">The settings are invalid. The message lists every error.</exception>
     public static NodeSettings Read(Config config)
     {
@@ -36,11 +38,13 @@ public sealed record NodeSettings(
     public static NodeSettings Read(SettingsReader reader)
     {
         var cluster = ClusterSettings.Read(reader);
+        var memory = MemoryBudget.Read(reader);
         var settings = new NodeSettings(
             ReadId(reader), cluster, QuorumSettings.Read(reader), TimeoutSettings.Read(reader), LimitSettings.Read(reader),
-            StorageSettings.Read(reader))
+            StorageSettings.Read(reader, memory))
         {
-            Links = LinkSettings.Read(reader),
+            Memory = memory,
+            Links = LinkSettings.Read(reader, memory),
             Hints = HintSettings.Read(reader),
             AntiEntropy = AntiEntropySettings.Read(reader),
             Remoting = RemotingSettings.Read(reader),

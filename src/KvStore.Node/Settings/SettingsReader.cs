@@ -25,6 +25,8 @@ public sealed class SettingsReader(Config config, Func<string, string?>? where =
     /// </summary>
     internal Func<string, string, bool> PrefersFormer { get; init; } = (former, _) => config.HasPath(former);
 
+    internal bool IsStandalone => ConfigurationFiles.IsStandalone(config);
+
     /// <exception cref="SettingsException">Any setting read so far was missing, unreadable or out of range.</exception>
     public void ThrowIfAny()
     {
@@ -52,6 +54,13 @@ public sealed class SettingsReader(Config config, Func<string, string?>? where =
         InRange(
             path, "a size (100 b, 64 KiB, 1 MiB, 2 GiB)", value => Plain(value).GetByteSize() ?? throw new FormatException(), min,
             max);
+
+    /// <summary>Reads a size. Returns null for "auto".</summary>
+    internal long? BytesOrAuto(string path, long min, long max)
+    {
+        _read.Add(path);
+        return OfTheRuntime(path) == "auto" ? null : Bytes(path, min, max);
+    }
 
     public bool Flag(string path) =>
         TryRead(path, "on or off", value => SettingValueParser.Flag(TextOf(value)) ?? throw new FormatException(), out var flag)

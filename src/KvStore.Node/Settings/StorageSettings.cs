@@ -23,7 +23,7 @@ public sealed record StorageSettings(
     /// <summary>The compression of new tables, once the cluster version allows it.</summary>
     internal (Compression Level0, Compression Deeper) Compressions { get; init; }
 
-    internal static StorageSettings Read(SettingsReader reader)
+    internal static StorageSettings Read(SettingsReader reader, MemoryBudget memory)
     {
         var directory = reader.Text($"{Section}.directory");
         if (directory.Length == 0) reader.Mistake($"{Section}.directory", "is empty. Set it to a directory for this node alone");
@@ -31,9 +31,9 @@ public sealed record StorageSettings(
             directory,
             ReadSync(reader),
             reader.Duration($"{Section}.sync-interval", TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1)),
-            reader.Bytes($"{Section}.memtable-bytes", 64 << 10, 1 << 30),
+            reader.BytesOrAuto($"{Section}.memtable-bytes", 64 << 10, 1 << 30) ?? memory.MemtableBytes,
             reader.Int($"{Section}.memtables", 1, 16),
-            reader.Bytes($"{Section}.cache-bytes", 0, 1L << 40),
+            reader.BytesOrAuto($"{Section}.cache-bytes", 0, 1L << 40) ?? memory.CacheBytes,
             reader.Int($"{Section}.open-tables", 10, 1_000_000),
             reader.Int($"{Section}.compaction-threads", 1, 64),
             reader.Bytes($"{Section}.compaction-rate", 0, 1L << 40),
@@ -57,6 +57,9 @@ public sealed record StorageSettings(
         MaxBatchBytes = 1 << 30,
         MaxImmutableMemtables = Memtables,
         BlockCacheBytes = CacheBytes,
+        CacheIncludesIndexes = true,
+        // A small cache has no room for whole indexes, so it loads them in parts.
+        IndexPartitionSize = (int)Math.Clamp(CacheBytes / 8192, 4 << 10, 64 << 10),
         MaxOpenTables = OpenTables,
         CompactionThreads = CompactionThreads,
         CompactionBytesPerSecond = CompactionRate,

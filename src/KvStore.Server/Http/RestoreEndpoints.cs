@@ -2,6 +2,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
+using KvStore.Node.Memory;
 using KvStore.Server.Keys;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Builder;
@@ -21,7 +22,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces)
         Problem.Wrong(
             "the body is not what kv restore of this release sends. Nothing was changed. Use the kv of the node's release.");
 
-    private readonly ValueMemoryBudget _held = new(4L * RestoreBatch.MaxBytes);
+    private readonly RequestMemory _held = new(4L * RequestMemory.CopiesOfWrite * RestoreBatch.MaxBytes);
     private readonly RestoredKeys _keys = new(spaces);
 
     public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces)

@@ -1,3 +1,4 @@
+using KvStore.Node.Memory;
 using KvStore.Server.Keys;
 using Microsoft.AspNetCore.Http;
 
@@ -16,12 +17,12 @@ internal static class ValueBody
     private const int FirstBytes = 16 * 1024;
 
     public static readonly Problem Busy =
-        new("BUSY", "this node's memory limit for HTTP values is reached; nothing was done, try again or use another node");
+        new("BUSY", "this node's memory limit for requests is reached; nothing was done, try again or use another node");
 
     /// <param name="request">The request.</param>
     /// <param name="most">The maximum size of the value in bytes.</param>
     /// <param name="share">This request's share of the memory budget.</param>
-    public static async Task<Outcome<ReadOnlyMemory<byte>>> Read(HttpRequest request, int most, ValueMemoryBudget.Share share)
+    public static async Task<Outcome<ReadOnlyMemory<byte>>> Read(HttpRequest request, int most, RequestMemory.Share share)
     {
         if (request.Headers.ContentRange.Count > 0)
             return Problem.Wrong("Content-Range is not supported: a value can only be written as a whole. Nothing was changed.");
@@ -39,7 +40,7 @@ internal static class ValueBody
             if (length == buffer.Length)
             {
                 var next = Math.Min(Math.Max(FirstBytes, 2 * buffer.Length), last);
-                if (!share.TryTake(next - buffer.Length)) return Busy;
+                if (!share.TryTake((long)RequestMemory.CopiesOfWrite * (next - buffer.Length))) return Busy;
                 Array.Resize(ref buffer, next);
             }
             var read = await request.Body.ReadAsync(buffer.AsMemory(length), request.HttpContext.RequestAborted);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Node.Memory;
 using KvStore.Server.Keys;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -12,16 +13,12 @@ namespace KvStore.Server.Http;
 /// based on (<see cref="Preconditions"/>). A PUT without one replaces the current value (RFC 9110, 9.3.4), unless
 /// <c>overwrite=false</c> makes it add a sibling. An increment is a POST, which clients do not retry automatically.
 /// </summary>
-internal sealed class ValueEndpoints(KeySpaces spaces, ValueMemoryBudget held)
+internal sealed class ValueEndpoints(KeySpaces spaces)
 {
-    /// <summary>The budget for all HTTP clients together. It equals the in-flight limit of one Redis connection.</summary>
-    private const long MaxHeldBytes = 128 * 1024 * 1024;
-
     public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces)
     {
-        var held = new ValueMemoryBudget(MaxHeldBytes);
-        var values = new ValueEndpoints(spaces, held);
-        Objects.ObjectEndpoints.Map(routes, spaces, held);
+        var values = new ValueEndpoints(spaces);
+        Objects.ObjectEndpoints.Map(routes, spaces);
         foreach (var pattern in (string[])["/v1/keys/{**key}", "/v1/buckets/{bucket}/keys/{**key}"])
         {
             routes.MapRead(pattern, (HttpContext context) => values.Read(context));
@@ -33,12 +30,12 @@ internal sealed class ValueEndpoints(KeySpaces spaces, ValueMemoryBudget held)
 
     private async Task Read(HttpContext context)
     {
-        using var share = held.Open();
+        using var share = spaces.Gateway.Memory.Open();
         var answer = await Find(context, share);
         await answer.ExecuteAsync(context);
     }
 
-    private async Task<IResult> Find(HttpContext context, ValueMemoryBudget.Share share)
+    private async Task<IResult> Find(HttpContext context, RequestMemory.Share share)
     {
         if (!Asked(context).TryGet(out var asked, out var problem)) return ValueResponses.Of(problem);
         if (!(await spaces.Versions.Read(asked.Key, asked.Options, context.RequestAborted)).TryGet(out var found, out problem))
@@ -50,12 +47,12 @@ internal sealed class ValueEndpoints(KeySpaces spaces, ValueMemoryBudget held)
 
     private async Task Write(HttpContext context)
     {
-        using var share = held.Open();
+        using var share = spaces.Gateway.Memory.Open();
         var answer = await Change(context, share);
         await answer.ExecuteAsync(context);
     }
 
-    private async Task<IResult> Change(HttpContext context, ValueMemoryBudget.Share share)
+    private async Task<IResult> Change(HttpContext context, RequestMemory.Share share)
     {
         if (!Asked(context).TryGet(out var asked, out var problem)) return ValueResponses.Of(problem);
         ReadOnlyMemory<byte>? value = null;

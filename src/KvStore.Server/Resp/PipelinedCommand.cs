@@ -25,8 +25,16 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     public long StartedAt { get; } = Stopwatch.GetTimestamp();
 
-    /// <summary>The bytes that the command holds in the budget.</summary>
+    /// <summary>The bytes that the command holds in its connection's budget.</summary>
     public long ReservedBytes { get; set; }
+
+    /// <summary>The bytes that the command holds in the node's memory.</summary>
+    public long NodeBytes { get; set; }
+
+    public long ArgumentBytes { get; init; }
+
+    /// <summary>The number of its keys; 0 if its reply cannot hold a value.</summary>
+    public int KeyCount { get; init; }
 
     /// <summary>Null for an unknown command.</summary>
     public CommandStatistics? Statistics { get; init; }

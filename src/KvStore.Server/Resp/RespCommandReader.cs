@@ -33,11 +33,17 @@ internal sealed class RespCommandReader(RespLimits limits)
 
     private long _bytes;
 
+    /// <summary>The announced length of the argument that is arriving.</summary>
+    private long _arriving;
+
     /// <summary>
     /// The size of this command's discarded payload, and how much of it has yet to arrive; null when none is being discarded.
     /// </summary>
     private long _discarded;
     private long? _toDiscard;
+
+    /// <summary>The memory that the incomplete command needs until its next argument has arrived.</summary>
+    public long PendingBytes => _bytes + _arriving + ((long)_taken.Count * RespPipeline.ArgumentSize);
 
     /// <summary>
     /// Parses the next command and advances <paramref name="buffer"/> past the consumed bytes. Returns false if more bytes are
@@ -139,8 +145,10 @@ internal sealed class RespCommandReader(RespLimits limits)
             if (reader.Remaining < length + 2)
             {
                 reader = before;
+                _arriving = length;
                 return false;
             }
+            _arriving = 0;
             var argument = new byte[length];
             reader.TryCopyTo(argument);
             reader.Advance(length);

@@ -13,7 +13,8 @@ namespace KvStore.Server.Resp;
 /// state.</para>
 /// Invariants:
 /// <list type="number">
-/// <item>A client that does not read its replies stalls only its own commands.</item>
+/// <item>A client that does not read its replies stalls only its own commands. If it holds memory that others wait for, it is
+/// disconnected (<see cref="RespLimits.StallsWithin"/>).</item>
 /// <item>Invalid RESP gets one error, after all earlier replies; then the connection is closed.</item>
 /// <item>Until it authenticates, a connection has small limits: <see cref="RespLimits.BeforeAuthentication"/>.</item>
 /// <item>When the node stops, no more commands are accepted. Accepted ones get their replies; then the connection is
@@ -80,9 +81,11 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
     private async Task Serve(
         RespSession session, PipeReader input, PipeWriter output, CancellationTokenSource gone, CancellationToken stopping)
     {
-        var pipeline = new RespPipeline(listener.Commands, session, output, limits, metrics, listener.Spaces.Gateway.Queue);
+        using var memory = new ConnectionMemory(limits);
+        var pipeline =
+            new RespPipeline(listener.Commands, session, output, limits, memory, metrics, listener.Spaces.Gateway.Queue);
         var replies = pipeline.WriteReplies(gone.Token);
-        var commands = ReadCommands(session, input, pipeline, gone, stopping);
+        var commands = ReadCommands(session, input, pipeline, memory, gone, stopping);
         try
         {
             // Wait until the client stops sending, the node stops accepting commands, or the client closes the connection.
@@ -132,13 +135,16 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
     }
 
     private async Task ReadCommands(
-        RespSession session, PipeReader input, RespPipeline pipeline, CancellationTokenSource gone, CancellationToken stopping)
+        RespSession session, PipeReader input, RespPipeline pipeline, ConnectionMemory memory, CancellationTokenSource gone,
+        CancellationToken stopping)
     {
+        var cancelRead = input.CancelPendingRead;
         var reader = new RespCommandReader(session.IsAuthenticated ? limits : RespLimits.BeforeAuthentication);
         var wasAuthenticated = session.IsAuthenticated;
         while (true)
         {
-            var read = await input.ReadAsync(gone.Token);
+            await pipeline.ReserveInput(reader.PendingBytes, gone.Token);
+            var read = await memory.AwaitInput(input.ReadAsync(gone.Token), cancelRead);
             var buffer = read.Buffer;
             session.Activity.LastReadAt = Stopwatch.GetTimestamp();
             if (buffer.Length > session.Activity.UnparsedBytes)

@@ -1,4 +1,5 @@
 using KvStore.Commands.Codecs;
+using KvStore.Node.Memory;
 
 namespace KvStore.Server.Resp;
 
@@ -68,7 +69,16 @@ internal sealed record RespLimits
     /// </summary>
     public TimeSpan ReadsWithin { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The memory that all connections share. Null: no limit.</summary>
+    public RequestMemory? Memory { get; init; }
+
+    /// <summary>
+    /// The time that a client may keep other clients waiting for <see cref="Memory"/> while it neither reads its replies nor
+    /// completes its command; then its connection is closed.
+    /// </summary>
+    public TimeSpan StallsWithin { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>The limits of a node with the gateway's settings.</summary>
     public static RespLimits Of(KeyValueGateway gateway) =>
-        new() { MaxValueBytes = gateway.MaxValueBytes, ValueSizes = gateway.ValueSizes };
+        new() { MaxValueBytes = gateway.MaxValueBytes, ValueSizes = gateway.ValueSizes, Memory = gateway.Memory };
 }

@@ -22,25 +22,29 @@ namespace KvStore.Server.Resp;
 /// have finished.</item>
 /// <item>A command starts when its arguments and its largest expected reply fit into <see cref="RespLimits.MaxBytesInFlight"/>
 /// with everything in flight or unsent, or when it is alone. This bounds a connection's memory, even if the client never
-/// reads.</item>
+/// reads. It also waits for its share of the node's memory (<see cref="ConnectionMemory"/>).</item>
 /// <item>The pipeline never deadlocks with its client. A client that leaves replies unread while the budget is full is
 /// disconnected (<see cref="RespLimits.ReadsWithin"/>).</item>
 /// <item>A reply is released once it is written, so an idle connection holds none.</item>
 /// </list>
 /// </summary>
 internal sealed class RespPipeline(
-    RespCommandTable commands, RespSession session, PipeWriter output, RespLimits limits, ListenerMetrics metrics,
-    IWorkQueue? queue = null)
+    RespCommandTable commands, RespSession session, PipeWriter output, RespLimits limits, ConnectionMemory memory,
+    ListenerMetrics metrics, IWorkQueue? queue = null)
 {
+    /// <summary>The memory overhead of each argument.</summary>
+    public const int ArgumentSize = 48;
+
     private const int FlushBytes = 64 * 1024;
 
     /// <summary>A command with more bytes or keys than these runs alone.</summary>
     private const int LargeBytes = 64 * 1024, ManyKeys = 256;
 
-    /// <summary>The memory overhead of each unfinished command or unsent reply, and of each argument.</summary>
-    private const int CommandSize = 256, ArgumentSize = 48;
+    /// <summary>The memory overhead of each unfinished command or unsent reply.</summary>
+    private const int CommandSize = 256;
 
     private readonly CommandOrder _order = new();
+    private readonly Action _cancelFlush = output.CancelPendingFlush;
     private readonly ByteBudget _budget = new(queue ?? ThreadPoolQueue.Instance);
     private readonly WakeSignal _hasReplies = new(queue ?? ThreadPoolQueue.Instance);
 
@@ -58,6 +62,13 @@ internal sealed class RespPipeline(
     private long _flushes;
 
     private PipelinedCommand? NextToWrite => _written is null ? Volatile.Read(ref _first) : _written.Next;
+
+    private long QueuedBytes => session.Transaction?.Bytes ?? 0;
+
+    /// <summary>Reserves the node's memory for a command that is still arriving, waiting if necessary.</summary>
+    /// <exception cref="ConnectionAbortedException">The client does not read its replies.</exception>
+    public ValueTask ReserveInput(long bytes, CancellationToken closed) =>
+        Await(memory.Take(0, bytes + QueuedBytes, closed), closed);
 
     /// <summary>
     /// Starts a command, waiting for capacity if necessary. Returns false if the connection must end after this command.
@@ -78,9 +89,10 @@ internal sealed class RespPipeline(
         {
             var size = CommandSize + reply.Size;
             await ReserveBytes(size, closed);
+            await Await(memory.Take(size, QueuedBytes, closed), closed);
             Enqueue(new PipelinedCommand(this, info?.Name ?? "unknown", session.Version)
             {
-                ReservedBytes = size, Statistics = statistics, IsRejected = reply is RespReply.Error,
+                ReservedBytes = size, NodeBytes = size, Statistics = statistics, IsRejected = reply is RespReply.Error,
             }).Finish(reply);
             return true;
         }
@@ -88,16 +100,22 @@ internal sealed class RespPipeline(
         var toExecute = command.Name == "EXEC" ? open : null;
         if (toExecute is not null) session.Transaction = null;
         var argumentBytes = toExecute?.Bytes ?? BytesOf(command.Arguments);
+        var replyBytes = toExecute is null ? ReplyReservation(info!, command.Arguments) : ReplyReservation(toExecute);
         // Each command reserves at least an equal share of the budget, which enforces MaxInFlight.
-        var bytes = Math.Max(
-            limits.MaxBytesInFlight / limits.MaxInFlight,
-            argumentBytes + (toExecute is null ? ReplyReservation(info!, command.Arguments) : ReplyReservation(toExecute)));
+        var bytes = Math.Max(limits.MaxBytesInFlight / limits.MaxInFlight, argumentBytes + replyBytes);
         await ReserveBytes(bytes, closed);
+        var keys = toExecute?.Commands.Count ?? info!.Keys.CountOf(command.Arguments.Count);
+        var nodeBytes = memory.ReservationFor(argumentBytes, keys, replyBytes);
+        await Await(memory.Take(nodeBytes, QueuedBytes, closed), closed);
         var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed)
         {
             Transaction = toExecute,
         };
-        var next = new PipelinedCommand(this, info!.Name, session.Version) { ReservedBytes = bytes, Statistics = statistics };
+        var next = new PipelinedCommand(this, info!.Name, session.Version)
+        {
+            ReservedBytes = bytes, NodeBytes = nodeBytes, ArgumentBytes = argumentBytes, Statistics = statistics,
+            KeyCount = replyBytes > 0 ? Math.Max(1, keys) : 0,
+        };
         if (info.Has(CommandFlags.ChangesSession)) return await ChangeSession(next, info, request);
         if (EarlierOf(Enqueue(next), info, request, argumentBytes) is { } earlier) _ = next.ExecuteAfter(earlier, info, request);
         else next.Execute(info, request);
@@ -136,6 +154,7 @@ internal sealed class RespPipeline(
     {
         var size = reply.Size;
         if (size > limits.ValueSizes?.Bytes) ObserveValues(reply);
+        if (command.KeyCount > 0) memory.Observe(Math.Max(size, command.ArgumentBytes) / command.KeyCount);
         SetReservation(command, CommandSize + size);
         session.Activity.ChangeUnsent(1, command.ReservedBytes);
     }
@@ -191,9 +210,11 @@ internal sealed class RespPipeline(
     private ValueTask ReserveBytes(long bytes, CancellationToken closed)
     {
         var most = session.IsAuthenticated ? limits.MaxBytesInFlight : RespLimits.BeforeAuthentication.MaxBytesInFlight;
-        var room = _budget.Take(bytes, most, closed);
-        return room.IsCompletedSuccessfully ? room : new ValueTask(WaitFor(room.AsTask(), closed));
+        return Await(_budget.Take(bytes, most, closed), closed);
     }
+
+    private ValueTask Await(ValueTask room, CancellationToken closed) =>
+        room.IsCompletedSuccessfully ? room : new ValueTask(WaitFor(room.AsTask(), closed));
 
     private async Task WaitFor(Task room, CancellationToken closed)
     {
@@ -241,7 +262,8 @@ internal sealed class RespPipeline(
     private void SetReservation(PipelinedCommand command, long bytes)
     {
         _budget.Change(bytes - command.ReservedBytes);
-        command.ReservedBytes = bytes;
+        memory.Change(bytes - command.NodeBytes);
+        command.NodeBytes = command.ReservedBytes = bytes;
     }
 
     private PipelinedCommand Enqueue(PipelinedCommand command)
@@ -285,7 +307,7 @@ internal sealed class RespPipeline(
         if (output.UnflushedBytes == 0) return true;
         session.Statistics.RecordWrite(output.UnflushedBytes);
         Volatile.Write(ref _flushes, _flushes + 1);
-        var flushed = await output.FlushAsync(closed);
+        var flushed = await memory.AwaitClient(output.FlushAsync(closed), _cancelFlush);
         Volatile.Write(ref _flushes, _flushes + 1);
         return !flushed.IsCompleted;
     }

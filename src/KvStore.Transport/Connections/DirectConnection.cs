@@ -40,15 +40,20 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
     public void Cut() => Cut("it was closed locally");
 
     /// <summary>Delivers received frames until either side closes the connection. Call it only once.</summary>
+    /// <param name="take">Receives each frame.</param>
+    /// <param name="pause">Called before each read from the socket, which waits for it.</param>
     /// <returns>A description of why the connection ended.</returns>
-    public async Task<string> Read(Action<ArraySegment<byte>> take)
+    public async Task<string> Read(Action<ArraySegment<byte>> take, Func<ValueTask>? pause = null)
     {
         var reason = "the peer closed the connection";
         try
         {
             var frames = new FrameReader(channel.Stream, settings.GreatestPayload, ArrayPool<byte>.Shared.Rent);
             while (await frames.Fill().ConfigureAwait(false))
+            {
                 while (frames.TryNext(out var frame)) take(frame);
+                if (pause is not null) await pause().ConfigureAwait(false);
+            }
         }
         catch (Exception problem)
         {

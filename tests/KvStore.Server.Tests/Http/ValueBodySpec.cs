@@ -1,3 +1,4 @@
+using KvStore.Node.Memory;
 using KvStore.Server.Http;
 using Microsoft.AspNetCore.Http;
 
@@ -9,25 +10,26 @@ public sealed class ValueBodySpec
     [Fact]
     public async Task A_body_that_exceeds_the_shared_memory_budget_is_refused_until_another_finishes()
     {
-        var held = new ValueMemoryBudget(most: 1_500);
+        var held = new RequestMemory(150_000 * RequestMemory.CopiesOfWrite);
         using var second = held.Open();
         using (var first = held.Open())
         {
-            Assert.Null(await Read(1_000, first));
-            Assert.Equal("BUSY", await Read(1_000, second));
+            Assert.Null(await Read(100_000, first));
+            Assert.Equal("BUSY", await Read(100_000, second));
         }
-        Assert.Null(await Read(1_000, second));
+        Assert.Null(await Read(100_000, second));
     }
 
     [Fact]
     public async Task An_announced_length_alone_reserves_little_memory()
     {
-        using var share = new ValueMemoryBudget(most: 20_000).Open();
+        using var share = new RequestMemory(20_000).Open();
         Assert.Null(await Read(10, share, announced: 1_000_000));
+        Assert.InRange(share.Held, 1, 100_000);
     }
 
     /// <summary>The problem's code; null for none.</summary>
-    private static async Task<string?> Read(int length, ValueMemoryBudget.Share share, long? announced = null)
+    private static async Task<string?> Read(int length, RequestMemory.Share share, long? announced = null)
     {
         var request = new DefaultHttpContext().Request;
         (request.Body, request.ContentLength) = (new MemoryStream(new byte[length]), announced ?? length);

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
+using KvStore.Node.Memory;
 using KvStore.Node.Settings;
 using KvStore.Server.Keys;
 using KvStore.Server.Resp;
@@ -85,6 +86,48 @@ public sealed class RespConnectionHandlerSpec : IDisposable
         _ = Send(string.Concat(Enumerable.Repeat("PING\r\n", 100_000)));
         await served.WaitAsync(Timeout);
         await _aborted.Task.WaitAsync(Timeout);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_client_that_stalls_is_disconnected_once_another_needs_its_memory(bool isAnswered)
+    {
+        var memory = new RequestMemory(1 << 20);
+        var served = Serve(new RespLimits { Memory = memory, StallsWithin = TimeSpan.FromMilliseconds(1) });
+        await Send("*2\r\n$4\r\nECHO\r\n$2000000\r\n");
+        // The client either does not complete its command, or does not consume the reply.
+        if (isAnswered)
+        {
+            await Send($"{new string('x', 2_000_000)}\r\n");
+            await _toClient.Reader.ReadAsync();
+        }
+        Assert.True(SpinWait.SpinUntil(() => memory.Held >= 2_000_000, Timeout));
+        Assert.False(served.IsCompleted);
+
+        using var other = memory.Open();
+        await other.Take(1 << 20, input: 0, default).AsTask().WaitAsync(Timeout);
+        await _aborted.Task.WaitAsync(Timeout);
+        Assert.Equal(1 << 20, memory.Held);
+    }
+
+    [Fact]
+    public async Task A_large_argument_is_read_only_when_the_node_has_memory_for_it()
+    {
+        var memory = new RequestMemory(1 << 20);
+        using var other = memory.Open();
+        Assert.True(other.TryTake(memory.Limit));
+        var served = Serve(new RespLimits { Memory = memory });
+        await Send("PING\r\n*2\r\n$6\r\nSELECT\r\n$500000\r\n");
+        Assert.Equal("+PONG\r\n", await Receive("+PONG\r\n".Length));
+        Assert.True(SpinWait.SpinUntil(() => memory.Waiting == 1, Timeout));
+
+        other.Dispose();
+        await Send($"{new string('x', 500_000)}\r\n").WaitAsync(Timeout);
+        Assert.StartsWith("-ERR", await Receive(4), StringComparison.Ordinal);
+        _stopping.RequestClose();
+        await served.WaitAsync(Timeout);
+        Assert.Equal(0, memory.Held);
     }
 
     public void Dispose()

@@ -25,6 +25,7 @@ public sealed class RespPipelineSpec : IDisposable
     private readonly Pipe _pipe = new();
     private readonly RespSession _session = new(1, "test", needsPassword: false);
     private readonly ListenerMetrics _metrics = new();
+    private readonly ConnectionMemory _memory = new(new RespLimits());
     private readonly Dictionary<string, TaskCompletionSource<RespResult>> _begun = [];
     private readonly RespCommandTable _table;
     private RespPipeline _pipeline;
@@ -41,7 +42,7 @@ public sealed class RespPipelineSpec : IDisposable
                 Command("WRITE", KeyRange.One, CommandFlags.Stores),
                 RespCommandGroup.Server.Sync("OK", -1, CommandFlags.None, "", _ => RespReply.Ok),
             ]);
-        _pipeline = new RespPipeline(_table, _session, _pipe.Writer, new RespLimits(), _metrics);
+        _pipeline = new RespPipeline(_table, _session, _pipe.Writer, new RespLimits(), _memory, _metrics);
     }
 
     [Fact]
@@ -143,7 +144,7 @@ public sealed class RespPipelineSpec : IDisposable
     {
         var narrow = new Pipe(new PipeOptions(pauseWriterThreshold: 100, resumeWriterThreshold: 50));
         _pipeline = new RespPipeline(
-            _table, _session, narrow.Writer, LittleRoom with { ReadsWithin = TimeSpan.FromMilliseconds(1) }, _metrics);
+            _table, _session, narrow.Writer, LittleRoom with { ReadsWithin = TimeSpan.FromMilliseconds(1) }, _memory, _metrics);
         var replies = _pipeline.WriteReplies(default);
         await Assert.ThrowsAsync<ConnectionAbortedException>(async () =>
         {
@@ -156,7 +157,7 @@ public sealed class RespPipelineSpec : IDisposable
     public async Task An_unauthenticated_client_may_leave_few_replies_unread()
     {
         _pipeline = new RespPipeline(
-            _table, new RespSession(1, "test", needsPassword: true), _pipe.Writer, new RespLimits(), _metrics);
+            _table, new RespSession(1, "test", needsPassword: true), _pipe.Writer, new RespLimits(), _memory, _metrics);
         var sent = 0;
         while (Send("OK") is { IsCompleted: true }) sent++;
         Assert.InRange(sent, 50, 500);
@@ -266,7 +267,11 @@ public sealed class RespPipelineSpec : IDisposable
         await replies;
     }
 
-    public void Dispose() => _metrics.Dispose();
+    public void Dispose()
+    {
+        _memory.Dispose();
+        _metrics.Dispose();
+    }
 
     /// <summary>Sends the commands and completes them once all are in flight. Returns when their replies are written.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -299,7 +304,7 @@ public sealed class RespPipelineSpec : IDisposable
 
     private void End(string name) => _begun[name].SetResult(new RespReply.Simple(name));
 
-    private void WithLittleRoom() => _pipeline = new RespPipeline(_table, _session, _pipe.Writer, LittleRoom, _metrics);
+    private void WithLittleRoom() => _pipeline = new RespPipeline(_table, _session, _pipe.Writer, LittleRoom, _memory, _metrics);
 
     private async Task WriteToTheEnd()
     {

@@ -27,6 +27,9 @@ namespace KvStore.Server.Tests.Settings;
 /// <summary>The source of the tables for a node in docs/reference/limits.md. KV_REWRITE=1 writes them.</summary>
 public sealed class LimitsDocumentSpec
 {
+    private const string MemoryShare =
+        "a share of the [memory budget](../operations/sizing.md#when-requests-exceed-their-share)";
+
     private const string Error = "an error", Protocol = "a protocol error", Wait = "later commands wait", AsValue = "as a value";
 
     private static readonly RespLimits Resp = new();
@@ -95,6 +98,9 @@ public sealed class LimitsDocumentSpec
         ("concurrent commands on a connection", Number(Resp.MaxInFlight), Wait),
         ("memory of a connection: arguments, expected replies and unread replies", Bytes(Resp.MaxBytesInFlight), Wait),
         ("time to read replies while that memory is full", $"{Resp.ReadsWithin.TotalSeconds} s", "the connection is closed"),
+        ("memory of the requests of all clients", MemoryShare, Wait),
+        ("time to read or send while other clients wait for that memory", $"{Resp.StallsWithin.TotalSeconds} s",
+            "the connection is closed"),
         ("arguments before authentication", $"{Number(Before.MaxArguments)} of {Bytes(Before.MaxArgumentBytes)} each", Protocol),
         ("unread replies before authentication", Bytes(Before.MaxBytesInFlight), Wait),
     ]);
@@ -158,7 +164,7 @@ public sealed class LimitsDocumentSpec
         ("connections",
             $"{Number(Constant(typeof(ListenerBindings), "HttpConnections"))} with TLS, within the limit of open files",
             "503, or the connection is closed"),
-        ("values in transit, for all clients together", Bytes(Constant(typeof(ValueEndpoints), "MaxHeldBytes")), "503"),
+        ("values in transit, for all clients together", MemoryShare, "503"),
         ("checkpoints of a node (a backup needs one or two)", Number(NodeCheckpoints.Most), "409, and the backup skips the node"),
         ("idle time of a checkpoint", $"{NodeCheckpoints.Lease.TotalMinutes} minutes", "the node deletes it"),
         ("checkpoint requests that wait for the disk", Number(CheckpointEndpoints.MaxAtWork), "503"),

@@ -1,5 +1,6 @@
 using KvStore.Commands;
 using KvStore.Commands.Calls;
+using KvStore.Node.Memory;
 using KvStore.Server.Keys;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -12,14 +13,14 @@ namespace KvStore.Server.Http.Objects;
 /// HTTP routes for hashes, lists, sets and sorted sets. Each request matches one of the <see cref="ObjectRoutes"/> and runs as
 /// one command on its key's leader.
 /// </summary>
-internal sealed class ObjectEndpoints(KeySpaces spaces, ValueMemoryBudget held)
+internal sealed class ObjectEndpoints(KeySpaces spaces)
 {
     /// <summary>Large enough for the largest value in base64.</summary>
     private const int MaxItemsBytes = 12 * 1024 * 1024;
 
-    public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces, ValueMemoryBudget held)
+    public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces)
     {
-        var objects = new ObjectEndpoints(spaces, held);
+        var objects = new ObjectEndpoints(spaces);
         foreach (var forms in ObjectRoutes.All.GroupBy(route => (route.Kind, route.Method)))
         {
             string[] methods = HttpMethods.IsGet(forms.Key.Method) ? [HttpMethods.Get, HttpMethods.Head] : [forms.Key.Method];
@@ -31,7 +32,7 @@ internal sealed class ObjectEndpoints(KeySpaces spaces, ValueMemoryBudget held)
 
     private async Task Serve(HttpContext context, IEnumerable<ObjectRoute> forms)
     {
-        using var share = held.Open();
+        using var share = spaces.Gateway.Memory.Open();
         ValueResponses.Guard(context.Response);
         var route = forms.FirstOrDefault(form => form.Selector is null || context.Request.Query.ContainsKey(form.Selector));
         var outcome = route is null ? Incomplete(forms.First()) : await Run(context, route, share);
@@ -42,7 +43,7 @@ internal sealed class ObjectEndpoints(KeySpaces spaces, ValueMemoryBudget held)
         $"{route.Method} needs the parameter {route.Selector} here. Nothing was changed."
         + (HttpMethods.IsDelete(route.Method) ? " DELETE /v1/objects/KEY deletes a whole key." : ""));
 
-    private async Task<Outcome<IResult>> Run(HttpContext context, ObjectRoute route, ValueMemoryBudget.Share share)
+    private async Task<Outcome<IResult>> Run(HttpContext context, ObjectRoute route, RequestMemory.Share share)
     {
         var (request, isRead) = (context.Request, HttpMethods.IsGet(route.Method));
         if (!ValueRequest.Find(request, context.GetRouteValue("bucket") as string, spaces, route.Parameters)
@@ -78,7 +79,7 @@ internal sealed class ObjectEndpoints(KeySpaces spaces, ValueMemoryBudget held)
         _ => new Problem(wrong.Code, wrong.Text),
     };
 
-    private async Task<Outcome<ReadOnlyMemory<byte>>> BodyOf(HttpRequest request, BodyKind kind, ValueMemoryBudget.Share share)
+    private async Task<Outcome<ReadOnlyMemory<byte>>> BodyOf(HttpRequest request, BodyKind kind, RequestMemory.Share share)
     {
         var most = kind switch { BodyKind.Value => spaces.Gateway.MaxValueBytes, BodyKind.Items => MaxItemsBytes, _ => 0 };
         var body = await ValueBody.Read(request, most, share);

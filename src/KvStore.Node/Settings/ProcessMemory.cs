@@ -1,0 +1,24 @@
+namespace KvStore.Node.Settings;
+
+/// <summary>The memory limits of this process, as the .NET runtime found them at its start.</summary>
+internal static class ProcessMemory
+{
+    private const string HeapLimitName = "GCHeapHardLimit";
+
+    /// <summary>The runtime's limit on the managed heap, or 0 for none.</summary>
+    private static readonly long HeapLimit = GC.GetConfigurationVariables().GetValueOrDefault(HeapLimitName) as long? ?? 0;
+
+    /// <summary>The container's limit, or null. The runtime reads it, and limits its heap to three quarters of it.</summary>
+    public static long? Limit { get; } = HeapLimit > 0 ? HeapLimit / 3 * 4 : null;
+
+    /// <summary>The machine's memory, if there is no <see cref="Limit"/>.</summary>
+    public static long Available { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+    /// <summary>Lowers the limit on the managed heap. The collector then works harder as the heap approaches it.</summary>
+    public static void LimitHeap(long bytes)
+    {
+        if (bytes >= Available) return;
+        AppContext.SetData(HeapLimitName, (ulong)bytes);
+        GC.RefreshMemoryLimit();
+    }
+}

@@ -1,0 +1,32 @@
+using System.Runtime.InteropServices;
+
+namespace KvStore.Server;
+
+/// <summary>
+/// Makes glibc's allocator return freed memory (mallopt(3)). The engine allocates its memtables and cached blocks there. By
+/// default, each of many arenas keeps the peak of what its threads have used, which can exceed the node's budget.
+/// </summary>
+internal static partial class NativeHeap
+{
+    private const int MmapThreshold = -3, ArenaMax = -8;
+
+    /// <summary>The initial threshold. Setting it stops the allocator from raising it to the largest block freed.</summary>
+    private const int LargeBytes = 128 * 1024;
+
+    public static void LimitRetention()
+    {
+        if (!OperatingSystem.IsLinux()) return;
+        try
+        {
+            _ = SetOption(MmapThreshold, LargeBytes);
+            _ = SetOption(ArenaMax, Math.Max(2, Environment.ProcessorCount / 2));
+        }
+        catch (EntryPointNotFoundException)
+        {
+            // musl has neither arenas nor a rising threshold.
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "mallopt")]
+    private static partial int SetOption(int option, int value);
+}

@@ -1,0 +1,47 @@
+using System.Globalization;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>Clients send and request far more than a node's memory at once.</summary>
+[Trait("Run", "Release")]
+public sealed class MemoryBudgetSpec
+{
+    private const int Nodes = 3, Clients = 50, Depth = 16, BudgetMiB = 512;
+    private static readonly string Value = new('x', 1_000_000);
+
+    [Fact]
+    public async Task Large_values_on_many_connections_keep_the_nodes_within_their_budget()
+    {
+        await using var cluster = await RealCluster.UpWithSetting(
+            Nodes, TestPorts.OffsetOf(nameof(MemoryBudgetSpec)), $"KV_STORE__LIMITS__MEMORY_BYTES={BudgetMiB} MiB");
+        var written = await OnEachClient(cluster, key => ["SET", key, Value]);
+        var read = await OnEachClient(cluster, key => ["GET", key]);
+
+        // An overloaded machine may exceed a timeout, but it must not lose a write that it has acknowledged.
+        Assert.All(written.Concat(read), reply => Assert.Contains(reply, (string[])["OK", "value", "", "TRYAGAIN", "UNKNOWN"]));
+        Assert.DoesNotContain(("OK", ""), written.Zip(read));
+        Assert.InRange(written.Zip(read).Count(pair => pair == ("OK", "value")), Clients * Depth / 2, Clients * Depth);
+        for (var node = 1; node <= Nodes; node++)
+        {
+            Assert.DoesNotContain("OutOfMemory", cluster.Log(node), StringComparison.Ordinal);
+            Assert.InRange(PeakMiB(cluster.Pid(node)), 1, BudgetMiB);
+        }
+    }
+
+    /// <summary>Sends a pipeline on each connection, and returns "value", the error code or the text of each reply.</summary>
+    private static async Task<List<string>> OnEachClient(RealCluster cluster, Func<string, string[]> commandOf)
+    {
+        var replies = await Task.WhenAll(Enumerable.Range(0, Clients).Select(async number =>
+        {
+            using var client = await RespClient.Connect(cluster.RespPort(1));
+            var own = await client.AskAll([.. Enumerable.Range(0, Depth).Select(i => commandOf($"key-{number}-{i}"))]);
+            return own.Select(reply => reply.Error ?? (reply.Text == Value ? "value" : reply.Text ?? "")).ToList();
+        }));
+        return [.. replies.SelectMany(own => own)];
+    }
+
+    private static long PeakMiB(int process) => long.Parse(
+        File.ReadLines($"/proc/{process}/status").First(line => line.StartsWith("VmHWM", StringComparison.Ordinal))
+            .Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1],
+        CultureInfo.InvariantCulture) / 1024;
+}
