@@ -25,6 +25,9 @@ internal static class Program
         new(
             "requests", "rate, latency and cost of requests beside release 0.2.0, Valkey and Kvrocks, and the cost by stage",
             Requests.RequestsBenchmark.Run),
+        new(
+            "capacity", "space, memory, rate and restart with a million keys and with ten million, in 512 MiB for each node",
+            Capacity.CapacityBenchmark.Run),
         new("tables", "one SSTable: build, point reads, scans", Engine.TablesCommand.Run),
         new(
             "core", "the protocols by themselves: cost of exchanges, gossip of up to 1,000 nodes, the codec",
@@ -39,6 +42,8 @@ internal static class Program
             return Faults.FaultsBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Requests.RequestsBenchmark.ChildCommand, _, ..])
             return Requests.RequestsBenchmark.RunChild(arguments[1], arguments[2..]);
+        if (arguments is [Capacity.CapacityBenchmark.ChildCommand, _, ..])
+            return Capacity.CapacityBenchmark.RunChild(arguments[1], arguments[2..]);
         var chosen = Benchmarks.FirstOrDefault(benchmark => benchmark.Name == arguments.FirstOrDefault());
         if (chosen is not null)
             return chosen.Run(arguments[1..]);

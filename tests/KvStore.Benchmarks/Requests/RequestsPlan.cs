@@ -22,7 +22,7 @@ internal sealed class RequestsPlan(Options options)
         ? Part.All
         : [.. Part.All.Intersect(options.Text("parts").Split(',').Select(PartNamed))];
 
-    public string App { get; } = Programs(options.Text("app") is { Length: > 0 } app ? app : Path.Combine(Artifacts, "app"));
+    public string App { get; } = AppOf(options);
 
     public string? Beside { get; } = options.Text("beside") is { Length: > 0 } beside ? Programs(beside) : null;
 
@@ -38,6 +38,9 @@ internal sealed class RequestsPlan(Options options)
     public int Seconds { get; } = options.Number("seconds", 1, 3600);
 
     public int PortOffset { get; } = options.Number("port-offset", 0, 50_000);
+
+    public static string AppOf(Options options) =>
+        Programs(options.Text("app") is { Length: > 0 } app ? app : Path.Combine(Artifacts, "app"));
 
     private static string Programs(string directory) => File.Exists(Path.Combine(directory, "KvStore.Server.dll"))
         ? Path.GetFullPath(directory)
