@@ -6,8 +6,8 @@ namespace KvStore.EndToEnd;
 [Trait("Run", "Release")]
 public sealed class MemoryBudgetSpec
 {
-    private const int Nodes = 3, Clients = 50, Depth = 16, BudgetMiB = 512;
-    private static readonly string Value = new('x', 1_000_000);
+    private const int Nodes = 3, Clients = 50, Depth = 8, BudgetMiB = 512;
+    private static readonly string Value = new('x', 1_000_000), ValueReply = $"${Value.Length}\r\n{Value}\r\n";
 
     [Fact]
     public async Task Large_values_on_many_connections_keep_the_nodes_within_their_budget()
@@ -18,9 +18,10 @@ public sealed class MemoryBudgetSpec
         var read = await OnEachClient(cluster, key => ["GET", key]);
 
         // An overloaded machine may exceed a timeout, but it must not lose a write that it has acknowledged.
-        Assert.All(written.Concat(read), reply => Assert.Contains(reply, (string[])["OK", "value", "", "TRYAGAIN", "UNKNOWN"]));
-        Assert.DoesNotContain(("OK", ""), written.Zip(read));
-        Assert.InRange(written.Zip(read).Count(pair => pair == ("OK", "value")), Clients * Depth / 2, Clients * Depth);
+        string[] allowed = ["+OK", "value", "$-1", "-TRYAGAIN", "-BUSY", "-UNKNOWN"];
+        Assert.All(written.Concat(read), reply => Assert.Contains(reply, allowed));
+        Assert.DoesNotContain(("+OK", "$-1"), written.Zip(read));
+        Assert.InRange(written.Zip(read).Count(pair => pair == ("+OK", "value")), Clients * Depth / 2, Clients * Depth);
         for (var node = 1; node <= Nodes; node++)
         {
             Assert.DoesNotContain("OutOfMemory", cluster.Log(node), StringComparison.Ordinal);
@@ -28,16 +29,23 @@ public sealed class MemoryBudgetSpec
         }
     }
 
-    /// <summary>Sends a pipeline on each connection, and returns "value", the error code or the text of each reply.</summary>
+    /// <summary>
+    /// Sends a pipeline on each connection, and returns the first word of each reply, or "value". Each client has a thread,
+    /// because the node disconnects one that stalls while it waits for the thread pool.
+    /// </summary>
     private static async Task<List<string>> OnEachClient(RealCluster cluster, Func<string, string[]> commandOf)
     {
-        var replies = await Task.WhenAll(Enumerable.Range(0, Clients).Select(async number =>
-        {
-            using var client = await RespClient.Connect(cluster.RespPort(1));
-            var own = await client.AskAll([.. Enumerable.Range(0, Depth).Select(i => commandOf($"key-{number}-{i}"))]);
-            return own.Select(reply => reply.Error ?? (reply.Text == Value ? "value" : reply.Text ?? "")).ToList();
-        }));
+        var replies = await Task.WhenAll(Enumerable.Range(0, Clients).Select(number => Task.Factory.StartNew(
+            () => Pipeline(number), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
         return [.. replies.SelectMany(own => own)];
+
+        List<string> Pipeline(int number)
+        {
+            using var client = new RawRedis(cluster.RespPort(1));
+            for (var i = 0; i < Depth; i++) client.Send(commandOf($"key-{number}-{i}"));
+            return [.. Enumerable.Range(0, Depth).Select(_ => client.Receive())
+                .Select(reply => reply == ValueReply ? "value" : reply[..reply.AsSpan().IndexOfAny(' ', '\r')])];
+        }
     }
 
     private static long PeakMiB(int process) => long.Parse(

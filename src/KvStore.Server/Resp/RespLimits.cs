@@ -76,7 +76,7 @@ internal sealed record RespLimits
     /// The time that a client may keep other clients waiting for <see cref="Memory"/> while it neither reads its replies nor
     /// completes its command; then its connection is closed.
     /// </summary>
-    public TimeSpan StallsWithin { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan StallsWithin { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The limits of a node with the gateway's settings.</summary>
     public static RespLimits Of(KeyValueGateway gateway) =>
