@@ -8,11 +8,23 @@ namespace KvStore.Server;
 /// <param name="limit">The node's <c>kv-store.limits.value-bytes</c>.</param>
 internal sealed class ValueSizeEstimate(int limit)
 {
-    private const int SmallestStart = 1024 * 1024;
+    private const int SmallestStart = 1024 * 1024, RecentDecay = 256;
 
     private int _bytes = Math.Min(limit, Math.Max(SmallestStart, limit / 4));
 
+    private long _recent = SmallestStart;
+
+    /// <summary>The size of the values that the node's connections have recently sent or received. It falls slowly.</summary>
+    public long Recent => Volatile.Read(ref _recent);
+
     public int Bytes => Volatile.Read(ref _bytes);
+
+    /// <summary>Records the bytes per key of a finished command. Concurrent updates may be lost.</summary>
+    public void ObserveRecent(long bytes)
+    {
+        var recent = Recent;
+        if (Math.Max(bytes, recent - (recent / RecentDecay)) is var next && next != recent) Volatile.Write(ref _recent, next);
+    }
 
     /// <summary>Records a value that was written or returned.</summary>
     public void Observe(int length)

@@ -258,6 +258,7 @@ internal sealed class SimulatedCluster
         var process = node.Machine.Process;
         var startup = new NodeStartup(NodeId.None)
         {
+            StartTimeout = Timeout.InfiniteTimeSpan,
             Init = init,
             Buckets = _buckets,
             Highest = node.Highest,

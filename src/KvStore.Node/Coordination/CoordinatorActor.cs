@@ -135,7 +135,7 @@ internal sealed class CoordinatorActor : UntypedActor
         OnLeaderClosed(leader);
     }
 
-    private Arrival ArrivalOf(ClientProtocol.ILeaderRequest request) => new(FullDiskReply.For(Sender, _context, request.Key));
+    private Arrival ArrivalOf(ClientProtocol.ILeaderRequest request) => new(FullDiskReply.For(Sender, _context, request));
 
     private void OnGet(ClientProtocol.Get get)
     {

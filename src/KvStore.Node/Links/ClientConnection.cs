@@ -17,16 +17,16 @@ namespace KvStore.Node.Links;
 /// <param name="connection">The connection.</param>
 /// <param name="coordinator">The actor that handles the requests.</param>
 /// <param name="accepts">Selects the messages that are allowed on this connection.</param>
-/// <param name="time">The node's clock.</param>
+/// <param name="time">The node's clock and timers.</param>
 /// <param name="storage">Returns the state of the node's storage.</param>
 /// <param name="memory">The node's memory for requests.</param>
 /// <param name="log">The node's log.</param>
 internal sealed class ClientConnection(
-    DirectConnection connection, IActorRef coordinator, Func<IWireMessage, bool> accepts, ITimeProvider time,
+    DirectConnection connection, IActorRef coordinator, Func<IWireMessage, bool> accepts, IScheduler time,
     Func<StorageHealth> storage, RequestMemory memory, ILoggingAdapter log)
     : MinimalActorRef
 {
-    private readonly LargeRequests _large = new(memory.Open());
+    private readonly LargeRequests _large = new(memory.Open(), time.Advanced);
 
     public override ActorPath Path { get; } = coordinator.Path / "line";
 
@@ -57,14 +57,13 @@ internal sealed class ClientConnection(
             var timed = message as ClientConnectionProtocol.Timed;
             if (timed is not null) message = WireCodec.DecodeNumbered(bytes = timed.Request);
             var now = time.MonotonicClock;
-            _large.Expire(now);
             if (message is ClientConnectionProtocol.Ping ping)
                 Reply(new ClientConnectionProtocol.Pong(ping.SentAt, now, storage()));
             else if (!accepts(message))
                 log.Warning("A client has sent {0}, which is not a request. It was dropped", message.GetType().Name);
-            else if (timed is null) coordinator.Tell(message, _large.Charge(this, bytes.Length, now));
+            else if (timed is null) coordinator.Tell(message, _large.Charge(this, bytes.Length));
             else if (now < timed.StartBy)
-                coordinator.Tell(ClientDeadline.Apply(message, timed.StartBy, now), _large.Charge(this, bytes.Length, now));
+                coordinator.Tell(ClientDeadline.Apply(message, timed.StartBy, now), _large.Charge(this, bytes.Length));
             else
             {
                 RequestCounters.OnRefused("expired");

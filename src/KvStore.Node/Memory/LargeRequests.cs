@@ -6,31 +6,25 @@ namespace KvStore.Node.Memory;
 /// Charges the large requests of one .NET client to the node's memory until they are answered. Used by the connection's reader;
 /// any thread may reply.
 /// </summary>
-internal sealed class LargeRequests(RequestMemory.Share memory)
+internal sealed class LargeRequests(RequestMemory.Share memory, IActionScheduler scheduler)
 {
     /// <summary>A request whose actor has failed gets no reply. It is released after the longest request timeout.</summary>
     private static readonly TimeSpan AnsweredWithin = TimeSpan.FromMinutes(1);
 
-    private readonly Queue<ReplyAddress> _pending = [];
     private int _latestBytes;
 
     /// <summary>Returns the reply address for a request that has arrived.</summary>
-    public IActorRef Charge(IInternalActorRef client, int bytes, TimeSpan now)
+    public IActorRef Charge(IInternalActorRef client, int bytes)
     {
         if (bytes <= RequestMemory.SmallBytes) return client;
         memory.Change(_latestBytes = RequestMemory.CopiesOfWrite * bytes);
-        var address = new ReplyAddress(client, memory, _latestBytes, now + AnsweredWithin);
-        _pending.Enqueue(address);
+        var address = new ReplyAddress(client, memory, _latestBytes);
+        address.Timer = scheduler.ScheduleOnceCancelable(AnsweredWithin, address.Release);
         return address;
     }
 
     /// <summary>If a large request has arrived since the last call, waits until there is room for another of its size.</summary>
     public ValueTask WaitForRoom() => _latestBytes == 0 ? default : WaitFor(Interlocked.Exchange(ref _latestBytes, 0));
-
-    public void Expire(TimeSpan now)
-    {
-        while (_pending.TryPeek(out var oldest) && (oldest.IsReleased || oldest.Deadline <= now)) _pending.Dequeue().Release();
-    }
 
     public void Close() => memory.Dispose();
 
@@ -40,14 +34,11 @@ internal sealed class LargeRequests(RequestMemory.Share memory)
         memory.Change(-bytes);
     }
 
-    private sealed class ReplyAddress(IInternalActorRef client, RequestMemory.Share memory, int bytes, TimeSpan deadline)
-        : MinimalActorRef
+    private sealed class ReplyAddress(IInternalActorRef client, RequestMemory.Share memory, int bytes) : MinimalActorRef
     {
         private int _bytes = bytes;
 
-        public TimeSpan Deadline => deadline;
-
-        public bool IsReleased => Volatile.Read(ref _bytes) == 0;
+        public ICancelable? Timer { get; set; }
 
         public override ActorPath Path => client.Path;
 
@@ -60,6 +51,7 @@ internal sealed class LargeRequests(RequestMemory.Share memory)
 
         protected override void TellInternal(object message, IActorRef sender)
         {
+            Timer?.Cancel();
             Release();
             client.Tell(message, sender);
         }

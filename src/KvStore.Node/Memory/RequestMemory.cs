@@ -79,14 +79,16 @@ internal sealed class RequestMemory(long limit)
 
         private bool MayExceed => _wanted.Input <= _input || (all._overdrawn ?? this) == this;
 
-        /// <summary>Reserves bytes if it can do so without waiting.</summary>
+        /// <summary>Adds bytes to <see cref="Input"/> if it can do so without waiting.</summary>
         public bool TryTake(long bytes)
         {
             lock (all._lock)
             {
                 if (IsSmall(bytes) || (all._waiting.Count == 0 && all.HasRoom(bytes, _held, mayExceed: true)))
                 {
+                    if (_input == 0) _ticket = ++all._tickets;
                     Add(bytes);
+                    _input += bytes;
                     return true;
                 }
                 all._refusals++;

@@ -9,8 +9,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Routing;
 
 /// <summary>
-/// The reply address of a request for which too few primaries have disk space. The request still runs, because it may be a read
-/// or a delete. If it is refused, the client is told why, in a reply that clients of every release understand. Thread-safe.
+/// The reply address of a request for which too few primaries have disk space. The request still runs, because it may only
+/// remove data. If it is refused, the client is told why, in a reply that clients of every release understand. Thread-safe.
 /// </summary>
 internal sealed class FullDiskReply(IInternalActorRef client, NodeId full) : MinimalActorRef
 {
@@ -19,13 +19,13 @@ internal sealed class FullDiskReply(IInternalActorRef client, NodeId full) : Min
     public override IActorRefProvider Provider => client.Provider;
 
     /// <summary>Returns the client itself unless a full disk keeps a write from reaching its quorum.</summary>
-    public static IActorRef For(IActorRef client, RequestContext context, BucketKey key)
+    public static IActorRef For(IActorRef client, RequestContext context, ClientProtocol.ILeaderRequest request)
     {
         // The node that a client is connected to explains the refusal, not one that the request was forwarded to.
         if (context.Peers.Health.Slow is not { IsEmpty: false } slow || client is Links.ReplyRef
-            || context.Ring.Buckets.Find(key.Bucket)?.Quorum is not { } quorum)
+            || context.Ring.Buckets.Find(request.Key.Bucket)?.Quorum is not { } quorum)
             return client;
-        var plan = context.Ring.PreferenceList(key, quorum.N);
+        var plan = context.Ring.PreferenceList(request.Key, quorum.N);
         var (full, writable) = (NodeId.None, 0);
         foreach (var primary in plan.Primaries)
         {
@@ -33,7 +33,7 @@ internal sealed class FullDiskReply(IInternalActorRef client, NodeId full) : Min
             if (slow.GetValueOrDefault(primary) == SlowReason.DiskFull) full = primary;
             else writable++;
         }
-        return full.IsNone || writable >= Math.Min(quorum.W, plan.Primaries.Length)
+        return full.IsNone || writable >= Math.Min(quorum.W, plan.Primaries.Length) || NeedsNoSpace(request)
             ? client
             : new FullDiskReply((IInternalActorRef)client, full);
     }
@@ -46,6 +46,10 @@ internal sealed class FullDiskReply(IInternalActorRef client, NodeId full) : Min
                 + "Free disk space, or delete keys.")
             : message,
         sender);
+
+    private static bool NeedsNoSpace(ClientProtocol.ILeaderRequest request) =>
+        request is ClientProtocol.Put { Value: null } or ClientProtocol.DoRegister { Command: RegisterCommand.Get }
+        || (request is ClientProtocol.RunCommand command && InternalBuckets.OnlyReads(command));
 
     private static RequestId? RefusedRequestOf(object reply) => reply switch
     {

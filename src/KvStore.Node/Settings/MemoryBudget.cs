@@ -28,14 +28,15 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
 
     /// <summary>
     /// The limit on the arguments and replies of all clients. The share is small because the heap also holds the values that
-    /// other nodes replicate to this one, and garbage.
+    /// other nodes replicate to this one, and garbage. Unless the budget is strict, one connection can reach its own limit.
     /// </summary>
-    public long RequestBytes => SpareBytes / 16;
+    public long RequestBytes => Math.Max(SpareBytes / 16, IsStrict ? 0 : 160 * MiB);
 
     /// <summary>
-    /// The limit on the messages that wait for one peer. A link refuses more, so it should hold what the listeners admit.
+    /// The limit on the messages that wait for one peer. A link refuses more, so it should hold what the listeners admit,
+    /// and it must hold the largest message.
     /// </summary>
-    public long LinkBytes => Math.Min(RequestBytes, 256 * MiB);
+    public long LinkBytes => Math.Clamp(RequestBytes, 32 * MiB, 256 * MiB);
 
     private long SpareBytes => TotalBytes - IdleBytes;
 

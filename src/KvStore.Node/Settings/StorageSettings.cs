@@ -23,17 +23,21 @@ public sealed record StorageSettings(
     /// <summary>The compression of new tables, once the cluster version allows it.</summary>
     internal (Compression Level0, Compression Deeper) Compressions { get; init; }
 
+    /// <summary>False if the operator has set the cache's size, which then applies only to blocks.</summary>
+    internal bool CacheIncludesIndexes { get; init; }
+
     internal static StorageSettings Read(SettingsReader reader, MemoryBudget memory)
     {
         var directory = reader.Text($"{Section}.directory");
         if (directory.Length == 0) reader.Mistake($"{Section}.directory", "is empty. Set it to a directory for this node alone");
+        var cacheBytes = reader.BytesOrAuto($"{Section}.cache-bytes", 0, 1L << 40);
         return new StorageSettings(
             directory,
             ReadSync(reader),
             reader.Duration($"{Section}.sync-interval", TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1)),
             reader.BytesOrAuto($"{Section}.memtable-bytes", 64 << 10, 1 << 30) ?? memory.MemtableBytes,
             reader.Int($"{Section}.memtables", 1, 16),
-            reader.BytesOrAuto($"{Section}.cache-bytes", 0, 1L << 40) ?? memory.CacheBytes,
+            cacheBytes ?? memory.CacheBytes,
             reader.Int($"{Section}.open-tables", 10, 1_000_000),
             reader.Int($"{Section}.compaction-threads", 1, 64),
             reader.Bytes($"{Section}.compaction-rate", 0, 1L << 40),
@@ -43,6 +47,7 @@ public sealed record StorageSettings(
         {
             InMemory = reader.Flag($"{Section}.in-memory") || !OperatingSystem.IsLinux(),
             Compressions = ReadCompressions(reader),
+            CacheIncludesIndexes = cacheBytes is null,
         };
     }
 
@@ -57,7 +62,7 @@ public sealed record StorageSettings(
         MaxBatchBytes = 1 << 30,
         MaxImmutableMemtables = Memtables,
         BlockCacheBytes = CacheBytes,
-        CacheIncludesIndexes = true,
+        CacheIncludesIndexes = CacheIncludesIndexes,
         // A small cache has no room for whole indexes, so it loads them in parts.
         IndexPartitionSize = (int)Math.Clamp(CacheBytes / 8192, 4 << 10, 64 << 10),
         MaxOpenTables = OpenTables,

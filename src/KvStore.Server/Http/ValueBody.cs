@@ -40,14 +40,17 @@ internal static class ValueBody
             if (length == buffer.Length)
             {
                 var next = Math.Min(Math.Max(FirstBytes, 2 * buffer.Length), last);
-                if (!share.TryTake((long)RequestMemory.CopiesOfWrite * (next - buffer.Length))) return Busy;
+                if (!share.TryTake(next - buffer.Length)) return Busy;
                 Array.Resize(ref buffer, next);
             }
             var read = await request.Body.ReadAsync(buffer.AsMemory(length), request.HttpContext.RequestAborted);
-            if (read == 0) return new ReadOnlyMemory<byte>(buffer, 0, length);
+            if (read == 0) break;
             length += read;
             if (length > most) return Refuse("the value is too large", most);
         }
+        if (length > RequestMemory.SmallBytes)
+            await share.Take((long)RequestMemory.CopiesOfWrite * length, input: 0, request.HttpContext.RequestAborted);
+        return new ReadOnlyMemory<byte>(buffer, 0, length);
     }
 
     private static Problem Refuse(string what, int most) =>

@@ -30,6 +30,10 @@ internal sealed class ConnectionMemory(RespLimits limits) : IDisposable
     /// <summary>The expected reply per key. Concurrent updates may be lost, which only delays the adjustment.</summary>
     private long _expected = limits.ValueSizes?.Bytes ?? limits.MaxValueBytes;
 
+    /// <summary>A new connection's estimate is high. Unless it pipelines, the node's applies if that is lower.</summary>
+    private long ExpectedBytes =>
+        Math.Min(Volatile.Read(ref _expected), _share?.Held == 0 && limits.ValueSizes is { } node ? node.Recent : long.MaxValue);
+
     /// <summary>Returns the bytes to reserve for a command.</summary>
     /// <param name="argumentBytes">The size of its arguments.</param>
     /// <param name="keys">The number of its keys.</param>
@@ -37,11 +41,12 @@ internal sealed class ConnectionMemory(RespLimits limits) : IDisposable
     public long ReservationFor(long argumentBytes, int keys, long largestReply) => Math.Max(
         MinCommandBytes,
         (RequestMemory.CopiesOfWrite * argumentBytes)
-        + (CopiesOfRead * Math.Min(Math.Min(largestReply, _maxReply), Math.Max(1, keys) * Volatile.Read(ref _expected))));
+        + (CopiesOfRead * Math.Min(Math.Min(largestReply, _maxReply), Math.Max(1, keys) * ExpectedBytes)));
 
     /// <summary>Records the bytes per key of a finished command: of its reply or its arguments, whichever is larger.</summary>
     public void Observe(long bytes)
     {
+        limits.ValueSizes?.ObserveRecent(bytes);
         var expected = Volatile.Read(ref _expected);
         Volatile.Write(ref _expected, Math.Max(bytes, expected - (expected / Decay)));
     }
@@ -71,9 +76,9 @@ internal sealed class ConnectionMemory(RespLimits limits) : IDisposable
 
     private async Task<T> Watch<T>(RequestMemory.Share share, Task<T> operation, Action cancel)
     {
-        share.ForgetRefusals();
         do
         {
+            share.ForgetRefusals();
             await ((Task)operation).WaitAsync(limits.StallsWithin).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (operation.IsCompleted) return await operation;
         }

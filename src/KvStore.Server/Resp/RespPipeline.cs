@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
@@ -188,11 +189,11 @@ internal sealed class RespPipeline(
     }
 
     /// <summary>
-    /// Writes a reply. A long array is flushed in parts, so the output buffers at most the flush size plus one item. Returns
-    /// false when <see cref="Flush"/> does.
+    /// Writes a reply. A long array or string is flushed in parts. Returns false when <see cref="Flush"/> does.
     /// </summary>
     private async ValueTask<bool> Write(RespReply reply, RespVersion version, CancellationToken closed)
     {
+        if (reply is RespReply.Bulk { Bytes.Length: > FlushBytes } large) return await WriteInParts(large, closed);
         if (reply is not RespReply.Array array)
         {
             RespWriter.Write(output, reply, version);
@@ -201,9 +202,23 @@ internal sealed class RespPipeline(
         RespWriter.WriteCount(output, array);
         foreach (var item in array.Items)
         {
-            RespWriter.Write(output, item, version);
-            if (output.UnflushedBytes >= FlushBytes && !await Flush(closed)) return false;
+            if (!await Write(item, version, closed)) return false;
         }
+        return true;
+    }
+
+    /// <summary>Each flush that completes shows that a slow client is still reading.</summary>
+    private async ValueTask<bool> WriteInParts(RespReply.Bulk bulk, CancellationToken closed)
+    {
+        RespWriter.WriteLength(output, bulk);
+        var rest = bulk.Bytes;
+        for (; rest.Length > FlushBytes; rest = rest[FlushBytes..])
+        {
+            output.Write(rest.Span[..FlushBytes]);
+            if (!await Flush(closed)) return false;
+        }
+        output.Write(rest.Span);
+        RespWriter.WriteEnd(output);
         return true;
     }
 

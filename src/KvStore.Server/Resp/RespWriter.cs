@@ -58,6 +58,12 @@ internal static class RespWriter
     public static void WriteCount(IBufferWriter<byte> output, RespReply.Array array) =>
         Number(output, (byte)'*', array.Items.Count);
 
+    /// <summary>Begins a bulk string. Its bytes and <see cref="WriteEnd"/> follow.</summary>
+    public static void WriteLength(IBufferWriter<byte> output, RespReply.Bulk bulk) =>
+        Number(output, (byte)'$', bulk.Bytes.Length);
+
+    public static void WriteEnd(IBufferWriter<byte> output) => output.Write(NewLine);
+
     private static void WriteMap(IBufferWriter<byte> output, RespReply.Map map, RespVersion version)
     {
         if (version == RespVersion.Resp3) Number(output, (byte)'%', map.Entries.Count);

@@ -10,7 +10,8 @@ public sealed class LargeRequestsSpec : TestKit
     private readonly RequestMemory _memory = new(Limit);
     private readonly LargeRequests _requests;
 
-    public LargeRequestsSpec() => _requests = new LargeRequests(_memory.Open());
+    public LargeRequestsSpec() : base(TestClock.Configuration) =>
+        _requests = new LargeRequests(_memory.Open(), Sys.Scheduler.Advanced);
 
     [Fact]
     public async Task Reading_pauses_until_a_reply_makes_room()
@@ -26,15 +27,16 @@ public sealed class LargeRequestsSpec : TestKit
     }
 
     [Fact]
-    public void A_request_without_a_reply_is_released_once()
+    public async Task A_request_without_a_reply_is_released_once_although_reading_has_paused()
     {
-        var replyTo = Charge(Limit);
-        _requests.Expire(TimeSpan.FromSeconds(30));
+        var (replyTo, room, clock) = (Charge(Limit), _requests.WaitForRoom().AsTask(), (TestClock)Sys.Scheduler);
+        clock.Advance(TimeSpan.FromSeconds(30));
         Assert.Equal(RequestMemory.CopiesOfWrite * Limit, _memory.Held);
-        _requests.Expire(TimeSpan.FromMinutes(2));
+        clock.Advance(TimeSpan.FromMinutes(2));
+        await room;
         replyTo.Tell("late");
         Assert.Equal(0, _memory.Held);
     }
 
-    private IActorRef Charge(int bytes) => _requests.Charge((IInternalActorRef)TestActor, bytes, TimeSpan.Zero);
+    private IActorRef Charge(int bytes) => _requests.Charge((IInternalActorRef)TestActor, bytes);
 }

@@ -29,6 +29,7 @@ public sealed class MemoryBudgetSpec
         var (storage, heap) = (settings.Storage, settings.Memory.HeapBytes(settings.Storage));
         Assert.InRange(heap + storage.CacheBytes + ((storage.Memtables + 1) * storage.MemtableBytes), 0, (mebibytes - 150) * MiB);
         Assert.InRange(settings.Memory.RequestBytes, 2 * LimitSettings.LargestString, heap / 6);
+        Assert.True(settings.Links.MaxBytes > Wire.WireLimits.MaxState);
     }
 
     [Fact]
@@ -37,7 +38,7 @@ public sealed class MemoryBudgetSpec
         var storage = Read("""
             kv-store { limits.memory-bytes = 512 MiB, storage { cache-bytes = 1 GiB, memtable-bytes = 64 MiB } }
             """).Storage;
-        Assert.Equal((1024 * MiB, 64 * MiB), (storage.CacheBytes, storage.MemtableBytes));
+        Assert.Equal((1024 * MiB, 64 * MiB, false), (storage.CacheBytes, storage.MemtableBytes, storage.CacheIncludesIndexes));
     }
 
     [Theory]

@@ -10,7 +10,7 @@ public sealed class ValueBodySpec
     [Fact]
     public async Task A_body_that_exceeds_the_shared_memory_budget_is_refused_until_another_finishes()
     {
-        var held = new RequestMemory(150_000 * RequestMemory.CopiesOfWrite);
+        var held = new RequestMemory(100_000 * RequestMemory.CopiesOfWrite);
         using var second = held.Open();
         using (var first = held.Open())
         {
@@ -25,7 +25,7 @@ public sealed class ValueBodySpec
     {
         using var share = new RequestMemory(20_000).Open();
         Assert.Null(await Read(10, share, announced: 1_000_000));
-        Assert.InRange(share.Held, 1, 100_000);
+        Assert.InRange(share.Held, 1, RequestMemory.SmallBytes);
     }
 
     /// <summary>The problem's code; null for none.</summary>

@@ -112,6 +112,19 @@ public sealed class RespConnectionHandlerSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_single_command_of_a_new_connection_does_not_wait_behind_large_ones_if_values_are_small()
+    {
+        var (memory, sizes) = (new RequestMemory(1 << 20), new ValueSizeEstimate(1 << 20));
+        for (var i = 0; i < 2000; i++) sizes.ObserveRecent(100);
+        using var full = memory.Open();
+        Assert.True(full.TryTake(memory.Limit));
+        using var connection = new ConnectionMemory(new RespLimits { Memory = memory, ValueSizes = sizes });
+
+        await connection.Take(connection.ReservationFor(100, keys: 1, 1 << 20), input: 0, default).AsTask().WaitAsync(Timeout);
+        Assert.True(connection.ReservationFor(100, keys: 1, 1 << 20) > RequestMemory.SmallBytes);
+    }
+
+    [Fact]
     public async Task A_large_argument_is_read_only_when_the_node_has_memory_for_it()
     {
         var memory = new RequestMemory(1 << 20);
