@@ -54,8 +54,8 @@ public sealed record EngineOptions
     public Compression Compression { get; init; } = Compression.None;
 
     /// <summary>
-    /// The compression in level 0, or null for <see cref="Compression"/>. Its tables are short-lived, and writers wait if they
-    /// are written too slowly, so a faster codec suits them.
+    /// The compression of flushes to level 0, or null for <see cref="Compression"/>. Their tables are short-lived, and writers
+    /// wait if they are written too slowly, so a faster codec suits them.
     /// </summary>
     public Compression? Level0Compression { get; init; }
 
@@ -116,6 +116,13 @@ public sealed record EngineOptions
     /// The limit on the bytes per second of keys and values that all compactions together process; 0 for no limit.
     /// </summary>
     public long CompactionBytesPerSecond { get; init; }
+
+    /// <summary>
+    /// Lets compactions yield to other work. They call it with the bytes of keys and values that they have just processed, and
+    /// sleep for the time that it returns. It is not called once level 0 is halfway from its compaction trigger to its slowdown
+    /// trigger, so it never slows down writers.
+    /// </summary>
+    public Func<long, TimeSpan>? CompactionDelay { get; init; }
 
     /// <summary>The share of tombstones at which a table is compacted even if its level is not too large.</summary>
     public double TombstoneCompactionRatio { get; init; } = 0.5;

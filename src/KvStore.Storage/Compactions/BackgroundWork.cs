@@ -29,6 +29,7 @@ internal sealed class BackgroundWork(
     private readonly HashSet<FileNumber> _quarantined = [];
     private readonly RateLimiter _limiter = new(
         context.Scheduler, context.Options.CompactionBytesPerSecond, () => context.Closing);
+
     private readonly List<CorruptionException> _damage = [];
     private readonly FullCompactionProgress _full = new();
     private bool _flushing;
@@ -268,20 +269,20 @@ internal sealed class BackgroundWork(
 
     private void RunCompaction(Compaction compaction)
     {
-        TimeSpan start = context.Scheduler.Now;
+        TimeSpan start = context.Scheduler.Now, yielded = TimeSpan.Zero;
         TableSet tables = catalog.PinCurrent();
         try
         {
             ManifestEdit edit = CompactionJob.Run(
-                context, catalog, tables, compaction, context.Snapshots.With(() => commits.Visible), _limiter);
+                context, catalog, tables, compaction, context.Snapshots.With(() => commits.Visible), Pace);
             catalog.Install(edit);
             if (compaction.Kind != CompactionKind.Merge)
                 return;
             Interlocked.Increment(ref context.Counters.Compactions);
             Interlocked.Add(ref context.Counters.CompactionReadBytes, compaction.InputBytes);
             Interlocked.Add(ref context.Counters.CompactionWrittenBytes, edit.Added.Sum(added => added.Table.FileSize));
-            double seconds = (context.Scheduler.Now - start).TotalSeconds;
-            // Writers are throttled by their uncompressed bytes.
+            double seconds = (context.Scheduler.Now - start - yielded).TotalSeconds;
+            // Writers are throttled by their uncompressed bytes, and only while compactions do not yield.
             long merged = compaction.All.Sum(table => table.RawBytes);
             if (seconds > 0.01)
                 admission.MergeBytesPerSecond = (admission.MergeBytesPerSecond + (long)(merged / seconds)) / 2;
@@ -290,7 +291,18 @@ internal sealed class BackgroundWork(
         {
             catalog.Unpin(tables);
         }
+
+        void Pace(long bytes)
+        {
+            TimeSpan delay = MayYield ? context.Options.CompactionDelay?.Invoke(bytes) ?? TimeSpan.Zero : TimeSpan.Zero;
+            yielded += delay;
+            _limiter.Take(bytes, delay);
+        }
     }
+
+    /// <summary>False once a slow compaction would soon throttle writers, or keep the disk full.</summary>
+    private bool MayYield => !space.IsFull
+        && 2 * admission.Level0Tables < context.Options.Level0CompactionTrigger + context.Options.Level0SlowdownTrigger;
 
     private void DropCovered(RangeTombstone[] ranges)
     {

@@ -2,7 +2,6 @@ using KvStore.Storage.Format;
 using KvStore.Storage.Iterators;
 using KvStore.Storage.Manifests;
 using KvStore.Storage.Memory;
-using KvStore.Storage.Scheduling;
 using KvStore.Storage.Tables;
 
 namespace KvStore.Storage.Compactions;
@@ -19,7 +18,7 @@ internal static class CompactionJob
         TableSet tables,
         Compaction compaction,
         SequenceNumber[] snapshots,
-        RateLimiter limiter)
+        Action<long> pace)
     {
         var edit = new ManifestEdit();
         foreach (TableInfo table in compaction.Inputs)
@@ -29,7 +28,7 @@ internal static class CompactionJob
         if (compaction.Kind == CompactionKind.Move)
             edit.Added.Add((compaction.OutputLevel, compaction.Inputs[0]));
         else if (compaction.Kind == CompactionKind.Merge)
-            Merge(context, catalog, tables, compaction, snapshots, limiter, edit);
+            Merge(context, catalog, tables, compaction, snapshots, pace, edit);
         return edit;
     }
 
@@ -39,16 +38,18 @@ internal static class CompactionJob
         TableSet tables,
         Compaction compaction,
         SequenceNumber[] snapshots,
-        RateLimiter limiter,
+        Action<long> pace,
         ManifestEdit edit)
     {
         RangeTombstoneSet ranges = RangesOf(context, compaction);
-        var filter = new EntryFilter(snapshots, ranges, new DeeperTables(tables, compaction.OutputLevel));
-        List<RangeTombstone> kept = new EntryFilter(snapshots, ranges, new DeeperTables(tables, compaction.OutputLevel))
-            .KeptRanges();
+        // A merge within level 0 keeps all tombstones, because it may omit older tables of that level.
+        DeeperTables? deeper = compaction.OutputLevel == 0 ? null : new DeeperTables(tables, compaction.OutputLevel);
+        var filter = new EntryFilter(snapshots, ranges, deeper);
+        List<RangeTombstone> kept = filter.KeptRanges();
         // Level 0 is limited by its number of tables.
         long targetBytes = compaction.OutputLevel == 0 ? long.MaxValue : context.Options.TargetTableBytes;
-        using var writing = new TableWriting(context, catalog, compaction.OutputLevel, kept, targetBytes);
+        // A table that is merged within level 0 lives long and no writer waits for it, so it is compressed like a deeper one.
+        using var writing = new TableWriting(context, catalog, Math.Max(1, compaction.OutputLevel), kept, targetBytes);
         using InternalIterator entries = Open(context, compaction);
         long unpaced = 0;
         for (entries.SeekToFirst(); entries.Valid; entries.Next())
@@ -60,11 +61,11 @@ internal static class CompactionJob
                 continue;
             if (context.Closing)
                 throw new OperationCanceledException();
-            limiter.Take(unpaced);
+            pace(unpaced);
             unpaced = 0;
         }
 
-        limiter.Take(unpaced);
+        pace(unpaced);
         foreach (TableInfo table in writing.Finish())
             edit.Added.Add((compaction.OutputLevel, table));
     }

@@ -9,12 +9,12 @@ namespace KvStore.Storage.Compactions;
 /// nothing. Otherwise the level furthest above its target comes first (level 0 counts tables, the others bytes), then tables that
 /// are mostly tombstones. Within a level it picks the table with the fewest overlapping bytes in the next level per byte of its
 /// own.</para>
-/// <para>A level 0 compaction always takes the oldest table and every table that overlaps the chosen ones, so that no older entry
-/// is left above a newer one.</para>
+/// <para>A compaction out of level 0 takes the oldest table and every table that overlaps the chosen ones, and one within level 0
+/// takes the newest tables, so that no older entry is left above a newer one.</para>
 /// </summary>
 internal static class CompactionPicker
 {
-    /// <summary>Level 0 is merged into one table of its own while it overlaps over this many times its size.</summary>
+    /// <summary>Level 0 is merged within itself while it overlaps over this many times its size.</summary>
     private const int MaxLevel0Amplification = 3;
 
     internal static Compaction? Pick(
@@ -118,7 +118,7 @@ internal static class CompactionPicker
             return null;
         Compaction compaction = Build(tables, 0, 1, OldestOfLevel0(tables));
         if (compaction.Inputs.Length == tables.Levels[0].Length && StaysInLevel0(compaction, options))
-            return Build(tables, 0, 0, compaction.Inputs);
+            return Build(tables, 0, 0, WithoutLargeOldest(compaction.Inputs));
         return compaction.All.Any(table => busy.Contains(table.Number)) ? null : compaction;
     }
 
@@ -131,6 +131,12 @@ internal static class CompactionPicker
         && compaction.Overlapped.Sum(table => table.RawBytes) > MaxLevel0Amplification * inputs.Sum(table => table.RawBytes)
         && inputs.All(table => table.RangeTombstones == 0)
         && inputs.Sum(table => table.Tombstones) < options.TombstoneCompactionRatio * inputs.Sum(table => table.Entries);
+
+    /// <summary>Omits the oldest table while it is over twice as large as the newer ones together.</summary>
+    private static TableInfo[] WithoutLargeOldest(TableInfo[] newestFirst) =>
+        newestFirst is [.. { Length: > 1 } newer, var oldest] && oldest.RawBytes > 2 * newer.Sum(table => table.RawBytes)
+            ? WithoutLargeOldest(newer)
+            : newestFirst;
 
     private static Compaction? PickTombstones(
         TableSet tables, EngineOptions options, IReadOnlySet<FileNumber> busy, SequenceNumber oldestSnapshot)

@@ -10,17 +10,18 @@ internal sealed class RateLimiter(IEngineScheduler scheduler, long bytesPerSecon
     private readonly Lock _lock = new();
     private TimeSpan _freeAt;
 
-    /// <summary>Blocks until these bytes fit the rate. Returns immediately if there is no limit.</summary>
-    internal void Take(long bytes)
+    /// <summary>Blocks until these bytes fit the rate, and then for a further delay.</summary>
+    internal void Take(long bytes, TimeSpan delay = default)
     {
-        if (bytesPerSecond == 0)
-            return;
-        TimeSpan wait;
-        lock (_lock)
+        TimeSpan wait = delay;
+        if (bytesPerSecond > 0)
         {
-            TimeSpan now = scheduler.Now;
-            _freeAt = (_freeAt > now ? _freeAt : now) + TimeSpan.FromSeconds((double)bytes / bytesPerSecond);
-            wait = _freeAt - now;
+            lock (_lock)
+            {
+                TimeSpan now = scheduler.Now;
+                _freeAt = (_freeAt > now ? _freeAt : now) + TimeSpan.FromSeconds((double)bytes / bytesPerSecond);
+                wait += _freeAt - now;
+            }
         }
 
         for (; wait > TimeSpan.Zero && !closing(); wait -= LongestSleep)

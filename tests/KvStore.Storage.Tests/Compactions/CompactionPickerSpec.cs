@@ -1,6 +1,9 @@
 using KvStore.Storage.Compactions;
 using KvStore.Storage.Format;
 using KvStore.Storage.Manifests;
+using KvStore.Storage.Scheduling;
+using KvStore.Storage.Tests.Crashes;
+using KvStore.Storage.Vfs;
 
 namespace KvStore.Storage.Tests.Compactions;
 
@@ -30,6 +33,31 @@ public class CompactionPickerSpec
     {
         Compaction picked = Pick(Set((1, "a", "z", 4000), (0, "a", "z", size), (0, "b", "y", size)))!;
         Assert.Equal((2, outputLevel, overlapped), (picked.Inputs.Length, picked.OutputLevel, picked.Overlapped.Length));
+    }
+
+    [Fact]
+    public void A_merge_within_level_0_omits_a_large_old_table_and_keeps_the_deletes_of_its_keys()
+    {
+        using LsmStore store = LsmStore.Open("/store", SmallWorkload.Options(new MemoryFileSystem(), new ManualScheduler()) with
+        {
+            MemtableBytes = 1 << 20, LevelBaseBytes = 1 << 20, Level0CompactionTrigger = 3,
+        });
+        Flush(("a", 50_000), ("m", 50_000));
+        store.Compact();
+        Flush(("b", 5000), ("x", 5000));
+        store.Delete("x"u8);
+        Flush(("c", 10), ("d", 10), ("e", 10));
+        Flush(("c", 10), ("f", 10), ("g", 10));
+        Assert.Equal(2, store.Statistics().Levels[0].Tables);
+        Assert.Null(store.Get("x"u8));
+
+        void Flush(params (string Key, int Size)[] entries)
+        {
+            foreach ((string key, int size) in entries)
+                store.Put(System.Text.Encoding.ASCII.GetBytes(key), new byte[size]);
+            store.Flush();
+            store.WaitForBackgroundWork();
+        }
     }
 
     [Fact]

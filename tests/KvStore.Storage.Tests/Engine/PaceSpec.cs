@@ -40,6 +40,28 @@ public sealed class PaceSpec
         Assert.True(written > 0 && seconds >= 0.9 * written / 10_000, $"{written} bytes in {seconds} s");
     }
 
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(2, false)]
+    public void A_compaction_yields_unless_writers_would_soon_be_slowed_down(int slowdownTrigger, bool yields)
+    {
+        var (scheduler, delays) = (new ManualScheduler(), 0);
+        using LsmStore store = LsmStore.Open("/store", SmallWorkload.Options(new MemoryFileSystem(), scheduler) with
+        {
+            Level0CompactionTrigger = 2, Level0SlowdownTrigger = slowdownTrigger, Level0LimitTrigger = 101,
+            CompactionDelay = _ => TimeSpan.FromSeconds(10 * ++delays),
+        });
+        for (int table = 0; table < 2; table++)
+        {
+            store.Put("key"u8, new byte[100]);
+            store.Flush();
+        }
+
+        store.WaitForBackgroundWork();
+        Assert.True(store.Statistics().CompactionWrittenBytes > 0);
+        Assert.Equal((yields, yields), (delays > 0, scheduler.Now >= TimeSpan.FromSeconds(10)));
+    }
+
     [Fact]
     public void The_delay_begins_at_the_slowdown_rises_with_the_debt_and_never_becomes_a_stop()
     {
