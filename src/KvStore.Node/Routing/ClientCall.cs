@@ -15,14 +15,15 @@ internal sealed class ClientCall(
 
     public PartitionId Partition => partition;
 
-    public IActorRef Client => client;
+    /// <summary>The client. It is released too, because its address may refer to the request.</summary>
+    public IActorRef Client { get; private set; } = client;
 
     /// <summary>The reply to the last attempt that failed.</summary>
     public object? LastReply { get; set; }
 
     public void Reply(object reply)
     {
-        client.Tell(MayHaveRun ? RoutedReplies.AfterUnknown(Request, reply) : reply, ActorRefs.NoSender);
-        (Request, LastReply) = (null!, null);
+        Client.Tell(MayHaveRun ? RoutedReplies.AfterUnknown(Request, reply) : reply, ActorRefs.NoSender);
+        (Request, Client, LastReply) = (null!, ActorRefs.Nobody, null);
     }
 }
