@@ -79,8 +79,12 @@ public sealed class SlowClusterSpec : IDisposable
     [InlineData(0, 1000)]
     public void One_of_three_competing_ring_changes_wins(int syncMs, int roundTripMs) => Run(syncMs, roundTripMs, async () =>
     {
-        var answers = await Task.WhenAll(Enumerable.Range(0, 3).Select(node => CreateBucket($"b{node}", node)));
-        Assert.Single(answers, answer => answer.Outcome == RingCommands.Outcome.Done);
+        for (var round = 0; round < 8; round++)
+        {
+            var answers = await Task.WhenAll(Enumerable.Range(0, 3).Select(node => CreateBucket($"b{round}-{node}", node)));
+            Assert.Single(answers, answer => answer.Outcome == RingCommands.Outcome.Done);
+            await Wait(10);
+        }
     });
 
     [Theory]

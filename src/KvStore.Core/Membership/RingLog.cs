@@ -16,6 +16,9 @@ namespace KvStore.Core.Membership;
 /// </summary>
 internal sealed class RingLog
 {
+    /// <summary>A longer round has waited for a network partition to heal, which says nothing of a round trip.</summary>
+    private const int MaxCountedTimeouts = 3;
+
     private readonly NodeId _self;
     private readonly BallotSource _ballots;
     private readonly RegisterOptions _options;
@@ -25,7 +28,7 @@ internal sealed class RingLog
     private Ring? _ownProposal;
     private Ring? _proposed;
     private Ballot _highest;
-    private int _attempt;
+    private int _attempt, _timeouts;
     private ulong _random;
 
     /// <param name="self">The local node.</param>
@@ -139,11 +142,16 @@ internal sealed class RingLog
 
         // The ballot stays, so that the votes of slow members still count.
         round.OnOverdue();
+        _timeouts++;
         var isLost = round.Stage is RoundStage.Lost;
         if (!isLost)
             RequestVotes(round, effects);
-        effects.Add(new RingLogEffect.StartTimer(_attempt, isLost ? _backoff.After(round, _random) : _options.RoundTimeout));
+        effects.Add(new RingLogEffect.StartTimer(_attempt, isLost ? PauseAfter(round) : _options.RoundTimeout));
     }
+
+    /// <summary>A rival's two phases are as slow as the lost round was. An earlier retry would make it lose in turn.</summary>
+    private TimeSpan PauseAfter(PaxosRound<Ring> lost) => _backoff.After(lost, _random)
+        + (lost.HasRival ? 2 * Math.Min(_timeouts, MaxCountedTimeouts) * _options.RoundTimeout : default);
 
     private bool IsForeign(NodeId from, RingLogMessage message, List<RingLogEffect> effects)
     {
@@ -203,7 +211,7 @@ internal sealed class RingLog
 
     private void BeginRound(List<RingLogEffect> effects)
     {
-        _attempt++;
+        (_attempt, _timeouts) = (_attempt + 1, 0);
         _highest = _round is { } last && last.Highest > _highest ? last.Highest : _highest;
         _round = new PaxosRound<Ring>(_ballots.Next(Epoch.Next(), _highest), Voters());
         RequestVotes(_round, effects);
@@ -240,7 +248,7 @@ internal sealed class RingLog
                 Decide(_proposed!, effects);
                 break;
             case RoundStage.Lost:
-                effects.Add(new RingLogEffect.StartTimer(_attempt, _backoff.After(round, random)));
+                effects.Add(new RingLogEffect.StartTimer(_attempt, PauseAfter(round)));
                 break;
         }
     }
