@@ -4,6 +4,7 @@ using KvStore.Core.Deletes;
 using KvStore.Core.Handoff;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 
 namespace KvStore.Data;
 
@@ -33,6 +34,9 @@ internal static class DataKeys
     private const byte StagingArea = 0x13;
     private const byte FloorArea = 0x16;
     private const byte DueArea = 0x17;
+    private const byte NameArea = 0x18;
+    private const byte NameMarkArea = 0x19;
+    private const byte TotalArea = 0x1B;
     private const byte StateCountsArea = 0x1C;
     private const byte RegisterCountsArea = 0x1D;
     private const int PartitionHeader = 4;
@@ -127,6 +131,19 @@ internal static class DataKeys
     /// <summary>The counts of a partition's registers, under the same rule.</summary>
     public static byte[] RegisterCounts(PartitionId partition) => InPartition(partition, RegisterCountsArea);
 
+    /// <summary>The <see cref="Core.Counting.CountRecord"/> of a bucket's states.</summary>
+    public static byte[] Total(PartitionId partition, BucketName bucket) => BucketStart(partition, TotalArea, bucket, 0);
+
+    public static (byte[] Begin, byte[] End) TotalsOf(PartitionId partition) =>
+        (InPartition(partition, TotalArea), InPartition(partition, TotalArea + 1));
+
+    /// <summary>Reads the bucket from a key in the range of <see cref="TotalsOf"/>.</summary>
+    public static bool TryReadTotal(ReadOnlySpan<byte> key, out BucketName bucket)
+    {
+        bucket = default;
+        return key.Length > PartitionHeader && TryReadBucket(key[PartitionHeader..^1], out bucket);
+    }
+
     /// <summary>The progress of a stream that fills this partition.</summary>
     public static byte[] Handoff(HandoffId handoff)
     {
@@ -210,32 +227,20 @@ internal static class DataKeys
     public static byte[] DueIndex(PartitionId partition) => InPartition(partition, DueArea);
 
     /// <summary>An entry of the due index. Its value is empty.</summary>
-    public static byte[] Due(PartitionId partition, DueKey entry)
-    {
-        var (bucket, name) = (entry.Key.Bucket.Value, entry.Key.Key);
-        var key = new byte[PartitionHeader + NameSize(entry.Key) + sizeof(long)];
-        (key[0], key[3]) = (PartitionSpace, DueArea);
-        BinaryPrimitives.WriteUInt16BigEndian(key.AsSpan(1), (ushort)partition.Value);
-        Encoding.ASCII.GetBytes(bucket, key.AsSpan(PartitionHeader));
-        BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(PartitionHeader + bucket.Length + 1), entry.Second);
-        name.Span.CopyTo(key.AsSpan(key.Length - name.Length));
-        return key;
-    }
+    public static byte[] Due(PartitionId partition, DueKey entry) =>
+        Entry(partition, DueArea, entry.Key.Bucket, (ulong)entry.Second, entry.Key.Key.Span);
 
     /// <summary>Parses a <see cref="Due"/> key, copying the name. Returns false for any other key.</summary>
     public static bool TryReadDue(ReadOnlySpan<byte> key, out DueKey entry)
     {
-        entry = default;
-        if (key.Length <= PartitionHeader || key[0] != PartitionSpace || key[3] != DueArea)
-            return false;
-        var rest = key[PartitionHeader..];
-        var end = rest.IndexOf((byte)0);
-        if (end < 0 || rest.Length < end + 1 + sizeof(long) || !TryReadBucket(rest[..end], out var bucket)
-            || !Core.Identity.Key.TryCreate(rest[(end + 1 + sizeof(long))..].ToArray(), out var name, out _))
-            return false;
-        entry = new DueKey(new BucketKey(bucket, name), BinaryPrimitives.ReadInt64BigEndian(rest[(end + 1)..]));
-        return true;
+        var isDue = TryReadEntry(DueArea, key, out var name, out var second);
+        entry = new DueKey(name, (long)second);
+        return isDue;
     }
+
+    /// <summary>The range of one bucket's due entries in a partition, from a second on.</summary>
+    public static (byte[] Begin, byte[] End) DueOf(PartitionId partition, BucketName bucket, long from) =>
+        (Entry(partition, DueArea, bucket, (ulong)from, []), BucketStart(partition, DueArea, bucket, 1));
 
     /// <summary>The range of one bucket's due entries in a partition.</summary>
     public static (byte[] Begin, byte[] End) DueOf(PartitionId partition, BucketName bucket) =>
@@ -244,6 +249,32 @@ internal static class DataKeys
     /// <summary>The ranges of a partition's due entries outside the given buckets, which must be sorted.</summary>
     public static IEnumerable<(byte[] Begin, byte[] End)> DueOfOthers(PartitionId partition, IReadOnlyList<BucketName> buckets) =>
         OfOthers(partition, DueArea, buckets);
+
+    /// <summary>The prefix of a partition's name index.</summary>
+    public static byte[] Names(PartitionId partition) => InPartition(partition, NameArea);
+
+    /// <summary>An entry of the name index, which orders a bucket's keys by token. Its value is empty.</summary>
+    public static byte[] Name(PartitionId partition, BucketKey name, Token token) =>
+        Entry(partition, NameArea, name.Bucket, token.Value, name.Key.Span);
+
+    /// <summary>Parses a <see cref="Name"/> key, copying the name. Returns false for any other key.</summary>
+    public static bool TryReadName(ReadOnlySpan<byte> key, out BucketKey name, out Token token)
+    {
+        var isName = TryReadEntry(NameArea, key, out name, out var value);
+        token = new Token(value);
+        return isName;
+    }
+
+    /// <summary>The range of one bucket's name index in a partition, from a token on.</summary>
+    public static (byte[] Begin, byte[] End) NamesOf(PartitionId partition, BucketName bucket, Token from = default) =>
+        (Entry(partition, NameArea, bucket, from.Value, []), BucketStart(partition, NameArea, bucket, 1));
+
+    /// <summary>The ranges of a partition's name index outside the given buckets, which must be sorted.</summary>
+    public static IEnumerable<(byte[] Begin, byte[] End)> NamesOfOthers(
+        PartitionId partition, IReadOnlyList<BucketName> buckets) => OfOthers(partition, NameArea, buckets);
+
+    /// <summary>Present if the partition's name index is complete. Its value is empty.</summary>
+    public static byte[] NameIndexMark(PartitionId partition) => InPartition(partition, NameMarkArea);
 
     /// <summary>The states of one bucket in a partition, in the order of their keys.</summary>
     public static byte[] States(PartitionId partition, BucketName bucket) => BucketStart(partition, StateArea, bucket, 0);
@@ -289,6 +320,32 @@ internal static class DataKeys
             begin = BucketStart(partition, area, bucket, 1);
         }
         yield return (begin, InPartition(partition, (byte)(area + 1)));
+    }
+
+    /// <summary>Returns the key of an index entry, which sorts by bucket, then by a number, then by key.</summary>
+    private static byte[] Entry(PartitionId partition, byte area, BucketName bucket, ulong order, ReadOnlySpan<byte> name)
+    {
+        var key = new byte[PartitionHeader + bucket.Value.Length + 1 + sizeof(ulong) + name.Length];
+        (key[0], key[3]) = (PartitionSpace, area);
+        BinaryPrimitives.WriteUInt16BigEndian(key.AsSpan(1), (ushort)partition.Value);
+        Encoding.ASCII.GetBytes(bucket.Value, key.AsSpan(PartitionHeader));
+        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(PartitionHeader + bucket.Value.Length + 1), order);
+        name.CopyTo(key.AsSpan(key.Length - name.Length));
+        return key;
+    }
+
+    private static bool TryReadEntry(byte area, ReadOnlySpan<byte> key, out BucketKey name, out ulong order)
+    {
+        (name, order) = (default, 0);
+        if (key.Length <= PartitionHeader || key[0] != PartitionSpace || key[3] != area)
+            return false;
+        var rest = key[PartitionHeader..];
+        var end = rest.IndexOf((byte)0);
+        if (end < 0 || rest.Length < end + 1 + sizeof(ulong) || !TryReadBucket(rest[..end], out var bucket)
+            || !Core.Identity.Key.TryCreate(rest[(end + 1 + sizeof(ulong))..].ToArray(), out var inBucket, out _))
+            return false;
+        (name, order) = (new BucketKey(bucket, inBucket), BinaryPrimitives.ReadUInt64BigEndian(rest[(end + 1)..]));
+        return true;
     }
 
     private static byte[] InPartition(PartitionId partition, byte area)

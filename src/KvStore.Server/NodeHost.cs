@@ -191,7 +191,7 @@ internal static class NodeHost
         RestoreEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         RingEndpoints.Map(app, node);
         BucketEndpoints.Map(app, node);
-        CheckpointEndpoints.Map(app, app.Services.GetService<NodeCheckpoints>());
+        CheckpointEndpoints.Map(app, app.Services.GetService<NodeCheckpoints>(), node.Disk.Pace);
         StatusEndpoints.Map(app, node, address);
         ValueEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         return app;

@@ -47,11 +47,11 @@ public sealed class CountsSpec : IDisposable
     });
 
     [Fact]
-    public void Counts_saved_at_a_stop_are_dropped_on_the_first_change_and_a_later_crash_forces_a_recount() => Run(async () =>
+    public void Counts_of_strong_keys_are_saved_at_a_stop_and_dropped_on_the_first_change_before_a_crash() => Run(async () =>
     {
         await Write(0, 20);
         await Restart();
-        Assert.Equal(2, SavedRecords());
+        Assert.Equal(1, SavedRecords());
         await Counted(20);
         await Write(0, 5, deletes: true);
         await Counted(15);

@@ -41,7 +41,10 @@ internal static class ClusterSimulation
         var smallBytes = SmallObjectBytes[world.Fork("objects").Next(SmallObjectBytes.Length)];
         var cluster = new SimulatedCluster(world, scenario.Nodes, scenario.Settings, scenario.Buckets)
         {
-            ReplicaOptions = new ReplicaOptions { SmallObjectBytes = smallBytes, FetchStepBytes = 8 * smallBytes },
+            ReplicaOptions = new ReplicaOptions
+            {
+                SmallObjectBytes = smallBytes, FetchStepBytes = 8 * smallBytes, IndexedFromKeys = 1 + world.Fork("names").Next(3),
+            },
         };
         for (var node = 0; node < cluster.Count; node++) cluster.Install(node, scenario.Level);
         var objects = scenario.HasObjects ? new ObjectClients(world, cluster, scenario) : null;
@@ -75,6 +78,7 @@ internal static class ClusterSimulation
                 if (objects is not null)
                     violations.AddRange([.. await StoredObjects.Check(world, cluster), .. await objects.Check()]);
                 violations.AddRange(await CountCheck.Check(world, cluster, [.. clients.AllKeys], scenario.Heals));
+                violations.AddRange(NameIndexCheck.Check(cluster));
             }));
         violations.AddRange(HistoryChecker.Check(clients.History, scenario.IsSloppy ? healed : TimeSpan.Zero));
         violations.AddRange(RegisterChecker.Check(strong?.History ?? []));

@@ -190,6 +190,15 @@ internal sealed class SimulatedCluster
         node.Machine.Crash(CrashKind.Reset);
     }
 
+    /// <summary>Flips one bit in the middle of the largest table of a node that is down.</summary>
+    public void DamageLargestTable(int index)
+    {
+        var files = _nodes[index].Files;
+        var table = files.List("/data").Where(name => name.EndsWith(".sst", StringComparison.Ordinal))
+            .Select(name => $"/data/{name}").MaxBy(files.LengthOf)!;
+        files.FlipBit(table, files.LengthOf(table) * 4);
+    }
+
     /// <summary>Deletes all data in the node's partitions, but keeps its identity.</summary>
     public void Empty(int index)
     {

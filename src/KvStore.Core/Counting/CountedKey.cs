@@ -1,4 +1,5 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
@@ -39,6 +40,12 @@ internal readonly record struct CountedKey(long Bytes, long ExpiresAt)
 
     public static CountedKey Of(Key key, RegisterValue? value) =>
         value is { Data: { } data } ? new CountedKey(key.Length + data.Length, value.ExpiresAt) : default;
+
+    /// <summary>
+    /// Whether the due index lists the key when it stops counting. It does not if a hidden sibling outlives the visible one.
+    /// </summary>
+    public bool IsInDueIndex(BucketKey name, SiblingSet state) =>
+        ExpiresAt == 0 || DueKey.Of(name, state)?.Second == DueKey.SecondOf(ExpiresAt);
 
     internal KeyTotals TallyOf(Key key) => new(1, Bytes, ExpiresAt == 0 ? 0 : 1, StableHash.Of(key.Span));
 

@@ -56,10 +56,31 @@ internal sealed class KeyCount(long asOf, int maxMoments = KeyCount.MaxMoments)
     {
         Invariant.Check(other.AsOf == AsOf);
         Total = Total.Plus(other.Total);
-        LowerHorizon(Math.Min(Horizon, other.Horizon));
+        LowerHorizon(other.Horizon);
         foreach (var (moment, tally) in other.Moments)
             AddToMoment(tally, moment);
         Trim(AsOf);
+    }
+
+    /// <summary>Records the expiry of a key that the total includes, and that no moment does.</summary>
+    public void AddExpiry(Key key, CountedKey counted)
+    {
+        if (counted.ExpiresAt <= AsOf)
+            Total = Total.Plus(counted.TallyOf(key).Negated());
+        else
+            AddToMoment(counted.TallyOf(key), counted.ExpiresAt);
+        Trim(AsOf);
+    }
+
+    /// <summary>Stops tracking the expiries from a time on, which must be after <see cref="AsOf"/>.</summary>
+    public void LowerHorizon(long horizon)
+    {
+        Horizon = Math.Min(Horizon, horizon);
+        foreach (var moment in Moments.Keys)
+        {
+            if (moment >= Horizon)
+                Moments.Remove(moment);
+        }
     }
 
     private void Add(KeyTotals tally, long expiresAt)
@@ -90,15 +111,5 @@ internal sealed class KeyCount(long asOf, int maxMoments = KeyCount.MaxMoments)
         var kept = maxMoments * 3 / 4;
         if (Moments.Count > kept)
             LowerHorizon(Moments.Keys.Order().ElementAt(kept));
-    }
-
-    private void LowerHorizon(long horizon)
-    {
-        Horizon = horizon;
-        foreach (var moment in Moments.Keys)
-        {
-            if (moment >= horizon)
-                Moments.Remove(moment);
-        }
     }
 }

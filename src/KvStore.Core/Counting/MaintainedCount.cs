@@ -24,6 +24,12 @@ internal sealed class MaintainedCount(BucketDefinition bucket, KeyCount count, b
 
     public bool IsComplete { get; private set; } = isComplete;
 
+    /// <summary>
+    /// Whether the due index lists every counted key at its expiry. The totals then suffice to resume the count at a later time.
+    /// Null if that has not been checked.
+    /// </summary>
+    public bool? HasDueIndex { get; set; }
+
     /// <summary>Whether the bucket still exists and has not been emptied.</summary>
     public bool IsOf(BucketCatalogue buckets) => buckets.Find(bucket.Name)?.CreatedAt == bucket.CreatedAt;
 

@@ -24,8 +24,14 @@ internal readonly record struct DueKey(BucketKey Key, long Second)
             if (sibling.ExpiresAt == 0) return null;
             last = Math.Max(last, sibling.ExpiresAt);
         }
-        return new DueKey(key, last == 0 ? 0 : (last - 1) / 1000 + 1);
+        return new DueKey(key, SecondOf(last));
     }
+
+    /// <summary>Returns the second of a key that expires at a time in milliseconds.</summary>
+    public static long SecondOf(long expiresAt) => expiresAt == 0 ? 0 : (expiresAt - 1) / 1000 + 1;
+
+    /// <summary>Returns the earliest expiry, in milliseconds, that belongs to a second.</summary>
+    public static long StartOf(long second) => (second - 1) * 1000 + 1;
 
     public bool IsDueAt(long wallMilliseconds) => Second <= wallMilliseconds / 1000;
 

@@ -26,6 +26,9 @@ internal sealed record ReplicaOptions
     /// <summary>The maximum bytes of a large object that a fallback fetches in order to store a change to it.</summary>
     public long MaxFallbackBytes { get; init; } = 8 << 20;
 
+    /// <summary>The number of keys from which a partition keeps an index of its keys in scan order.</summary>
+    public int IndexedFromKeys { get; init; } = 65_536;
+
     /// <summary>The maximum number of calls in flight; further calls are refused with <c>Busy</c>.</summary>
     public int MaxPending { get; init; } = 10_000;
 

@@ -30,6 +30,8 @@ internal interface IReplicaHost
 
     ReplicaTime Now { get; }
 
+    BackgroundPace Pace { get; }
+
     /// <summary>Returns a number that this node has never used, in this or any earlier process.</summary>
     ulong NewNumber();
 

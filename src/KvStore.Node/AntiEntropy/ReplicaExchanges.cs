@@ -115,7 +115,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
                 host.List(ListingFilter.Of(list), entries => Run(side, effects => side.OnListed(entries, effects)));
                 break;
             case ExchangeEffect.ReadStates read:
-                Read(read.Keys, states => Run(side, effects => side.OnRead(states, effects)));
+                Read(read.Keys, states => SendPaced(side, states));
                 break;
             case ExchangeEffect.Merge merge:
                 Merge(merge.States, held => Run(side, effects => side.OnMerged(held, effects)));
@@ -132,6 +132,16 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
             default:
                 throw new UnreachableException();
         }
+    }
+
+    /// <summary>Continues the exchange with the states that it is about to send, once the node's pace allows them.</summary>
+    private void SendPaced(Side side, IReadOnlyList<KeyState>? states)
+    {
+        var delay = host.Pace.Take(BackgroundWork.Transfer, states?.Sum(StateBatchLimit.SizeOf) ?? 0);
+        if (delay == TimeSpan.Zero || delay >= settings.Timeout / 2) Continue();
+        else host.StartTimer(new object(), delay, Continue);
+
+        void Continue() => Run(side, effects => side.OnRead(states, effects));
     }
 
     private void OnEnd(Side side, ExchangeEffect.End end)

@@ -189,7 +189,7 @@ internal sealed class QuorumBatch : WriteDriver
     private void OnReplied(RequestResult result, TimeSpan? confirmedAt)
     {
         _hasReplied = true;
-        RequestCounters.OnBatch(result, Now - _startedAt);
+        Node.Requests.OnBatch(result, Now - _startedAt);
         _leader.Tell(new Ended(_batch, result == RequestResult.Done, confirmedAt));
     }
 

@@ -3,6 +3,8 @@ using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Node.Memory;
+using KvStore.Node.Settings;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
@@ -41,8 +43,11 @@ internal sealed class QuorumRead(
 
         protected override void OnOutcome(GetOutcome outcome)
         {
-            RequestCounters.OnRead(outcome, Node.Alarms.Now - _began);
-            client.Tell(ReplyOf(outcome), ((RequestAddress)Self).Aggregate);
+            Node.Requests.OnRead(outcome, Node.Alarms.Now - _began);
+            var lacksMemory = ProcessMemory.Guard is { } heap && outcome.State.ValueBytes() > RequestMemory.SmallBytes
+                && heap.IsFull();
+            if (lacksMemory) RequestCounters.OnRefused("busy");
+            client.Tell(lacksMemory ? new ClientProtocol.Busy(get.Request) : ReplyOf(outcome), ((RequestAddress)Self).Aggregate);
         }
 
         private IWireMessage ReplyOf(GetOutcome outcome)

@@ -64,7 +64,7 @@ internal sealed class QuorumWrite(
 
     protected override void Reply(PutOutcome outcome)
     {
-        RequestCounters.OnWritten(outcome.Result, Now - _began);
+        Node.Requests.OnWritten(outcome.Result, Now - _began);
         client.Tell(ReplyOf(outcome), Self.Aggregate);
     }
 

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using KvStore.Core.Coordination;
 using KvStore.Core.Objects;
 using KvStore.Core.Registers;
+using KvStore.Node.Disk;
 
 namespace KvStore.Node.Coordination;
 
@@ -56,6 +57,9 @@ public sealed class RequestCounters
     /// <summary>The number of terms that this node has won.</summary>
     internal long Elections => Interlocked.Read(ref _elections);
 
+    /// <summary>Receives the latencies of client requests.</summary>
+    internal BackgroundPace? Pace { get; init; }
+
     internal void OnElected()
     {
         Interlocked.Increment(ref _elections);
@@ -74,7 +78,7 @@ public sealed class RequestCounters
         RefusedRequests.Add(1, new KeyValuePair<string, object?>("reason", reason));
     }
 
-    internal static void OnRead(GetOutcome outcome, TimeSpan took)
+    internal void OnRead(GetOutcome outcome, TimeSpan took)
     {
         OnReplied("get", outcome.Result switch
         {
@@ -87,15 +91,16 @@ public sealed class RequestCounters
         Size.Record(outcome.State.ValueBytes());
     }
 
-    internal static void OnWritten(RequestResult result, TimeSpan took) => OnReplied("put", LabelOf(result), took);
+    internal void OnWritten(RequestResult result, TimeSpan took) => OnReplied("put", LabelOf(result), took);
 
-    internal static void OnRewrite(RequestResult result, TimeSpan took) => OnReplied("register", LabelOf(result), took);
+    /// <summary>Records the rewrite of a strong key during a move, which is itself background work.</summary>
+    internal static void OnRewrite(RequestResult result, TimeSpan took) => Record("register", LabelOf(result), took);
 
-    internal static void OnRegister(RegisterResult result, TimeSpan took) =>
+    internal void OnRegister(RegisterResult result, TimeSpan took) =>
         OnReplied("register", result.Answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result.Status), took);
 
     /// <summary>Records that a batch has replied to all its commands.</summary>
-    internal static void OnBatch(RequestResult result, TimeSpan took) => OnReplied("turn", LabelOf(result), took);
+    internal void OnBatch(RequestResult result, TimeSpan took) => OnReplied("turn", LabelOf(result), took);
 
     internal static void OnRepair() => Repairs.Add(1);
 
@@ -106,7 +111,13 @@ public sealed class RequestCounters
         _ => "unknown",
     };
 
-    private static void OnReplied(string kind, string outcome, TimeSpan took)
+    private void OnReplied(string kind, string outcome, TimeSpan took)
+    {
+        Pace?.OnRequest(took);
+        Record(kind, outcome, took);
+    }
+
+    private static void Record(string kind, string outcome, TimeSpan took)
     {
         Times.OnAnswered(took);
         if (outcome is not ("done" or "mismatch")) Times.OnFailed();

@@ -250,7 +250,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     {
         _slots.Release(1);
         var requester = (Requester)request.Tag!;
-        RequestCounters.OnRegister(result, Now - requester.Since);
+        _context.Requests.OnRegister(result, Now - requester.Since);
         if (!requester.IsCommand)
         {
             requester.Client.Tell(result.Answer is TypeMismatch typeMismatch

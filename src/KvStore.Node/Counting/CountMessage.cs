@@ -22,5 +22,9 @@ internal abstract record CountMessage : ILocalMessage
     public sealed record Changed(BucketName Bucket) : CountMessage;
 
     /// <summary>The count of the keys that were stored when the recount started; null if a record was unreadable.</summary>
-    public sealed record Recounted(MaintainedCount For, KeyCount? Count, DatabaseSet Unused = default) : CountMessage;
+    public sealed record Recounted(MaintainedCount For, KeyCount? Count, DatabaseSet Unused = default) : CountMessage
+    {
+        /// <inheritdoc cref="MaintainedCount.HasDueIndex"/>
+        public bool HasDueIndex { get; init; }
+    }
 }

@@ -6,6 +6,7 @@ using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Data;
 using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
 using KvStore.Node.Replication;
@@ -19,7 +20,8 @@ namespace KvStore.Node.Counting;
 /// <see cref="CountMessage"/>.
 /// <para>Invariants: (1) a count covers what is stored or being stored; (2) a recount starts in a message of its own, so never
 /// between a change and its write; (3) the counts saved at shutdown are deleted before the next change is written, so they are
-/// correct whenever they exist; (4) nothing is counted below <see cref="ClusterVersion.Commands"/>.</para>
+/// correct whenever they exist; (4) nothing is counted below <see cref="ClusterVersion.Commands"/>; (5) from cluster version 4, a
+/// state and its bucket's <see cref="CountRecord"/> are written atomically.</para>
 /// </summary>
 /// <param name="context">The node's replica context.</param>
 /// <param name="partition">The partition whose keys are counted.</param>
@@ -40,6 +42,7 @@ internal sealed class PartitionCounts(
     /// </summary>
     private readonly Dictionary<BucketName, MaintainedCount?> _counts = [];
     private readonly List<CountMessage.Asked> _waiting = [];
+    private readonly CountRecords _records = new(partition);
     private bool _isOpen;
     private bool _isSaved;
 
@@ -54,21 +57,38 @@ internal sealed class PartitionCounts(
         _counts.Clear();
     }
 
-    public void OnOpened(byte[]? saved)
+    /// <param name="saved">The counts that the last shutdown saved.</param>
+    /// <param name="records">The records that were written with the states; null if they are unreadable.</param>
+    public void OnOpened(byte[]? saved, IEnumerable<(BucketName, CountRecord?)>? records)
     {
         (_isOpen, _isSaved) = (true, saved is not null);
-        foreach (var kept in MaintainedCountsCodec.Read(saved, context.Ring.Buckets)) _counts[kept.Bucket.Name] = kept;
+        var buckets = context.Ring.Buckets;
+        foreach (var kept in MaintainedCountsCodec.Read(saved, buckets).Concat(_records.Load(records ?? [], buckets)))
+            _counts[kept.Bucket.Name] = kept;
+        if (records is null && DataKeys.TotalsOf(partition) is var (begin, end))
+            write(new StorageProtocol.DataWrite(begin, Value: null, end));
         RetryWaiting();
     }
 
     /// <summary>
     /// Records that a state replaces another. <paramref name="before"/> is null if the old state was unreadable.
     /// </summary>
-    public void OnChange(BucketKey name, SiblingSet? before, SiblingSet after)
+    /// <returns>The write that must be in the same batch as the state, if any.</returns>
+    public StorageProtocol.DataWrite? OnChange(BucketKey name, SiblingSet? before, SiblingSet after)
     {
-        if (before is null) Invalidate();
-        else if (Changing(name.Bucket) is { Bucket.Conflicts: var policy } kept)
-            kept.Change(name.Key, CountedKey.Of(name.Key, before, policy), CountedKey.Of(name.Key, after, policy), Now);
+        if (before is null)
+        {
+            Invalidate();
+            return null;
+        }
+        var kept = Changing(name.Bucket);
+        if (kept is { Bucket.Conflicts: var policy })
+        {
+            var counted = CountedKey.Of(name.Key, after, policy);
+            kept.Change(name.Key, CountedKey.Of(name.Key, before, policy), counted, Now);
+            if (kept.HasDueIndex == true) kept.HasDueIndex = counted.IsInDueIndex(name, after);
+        }
+        return _records.Update(name.Bucket, kept);
     }
 
     public void OnChange(BucketKey name, RegisterValue? before, RegisterValue? after) =>
@@ -81,6 +101,7 @@ internal sealed class PartitionCounts(
     public void Invalidate()
     {
         DeleteSaved();
+        foreach (var bucket in _records.Buckets) WriteRecord(bucket, kept: null);
         foreach (var bucket in _counts.Keys.ToList()) _counts[bucket] = null;
         foreach (var asked in _waiting) Refuse(asked, Refusal.Unreadable);
         _waiting.Clear();
@@ -90,17 +111,20 @@ internal sealed class PartitionCounts(
     public void Invalidate(GoneBuckets gone)
     {
         DeleteSaved();
-        foreach (var bucket in _counts.Keys)
+        foreach (var bucket in _records.Buckets.Union(_counts.Keys).ToList())
         {
-            if (gone.Names.Contains(bucket) != gone.AllButThese) _counts.Remove(bucket);
+            if (gone.Names.Contains(bucket) == gone.AllButThese) continue;
+            _counts.Remove(bucket);
+            WriteRecord(bucket, kept: null);
         }
         RetryWaiting();
     }
 
-    /// <summary>Saves the complete counts for the next start.</summary>
+    /// <summary>Saves the complete counts that have no <see cref="CountRecord"/> for the next start.</summary>
     public void Save()
     {
-        var complete = _counts.Values.OfType<MaintainedCount>().Where(kept => kept.IsComplete).ToList();
+        var complete = _counts.Values.OfType<MaintainedCount>().Where(kept => kept is { IsComplete: true, HasDueIndex: not true })
+            .ToList();
         if (complete.Count == 0) return;
         write(new StorageProtocol.DataWrite(record, MaintainedCountsCodec.Write(complete)));
         _isSaved = true;
@@ -120,7 +144,13 @@ internal sealed class PartitionCounts(
                 // A database that has changed since the recount started already has an entry.
                 foreach (var database in context.Ring.Buckets.Implicit.Where(
                     database => !database.IsStrong && done.Unused.Contains(database.Name)))
-                    _counts.TryAdd(database.Name, new MaintainedCount(database, new KeyCount(Now), isComplete: true));
+                    _counts.TryAdd(
+                        database.Name,
+                        new MaintainedCount(database, new KeyCount(Now), isComplete: true)
+                        {
+                            HasDueIndex = IsStored(database) ? true : null,
+                        });
+                if (done.For.HasDueIndex == true) done.For.HasDueIndex = done.HasDueIndex;
                 OnRecounted(done.For, done.Count);
                 break;
         }
@@ -129,10 +159,21 @@ internal sealed class PartitionCounts(
     private MaintainedCount? Changing(BucketName bucket)
     {
         DeleteSaved();
-        if (_counts.TryGetValue(bucket, out var kept) || context.Ring.Level < ClusterVersion.Commands) return kept;
-        _counts.Add(bucket, null);
+        // A count from before cluster version 4 is replaced by one that can be stored.
+        var isKnown = _counts.TryGetValue(bucket, out var kept)
+            && !(kept is { IsComplete: true, HasDueIndex: null } && IsStored(kept.Bucket));
+        if (isKnown || context.Ring.Level < ClusterVersion.Commands) return kept;
+        _counts[bucket] = null;
         self.Tell(new CountMessage.Changed(bucket));
         return null;
+    }
+
+    /// <summary>Older releases would not update a record, and registers have no due index.</summary>
+    private bool IsStored(BucketDefinition bucket) => !bucket.IsStrong && context.Ring.Level >= ClusterVersion.V4;
+
+    private void WriteRecord(BucketName bucket, MaintainedCount? kept)
+    {
+        if (_records.Update(bucket, kept) is { } update) write(update);
     }
 
     private void DeleteSaved()
@@ -157,8 +198,14 @@ internal sealed class PartitionCounts(
     private void Recount(BucketDefinition bucket)
     {
         var now = Now;
-        var kept = _counts[bucket.Name] = new MaintainedCount(bucket, new KeyCount(now), isComplete: false);
-        context.Storage.Tell(new Recounts.Request(self, partition, kept, now));
+        CountRecord? earlier = _counts.GetValueOrDefault(bucket.Name) is { IsComplete: true, HasDueIndex: true } old
+            && old.Bucket.CreatedAt == bucket.CreatedAt && old.Count.AsOf <= now
+                ? new CountRecord(bucket.CreatedAt, old.Count.AsOf, old.Count.Total)
+                : null;
+        var kept = _counts[bucket.Name] =
+            new MaintainedCount(bucket, new KeyCount(now), isComplete: false) { HasDueIndex = IsStored(bucket) ? true : null };
+        context.Storage.Tell(
+            new Recounts.Request(self, partition, kept, now) { Earlier = earlier, ChecksDueIndex = IsStored(bucket) });
     }
 
     /// <summary>
@@ -170,6 +217,8 @@ internal sealed class PartitionCounts(
         var bucket = kept.Bucket.Name;
         if (count is null) _counts[bucket] = null;
         else kept.Complete(count);
+        // An empty bucket is recounted with one seek, and most databases stay empty.
+        if (kept.Count.Total.Keys > 0 || _records.Buckets.Contains(bucket)) WriteRecord(bucket, _counts[bucket]);
         foreach (var asked in _waiting.Where(asked => asked.Request.Bucket == bucket))
         {
             if (count is not null && kept.At(Now, asked.Request.IsEstimate) is { } tally) Answer(asked, tally);

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using KvStore.Core.Buckets;
-using KvStore.Core.Causality;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Data;
@@ -11,74 +10,54 @@ using KvStore.Wire;
 namespace KvStore.Node.Counting;
 
 /// <summary>
-/// Counts a bucket's keys in a partition by scanning the disk. Recounts run one at a time and in parts, so that point reads can
-/// run in between. Owned by a reader.
+/// Counts a bucket's keys in a partition from the disk: by an <see cref="ExpiryCount"/> if there are earlier totals, and
+/// otherwise, or if that fails, by a <see cref="FullCount"/>. Recounts run one at a time and in parts. Owned by a scanner.
 /// </summary>
-internal sealed class Recounts(NodeDisk disk, IActorRef reader)
+internal sealed class Recounts(NodeDisk disk, IActorRef scanner)
 {
-    private const int PieceKeys = 2048, PieceBytes = 1 << 20;
-
     private static readonly BucketName[] DatabasesByName = [.. Databases.Names.Order()];
 
-    private readonly Queue<(AtSnapshot Job, KeyCount Count)> _jobs = new();
-    private StoreIterator? _iterator;
+    private readonly Queue<AtSnapshot> _jobs = new();
+    private IRecount? _running;
 
     public void Add(AtSnapshot job)
     {
-        _jobs.Enqueue((job, new KeyCount(job.Request.AsOf)));
-        if (_jobs.Count == 1) reader.Tell(NextPiece.Instance);
+        _jobs.Enqueue(job);
+        if (_jobs.Count == 1) scanner.Tell(NextPiece.Instance);
     }
 
     public void ReadNextPiece()
     {
-        if (!_jobs.TryPeek(out var first)) return;
+        if (!_jobs.TryPeek(out var job)) return;
+        var step = ReadPiece(job);
+        if (step == RecountStep.Done) End(_running, job.Request.For.Bucket.IsStrong ? default : Unused(job));
+        else if (step != RecountStep.More && _running is FullCount) End(result: null);
+        else if (step != RecountStep.More)
+        {
+            _running?.End();
+            _running = new FullCount(disk.Store, job);
+        }
+        if (_jobs.Count > 0) scanner.Tell(NextPiece.Instance);
+    }
+
+    /// <summary>Fails all pending recounts when the scanner stops, so that no requester keeps waiting.</summary>
+    public void EndAll()
+    {
+        while (_jobs.Count > 0) End(result: null);
+    }
+
+    private RecountStep ReadPiece(AtSnapshot job)
+    {
         try
         {
-            if (!TryReadPiece(first.Job, first.Count)) End(count: null);
-            else if (!_iterator!.Valid) End(first.Count, first.Job.Request.For.Bucket.IsStrong ? default : Unused(first.Job));
+            _running ??=
+                job.Request.Earlier is { } earlier ? new ExpiryCount(disk.Store, job, earlier) : new FullCount(disk.Store, job);
+            return _running.ReadPiece();
         }
         catch (Exception e) when (e is StorageException or WireFormatException)
         {
-            // After corruption or an I/O error, this primary reports no count.
-            End(count: null);
+            return RecountStep.Unreadable;
         }
-        if (_jobs.Count > 0) reader.Tell(NextPiece.Instance);
-    }
-
-    /// <summary>Fails all pending recounts when the reader stops, so that no requester keeps waiting.</summary>
-    public void EndAll()
-    {
-        while (_jobs.Count > 0) End(count: null);
-    }
-
-    private bool TryReadPiece(AtSnapshot job, KeyCount count)
-    {
-        var (partition, bucket) = (job.Request.Partition, job.Request.For.Bucket);
-        if (_iterator is null)
-        {
-            var prefix = bucket.IsStrong ? DataKeys.Registers(partition, bucket.Name) : DataKeys.States(partition, bucket.Name);
-            _iterator = disk.Store.NewIterator(
-                new IterateOptions { Prefix = prefix, Snapshot = job.Snapshot, FillCache = false });
-            _iterator.SeekToFirst();
-        }
-        for (var (keys, bytes) = (0, 0); _iterator.Valid && keys < PieceKeys && bytes < PieceBytes; keys++, _iterator.Next())
-        {
-            if (Read(_iterator, bucket, out var name) is not { } counted) return false;
-            count.Change(name.Key, before: default, counted, count.AsOf);
-            bytes += _iterator.Value.Length;
-        }
-        return true;
-    }
-
-    private static CountedKey? Read(StoreIterator at, BucketDefinition bucket, out BucketKey name)
-    {
-        if (!(bucket.IsStrong
-            ? DataKeys.TryReadRegister(at.Key, out _, out name)
-            : DataKeys.TryReadState(at.Key, out _, out name)))
-            return null;
-        if (bucket.IsStrong)
-            return CountedKey.Of(name.Key, WireCodec.DecodeRegister(at.Value.ToArray()).Since(bucket.CreatedAt).Value);
-        return SiblingSetCodec.TryRead(at.Value.ToArray(), out var set) ? CountedKey.Of(name.Key, set, bucket.Conflicts) : null;
     }
 
     /// <summary>
@@ -106,13 +85,14 @@ internal sealed class Recounts(NodeDisk disk, IActorRef reader)
         return unused;
     }
 
-    private void End(KeyCount? count, DatabaseSet unused = default)
+    private void End(IRecount? result, DatabaseSet unused = default)
     {
-        var (job, _) = _jobs.Dequeue();
-        _iterator?.Dispose();
-        _iterator = null;
+        var job = _jobs.Dequeue();
+        job.Request.ReplyTo.Tell(
+            new CountMessage.Recounted(job.Request.For, result?.Count, unused) { HasDueIndex = result?.HasDueIndex == true });
+        _running?.End();
+        _running = null;
         job.Snapshot.Dispose();
-        job.Request.ReplyTo.Tell(new CountMessage.Recounted(job.Request.For, count, unused));
     }
 
     /// <summary>
@@ -120,7 +100,14 @@ internal sealed class Recounts(NodeDisk disk, IActorRef reader)
     /// <see cref="CountMessage.Recounted"/>. Only the bucket of <paramref name="For"/> may be read; the rest belongs to the
     /// sender's thread.
     /// </summary>
-    public sealed record Request(IActorRef ReplyTo, PartitionId Partition, MaintainedCount For, long AsOf) : ILocalMessage;
+    public sealed record Request(IActorRef ReplyTo, PartitionId Partition, MaintainedCount For, long AsOf) : ILocalMessage
+    {
+        /// <summary>The totals of the same keys at an earlier time, if the due index can bring them up to date.</summary>
+        public CountRecord? Earlier { get; init; }
+
+        /// <summary>Whether a full count should find out if the due index is complete.</summary>
+        public bool ChecksDueIndex { get; init; }
+    }
 
     public sealed record AtSnapshot(Request Request, StoreSnapshot Snapshot) : ILocalMessage;
 

@@ -7,7 +7,7 @@ using KvStore.Storage;
 namespace KvStore.Node.Disk;
 
 /// <summary>
-/// Reads one bounded page of a partition's due index, or of the entries that the index lacks. Runs on a reader.
+/// Reads one bounded page of a partition's due index, or of the entries that the index lacks. Runs on a scanner.
 /// </summary>
 internal static class DueListing
 {
@@ -17,22 +17,22 @@ internal static class DueListing
     private const int MaxScanned = 4096;
     private const int MaxScannedBytes = 4 << 20;
 
-    public static StorageProtocol.DueListed Read(LsmStore store, StorageProtocol.ListDue request)
+    public static (StorageProtocol.DueListed Page, long BytesRead) Read(LsmStore store, StorageProtocol.ListDue request)
     {
         var (entries, unreadable) = (new List<DueKey>(), new List<BucketKey>());
-        var (next, hasHoles) = (default(byte[]), false);
+        var (next, hasHoles, bytes) = (default(byte[]), false, 0L);
         try
         {
             next = request.DueBy is { } dueBy
                 ? ReadIndex(store, request, dueBy, entries)
-                : ReadStates(store, request, entries, unreadable);
+                : ReadStates(store, request, entries, unreadable, ref bytes);
         }
         catch (StorageException)
         {
             // A damaged index loses no data: the other primaries propose the same keys from theirs.
             hasHoles = request.DueBy is null;
         }
-        return new StorageProtocol.DueListed(request.WriterId, request.Tag, entries, next, unreadable, hasHoles);
+        return (new StorageProtocol.DueListed(request.WriterId, request.Tag, entries, next, unreadable, hasHoles), bytes);
     }
 
     private static byte[]? ReadIndex(LsmStore store, StorageProtocol.ListDue request, long dueBy, List<DueKey> entries)
@@ -53,11 +53,11 @@ internal static class DueListing
     }
 
     private static byte[]? ReadStates(
-        LsmStore store, StorageProtocol.ListDue request, List<DueKey> missing, List<BucketKey> unreadable)
+        LsmStore store, StorageProtocol.ListDue request, List<DueKey> missing, List<BucketKey> unreadable, ref long bytes)
     {
         using var states = store.NewIterator(RangeOf(DataKeys.States(request.Partition), request.From));
         states.SeekToFirst();
-        for (var (read, bytes) = (0, 0); states.Valid && read < MaxScanned && bytes < MaxScannedBytes; states.Next())
+        for (var read = 0; states.Valid && read < MaxScanned && bytes < MaxScannedBytes; states.Next())
         {
             (read, bytes) = (read + 1, bytes + states.Value.Length);
             if (!DataKeys.TryReadState(states.Key, out _, out var name)) continue;

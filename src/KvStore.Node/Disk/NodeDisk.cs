@@ -32,7 +32,7 @@ public sealed class NodeDisk : IExtension
     private volatile bool _isFull;
     private volatile bool _isBroken;
 
-    internal NodeDisk(ActorSystem system) => _system = system;
+    internal NodeDisk(ActorSystem system) => (_system, Pace) = (system, new BackgroundPace(system.Scheduler));
 
     /// <summary>The node's data.</summary>
     /// <exception cref="InvalidOperationException">The node has not been started in this actor system.</exception>
@@ -42,6 +42,8 @@ public sealed class NodeDisk : IExtension
     public LsmStore Store => Data.Store;
 
     internal ActorSystem ActorSystem => _system;
+
+    internal BackgroundPace Pace { get; }
 
     public StorageSettings Settings { get; private set; } = null!;
 
@@ -105,9 +107,11 @@ public sealed class NodeDisk : IExtension
     {
         if (_data is not null) throw new InvalidOperationException("A node has been started in this actor system already.");
         Settings = settings.Storage;
-        _data = DataSet.Open(
-            settings.Storage.Directory, settings.Storage.EngineOptions(startup), settings.Id, startup.FreshId, FreshBits(startup),
-            mayBeEmpty);
+        var options = settings.Storage.EngineOptions(startup) with
+        {
+            CompactionDelay = bytes => Pace.Take(BackgroundWork.Compaction, bytes),
+        };
+        _data = DataSet.Open(settings.Storage.Directory, options, settings.Id, startup.FreshId, FreshBits(startup), mayBeEmpty);
         _gauges = StorageMetrics.Observe(this);
         _system.RegisterOnTermination(Close);
         return _data;

@@ -9,13 +9,13 @@ using KvStore.Storage.Iterators;
 namespace KvStore.Node.Disk;
 
 /// <summary>
-/// Scans one partition for the keys that match a filter, and returns them with the hashes of their states. Runs on a reader.
+/// Scans one partition for the keys that match a filter, and returns them with the hashes of their states. Runs on a scanner.
 /// </summary>
 internal static class PartitionListing
 {
-    public static StorageProtocol.Listed Read(LsmStore store, StorageProtocol.ListStates request)
+    public static (StorageProtocol.Listed Page, long BytesRead) Read(LsmStore store, StorageProtocol.ListStates request)
     {
-        var (entries, unreadable, hasHoles) = (new List<KeyHash>(), new List<BucketKey>(), false);
+        var (entries, unreadable, hasHoles, bytes) = (new List<KeyHash>(), new List<BucketKey>(), false, 0L);
         try
         {
             using var iterator = store.NewIterator(
@@ -23,14 +23,17 @@ internal static class PartitionListing
             if (request.Filter.Range.After is { } after) iterator.Seek(DataKeys.State(request.Partition, after));
             else iterator.SeekToFirst();
             while (iterator.Valid && entries.Count < request.Filter.Max && Add(iterator, request.Filter, entries, unreadable))
+            {
+                bytes += iterator.Value.Length;
                 iterator.Next();
+            }
         }
         catch (StorageException)
         {
             // Keys after the damage are not listed, and the replica is notified of the hole.
             hasHoles = true;
         }
-        return new StorageProtocol.Listed(request.WriterId, request.Tag, entries, unreadable, hasHoles);
+        return (new StorageProtocol.Listed(request.WriterId, request.Tag, entries, unreadable, hasHoles), bytes);
     }
 
     /// <summary>Returns false once the key is beyond the requested range.</summary>

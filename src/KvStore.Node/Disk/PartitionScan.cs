@@ -9,11 +9,11 @@ namespace KvStore.Node.Disk;
 /// <summary>
 /// Reads all states of one partition from a snapshot, in parts, to build a hash tree. At a damaged block it continues backwards
 /// from the end of the partition until it meets damage again. The skipped range is a hole: not even its key names are known.
-/// Owned by a reader.
+/// Owned by a scanner.
 /// </summary>
 internal sealed class PartitionScan
 {
-    private const int PieceKeys = 2048;
+    private const int PieceKeys = 2048, PieceBytes = 1 << 20;
 
     private readonly LsmStore _store;
     private readonly StoreSnapshot _snapshot;
@@ -23,6 +23,7 @@ internal sealed class PartitionScan
     private byte[] _lastForward = [];
     private byte[] _value = [];
     private ulong _highest;
+    private long _pieceBytes;
     private bool _isBackward;
     private bool _hasHoles;
 
@@ -35,8 +36,9 @@ internal sealed class PartitionScan
     public StorageProtocol.Scan Request { get; }
 
     /// <summary>Returns the next part of the scan. The last part is marked as such.</summary>
-    public StorageProtocol.Scanned Next()
+    public (StorageProtocol.Scanned Piece, long BytesRead) Next()
     {
+        _pieceBytes = 0;
         var entries = new List<(ulong, ulong)>();
         var isLast = false;
         try
@@ -53,8 +55,9 @@ internal sealed class PartitionScan
         }
         var unreadable = _unreadable.ToArray();
         _unreadable.Clear();
-        return new StorageProtocol.Scanned(
+        var piece = new StorageProtocol.Scanned(
             Request.WriterId, Request.Tag, entries, unreadable, _hasHoles, isLast, isLast ? _highest : 0);
+        return (piece, _pieceBytes);
     }
 
     /// <summary>Releases the iterator and the snapshot.</summary>
@@ -73,7 +76,7 @@ internal sealed class PartitionScan
             if (_isBackward) _iterator.SeekToLast();
             else _iterator.SeekToFirst();
         }
-        while (_iterator.Valid && entries.Count < PieceKeys)
+        while (_iterator.Valid && entries.Count < PieceKeys && _pieceBytes < PieceBytes)
         {
             if (_isBackward && _iterator.Key.SequenceCompareTo(_lastForward) <= 0) return true;
             Add(_iterator, entries);
@@ -96,6 +99,7 @@ internal sealed class PartitionScan
             return;
         }
         var value = at.Value;
+        _pieceBytes += value.Length;
         if (_value.Length < value.Length) _value = new byte[value.Length * 2];
         value.CopyTo(_value);
         if (!SiblingSetCodec.TryRead(_value.AsMemory(0, value.Length), out var set))

@@ -3,6 +3,7 @@ using Akka.Event;
 using KvStore.Core.Causality;
 using KvStore.Data;
 using KvStore.Node.Counting;
+using KvStore.Node.Listing;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Transport.Loop;
@@ -12,8 +13,8 @@ namespace KvStore.Node.Disk;
 
 /// <summary>
 /// /user/kv/storage: performs this node's writes. It gathers the writes in its mailbox into one batch, submits the batch to the
-/// engine, and gathers the next one during the sync, so it never blocks. Reads that need the disk go to its readers, which have
-/// their own dispatcher.
+/// engine, and gathers the next one during the sync, so it never blocks. Reads that need the disk go to its readers and
+/// scanners, which have their own dispatchers.
 /// <para>A child of the node supervisor. A failed sync stops the node. After any other failure the actor restarts, and the
 /// outcome of the writes in flight is unknown: see <see cref="StorageProtocol.StorageRestarted"/>.</para>
 /// <para>Invariants: (1) a writer's records reach the log in the order of its messages; (2) a commit addressed to an earlier
@@ -29,7 +30,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private readonly EventLoop? _loop = EventLoop.Of(Context.System);
     private readonly NodeDisk _disk;
     private readonly IActorRef _self = Context.Self;
-    private readonly IActorRef[] _readers;
+    private readonly IActorRef[] _readers, _scanners;
     private readonly OperationTimer[] _readTimers;
     private readonly long _generation;
     private readonly Progress _progress = new(new OperationTimer(Context.System.Scheduler));
@@ -50,6 +51,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         _readTimers = [.. Enumerable.Range(0, disk.Settings.Readers).Select(_ => new OperationTimer(Context.System.Scheduler))];
         _readers = [.. _readTimers.Select((timer, i) =>
             Context.ActorOf(ReaderActor.Props(disk, timer).WithDispatcher(StorageSettings.ReaderDispatcher), $"reader-{i + 1}"))];
+        _scanners = [.. Enumerable.Range(1, disk.Settings.Readers).Select(number =>
+            Context.ActorOf(ScannerActor.Props(disk).WithDispatcher(StorageSettings.ScanDispatcher), $"scanner-{number}"))];
         disk.UseTimers(_progress.Timer, _readTimers);
     }
 
@@ -84,9 +87,10 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case StorageProtocol.WriteRecord record when !_isClosed: Gather([record.Write]); break;
             case Retry: OnRetry(); break;
             case BatchEnded ended: OnBatchEnded(ended); break;
-            case StorageProtocol.ListStates list: ReaderOf(list.Partition.Value).Tell(list); break;
-            case StorageProtocol.ListDue list: ReaderOf(list.Partition.Value).Tell(list); break;
-            case StorageProtocol.ListNames list: ReaderOf(list.Request.Partition.Value).Tell(list); break;
+            case StorageProtocol.ListStates list: ScannerOf(list.Partition.Value).Tell(list); break;
+            case StorageProtocol.ListDue list: ScannerOf(list.Partition.Value).Tell(list); break;
+            case StorageProtocol.ListNames list: ScannerOf(list.Request.Partition.Value).Tell(list); break;
+            case NameIndex.ReadNames { From: not null } read: ScannerOf(read.Partition.Value).Tell(read); break;
             case StorageProtocol.CloseDisk: OnClose(Sender); break;
             default: OnOrderedRead(message); break;
         }
@@ -102,11 +106,14 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
                 break;
             case StorageProtocol.Scan scan:
                 WhenSettled(scan.ReplyTo, () =>
-                    ReaderOf(scan.Partition.Value).Tell(new ReaderActor.ScanSnapshot(scan, _disk.Store.Snapshot())));
+                    ScannerOf(scan.Partition.Value).Tell(new ScannerActor.ScanSnapshot(scan, _disk.Store.Snapshot())));
                 break;
             case Recounts.Request recount:
                 WhenSettled(recount.ReplyTo, () =>
-                    ReaderOf(recount.Partition.Value).Tell(new Recounts.AtSnapshot(recount, _disk.Store.Snapshot())));
+                    ScannerOf(recount.Partition.Value).Tell(new Recounts.AtSnapshot(recount, _disk.Store.Snapshot())));
+                break;
+            case NameIndex.ReadNames read:
+                WhenSettled(read.ReplyTo, () => ScannerOf(read.Partition.Value).Tell(read));
                 break;
             case StorageProtocol.Settle settle:
                 WhenSettled(settle.ReplyTo, () => settle.ReplyTo.Tell(new StorageProtocol.Settled(settle.WriterId, _generation)));
@@ -119,9 +126,9 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
 
     private IActorRef ReaderOf(int partition) => _readers[partition % _readers.Length];
 
-    /// <summary>
-    /// Passes a read of one key to its reader. It is timed from here, because it may wait behind a scan that hangs.
-    /// </summary>
+    private IActorRef ScannerOf(int partition) => _scanners[partition % _scanners.Length];
+
+    /// <summary>Passes a read of one key to its reader. It is timed from here, because it may wait behind others.</summary>
     private void ReadKey(int partition, object read)
     {
         _readTimers[partition % _readers.Length].Begin();
@@ -151,7 +158,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         Span<byte> key = stackalloc byte[DataKeys.StateSize(commit.Name)];
         DataKeys.WriteState(key, commit.Partition, commit.Name);
         _gathered.Put(key, _stateBuffer.AsSpan(0, SiblingSetCodec.Write(_stateBuffer, commit.State)));
-        SubmitSoon();
+        Gather(commit.Derived);
     }
 
     private void Gather(IReadOnlyList<StorageProtocol.DataWrite> writes)

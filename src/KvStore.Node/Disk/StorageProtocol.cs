@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
+using KvStore.Core.Counting;
 using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Registers;
@@ -44,6 +45,9 @@ internal static class StorageProtocol
     {
         /// <summary>The limit on <see cref="SiblingSetCodec.MaxSize"/>.</summary>
         public const int MaxBytes = 32 << 10;
+
+        /// <summary>The counts and index entries that change with the state.</summary>
+        public DataWrite[] Derived { get; init; } = [];
     }
 
     /// <summary>A write that is acknowledged.</summary>
@@ -92,6 +96,12 @@ internal static class StorageProtocol
         /// <summary>The floor of the partition's strong keys, or null if it is unreadable.</summary>
         public RegisterFloor? Floor { get; init; } = RegisterFloor.None;
 
+        /// <summary>The records of the states' counts, or null if they are unreadable.</summary>
+        public IReadOnlyList<(BucketName Bucket, CountRecord? Record)>? Totals { get; init; } = [];
+
+        /// <summary>Whether the partition's name index is complete, or null if it must be built again.</summary>
+        public bool? HasNameIndex { get; init; } = false;
+
         /// <summary>The deletes that remove the staged pages left by interrupted fetches.</summary>
         public IReadOnlyList<DataWrite> StagedPageDeletes { get; init; } = [];
     }
@@ -101,7 +111,11 @@ internal static class StorageProtocol
     /// </summary>
     /// <param name="Tenure">An incarnation whose highest counter the scan reports.</param>
     public sealed record Scan(IActorRef ReplyTo, long WriterId, long Tag, PartitionId Partition, Incarnation? Tenure)
-        : ILocalMessage;
+        : ILocalMessage
+    {
+        /// <summary>Whether this scan cancels an earlier one. A scan that recovers a counter is never canceled.</summary>
+        public bool Supersedes(Scan earlier) => earlier.Partition == Partition && earlier.Tenure is null;
+    }
 
     /// <summary>One part of a scan.</summary>
     /// <param name="Entries">The tokens and hashes of the states.</param>
@@ -152,7 +166,11 @@ internal static class StorageProtocol
     /// <param name="WallMilliseconds">Keys that have expired at this time are omitted.</param>
     public sealed record ListNames(
         IActorRef ReplyTo, NodeId Self, ReplicaProtocol.ListReplica Request, BucketDefinition Bucket, int Max,
-        long WallMilliseconds) : ILocalMessage;
+        long WallMilliseconds) : ILocalMessage
+    {
+        /// <summary>Whether the partition has a complete name index.</summary>
+        public bool IsIndexed { get; init; }
+    }
 
     /// <summary>Requests a <see cref="Settled"/> reply once the sender's earlier writes have completed.</summary>
     public sealed record Settle(IActorRef ReplyTo, long WriterId) : ILocalMessage;

@@ -4,6 +4,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
+using KvStore.Node.Disk;
 using KvStore.Node.Hints;
 using KvStore.Node.Membership;
 using KvStore.Node.Replication;
@@ -19,13 +20,13 @@ namespace KvStore.Node.Handoff;
 /// scans shortly after the ring stops changing, and periodically. A child of the node supervisor; it keeps no state across
 /// restarts.
 /// <para>Invariants: (1) when a copy is deleted, it still has the state that the scan saw, the replica is not a primary, and no
-/// hint refers to it; (2) at most <see cref="MaxAtOnce"/> keys are offered per <see cref="Pace"/>, and none while the disk is
-/// behind.</para>
+/// hint refers to it; (2) at most <see cref="MaxAtOnce"/> keys are offered at once, at the node's
+/// <see cref="BackgroundPace"/>, and none while the disk is behind.</para>
 /// </summary>
 internal sealed class CleanupActor : ReceiveActor, IWithTimers
 {
-    private const int MaxAtOnce = 250;
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+    private const int MaxAtOnce = 128;
+    private static readonly TimeSpan WhileBehind = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AfterChange = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan ScanInterval = TimeSpan.FromMinutes(10);
 
@@ -52,7 +53,7 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(HandoffContext context, IActorRef hints) =>
-        LocalProps.Of(() => new CleanupActor(context, hints)).WithDispatcher(StorageSettings.ReaderDispatcher);
+        LocalProps.Of(() => new CleanupActor(context, hints)).WithDispatcher(StorageSettings.ScanDispatcher);
 
     protected override void PreStart()
     {
@@ -71,15 +72,19 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
     private void ScanMore()
     {
         var ring = _context.Ring.Value!;
-        var budget = _context.Disk.IsBehind ? 0 : MaxAtOnce;
+        var isBehind = _context.Disk.IsBehind;
+        var budget = isBehind ? 0 : MaxAtOnce;
         while (budget > 0 && _partition < ring.PartitionCount)
         {
             var partition = new PartitionId(_partition);
             if (IsNoLongerOwned(ring, partition)) budget -= Offer(partition, budget);
             if (budget > 0) (_partition, _after) = (_partition + 1, null);
         }
-        if (_partition < ring.PartitionCount) Timers.StartSingleTimer(Step.Instance, Step.Instance, Pace);
-        else ScheduleScan(ScanInterval);
+        if (_partition == ring.PartitionCount) ScheduleScan(ScanInterval);
+        else
+            Timers.StartSingleTimer(
+                Step.Instance, Step.Instance,
+                isBehind ? WhileBehind : _context.Disk.Pace.Take(BackgroundWork.Cleanup, MaxAtOnce));
     }
 
     private bool IsNoLongerOwned(Ring ring, PartitionId partition) =>

@@ -26,13 +26,11 @@ internal sealed class HandoffActor : ReceiveActor
     private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _fills = [];
     private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _reaffirmations = [];
     private readonly Dictionary<HandoffId, IActorRef> _sources = [];
-    private readonly BandwidthLimiter _limiter;
     private ulong _randomCounter;
 
     public HandoffActor(HandoffContext context)
     {
         _context = context;
-        _limiter = new BandwidthLimiter(context.BytesPerSecond);
         Receive<ReplicaProtocol.FillReplica>(OnFill);
         Receive<ReplicaProtocol.ReaffirmKeys>(OnReaffirm);
         Receive<NodeProtocol.HandoffEnvelope>(OnEnvelope);
@@ -113,7 +111,7 @@ internal sealed class HandoffActor : ReceiveActor
     {
         if (_sources.TryGetValue(handoff, out var known)) return known;
         if (message is not HandoffMessage.Request || IsFull()) return null;
-        return _sources[handoff] = Context.Watch(Context.ActorOf(SourceActor.Props(_context, handoff, _limiter)));
+        return _sources[handoff] = Context.Watch(Context.ActorOf(SourceActor.Props(_context, handoff)));
     }
 
     private bool IsFull() => _fills.Count + _reaffirmations.Count + _sources.Count >= MaxStreams;

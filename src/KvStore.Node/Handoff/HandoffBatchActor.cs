@@ -51,7 +51,7 @@ internal sealed class HandoffBatchActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(HandoffContext context, ulong session, HandoffEffect.Store store) =>
-        LocalProps.Of(() => new HandoffBatchActor(context, session, store)).WithDispatcher(StorageSettings.ReaderDispatcher);
+        LocalProps.Of(() => new HandoffBatchActor(context, session, store)).WithDispatcher(StorageSettings.ScanDispatcher);
 
     protected override void PreStart()
     {

@@ -39,9 +39,6 @@ internal sealed record HandoffContext(
 
     public HandoffOptions Options { get; init; } = new() { Timeout = TimeSpan.FromSeconds(3) };
 
-    /// <summary>The limit on this node's outgoing streams, in bytes per second over all partitions.</summary>
-    public long BytesPerSecond { get; init; } = 32 << 20;
-
     /// <summary>The delay before a rejected item of a batch is retried.</summary>
     public TimeSpan RetryPause { get; init; } = TimeSpan.FromMilliseconds(200);
 

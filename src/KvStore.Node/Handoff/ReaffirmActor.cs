@@ -66,7 +66,7 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
     private bool IsDone => _isFloorStored && _isListed && _waiting.Count == 0 && _inFlight.Count == 0;
 
     public static Props Props(HandoffContext context, ReplicaProtocol.ReaffirmKeys ask) =>
-        LocalProps.Of(() => new ReaffirmActor(context, ask)).WithDispatcher(StorageSettings.ReaderDispatcher);
+        LocalProps.Of(() => new ReaffirmActor(context, ask)).WithDispatcher(StorageSettings.ScanDispatcher);
 
     protected override SupervisorStrategy SupervisorStrategy() => KvSupervision.OfParts;
 

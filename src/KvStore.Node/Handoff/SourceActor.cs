@@ -7,6 +7,7 @@ using KvStore.Core.Cells;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Data;
+using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Wire;
@@ -15,7 +16,7 @@ namespace KvStore.Node.Handoff;
 
 /// <summary>
 /// Streams one partition from an engine snapshot to another node, by performing the effects of its <see cref="HandoffSender"/>. A
-/// child of the handoff actor, on the readers' dispatcher. It stops when everything is acknowledged, when the receiver cancels,
+/// child of the handoff actor, on the scanners' dispatcher. It stops when everything is acknowledged, when the receiver cancels,
 /// or after an idle timeout, after which the receiver requests the stream again.
 /// <para>Invariant: the snapshot is taken only after the replica has confirmed that it is complete and has fenced the
 /// epoch.</para>
@@ -27,15 +28,14 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HandoffContext _context;
     private readonly HandoffId _handoff;
-    private readonly BandwidthLimiter _limiter;
     private readonly HandoffSender _sender;
     private readonly List<HandoffEffect> _effects = [];
     private StoreSnapshot? _snapshot;
     private ulong _generation;
 
-    public SourceActor(HandoffContext context, HandoffId handoff, BandwidthLimiter limiter)
+    public SourceActor(HandoffContext context, HandoffId handoff)
     {
-        (_context, _handoff, _limiter) = (context, handoff, limiter);
+        (_context, _handoff) = (context, handoff);
         _sender = new HandoffSender(handoff, context.Options);
         Receive<NodeProtocol.HandoffEnvelope>(envelope => Do(() => _sender.OnMessage(envelope.Message, _effects)));
         Receive<HandoffMessages.SourceReady>(OnReady);
@@ -46,8 +46,8 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(HandoffContext context, HandoffId handoff, BandwidthLimiter limiter) =>
-        LocalProps.Of(() => new SourceActor(context, handoff, limiter)).WithDispatcher(StorageSettings.ReaderDispatcher);
+    public static Props Props(HandoffContext context, HandoffId handoff) =>
+        LocalProps.Of(() => new SourceActor(context, handoff)).WithDispatcher(StorageSettings.ScanDispatcher);
 
     protected override void PostStop() => _snapshot?.Dispose();
 
@@ -73,8 +73,9 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
                 _context.Replicas.Tell(new HandoffMessages.PrepareSource(_handoff.Partition, _handoff.Epoch, take.Generation));
                 break;
             case HandoffEffect.Read read:
-                var wait = _limiter.Take(read.Bytes, Context.System.Scheduler.MonotonicClock);
-                Timers.StartSingleTimer(nameof(ReadNext), new ReadNext(read.Generation, read.After, read.Bytes), wait);
+                var bytes = _context.Disk.Pace.StepOf(BackgroundWork.Transfer, read.Bytes);
+                var delay = _context.Disk.Pace.Take(BackgroundWork.Transfer, bytes);
+                Timers.StartSingleTimer(nameof(ReadNext), new ReadNext(read.Generation, read.After, bytes), delay);
                 break;
             case HandoffEffect.ReleaseSnapshot:
                 Release();

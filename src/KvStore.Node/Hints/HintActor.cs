@@ -82,7 +82,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(StorageProtocol.StorageRestarted));
         _context.Storage.Tell(new StorageProtocol.Settle(Self, _writerId));
-        Context.ActorOf(HintLoader.Props(_context.Disk).WithDispatcher(Node.Settings.StorageSettings.ReaderDispatcher), "loader");
+        Context.ActorOf(HintLoader.Props(_context.Disk).WithDispatcher(Node.Settings.StorageSettings.ScanDispatcher), "loader");
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickEvery);
     }
 

@@ -17,8 +17,9 @@ namespace KvStore.Node.Membership;
 /// </summary>
 internal sealed class AutomaticRingChanges(
     RingOwnerContext context, RingLog rings, MoveCoordinator moves, MemberView members, RingProposals proposals,
-    ILoggingAdapter log)
+    ITimeProvider clock, ILoggingAdapter log)
 {
+    private TimeSpan? _steppedAt;
     private bool _hasWarnedOfAddress;
 
     public void OnTick(Ring ring)
@@ -70,7 +71,12 @@ internal sealed class AutomaticRingChanges(
                 context.Routes.HandoffOf(reaffirm.Primary)
                     .Tell(new ReplicaProtocol.ReaffirmKeys(reaffirm.Epoch, reaffirm.Partition));
                 break;
+            case MoveEffect.Propose when clock.MonotonicClock - _steppedAt < context.MoveStepInterval():
+                // The next tick proposes it again.
+                moves.OnProposalFailed();
+                break;
             case MoveEffect.Propose propose:
+                _steppedAt = clock.MonotonicClock;
                 proposals.ProposeAutomatic(propose.Ring);
                 break;
             default:

@@ -54,7 +54,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         _confirmations = new EpochConfirmations(members, context.Routes, Timers);
         _proposals = new RingProposals(
             _rings, Run, members, _confirmations, moves.OnProposalFailed, Self, Timers, context.ProposalTimeout);
-        _automatic = new AutomaticRingChanges(context, _rings, moves, members, _proposals, _log);
+        _automatic = new AutomaticRingChanges(context, _rings, moves, members, _proposals, Context.System.Scheduler, _log);
         _commands = new RingCommandHandler(_rings, members, _proposals, context.Coordinator, Context, _log);
         Recover<SnapshotOffer>(offer => Replay((RingRecord)offer.Snapshot));
         Recover<RingRecord>(Replay);

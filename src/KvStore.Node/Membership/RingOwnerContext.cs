@@ -58,6 +58,9 @@ internal sealed record RingOwnerContext(
     /// </summary>
     public BallotSource Ballots { get; } = new(Self.Id, Start);
 
+    /// <summary>Returns the least time between two steps of a move, each of which briefly delays requests.</summary>
+    public Func<TimeSpan> MoveStepInterval { get; init; } = () => TimeSpan.Zero;
+
     public RegisterOptions Rounds { get; init; } = new();
 
     public MoveOptions Moves { get; init; } = new();

@@ -109,7 +109,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
     private void OnOpened(StorageProtocol.ReplicaOpened opened)
     {
         _generation = opened.Generation;
-        _counts.OnOpened(opened.Counts);
+        _counts.OnOpened(opened.Counts, records: []);
         // A fence that was acknowledged before this actor started is either on disk or implied by the current ring.
         var (stored, inForce) = (opened.Meta?.Fence ?? RingEpoch.None, _context.Ring.Epoch);
         _registers = new RegisterReplica(stored > inForce ? stored : inForce, opened.Floor ?? RegisterFloor.None);

@@ -15,6 +15,7 @@ using KvStore.Node.Clocks;
 using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Node.Handoff;
+using KvStore.Node.Listing;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 using static KvStore.Node.Replication.ReplicaMessages;
@@ -43,6 +44,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private readonly ReplicaLifecycle _lifecycle;
     private readonly ReplicaDisk _disk;
     private readonly PartitionCounts _counts;
+    private readonly NameIndex _names;
     private readonly ReplicaDriver _driver;
     private readonly ReplicaReporter _reporter;
     private readonly ReplicaHost _host;
@@ -62,7 +64,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _lifecycle = new ReplicaLifecycle(Self);
         _disk = new ReplicaDisk(context, partition, Self);
         _counts = new PartitionCounts(context, partition, Self, nodeClock, DataKeys.StateCounts(partition), _disk.Write);
-        _driver = new ReplicaDriver(context, partition, _disk, _counts, _calls, clock, BeginFetch, Context.GetLogger());
+        _names = new NameIndex(context, partition, _disk, (records, done) => _host!.Write(records, done));
+        _driver = new ReplicaDriver(context, partition, _disk, _counts, _names, _calls, clock, BeginFetch, Context.GetLogger());
         _reporter = new ReplicaReporter(partition, context.Disk, Context.Parent, events);
         _host = new ReplicaHost(
             context, partition, _driver, _disk, _calls, new ReplicaHost.Owner(Self, Timers, events, Perform, WhenOpen));
@@ -119,6 +122,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case ReplicaProtocol.ListReplica m: OnList(m); break;
             case StorageProtocol.Scanned m when m.WriterId == _disk.WriterId: OnScanned(m); break;
             case StorageProtocol.ReplicaOpened m when m.WriterId == _disk.WriterId: OnOpened(m); break;
+            case NameIndex.NamesRead m when m.WriterId == _disk.WriterId && !_lifecycle.IsClosing: _names.OnRead(m); break;
             case StorageProtocol.StorageRestarted: Open(); break;
             case CloseReplica: OnClose(); break;
             case FollowRing: WhenOpen(ApplyRing); break;
@@ -167,7 +171,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         var meta = opened.Meta ?? _context.Ring.InitialMeta(_partition, _context.Self);
         _disk.Generation = opened.Generation;
         foreach (var write in opened.StagedPageDeletes) _disk.Write(write);
-        _counts.OnOpened(opened.Counts);
+        _counts.OnOpened(opened.Counts, opened.Totals);
+        _names.OnOpened(opened.HasNameIndex);
         if (_driver.IsStarted) _driver.Reopen(meta);
         else Begin(meta, opened);
         Replica.CachedReplies.MarkIncomplete(Now.Now);
@@ -298,9 +303,17 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         else if (_context.Ring.Buckets.Find(m.Bucket) is not { } bucket) Refuse(Refusal.StaleEpoch);
         else
         {
-            // Each page scans the partition, so a large partition is listed in few pages, however small the requested size.
-            var max = (int)Math.Clamp(Replica.Tree.Keys / PagesOfLarge, m.Max, WireLimits.MaxPage);
-            _context.Storage.Tell(new StorageProtocol.ListNames(Sender, _context.Self, m, bucket, max, Now.WallMilliseconds));
+            // Without an index, each page scans the partition. It is then listed in few pages, however small the requested size.
+            // That also holds for an indexed partition that has shrunk, because the other primaries may have no index.
+            var (isIndexed, keys) = (_names.IsComplete && !bucket.IsStrong, Replica.Tree.Keys);
+            var max = isIndexed && keys >= _context.Options.IndexedFromKeys
+                ? m.Max
+                : (int)Math.Clamp(keys / PagesOfLarge, m.Max, WireLimits.MaxPage);
+            _context.Storage.Tell(
+                new StorageProtocol.ListNames(Sender, _context.Self, m, bucket, max, Now.WallMilliseconds)
+                {
+                    IsIndexed = isIndexed,
+                });
         }
     }
 
@@ -540,11 +553,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             Timers.StartSingleTimer(ExpireProposals.Instance, ExpireProposals.Instance, ExpireProposalsEvery);
         }
         _reporter.Report(Replica, isReady: !_disk.HasUnsyncedMeta);
+        if (_lifecycle.IsOpen) _names.BuildIfLarge(Replica.Tree.Keys);
         if (_lifecycle.IsOpen || Replica.PendingCalls > 0) return;
         if (_lifecycle.TakeDeletion() is { } gone)
         {
             _counts.Invalidate(gone);
-            _disk.DeleteBuckets(gone);
+            _disk.DeleteBuckets(gone, _names.IsMaintained);
         }
         else if (_lifecycle.IsClosing && !_lifecycle.IsDeleting && _disk.ClosingTag == 0)
         {

@@ -29,7 +29,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     public static readonly BucketKey Hole = new(BucketName.Create("kv.damaged"), Key.Of("unknown"));
 
     private readonly SortedDictionary<long, ReplicaEffect> _unsynced = [];
-    private readonly Dictionary<long, HashTree> _scans = [];
+    private readonly Dictionary<long, (StorageProtocol.Scan Request, HashTree Tree)> _scans = [];
     private readonly List<StorageProtocol.DataWrite> _batch = [];
     private long _lastTag;
     private bool _lastReadMissedCache;
@@ -98,21 +98,26 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     }
 
     /// <param name="store">The state to write.</param>
+    /// <param name="derived">The counts and index entries that change with it.</param>
     /// <param name="wantsLogged">Whether a caller waits for the write to reach the commit log.</param>
     /// <param name="wallMilliseconds">The current time, for hint records.</param>
-    public void Store(ReplicaEffect.Store store, bool wantsLogged, long wallMilliseconds)
+    public void Store(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived, bool wantsLogged, long wallMilliseconds)
     {
         var (wasDue, due) = (DueKey.Of(store.Key, store.Before ?? SiblingSet.Empty), DueKey.Of(store.Key, store.Set));
         if (wasDue == due && _batch.Count == 0 && IsOneSmallRecord(store))
         {
             context.Storage.Tell(
-                new StorageProtocol.CommitState(TicketOf(store.Ticket.Value, wantsLogged), partition, store.Key, store.Set));
+                new StorageProtocol.CommitState(TicketOf(store.Ticket.Value, wantsLogged), partition, store.Key, store.Set)
+                {
+                    Derived = derived,
+                });
             return;
         }
         // In a conditional expression, null would be converted to an empty value instead of an absent one.
         ReadOnlyMemory<byte>? bytes = null;
         if (!store.Set.IsEmpty) bytes = BytesOf(store.Set);
         _batch.Add(new StorageProtocol.DataWrite(DataKeys.State(partition, store.Key), bytes));
+        _batch.AddRange(derived);
         if (wasDue is { } removed && wasDue != due) _batch.Add(DueRecord(removed, isPresent: false));
         if (due is { } added && wasDue != due) _batch.Add(DueRecord(added, isPresent: true));
         if (store.Pages is { } pages) _batch.AddRange(WritesOf(store.Key, pages));
@@ -131,7 +136,18 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     public void SaveMeta(ReplicaMeta meta) => Send(LastMeta = --_lastTag, [MetaRecord(meta)], synced: false);
 
     /// <summary>Writes any other record in order with the stores, without a sync.</summary>
-    public void Write(StorageProtocol.DataWrite record) => Send(--_lastTag, [record], synced: false);
+    public void Write(StorageProtocol.DataWrite record)
+    {
+        if (_batch.Count > 0) _batch.Add(record);
+        else Send(--_lastTag, [record], synced: false);
+    }
+
+    /// <summary>Writes at least one record in order with the stores; returns the tag of the Committed that follows.</summary>
+    public long Write(StorageProtocol.DataWrite[] records)
+    {
+        Send(--_lastTag, records, synced: false);
+        return _lastTag;
+    }
 
     /// <summary>Writes pages in order with the stores; returns the tag of the Committed that follows.</summary>
     public long Write(BucketKey name, PageBatch pages)
@@ -195,13 +211,14 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <returns>The tag of the scan's replies.</returns>
     public long Scan(HashTree tree, Incarnation? incarnation)
     {
-        var tag = --_lastTag;
-        _scans.Add(tag, tree);
-        context.Storage.Tell(new StorageProtocol.Scan(self, WriterId, tag, partition, incarnation));
-        return tag;
+        var scan = new StorageProtocol.Scan(self, WriterId, --_lastTag, partition, incarnation);
+        foreach (var (tag, _) in _scans.Where(earlier => scan.Supersedes(earlier.Value.Request)).ToList()) _scans.Remove(tag);
+        _scans.Add(scan.Tag, (scan, tree));
+        context.Storage.Tell(scan);
+        return scan.Tag;
     }
 
-    public HashTree? TreeOfScan(long tag) => _scans.GetValueOrDefault(tag);
+    public HashTree? TreeOfScan(long tag) => _scans.GetValueOrDefault(tag).Tree;
 
     public void EndScan(long tag) => _scans.Remove(tag);
 
@@ -209,7 +226,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// Durably deletes the states of dropped or emptied buckets; Committed follows. Registers are left to the acceptors, which
     /// may already have voted in a new bucket of the same name.
     /// </summary>
-    public void DeleteBuckets(GoneBuckets gone)
+    /// <param name="gone">The buckets.</param>
+    /// <param name="hasNameIndex">Whether to delete their entries in the name index too.</param>
+    public void DeleteBuckets(GoneBuckets gone, bool hasNameIndex)
     {
         var names = gone.Names;
         var ranges = gone.AllButThese
@@ -217,6 +236,10 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
                 .Concat(DataKeys.DueOfOthers(partition, names))
             : names.SelectMany(name =>
                 new[] { DataKeys.StatesOf(partition, name), DataKeys.PagesOf(partition, name), DataKeys.DueOf(partition, name) });
+        if (hasNameIndex)
+            ranges = ranges.Concat(gone.AllButThese
+                ? DataKeys.NamesOfOthers(partition, names)
+                : names.Select(name => DataKeys.NamesOf(partition, name)));
         Send(
             DeletingTag = --_lastTag,
             [.. ranges.Select(range => new StorageProtocol.DataWrite(range.Begin, Value: null, range.End))], synced: true);

@@ -7,6 +7,7 @@ using KvStore.Core.Replication;
 using KvStore.Node.Clocks;
 using KvStore.Node.Counting;
 using KvStore.Node.Disk;
+using KvStore.Node.Listing;
 using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
@@ -22,12 +23,13 @@ namespace KvStore.Node.Replication;
 /// <param name="partition">The replica's partition.</param>
 /// <param name="disk">Receives the loads and writes.</param>
 /// <param name="counts">The partition's key counts, which each change updates.</param>
+/// <param name="names">The partition's name index.</param>
 /// <param name="calls">Receives the results of calls.</param>
 /// <param name="clock">The partition's clock.</param>
 /// <param name="beginFetch">Starts the fetch of a large object.</param>
 /// <param name="log">The actor's log.</param>
 internal sealed class ReplicaDriver(
-    ReplicaContext context, PartitionId partition, ReplicaDisk disk, PartitionCounts counts, ReplicaCalls calls,
+    ReplicaContext context, PartitionId partition, ReplicaDisk disk, PartitionCounts counts, NameIndex names, ReplicaCalls calls,
     PartitionClock clock, Action<CellFetch> beginFetch, ILoggingAdapter log)
 {
     private Replica? _replica;
@@ -129,8 +131,7 @@ internal sealed class ReplicaDriver(
                 if (disk.TryLoad(load.Key, out var held)) Replica.OnLoaded(load.Key, held, Now, Effects);
                 break;
             case ReplicaEffect.Store store:
-                counts.OnChange(store.Key, store.Before, store.Set);
-                disk.Store(store, Replica.AwaitsLogged(store.Ticket), Now.WallMilliseconds);
+                disk.Store(store, DerivedFrom(store), Replica.AwaitsLogged(store.Ticket), Now.WallMilliseconds);
                 break;
             case ReplicaEffect.Fetch fetch:
                 beginFetch(fetch.Cells);
@@ -167,6 +168,16 @@ internal sealed class ReplicaDriver(
                 break;
         }
     }
+
+    /// <summary>Updates the counts, and returns the records that change with a state.</summary>
+    private StorageProtocol.DataWrite[] DerivedFrom(ReplicaEffect.Store store) =>
+        (counts.OnChange(store.Key, store.Before, store.Set), names.OnStore(store)) switch
+        {
+            ({ } count, { } entry) => [count, entry],
+            ({ } count, null) => [count],
+            (null, { } entry) => [entry],
+            _ => [],
+        };
 
     /// <summary>Delivers the result of a call.</summary>
     private void Complete(ReplicaEffect result)

@@ -49,6 +49,8 @@ internal sealed class ReplicaHost(
 
     public ReplicaTime Now => driver.Now;
 
+    public BackgroundPace Pace => context.Disk.Pace;
+
     public ulong NewNumber() => (ulong)context.Start.Number << 40 | (ulong)context.Disk.NextLife();
 
     public CallId Call(Action<ReplicaEffect> done) => calls.Add(done);
@@ -76,6 +78,14 @@ internal sealed class ReplicaHost(
     /// <summary>Writes pages of a large object, and calls back when they are readable, if the replica is open then.</summary>
     public void WritePages(BucketKey key, PageBatch pages, Action done) =>
         _whenStored.Add(disk.Write(key, pages), () => actor.WhenOpen(done));
+
+    /// <summary>Writes records in order with the stores, and calls back when they are readable.</summary>
+    public void Write(StorageProtocol.DataWrite[] records, Action done)
+    {
+        // The storage actor does not reply to an empty batch.
+        if (records.Length == 0) done();
+        else _whenStored.Add(disk.Write(records), done);
+    }
 
     public void WhenStored(Action done)
     {

@@ -12,7 +12,8 @@ internal static class KnownSettings
     public const string Section = "kv-store";
 
     /// <summary>The subsections that Akka.NET reads.</summary>
-    private static readonly string[] OfTheRuntime = [StorageSettings.WriterDispatcher, StorageSettings.ReaderDispatcher];
+    private static readonly string[] OfTheRuntime =
+        [StorageSettings.WriterDispatcher, StorageSettings.ReaderDispatcher, StorageSettings.ScanDispatcher];
 
     /// <summary>Every setting of the section, with its whole path.</summary>
     public static IReadOnlyList<string> All { get; } =

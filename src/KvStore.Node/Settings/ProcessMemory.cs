@@ -1,3 +1,5 @@
+using KvStore.Node.Memory;
+
 namespace KvStore.Node.Settings;
 
 /// <summary>The memory limits of this process, as the .NET runtime found them at its start.</summary>
@@ -14,9 +16,13 @@ internal static class ProcessMemory
     /// <summary>The machine's memory, if there is no <see cref="Limit"/>.</summary>
     public static long Available { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
+    /// <summary>Null unless <see cref="LimitHeap"/> has been called.</summary>
+    public static HeapGuard? Guard { get; private set; }
+
     /// <summary>Lowers the limit on the managed heap. The collector then works harder as the heap approaches it.</summary>
-    public static void LimitHeap(long bytes)
+    public static void LimitHeap(long bytes, TimeProvider time)
     {
+        Guard = new HeapGuard(Math.Min(bytes, Available), () => GC.GetTotalMemory(false), GC.Collect, time);
         if (bytes >= Available) return;
         AppContext.SetData(HeapLimitName, (ulong)bytes);
         GC.RefreshMemoryLimit();

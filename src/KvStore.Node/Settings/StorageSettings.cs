@@ -13,6 +13,9 @@ public sealed record StorageSettings(
     /// <summary>The dispatcher of the storage actor.</summary>
     public const string WriterDispatcher = "kv-store.storage.writer-dispatcher";
 
+    /// <summary>The dispatcher of the actors that read ranges of keys.</summary>
+    internal const string ScanDispatcher = "kv-store.storage.scan-dispatcher";
+
     private const string Section = "kv-store.storage";
 
     /// <summary>
@@ -61,6 +64,8 @@ public sealed record StorageSettings(
         // A batch may rewrite every page that it has read.
         MaxBatchBytes = 1 << 30,
         MaxImmutableMemtables = Memtables,
+        // Blocks of 4 KiB compress to about a fifth more.
+        BlockSize = 8 << 10,
         BlockCacheBytes = CacheBytes,
         CacheIncludesIndexes = CacheIncludesIndexes,
         // A small cache has no room for whole indexes, so it loads them in parts.

@@ -67,7 +67,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
         && _ring.Members.All(member => member.Id == _replicas.Self || _requests.Reachability.IsReachable(member.Id));
 
     public static Props Props(ReplicaContext replicas, RequestContext requests) =>
-        LocalProps.Of(() => new SweeperActor(replicas, requests)).WithDispatcher(StorageSettings.ReaderDispatcher);
+        LocalProps.Of(() => new SweeperActor(replicas, requests)).WithDispatcher(StorageSettings.ScanDispatcher);
 
     /// <summary>
     /// Staggers the first pass of nodes that start together. The first primary to sweep a partition leaves no work for the

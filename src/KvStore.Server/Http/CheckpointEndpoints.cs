@@ -1,4 +1,5 @@
 using KvStore.Data.Backups;
+using KvStore.Node.Disk;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 using Microsoft.AspNetCore.Builder;
@@ -15,6 +16,9 @@ internal sealed class CheckpointEndpoints
     /// <summary>The maximum number of concurrent requests that access the disk. Each has its own thread.</summary>
     public const int MaxAtWork = 16;
 
+    /// <summary>A checksum costs about this many times less than a download of the same file.</summary>
+    private const int ChecksumsPerCopy = 4;
+
     private readonly NodeCheckpoints? _checkpoints;
     private int _atWork;
 
@@ -22,7 +26,8 @@ internal sealed class CheckpointEndpoints
 
     /// <param name="routes">The HTTP listener's routes.</param>
     /// <param name="checkpoints">Null for a node without a disk.</param>
-    public static void Map(IEndpointRouteBuilder routes, NodeCheckpoints? checkpoints)
+    /// <param name="pace">Slows downloads and checksums down while they delay requests.</param>
+    public static void Map(IEndpointRouteBuilder routes, NodeCheckpoints? checkpoints, BackgroundPace? pace = null)
     {
         var listener = new CheckpointEndpoints(checkpoints);
         routes.MapRead("/v1/checkpoints", () => Results.Json(new
@@ -34,17 +39,24 @@ internal sealed class CheckpointEndpoints
         routes.MapPost("/v1/checkpoints", (string holder, bool? onlyForHints) =>
             listener.AtDisk(all => Take(all, holder, onlyForHints ?? false)));
         routes.MapPost("/v1/checkpoints/{id}/renew", (string id) => checkpoints?.Renew(id) is null ? Gone() : Done());
-        routes.MapRead("/v1/checkpoints/{id}/files/{name}", (string id, string name) => listener.AtDisk(all =>
-            all.PathOf(id, name) is { } path ? Results.File(File.OpenRead(path), enableRangeProcessing: true) : Gone()));
+        routes.MapRead("/v1/checkpoints/{id}/files/{name}", async (HttpRequest request, string id, string name) =>
+        {
+            if (pace is not null && request.GetTypedHeaders().Range?.Ranges.FirstOrDefault() is { From: { } from, To: { } to })
+                await Task.Delay(pace.Take(BackgroundWork.Backup, Math.Clamp(to - from, 0, int.MaxValue)));
+            return await listener.AtDisk(all =>
+                all.PathOf(id, name) is { } path ? Results.File(File.OpenRead(path), enableRangeProcessing: true) : Gone());
+        });
         routes.MapRead("/v1/checkpoints/{id}/checksums/{name}", (string id, string name) => listener.AtDisk(all =>
             all.PathOf(id, name) is { } path
-                ? Results.Json(new { schema = 1, sha256 = Checksum.Of(RealFileSystem.Instance, path) })
+                ? Results.Json(new { schema = 1, sha256 = Checksum.Of(RealFileSystem.Instance, path, Yield) })
                 : Gone()));
         routes.MapDelete("/v1/checkpoints/{id}", (string id) => listener.AtDisk(all =>
         {
             all.Drop(id);
             return Done();
         }));
+
+        void Yield(int bytes) => Thread.Sleep(pace?.Take(BackgroundWork.Backup, bytes / ChecksumsPerCopy) ?? TimeSpan.Zero);
     }
 
     private static IResult Take(NodeCheckpoints all, string holder, bool onlyForHints) =>

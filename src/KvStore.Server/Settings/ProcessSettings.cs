@@ -21,6 +21,8 @@ internal sealed partial record ProcessSettings(bool RunsAsBatch)
         StorageSettings.WriterDispatcher,
     ];
 
+    private static readonly string[] Blocking = [StorageSettings.ReaderDispatcher, StorageSettings.ScanDispatcher];
+
     /// <summary>The threads of the event loop; 0 if the node runs on the thread pool.</summary>
     public int LoopThreads { get; init; }
 
@@ -31,7 +33,7 @@ internal sealed partial record ProcessSettings(bool RunsAsBatch)
     public Config Dispatchers => ConfigurationFactory.ParseString(string.Join(
         '\n',
         (LoopThreads > 0 ? OnLoop : []).Select(dispatcher => $"{dispatcher}.executor = \"{EventLoopSetup.Executor}\"")
-            .Append($"{StorageSettings.ReaderDispatcher}.executor = \"{BlockingExecutor.Setting}\"")));
+            .Concat(Blocking.Select(dispatcher => $"{dispatcher}.executor = \"{BlockingExecutor.Setting}\""))));
 
     /// <summary>Reads the settings and records errors in the reader. The result is valid only if there are none.</summary>
     public static ProcessSettings Read(SettingsReader reader)

@@ -77,6 +77,8 @@ public sealed class InterruptedExchangeSpec(ITestOutputHelper output) : TestKit(
 
         public IEnumerable<NodeId> SurvivingPeers => [];
 
+        public BackgroundPace Pace => throw new NotSupportedException();
+
         public Replica Replica => throw new NotSupportedException();
 
         public List<ReplicaEffect> Effects => throw new NotSupportedException();

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
@@ -74,6 +75,19 @@ public sealed class StorageActorSpec : TestKit
         var piece = FishForMessage<StorageProtocol.Scanned>(_ => true);
         Assert.Equal((Token.Of(NameOf("apple")).Value, SetOf(7).Hash), Assert.Single(piece.Entries));
         Assert.Equal((true, false, 7UL), (piece.IsLast, piece.HasHoles, piece.Highest));
+    }
+
+    [Fact]
+    public void A_scan_cancels_the_earlier_ones_of_its_partition_unless_they_recover_a_counter()
+    {
+        var scanner = (IInternalActorRef)Sys.ActorOf(ScannerActor.Props(_disk).WithDispatcher(CallingThreadDispatcher.Id));
+        scanner.Suspend();
+        (PartitionId Of, Incarnation? Tenure)[] scans =
+            [(Partition, null), (Partition, Tenure), (Partition, null), (new PartitionId(4), null), (Partition, null)];
+        foreach (var (tag, scan) in scans.Index())
+            scanner.Tell(new ScannerActor.ScanSnapshot(new(TestActor, 1, tag, scan.Of, scan.Tenure), _disk.Store.Snapshot()));
+        scanner.Resume();
+        Assert.Equal([1, 3, 4], ReceiveN(3).Cast<StorageProtocol.Scanned>().Select(piece => piece.Tag));
     }
 
     [Fact]

@@ -14,7 +14,7 @@ internal static class RuntimeSettings
         "akka.actor.default-dispatcher", "akka.actor.internal-dispatcher", "akka.actor.default-blocking-io-dispatcher",
         "akka.persistence.dispatchers.default-plugin-dispatcher", "akka.persistence.dispatchers.default-replay-dispatcher",
         "akka.persistence.dispatchers.default-stream-dispatcher",
-        "kv-store.storage.writer-dispatcher", "kv-store.storage.reader-dispatcher",
+        "kv-store.storage.writer-dispatcher", "kv-store.storage.reader-dispatcher", "kv-store.storage.scan-dispatcher",
     ];
 
     private static readonly string[] Mailboxes =

@@ -15,8 +15,8 @@ internal sealed class SimulatedExecutors(Config config, IDispatcherPrerequisites
     {
         public override void Execute(IRunnable run)
         {
-            if (Id == StorageSettings.ReaderDispatcher && process.Machine.ReadDelay > TimeSpan.Zero)
-                process.After(process.Machine.ReadDelay, run.Run);
+            var reads = Id is StorageSettings.ReaderDispatcher or StorageSettings.ScanDispatcher;
+            if (reads && process.Machine.ReadDelay > TimeSpan.Zero) process.After(process.Machine.ReadDelay, run.Run);
             else if (run is Mailbox { MessageQueue: SimulatedQueue queue }) process.Soon(queue.Path, queue.DrawNext(), run.Run);
             else process.Soon(Id, drawn: 0, run.Run);
         }

@@ -1,0 +1,78 @@
+using Akka.Actor;
+using KvStore.Core.Pacing;
+
+namespace KvStore.Node.Disk;
+
+/// <summary>
+/// Paces a node's background work by its <see cref="BackgroundShare"/>. A worker reports each step, and is given the delay before
+/// its next one. The workers of one kind share a rate. Thread-safe.
+/// </summary>
+internal sealed class BackgroundPace(ITimeProvider clock)
+{
+    /// <summary>Shorter than the timeout of any peer that waits for the work.</summary>
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
+
+    /// <summary>A shorter delay is not worth a timer. It adds to the next one.</summary>
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>The time that one step should take at the current rate.</summary>
+    private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(20);
+
+    private readonly Lock _gate = new();
+    private readonly BackgroundShare _share = new();
+    private readonly TimeSpan[] _freeAt = new TimeSpan[Enum.GetValues<BackgroundWork>().Length];
+    private readonly TimeSpan _startedAt = clock.MonotonicClock;
+    private long _requests, _latencyTicks;
+
+    /// <summary>The current share of the full rates.</summary>
+    public double Share
+    {
+        get
+        {
+            lock (_gate) return ShareAt(Now);
+        }
+    }
+
+    /// <summary>The least time between two ring epochs of a move: none at the full share, and 3 s at the minimum.</summary>
+    public TimeSpan MoveStepInterval => TimeSpan.FromMilliseconds(48) * ((1 / Share) - 1);
+
+    private TimeSpan Now => clock.MonotonicClock - _startedAt;
+
+    /// <summary>Returns the rate at the full share: keys per second for cleanup, and bytes per second otherwise.</summary>
+    public static long FullRateOf(BackgroundWork work) => work switch
+    {
+        BackgroundWork.Transfer => 32 << 20,
+        BackgroundWork.Cleanup => 8192,
+        BackgroundWork.Backup => 64 << 20,
+        _ => 512 << 20,
+    };
+
+    public void OnRequest(TimeSpan latency)
+    {
+        Interlocked.Add(ref _latencyTicks, latency.Ticks);
+        Interlocked.Increment(ref _requests);
+    }
+
+    /// <summary>Limits the size of a step, so that a low rate means short steps instead of rare long ones.</summary>
+    public int StepOf(BackgroundWork work, int max) => (int)Math.Clamp(FullRateOf(work) * Share * StepTime.TotalSeconds, 1, max);
+
+    /// <summary>Reserves an amount of work, and returns how long to wait.</summary>
+    public TimeSpan Take(BackgroundWork work, long amount)
+    {
+        lock (_gate)
+        {
+            var now = Now;
+            var share = ShareAt(now);
+            // Local work needs no limit on an idle node. The other kinds also load a peer or a mailbox.
+            if (share >= 1 && work is not (BackgroundWork.Transfer or BackgroundWork.Cleanup)) return TimeSpan.Zero;
+            ref var freeAt = ref _freeAt[(int)work];
+            var delay = (freeAt > now ? freeAt - now : TimeSpan.Zero) + TimeSpan.FromSeconds(amount / (FullRateOf(work) * share));
+            if (delay > MaxDelay) delay = MaxDelay;
+            freeAt = now + delay;
+            return delay < MinDelay ? TimeSpan.Zero : delay;
+        }
+    }
+
+    private double ShareAt(TimeSpan now) =>
+        _share.At(now, Interlocked.Read(ref _requests), TimeSpan.FromTicks(Interlocked.Read(ref _latencyTicks)));
+}
