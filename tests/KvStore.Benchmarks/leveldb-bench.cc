@@ -120,10 +120,10 @@ struct Bench {
 
   void MakeNoise() {
     Random random{301};
-    while (noise.size() < static_cast<size_t>(65536 + value_size)) noise.push_back(static_cast<char>(random.Next()));
+    while (noise.size() < static_cast<size_t>((1 << 20) + value_size)) noise.push_back(static_cast<char>(random.Next()));
   }
 
-  leveldb::Slice Value(uint64_t number) const { return {noise.data() + (number * 0x9E3779B97F4A7C15 >> 48), static_cast<size_t>(value_size)}; }
+  leveldb::Slice Value(uint64_t number) const { return {noise.data() + (number * 0x9E3779B97F4A7C15 >> 44), static_cast<size_t>(value_size)}; }
 
   static void Write(std::string* key, uint64_t number) {
     for (int i = 0; i < 8; i++) (*key)[i] = static_cast<char>(number >> (56 - 8 * i));

@@ -9,7 +9,7 @@ internal static class CapacityBenchmark
 {
     public const string ChildCommand = "capacity-child";
 
-    private const int SoakRate = 4000, SoakExpirySeconds = 60;
+    private const int SoakExpirySeconds = 60;
 
     internal static int Run(string[] arguments) => WithPlan(arguments, _ => OperatingSystem.IsLinux()
         ? Sandbox.Run(ChildCommand, arguments, isolate: false)
@@ -45,12 +45,16 @@ internal static class CapacityBenchmark
         Limit("peak resident memory of a node, MiB", "N0", run => run.PeakMemory, plan.MemoryMiB);
         Ratio("from kill -9 to serving, s", "F1", run => run.RestartSeconds, "at most twice",
             large.RestartSeconds <= 2 * usual.RestartSeconds);
-        Row("the first `DBSIZE` after it, s", "F2", run => run.CountSeconds);
+        Row("the first `DBSIZE` after kill -9 of all nodes, s", "F2", run => run.CountSeconds);
+        Row("a page of `SCAN`, ms", "F1", run => run.ScanMilliseconds);
+        Row("anti-entropy with nothing to repair, s", "F1", run => run.RepairSeconds);
         Limit("tables a minute after `FLUSHALL` / before", "F3", run => run.FlushRatio, 0.05);
         Row("all files of a node then, MiB", "N0", run => run.DiskAfterFlush / 3);
         Limit("twenty backups / the first", "F2", run => run.BackupRatio, 3);
         Row("p99 at half the full rate, ms", "F1", run => run.P99.Alone);
         Limit("p99 during a join and a backup / without", "F1", run => run.P99.Disturbed / run.P99.Alone, 3);
+        Row("that join, s", "F0", run => run.JoinSeconds);
+        Row("ops/s of the four nodes right after it", "N0", run => run.RateAfterJoin);
         Row("failed requests", "N0", run => run.Errors);
 
         void Limit(string name, string format, Func<SizeRun, double> figure, double limit) =>
@@ -59,11 +63,13 @@ internal static class CapacityBenchmark
         void Ratio(string name, string format, Func<SizeRun, double> figure, string target, bool isMet) =>
             Row(name, format, figure, runs.Length > 1 ? target : "", runs.Length > 1 ? isMet : null);
 
-        void Row(string name, string format, Func<SizeRun, double> figure, string target = "", bool? isMet = null) => Report.Row(
-        [
-            name, .. runs.Select(figure).Select(of => double.IsNaN(of) ? "" : of.ToString(format, CultureInfo.InvariantCulture)),
-            target, isMet is null ? "" : isMet.Value ? "met" : "**missed**",
-        ]);
+        void Row(string name, string format, Func<SizeRun, double> figure, string target = "", bool? isMet = null)
+        {
+            if (runs.Select(figure).All(double.IsNaN)) return;
+            var cells = runs.Select(figure)
+                .Select(of => double.IsNaN(of) ? "" : of.ToString(format, CultureInfo.InvariantCulture));
+            Report.Row([name, .. cells, target, isMet is null ? "" : isMet.Value ? "met" : "**missed**"]);
+        }
     }
 
     private static void Soak(CapacityPlan plan, string directory)
@@ -75,7 +81,7 @@ internal static class CapacityBenchmark
         Console.WriteLine("|---:|---:|---:|---:|---:|---:|");
         for (var minute = 1; minute <= plan.SoakMinutes; minute++)
         {
-            var result = load.Run(60, SoakRate);
+            var result = load.Run(60, plan.SoakRate);
             Report.Row(
                 $"{minute}", $"{result.Rate:N0}", $"{result.P99:F1}", $"{result.Errors}", $"{cluster.Memory:N0}",
                 $"{cluster.TableSize / cluster.Endpoints.Count:N0}");

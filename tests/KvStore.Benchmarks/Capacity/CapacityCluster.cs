@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -44,7 +45,8 @@ internal sealed partial class CapacityCluster : IDisposable
     public (string Output, double Seconds) Kv(params string[] arguments) => ChildProcess.Execute(
         "env",
         [
-            $"KV_STORE__LIMITS__MEMORY_BYTES={_plan.MemoryMiB} MiB", "dotnet", Path.Combine(_plan.App, "KvStore.Cli.dll"),
+            $"KV_STORE__LIMITS__MEMORY_BYTES={_plan.MemoryMiB} MiB", $"KV_STORE__CLUSTER__PLACEMENT={_plan.Placement}",
+            "dotnet", Path.Combine(_plan.App, "KvStore.Cli.dll"),
             .. arguments, "--data", _directory,
         ]);
 
@@ -62,12 +64,48 @@ internal sealed partial class CapacityCluster : IDisposable
         return (answer.Error ?? Encoding.ASCII.GetString(answer.Value.Span), clock.Elapsed.TotalSeconds);
     }
 
-    /// <summary>Kills the last node, and returns the seconds until it has restarted and answered a read.</summary>
-    public double KillAndRestart()
+    /// <summary>Returns the milliseconds that one page of SCAN takes, and advances the cursor.</summary>
+    public double ScanPage(ref string cursor)
     {
-        using var process = Process.GetProcessById(ProcessIdOf(Nodes));
-        process.Kill();
-        process.WaitForExit();
+        using var client = new TcpClient { NoDelay = true };
+        client.Connect(Endpoints[0]);
+        using var reply = new StreamReader(client.GetStream(), Encoding.ASCII);
+        var clock = Stopwatch.StartNew();
+        client.GetStream().Write(Encoding.ASCII.GetBytes($"SCAN {cursor} COUNT 100\r\n"));
+        if (reply.ReadLine() is var first && first != "*2") throw new IOException($"SCAN: {first}");
+        (_, cursor) = (reply.ReadLine(), reply.ReadLine()!);
+        var names = int.Parse(reply.ReadLine()![1..], CultureInfo.InvariantCulture);
+        for (var line = 0; line < 2 * names; line++) reply.ReadLine();
+        return clock.Elapsed.TotalMilliseconds;
+    }
+
+    /// <summary>Compares the first node's replicas with all others, and returns the seconds until they are found equal.</summary>
+    public double Repair()
+    {
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{8080 + _plan.PortOffset}") };
+        var clock = Stopwatch.StartNew();
+        Ask(HttpMethod.Post, "/v1/repair");
+        while (Ask(HttpMethod.Get, "/v1/anti-entropy") is var status && (int)status["equal"]! < (int)status["pairs"]!)
+            Thread.Sleep(clock.Elapsed < TimeSpan.FromMinutes(10) ? 20 : throw new IOException($"Anti-entropy: {status}"));
+        return clock.Elapsed.TotalSeconds;
+
+        JsonNode Ask(HttpMethod method, string path)
+        {
+            using var request = new HttpRequestMessage(method, path);
+            using var response = http.Send(request).EnsureSuccessStatusCode();
+            return JsonNode.Parse(response.Content.ReadAsStream())!;
+        }
+    }
+
+    /// <summary>Kills the last nodes, and returns the seconds until they have restarted and one has answered a read.</summary>
+    public double KillAndRestart(int nodes)
+    {
+        foreach (var id in Enumerable.Range(Nodes - nodes + 1, nodes).Select(ProcessIdOf).ToList())
+        {
+            using var process = Process.GetProcessById(id);
+            process.Kill();
+            process.WaitForExit();
+        }
         var clock = Stopwatch.StartNew();
         Kv("up", "--detach");
         var (reply, _) = Call("GET", Sessions.Key(0));

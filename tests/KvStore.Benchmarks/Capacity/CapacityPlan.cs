@@ -5,13 +5,18 @@ namespace KvStore.Benchmarks.Capacity;
 /// <summary>The validated options of `./kv bench capacity`.</summary>
 internal sealed class CapacityPlan(Options options)
 {
+    private static readonly string[] AllParts = ["backups", "rate", "scan", "restart", "join", "flush"];
+
     public static readonly Options.Option[] Known =
     [
         new("keys", "N", "1000000", "the usual number of keys. Each of the three nodes holds them all"),
         new("factor", "N", "10", "how many times as many keys the large cluster has. 1: measure only the usual size"),
         new("memory", "MIB", "512", "the memory budget of each node"),
         new("seconds", "S", "20", "length of each measurement of a load, and of the warm-up before it"),
+        new("parts", "LIST", string.Join(',', AllParts), "the measurements to make after the keys are written"),
+        new("placement", "NAME", "tag", "the placement of the keys. together: all in one partition"),
         new("soak", "MINUTES", "0", "instead of the table, run a load with expiring keys, and print memory and disk use"),
+        new("soak-rate", "N", "2000", "operations per second of that load"),
         new("app", "DIR", "", "the built programs to measure. Empty: artifacts/app of this checkout"),
         new("port-offset", "N", "800", "added to the ports of the nodes"),
     ];
@@ -26,7 +31,18 @@ internal sealed class CapacityPlan(Options options)
 
     public int SoakMinutes { get; } = options.Number("soak", 0, 10_000);
 
+    public int SoakRate { get; } = options.Number("soak-rate", 1, 1_000_000);
+
+    public IReadOnlyList<string> Parts { get; } =
+        [.. options.Text("parts").Split(',').Select(part => OneOf("parts", part, AllParts))];
+
+    public string Placement { get; } = OneOf("placement", options.Text("placement"), ["tag", "key", "together"]);
+
     public string App { get; } = RequestsPlan.AppOf(options);
 
     public int PortOffset { get; } = options.Number("port-offset", 0, 50_000);
+
+    private static string OneOf(string option, string value, string[] known) => known.Contains(value)
+        ? value
+        : throw new UsageException($"--{option} takes {string.Join(", ", known)}, but not '{value}'.");
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using KvStore.Benchmarks.Engine;
@@ -27,13 +28,17 @@ internal sealed class SessionLoad(IReadOnlyList<IPEndPoint> endpoints, int keys)
     public Result RunUntil(Func<bool> isOver, double rate)
     {
         var clock = Stopwatch.StartNew();
-        var loops = Threads.Run(Connections, number => Loop(number, clock, isOver, rate));
+        var slowest = new ConcurrentDictionary<int, int>();
+        var loops = Threads.Run(Connections, number => Loop(number, clock, isOver, rate, slowest));
         var all = new LatencyHistogram();
         foreach (var loop in loops) all.Add(loop.Latencies);
-        return new Result(all.Count / clock.Elapsed.TotalSeconds, all.Percentile(0.99) / 1e6, loops.Sum(loop => loop.Errors));
+        return new Result(
+            all.Count / clock.Elapsed.TotalSeconds, all.Percentile(0.99) / 1e6, loops.Sum(loop => loop.Errors),
+            [.. slowest.OrderBy(second => second.Key).Select(second => second.Value)]);
     }
 
-    private (LatencyHistogram Latencies, long Errors) Loop(int number, Stopwatch clock, Func<bool> isOver, double rate)
+    private (LatencyHistogram Latencies, long Errors) Loop(
+        int number, Stopwatch clock, Func<bool> isOver, double rate, ConcurrentDictionary<int, int> slowest)
     {
         using var connection = new RespConnection(endpoints[number % endpoints.Count]);
         var (latencies, errors, random) = (new LatencyHistogram(), 0L, new Random());
@@ -44,6 +49,8 @@ internal sealed class SessionLoad(IReadOnlyList<IPEndPoint> endpoints, int keys)
             Faults.Posix.SleepUntil(clock, due);
             if (!Send(connection, Sessions.Key(chooser.Next()), random)) errors++;
             else latencies.Add((long)(1e9 * (clock.Elapsed.TotalSeconds - due)));
+            var milliseconds = (int)(1000 * (clock.Elapsed.TotalSeconds - due));
+            if (milliseconds > slowest.GetValueOrDefault((int)due)) slowest[(int)due] = milliseconds;
         }
         return (latencies, errors);
     }
@@ -59,5 +66,6 @@ internal sealed class SessionLoad(IReadOnlyList<IPEndPoint> endpoints, int keys)
 
     /// <param name="Rate">Successful operations per second.</param>
     /// <param name="P99">In milliseconds.</param>
-    internal sealed record Result(double Rate, double P99, long Errors);
+    /// <param name="Slowest">About the highest latency in each second, in milliseconds.</param>
+    internal sealed record Result(double Rate, double P99, long Errors, IReadOnlyList<int> Slowest);
 }

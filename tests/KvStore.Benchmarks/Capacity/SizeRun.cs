@@ -5,7 +5,7 @@ namespace KvStore.Benchmarks.Capacity;
 /// <summary>The figures of one cluster with a given number of keys. Sizes are in MiB, for the three nodes together.</summary>
 internal sealed class SizeRun(int keys)
 {
-    private const int Backups = 20;
+    private const int Backups = 20, ScanPages = 21;
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1), Settling = TimeSpan.FromSeconds(20);
 
     private double _firstBackup;
@@ -15,20 +15,30 @@ internal sealed class SizeRun(int keys)
     /// <summary>The size of the tables, divided by that of three copies of the keys and values.</summary>
     public double TableRatio { get; private set; }
 
-    public double Rate { get; private set; }
+    public double Rate { get; private set; } = double.NaN;
+
+    /// <summary>The full rate once the fourth node has joined. It shares the CPUs of the other three.</summary>
+    public double RateAfterJoin { get; private set; } = double.NaN;
 
     public long Errors { get; private set; }
 
     public double PeakMemory { get; private set; }
 
-    public double RestartSeconds { get; private set; }
+    public double RestartSeconds { get; private set; } = double.NaN;
 
-    public double CountSeconds { get; private set; }
+    public double CountSeconds { get; private set; } = double.NaN;
+
+    /// <summary>The median time of a page.</summary>
+    public double ScanMilliseconds { get; private set; } = double.NaN;
+
+    public double RepairSeconds { get; private set; } = double.NaN;
+
+    public double JoinSeconds { get; private set; } = double.NaN;
 
     /// <summary>The size of the tables a minute after FLUSHALL, divided by that before.</summary>
-    public double FlushRatio { get; private set; }
+    public double FlushRatio { get; private set; } = double.NaN;
 
-    public double DiskAfterFlush { get; private set; }
+    public double DiskAfterFlush { get; private set; } = double.NaN;
 
     /// <summary>The size of all backups, divided by that of the first.</summary>
     public double BackupRatio { get; private set; } = double.NaN;
@@ -42,13 +52,16 @@ internal sealed class SizeRun(int keys)
         using var cluster = new CapacityCluster(plan, directory);
         var (run, load) = (new SizeRun(keys), new SessionLoad(cluster.Endpoints, keys));
         run.Fill(cluster);
-        if (withOperations) run.MeasureBackups(cluster);
-        run.MeasureRate(cluster, load, plan.Seconds);
-        run.MeasureRestart(cluster);
-        if (withOperations) run.MeasureJoin(cluster, load, plan.Seconds);
-        run.MeasureFlush(cluster);
+        if (withOperations && Has("backups")) run.MeasureBackups(cluster);
+        if (Has("scan")) run.MeasureScans(cluster);
+        if (Has("rate") || Has("join")) run.MeasureRate(cluster, load, plan.Seconds);
+        if (withOperations && Has("join")) run.MeasureJoin(cluster, load, plan.Seconds);
+        if (Has("restart")) run.MeasureRestart(cluster);
+        if (Has("flush")) run.MeasureFlush(cluster);
         run.PeakMemory = Math.Max(run.PeakMemory, cluster.PeakMemory);
         return run;
+
+        bool Has(string part) => plan.Parts.Contains(part);
     }
 
     private void Fill(CapacityCluster cluster)
@@ -64,13 +77,23 @@ internal sealed class SizeRun(int keys)
     private void MeasureBackups(CapacityCluster cluster)
     {
         Progress($"making {Backups} backups");
-        var all = _firstBackup;
+        List<double> copied = [_firstBackup];
         for (var backup = 1; backup < Backups; backup++)
         {
             SessionWriter.Write(cluster.Endpoints, keys / 100, _ => Random.Shared.Next(keys));
-            all += cluster.Backup();
+            copied.Add(cluster.Backup());
         }
-        BackupRatio = all / _firstBackup;
+        BackupRatio = copied.Sum() / _firstBackup;
+        Progress($"the backups copied, in MiB: {string.Join(' ', copied.Select(size => $"{size:F0}"))}");
+    }
+
+    private void MeasureScans(CapacityCluster cluster)
+    {
+        Progress("listing keys and comparing replicas");
+        var (cursor, pages) = ("0", new double[ScanPages]);
+        foreach (ref var page in pages.AsSpan()) page = cluster.ScanPage(ref cursor);
+        ScanMilliseconds = pages.Order().ElementAt(ScanPages / 2);
+        RepairSeconds = cluster.Repair();
     }
 
     private void MeasureRate(CapacityCluster cluster, SessionLoad load, int seconds)
@@ -85,7 +108,8 @@ internal sealed class SizeRun(int keys)
     {
         Progress("killing a node");
         PeakMemory = cluster.PeakMemory;
-        RestartSeconds = cluster.KillAndRestart();
+        RestartSeconds = cluster.KillAndRestart(nodes: 1);
+        cluster.KillAndRestart(cluster.Endpoints.Count);
         (var count, CountSeconds) = cluster.Call("DBSIZE");
         if (count == keys.ToString(CultureInfo.InvariantCulture)) return;
         Errors++;
@@ -95,13 +119,15 @@ internal sealed class SizeRun(int keys)
     private void MeasureJoin(CapacityCluster cluster, SessionLoad load, int seconds)
     {
         Progress("adding a node during a backup");
-        Count(load.Run(seconds));
         var alone = Count(load.Run(seconds, Rate / 2));
         cluster.Kv("join");
         cluster.Kv("plan");
         var work = Task.WhenAll(Threads.Start(cluster.Backup), Threads.Start(() => cluster.Kv("commit", "--wait").Seconds));
-        P99 = (alone.P99, Count(load.RunUntil(() => work.IsCompleted, Rate / 2)).P99);
-        work.GetAwaiter().GetResult();
+        var disturbed = Count(load.RunUntil(() => work.IsCompleted, Rate / 2));
+        (P99, JoinSeconds) = ((alone.P99, disturbed.P99), work.GetAwaiter().GetResult()[1]);
+        Progress($"the slowest request of each second before, in ms: {string.Join(' ', alone.Slowest)}");
+        Progress($"and during the join: {string.Join(' ', disturbed.Slowest)}");
+        RateAfterJoin = Count(load.Run(seconds)).Rate;
     }
 
     private void MeasureFlush(CapacityCluster cluster)

@@ -4,15 +4,15 @@ namespace KvStore.Benchmarks.Engine;
 
 /// <summary>
 /// Generates keys and values like db_bench. A key is its number in eight big-endian bytes, padded with '0'. Values are slices of
-/// 64 KiB of random data. A key always has the same value, so reads can be verified.
+/// 1 MiB of data that compresses to half. A key always has the same value, so reads can be verified.
 /// </summary>
 internal sealed class BenchKeys(int keySize, int valueSize)
 {
     /// <summary>The shortest key that can hold a number.</summary>
     public const int SmallestKeySize = 8;
 
-    // Small, so that generating and checking values uses little of the CPU caches.
-    private const int NoiseSize = 1 << 16;
+    // As in db_bench, each piece consists of random bytes and one repetition of them.
+    private const int NoiseBits = 20, PieceSize = 100;
 
     private readonly byte[] _noise = Noise(valueSize);
 
@@ -28,14 +28,20 @@ internal sealed class BenchKeys(int keySize, int valueSize)
 
     public ReadOnlySpan<byte> Value(long number)
     {
-        int at = (int)((ulong)number * 0x9E3779B97F4A7C15 >> 48);
+        int at = (int)((ulong)number * 0x9E3779B97F4A7C15 >> (64 - NoiseBits));
         return _noise.AsSpan(at, valueSize);
     }
 
     private static byte[] Noise(int valueSize)
     {
-        var noise = new byte[NoiseSize + valueSize];
-        new Random(301).NextBytes(noise);
+        var noise = new byte[(1 << NoiseBits) + valueSize + PieceSize];
+        var random = new Random(301);
+        for (int at = 0; at + PieceSize <= noise.Length; at += PieceSize)
+        {
+            Span<byte> half = noise.AsSpan(at, PieceSize / 2);
+            foreach (ref byte letter in half) letter = (byte)random.Next(' ', '~' + 1);
+            half.CopyTo(noise.AsSpan(at + half.Length));
+        }
         return noise;
     }
 }

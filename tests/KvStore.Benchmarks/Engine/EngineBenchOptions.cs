@@ -1,4 +1,5 @@
 using System.CommandLine;
+using KvStore.Storage;
 
 namespace KvStore.Benchmarks.Engine;
 
@@ -45,6 +46,9 @@ internal sealed record EngineBenchOptions
 
     public int Seed { get; init; }
 
+    /// <summary>The compression of every level.</summary>
+    public Compression Compression { get; init; }
+
     public static Command NewCommand(Func<EngineBenchOptions, int> run)
     {
         string names = string.Join(", ", EngineWorkloads.Names);
@@ -65,11 +69,12 @@ internal sealed record EngineBenchOptions
         var warm = New("--warm", false, "run the workload once before it is measured");
         var warmCode = New("--warm-code", true, "run the workload first on another, small store, so that its code is compiled");
         var seed = New("--seed", 301, "seed of all random choices");
+        var compression = New("--compression", Compression.None, "the compression of every level");
 
         var command = new Command("engine", "One workload on the storage engine alone")
         {
             workload, num, keySize, valueSize, threads, sync, json, directory, existing,
-            reads, seekNexts, duration, cache, warm, warmCode, seed,
+            reads, seekNexts, duration, cache, warm, warmCode, seed, compression,
         };
         command.SetAction(parsed => run(new EngineBenchOptions
         {
@@ -89,6 +94,7 @@ internal sealed record EngineBenchOptions
             Warm = parsed.GetValue(warm),
             WarmCode = parsed.GetValue(warmCode),
             Seed = parsed.GetValue(seed),
+            Compression = parsed.GetValue(compression),
         }));
         return command;
     }

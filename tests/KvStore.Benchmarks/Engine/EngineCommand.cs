@@ -43,15 +43,15 @@ internal static class EngineCommand
     }
 
     /// <summary>Returns options that match db_bench's defaults for RocksDB.</summary>
-    public static EngineOptions StoreOptions(long cacheBytes, bool sync) => new()
+    public static EngineOptions StoreOptions(EngineBenchOptions options, bool sync) => new()
     {
         MemtableBytes = 64L << 20,
         MaxImmutableMemtables = 1,
         BlockSize = 4096,
         BlockRestartInterval = 16,
         BloomBitsPerKey = 10,
-        Compression = Compression.None,
-        BlockCacheBytes = cacheBytes,
+        Compression = options.Compression,
+        BlockCacheBytes = options.CacheBytes,
         LevelBaseBytes = 256L << 20,
         TargetTableBytes = 64L << 20,
         CompactionThreads = 2,
@@ -60,7 +60,7 @@ internal static class EngineCommand
 
     private static void Fill(string directory, BenchKeys keys, EngineBenchOptions options, bool compact)
     {
-        using LsmStore store = LsmStore.Open(directory, StoreOptions(options.CacheBytes, sync: false));
+        using LsmStore store = LsmStore.Open(directory, StoreOptions(options, sync: false));
         new WriteWorker(new WorkerSetting(store, keys, options, Sync: false, Thread: -1), inOrder: false)
             .Run(options.Num, default);
         if (compact)
@@ -78,7 +78,7 @@ internal static class EngineCommand
             EngineBenchOptions small = options with { Num = WarmKeys, Threads = 1, Sync = false };
             for (int round = 0; round < 2; round++)
                 Fill(directory, keys, small, compact: true);
-            using LsmStore store = LsmStore.Open(directory, StoreOptions(options.CacheBytes, sync: false));
+            using LsmStore store = LsmStore.Open(directory, StoreOptions(options, sync: false));
             long steps = workload.Name == "compact" ? 1 : long.MaxValue;
             using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(2));
             workload.NewWorker(new WorkerSetting(store, keys, small, Sync: false, Thread: 0)).Run(steps, stop.Token);
@@ -95,7 +95,7 @@ internal static class EngineCommand
         bool sync = options.Sync || workload.Name == "fillsync";
         bool writesBeside = workload.Name == "readwhilewriting";
         long start = Stopwatch.GetTimestamp();
-        using LsmStore store = LsmStore.Open(directory, StoreOptions(options.CacheBytes, sync));
+        using LsmStore store = LsmStore.Open(directory, StoreOptions(options, sync));
         double openSeconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
         EngineWorker[] Workers() =>
             [.. Enumerable.Range(0, options.Threads)

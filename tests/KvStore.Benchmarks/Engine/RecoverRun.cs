@@ -16,7 +16,7 @@ internal static class RecoverRun
             Fill(directory, keys, options);
         TimeSpan processor = Process.GetCurrentProcess().TotalProcessorTime;
         long start = Stopwatch.GetTimestamp();
-        using LsmStore store = LsmStore.Open(directory, EngineCommand.StoreOptions(options.CacheBytes, sync: false));
+        using LsmStore store = LsmStore.Open(directory, EngineCommand.StoreOptions(options, sync: false));
         TimeSpan elapsed = Stopwatch.GetElapsedTime(start);
         processor = Process.GetCurrentProcess().TotalProcessorTime - processor;
         var latencies = new LatencyHistogram();
@@ -54,7 +54,7 @@ internal static class RecoverRun
     {
         // Fill with memtables so large that nothing is flushed. The measured open uses the normal size.
         long unflushed = Math.Max(1 << 20, options.Num * (options.KeySize + options.ValueSize + 64));
-        EngineOptions large = EngineCommand.StoreOptions(options.CacheBytes, sync: false) with { MemtableBytes = unflushed };
+        EngineOptions large = EngineCommand.StoreOptions(options, sync: false) with { MemtableBytes = unflushed };
         using LsmStore store = LsmStore.Open(directory, large);
         new WriteWorker(new WorkerSetting(store, keys, options, Sync: false, Thread: -1), inOrder: false)
             .Run(options.Num, default);
