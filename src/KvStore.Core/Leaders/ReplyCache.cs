@@ -5,14 +5,14 @@ namespace KvStore.Core.Leaders;
 
 /// <summary>
 /// Caches the replies of a partition's commands at each replica that stored their changes, so that a retry is answered without
-/// running again. In memory only. Owned by one replica; not thread-safe.
+/// running again. In memory only. Owned by one replica, but the node's budget may evict from any thread.
 /// <para>A session reports the sequence number up to which it has received its replies. Those settled replies are evicted first,
 /// so that a fast sender does not displace replies that a slow one may still need.</para>
 /// <para>Invariants: (1) an unsettled reply stays for <see cref="KeepFor"/>, unless the cache exceeds <see cref="MaxReplies"/> or
-/// <see cref="MaxBytes"/> and evicts the oldest; (2) for a reply over <see cref="MaxReplyBytes"/> bytes, only the fact that the
-/// command ran is kept.</para>
+/// <see cref="MaxBytes"/> or the budget, and evicts the oldest; (2) for a reply over <see cref="MaxReplyBytes"/> bytes, only the
+/// fact that the command ran is kept.</para>
 /// </summary>
-internal sealed class ReplyCache
+internal sealed class ReplyCache(ReplyBudget budget)
 {
     /// <summary>Longer than a request may take, with all its attempts.</summary>
     public static readonly TimeSpan KeepFor = TimeSpan.FromMinutes(2);
@@ -20,6 +20,9 @@ internal sealed class ReplyCache
     public const int MaxReplies = 20_000;
     public const int MaxBytes = 4 * 1024 * 1024;
     public const int MaxReplyBytes = 1024;
+
+    /// <summary>The estimated memory of a reply without its bytes, and of a session without its replies.</summary>
+    private const int ReplyBytes = 96, SessionBytes = 256;
 
     /// <summary>The interval between sweeps, which clean up idle sessions.</summary>
     private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(10);
@@ -43,6 +46,7 @@ internal sealed class ReplyCache
 
     public bool TryFind(RequestId request, out ReadOnlyMemory<byte> answer)
     {
+        using var locked = budget.Gate.EnterScope();
         answer = default;
         if (!_sessions.TryGetValue(request.Session, out var session)) return false;
         foreach (var known in session.Answers)
@@ -57,6 +61,7 @@ internal sealed class ReplyCache
     /// <summary>Evicts a session's replies up to this sequence number, which it has received.</summary>
     public void Settle(ulong session, ulong upTo)
     {
+        using var locked = budget.Gate.EnterScope();
         if (upTo == 0 || !_sessions.TryGetValue(session, out var known)) return;
         while (known.Answers.TryPeek(out var first) && first.Sequence <= upTo) EvictOldest(known);
     }
@@ -65,35 +70,64 @@ internal sealed class ReplyCache
     public void Remember(ImmutableArray<CachedReply> answers, TimeSpan now)
     {
         if (answers.IsEmpty) return;
-        _lostUpTo ??= now;
         var size = 0;
         foreach (var known in answers) size += Cacheable(known.Answer).Length;
         Memory<byte> buffer = new byte[size];
+        using var locked = budget.Gate.EnterScope();
+        _lostUpTo ??= now;
         foreach (var (request, answer) in answers)
         {
             var kept = buffer[..Cacheable(answer).Length];
             Cacheable(answer).CopyTo(kept);
             buffer = buffer[kept.Length..];
-            if (!_sessions.TryGetValue(request.Session, out var session)) _sessions.Add(request.Session, session = new Session());
+            if (!_sessions.TryGetValue(request.Session, out var session))
+            {
+                _sessions.Add(request.Session, session = new Session());
+                budget.Used += SessionBytes;
+            }
             session.Answers.Enqueue((request.Sequence, kept, now));
             Count++;
             _bytes += kept.Length;
+            budget.Used += kept.Length + ReplyBytes;
         }
         if (now - _sweptAt >= SweepEvery || Count > MaxReplies || _bytes > MaxBytes) Sweep(now);
+        budget.OnAdded(this, now);
     }
 
     /// <summary>Clears the cache, because the changes may not have been stored.</summary>
     public void Clear()
     {
-        _sessions.Clear();
-        (Count, _bytes, _lostUpTo) = (0, 0, null);
+        using var locked = budget.Gate.EnterScope();
+        Evict(TimeSpan.MaxValue);
+        _lostUpTo = null;
     }
 
     /// <summary>Records that the cache may lack the reply to any command that was sent before this time.</summary>
-    public void MarkIncomplete(TimeSpan now) => _lostUpTo = now;
+    public void MarkIncomplete(TimeSpan now)
+    {
+        lock (budget.Gate) _lostUpTo = now;
+    }
 
     /// <summary>Returns the time for which no unsettled reply has been lost.</summary>
-    public TimeSpan IntactFor(TimeSpan now) => now - (_lostUpTo ??= now);
+    public TimeSpan IntactFor(TimeSpan now)
+    {
+        lock (budget.Gate) return now - (_lostUpTo ??= now);
+    }
+
+    /// <summary>Evicts the replies that were cached up to a time. The caller holds the budget's lock.</summary>
+    public void Evict(TimeSpan upTo)
+    {
+        foreach (var (id, session) in _sessions)
+        {
+            while (session.Answers.TryPeek(out var first) && first.At <= upTo)
+            {
+                if (first.At > _lostUpTo) _lostUpTo = first.At;
+                EvictOldest(session);
+            }
+            if (session.Answers.Count == 0 && _sessions.Remove(id)) budget.Used -= SessionBytes;
+            else if (session.Answers.Count < session.Answers.Capacity / 4) session.Answers.TrimExcess();
+        }
+    }
 
     private void Sweep(TimeSpan now)
     {
@@ -101,15 +135,7 @@ internal sealed class ReplyCache
         var maxAge = KeepFor;
         do
         {
-            foreach (var (id, session) in _sessions)
-            {
-                while (session.Answers.TryPeek(out var first) && now - first.At >= maxAge)
-                {
-                    if (first.At > _lostUpTo) _lostUpTo = first.At;
-                    EvictOldest(session);
-                }
-                if (session.Answers.Count == 0) _sessions.Remove(id);
-            }
+            Evict(upTo: now - maxAge);
             maxAge /= 2;
         }
         while (Count > MaxReplies || _bytes > MaxBytes);
@@ -117,7 +143,9 @@ internal sealed class ReplyCache
 
     private void EvictOldest(Session session)
     {
-        _bytes -= session.Answers.Dequeue().Answer.Length;
+        var length = session.Answers.Dequeue().Answer.Length;
+        _bytes -= length;
+        budget.Used -= length + ReplyBytes;
         Count--;
     }
 

@@ -11,9 +11,9 @@ namespace KvStore.Core.Replication;
 /// Applies client writes to the state of a key: decides which versions they supersede, assigns timestamps, enforces limits and
 /// deduplicates retries. Owned by one <see cref="Replica"/>; not thread-safe.
 /// </summary>
-internal sealed class ClientWrites(ReplicaOptions options)
+internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests)
 {
-    private readonly RecentRequests _recent = new(options.RememberedRequests, options.RememberRequestsFor);
+    private readonly RecentRequests _recent = new(requests);
     private readonly HybridClock _clock = new(HybridTimestamp.None);
     private readonly FastestClock _fastest = new();
 

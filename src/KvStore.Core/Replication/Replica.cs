@@ -42,12 +42,16 @@ internal sealed class Replica
     /// </param>
     /// <param name="tree">The hash tree of the stored data; after an unclean stop, an incomplete one to fill.</param>
     /// <param name="options">The limits.</param>
-    public Replica(PartitionId partition, ReplicaMeta meta, bool stoppedCleanly, HashTree tree, ReplicaOptions options)
+    /// <param name="retries">The memory that it shares with the node's other replicas; null for one of its own.</param>
+    public Replica(
+        PartitionId partition, ReplicaMeta meta, bool stoppedCleanly, HashTree tree, ReplicaOptions options,
+        RetryMemory? retries = null)
     {
+        retries ??= new RetryMemory();
         (Partition, _stoppedCleanly) = (partition, stoppedCleanly);
-        _state = new ReplicaState(meta, tree, options.LeaseBlock);
+        _state = new ReplicaState(meta, tree, options.LeaseBlock, retries.Replies);
         _retired = new RetiredEvents(_state);
-        _writes = new ClientWrites(options);
+        _writes = new ClientWrites(options, retries.Requests);
         _queues = new KeyQueues(_state.Fence, _state.Terms, options.MaxPending);
         _stores = new PendingStores(_state, _queues, options.SmallObjectBytes);
         _scheduler = new CallScheduler(_state, _queues, new CallEvaluator(_state, _queues, _writes, _retired), _stores, options);

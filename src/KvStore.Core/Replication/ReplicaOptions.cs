@@ -34,10 +34,4 @@ internal sealed record ReplicaOptions
 
     /// <summary>The number of counters per lease. Each lease costs one synced write.</summary>
     public ulong LeaseBlock { get; init; } = 65_536;
-
-    /// <summary>The number of request ids kept, so that a retry of a superseded write is not applied again.</summary>
-    public int RememberedRequests { get; init; } = 20_000;
-
-    /// <summary>The time for which request ids are kept.</summary>
-    public TimeSpan RememberRequestsFor { get; init; } = TimeSpan.FromMinutes(10);
 }

@@ -12,7 +12,7 @@ namespace KvStore.Core.Replication;
 /// (2) after a loss, only exchanges with all other primaries make it complete again, unless it is the only primary of a
 /// recovered ring.</para>
 /// </summary>
-internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leaseBlock)
+internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leaseBlock, ReplyBudget replies)
 {
     private readonly HashSet<NodeId> _exchangedWith = [];
     private readonly HashSet<BucketKey> _damaged = [];
@@ -29,7 +29,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
 
     public ReplicaTree Tree { get; } = new(tree);
 
-    public ReplyCache Replies { get; } = new();
+    public ReplyCache Replies { get; } = new(replies);
 
     public ReplicaRole Role => Meta.Role;
 

@@ -192,7 +192,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         {
             BeforeDiskRead = EventLoop.BeforeBlocking,
         };
-        var replica = new Replica(_partition, meta, stoppedCleanly, tree, _context.Options) { Pages = pages };
+        var replica = new Replica(_partition, meta, stoppedCleanly, tree, _context.Options, _context.Retries) { Pages = pages };
         _driver.Start(replica, stoppedCleanly ? null : meta.Tenure);
     }
 

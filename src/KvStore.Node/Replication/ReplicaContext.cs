@@ -42,6 +42,8 @@ internal sealed record ReplicaContext(
 
     public ReplicaOptions Options { get; init; } = new();
 
+    public RetryMemory Retries { get; } = new(Settings.Memory.RetryBytes);
+
     /// <summary>The time at which each partition next has strong keys to sweep.</summary>
     internal SweepTimes Sweeps { get; } = new();
 }

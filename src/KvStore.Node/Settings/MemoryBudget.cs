@@ -38,6 +38,9 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
     /// </summary>
     public long LinkBytes => Math.Clamp(RequestBytes, 32 * MiB, 256 * MiB);
 
+    /// <summary>The limit on the request ids and replies by which replicas recognize retries.</summary>
+    public long RetryBytes => Math.Min(SpareBytes / 8, 256 * MiB);
+
     private long SpareBytes => TotalBytes - IdleBytes;
 
     /// <summary>Returns what is left for the managed heap. An engine that is set too large exceeds the budget instead.</summary>

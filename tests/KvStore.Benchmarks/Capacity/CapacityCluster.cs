@@ -116,6 +116,12 @@ internal sealed partial class CapacityCluster : IDisposable
     {
         AppDomain.CurrentDomain.ProcessExit -= Stop;
         Stop(this, EventArgs.Empty);
+        foreach (var node in Enumerable.Range(1, Nodes))
+        {
+            var errors = File.ReadLines($"{_directory}/{node}/log")
+                .Where(line => line.StartsWith("[ERROR]", StringComparison.Ordinal));
+            foreach (var error in errors.Take(3)) Console.Error.WriteLine($"node {node}: {error}");
+        }
         Directory.Delete(_directory, recursive: true);
     }
 

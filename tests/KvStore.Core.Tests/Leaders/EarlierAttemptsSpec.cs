@@ -18,7 +18,7 @@ public sealed class EarlierAttemptsSpec
     private static readonly RequestId Request = new(4, 1);
     private static readonly CachedReply Earlier = new(Request, new byte[] { 7 });
 
-    private readonly ReplyCache _cache = new();
+    private readonly ReplyCache _cache = new(new ReplyBudget(long.MaxValue));
     private readonly CountingCommand _command = new();
 
     [Fact]

@@ -5,7 +5,27 @@ namespace KvStore.Core.Tests.Leaders;
 
 public sealed class ReplyCacheSpec
 {
-    private readonly ReplyCache _memory = new();
+    private readonly ReplyCache _memory = new(new ReplyBudget(long.MaxValue));
+
+    [Fact]
+    public void Beyond_the_nodes_budget_the_oldest_replies_of_all_partitions_are_evicted_and_reported_as_lost()
+    {
+        const int limit = 100_000, replies = 5000;
+        var budget = new ReplyBudget(limit);
+        var (idle, busy) = (new ReplyCache(budget), new ReplyCache(budget));
+        for (var number = 1; number <= replies; number++)
+        {
+            (number <= 300 ? idle : busy).Remember(
+                [new CachedReply(new RequestId(1, (ulong)number), new byte[100])], TimeSpan.FromMilliseconds(number));
+            Assert.InRange(budget.Used, 100L * (idle.Count + busy.Count), limit);
+        }
+        var now = TimeSpan.FromMilliseconds(replies);
+        Assert.Equal((0, replies - 300), (idle.Count, idle.IntactFor(now).TotalMilliseconds));
+        Assert.InRange(busy.Count, 150, 500);
+        Assert.Equal(busy.Count, busy.IntactFor(now).TotalMilliseconds);
+        busy.Clear();
+        Assert.Equal(0, budget.Used);
+    }
 
     [Fact]
     public void Replies_that_a_session_has_received_are_evicted_and_the_rest_are_kept()

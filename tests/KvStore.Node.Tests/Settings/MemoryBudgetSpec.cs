@@ -29,6 +29,7 @@ public sealed class MemoryBudgetSpec
         var (storage, heap) = (settings.Storage, settings.Memory.HeapBytes(settings.Storage));
         Assert.InRange(heap + storage.CacheBytes + ((storage.Memtables + 1) * storage.MemtableBytes), 0, (mebibytes - 150) * MiB);
         Assert.InRange(settings.Memory.RequestBytes, 2 * LimitSettings.LargestString, heap / 6);
+        Assert.InRange(settings.Memory.RetryBytes, 16 * MiB, heap / 6);
         Assert.True(settings.Links.MaxBytes > Wire.WireLimits.MaxState);
     }
 

@@ -70,7 +70,7 @@ public sealed class LimitsDocumentSpec
             $"{Number(Default("limits.requests-in-flight"))} (`kv-store.limits.requests-in-flight`)", "`BUSY`"),
         ("command replies that a node keeps for retries, per partition",
             $"{Number(ReplyCache.MaxReplies)}, {Bytes(ReplyCache.MaxBytes)} "
-            + $"and {ReplyCache.KeepFor.TotalMinutes} minutes. "
+            + $"and {ReplyCache.KeepFor.TotalMinutes} minutes, within the [memory budget](../operations/sizing.md). "
             + $"For a reply over {Bytes(ReplyCache.MaxReplyBytes)}, only the fact that the command ran",
             "a retried command returns `UNKNOWN`"),
         ("duration of a request",

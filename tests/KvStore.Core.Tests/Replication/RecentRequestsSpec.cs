@@ -1,0 +1,56 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Replication;
+
+namespace KvStore.Core.Tests.Replication;
+
+public sealed class RecentRequestsSpec
+{
+    private const int Capacity = 10_000;
+    private static readonly Dot Written = new(Incarnation.Of(new NodeId(1, 1), 1, 1), 1);
+
+    private readonly RequestTable _table = new(Capacity * RequestTable.EntryBytes);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(256)]
+    public void A_node_keeps_its_newest_requests_in_bounded_memory_however_they_are_spread(int partitions)
+    {
+        const int requests = 10 * Capacity;
+        var owners = Enumerable.Range(0, partitions).Select(_ => _table.NewOwner()).ToArray();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        for (var number = 0; number < requests; number++)
+            _table.Add(owners[number % partitions], IdOf(number), Written, TimeSpan.Zero);
+        // This includes the smaller arrays that the table has outgrown.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 2 * Capacity * RequestTable.EntryBytes);
+        Assert.Equal(
+            Enumerable.Range(requests - Capacity, Capacity),
+            Enumerable.Range(0, requests).Where(number => _table.TryFind(owners[number % partitions], IdOf(number), out _)));
+    }
+
+    [Fact]
+    public void A_replica_finds_and_clears_only_its_own_requests()
+    {
+        var (one, other) = (new RecentRequests(_table), new RecentRequests(_table));
+        one.Remember(SetOf(1), TimeSpan.Zero);
+        other.Remember(SetOf(2), TimeSpan.Zero);
+        Assert.Equal((true, false), (one.TryFind(IdOf(1), out _), one.TryFind(IdOf(2), out _)));
+        one.Clear();
+        Assert.Equal((false, true), (one.TryFind(IdOf(1), out _), other.TryFind(IdOf(2), out _)));
+    }
+
+    [Fact]
+    public void Old_requests_are_evicted()
+    {
+        var recent = new RecentRequests(_table);
+        recent.Remember(SetOf(1), TimeSpan.Zero);
+        recent.Remember(SetOf(2), RequestTable.KeepFor);
+        recent.Remember(SetOf(3), RequestTable.KeepFor * 1.5);
+        Assert.Equal((false, true), (recent.TryFind(IdOf(1), out _), recent.TryFind(IdOf(2), out _)));
+    }
+
+    private static RequestId IdOf(int number) => new(1, (ulong)number + 1);
+
+    private static SiblingSet SetOf(int number) =>
+        SiblingSet.Empty.Update(VersionVector.Empty, new Sibling(Written, new byte[1], false) { Request = IdOf(number) });
+}
