@@ -10,13 +10,13 @@ public sealed record HintSettings(HintOptions Keeping, HintAdmissionOptions Taki
     private const long LargestStore = 1L << 50;
     private const long LargestRate = 1L << 40;
 
-    internal static HintSettings Read(SettingsReader reader)
+    internal static HintSettings Read(SettingsReader reader, MemoryBudget memory)
     {
         var keeping = new HintOptions
         {
             Window = reader.Duration("kv-store.hints.window", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)),
             MaxBytes = reader.Bytes("kv-store.hints.max-bytes", 0, LargestStore),
-            MaxHints = reader.Int("kv-store.hints.max-hints", 0, 100_000_000),
+            MaxHints = (int)Math.Min(reader.Int("kv-store.hints.max-hints", 0, 100_000_000), memory.MaxHints),
             MaxInFlight = reader.Int("kv-store.hints.in-flight", 1, 100_000),
             MaxAsk = reader.Int("kv-store.hints.in-flight-per-node", 1, 10_000),
         };

@@ -20,6 +20,9 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
     /// <summary>The memory outside the managed heap and the engine: the runtime, the code, stacks and Lua states.</summary>
     private const long RuntimeBytes = 168 * MiB;
 
+    /// <summary>The estimated memory of one hint with a short key.</summary>
+    private const long HintBytes = 320;
+
     /// <summary>The size of one memtable. Larger ones than this limit gain little, and prolong recovery.</summary>
     public long MemtableBytes => Math.Min(SpareBytes / 32, 32 * MiB);
 
@@ -40,6 +43,9 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
 
     /// <summary>The limit on the request ids and replies by which replicas recognize retries.</summary>
     public long RetryBytes => Math.Min(SpareBytes / 8, 256 * MiB);
+
+    /// <summary>The limit on the number of hints, whose index is in memory.</summary>
+    public long MaxHints => IsStrict ? SpareBytes / 8 / HintBytes : long.MaxValue;
 
     private long SpareBytes => TotalBytes - IdleBytes;
 

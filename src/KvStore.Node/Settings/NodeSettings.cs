@@ -45,7 +45,7 @@ public sealed record NodeSettings(
         {
             Memory = memory,
             Links = LinkSettings.Read(reader, memory),
-            Hints = HintSettings.Read(reader),
+            Hints = HintSettings.Read(reader, memory),
             AntiEntropy = AntiEntropySettings.Read(reader),
             Remoting = RemotingSettings.Read(reader),
         };

@@ -33,6 +33,12 @@ public sealed class MemoryBudgetSpec
         Assert.True(settings.Links.MaxBytes > Wire.WireLimits.MaxState);
     }
 
+    [Theory]
+    [InlineData("512 MiB", 131_072)]
+    [InlineData("64 GiB", 2_000_000)]
+    public void A_small_budget_limits_the_number_of_hints(string budget, int hints) =>
+        Assert.Equal(hints, Read($"kv-store.limits.memory-bytes = {budget}").Hints.Keeping.MaxHints);
+
     [Fact]
     public void Sizes_that_the_operator_has_set_are_kept()
     {
