@@ -35,6 +35,25 @@ internal static class DataDumps
     public static int AssertAlike(IReadOnlyDictionary<string, ILookup<int, string>> dumps, ILookup<int, string> primaries) =>
         primaries.Sum(partition => AssertAlike(partition.Key, [.. partition.Select(primary => dumps[primary])]));
 
+    /// <summary>
+    /// Omits the reapable keys that some primary no longer has. Each primary removes a reaped key separately, so nodes that stop
+    /// during a reap round differ in such keys until their next exchange.
+    /// </summary>
+    public static Dictionary<string, ILookup<int, string>> WithoutReaped(
+        IReadOnlyDictionary<string, ILookup<int, string>> dumps, ILookup<int, string> primaries, Func<string, bool> isReapable)
+    {
+        static string KeyOf(string line) => string.Join('\t', line.Split('\t')[..3]);
+        bool IsReaped(int partition, string line) => isReapable(line)
+            && primaries[partition].Any(primary => !dumps[primary][partition].Select(KeyOf).Contains(KeyOf(line)));
+
+        return dumps.ToDictionary(dump => dump.Key, dump => dump.Value
+            .SelectMany(lines => lines.Where(line => !IsReaped(lines.Key, line)), (lines, line) => (Partition: lines.Key, line))
+            .ToLookup(kept => kept.Partition, kept => kept.line));
+    }
+
+    /// <summary>Returns whether all versions in a line are tombstones.</summary>
+    public static bool IsDeleted(string line) => line.Split('\t')[^1].Split(' ').All(value => value == "deleted");
+
     private static int AssertAlike(int partition, List<ILookup<int, string>> holders)
     {
         var copies = holders.Select(dump => string.Join('\n', dump[partition])).Distinct().ToList();

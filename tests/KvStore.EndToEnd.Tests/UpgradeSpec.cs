@@ -94,8 +94,12 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         await _cluster.Down();
         var dumps = new Dictionary<string, ILookup<int, string>>();
         foreach (var (node, id) in ids) dumps[id] = await DataDumps.Of(_cluster.DataOf(node));
-        DataDumps.AssertAlike(dumps, primaries);
+        DataDumps.AssertAlike(DataDumps.WithoutReaped(dumps, primaries, IsDeletedOrExpired), primaries);
     }
+
+    /// <summary>The stored keys that have expired are named "passes".</summary>
+    private static bool IsDeletedOrExpired(string line) => DataDumps.IsDeleted(line)
+        || line.Contains("\tpasses:", StringComparison.Ordinal);
 
     [GeneratedRegex(@"^\([\d.]+s\)$")]
     private static partial Regex Duration();
