@@ -35,7 +35,7 @@ internal sealed class CommandGroup(string group, ObjectType? type)
         FindKeys? find = null)
     {
         if (find is not null || keys.First != keys.Last)
-            summary += " The keys must be colocated; a strong bucket allows only one key.";
+            summary += " The keys must be colocated.";
         return Define(name, arity, keys, flags, summary, Parse) with { MovableKeys = find };
 
         Command Parse(Arguments arguments) =>

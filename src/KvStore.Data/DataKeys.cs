@@ -20,6 +20,9 @@ internal static class DataKeys
     /// <summary>The longest key, in bytes.</summary>
     public const int MaxLength = HintHeader + BucketName.MaxLength + 1 + Core.Identity.Key.MaxLength;
 
+    /// <summary>The areas of <see cref="LogKeys"/>.</summary>
+    public const byte LogStateArea = 0x20, LogBatchArea = 0x21, RowArea = 0x22;
+
     private const byte NodeSpace = 0x00;
     private const byte PartitionSpace = 0x01;
     private const byte PeerArea = 0x04;
@@ -348,7 +351,7 @@ internal static class DataKeys
         return true;
     }
 
-    private static byte[] InPartition(PartitionId partition, byte area)
+    internal static byte[] InPartition(PartitionId partition, byte area)
     {
         var key = new byte[PartitionHeader];
         key[0] = PartitionSpace;

@@ -1,7 +1,6 @@
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Storage;
-using KvStore.Storage.Iterators;
 
 namespace KvStore.Data;
 
@@ -35,12 +34,5 @@ internal sealed class StoredPages(LsmStore store, NodeId holder, PartitionId par
         {
             throw new CellsException(key, CellsProblem.Refused);
         }
-    }
-
-    private struct CopySink : IValueSink
-    {
-        public byte[]? Bytes;
-
-        public void Accept(ReadOnlySpan<byte> value) => Bytes = value.ToArray();
     }
 }

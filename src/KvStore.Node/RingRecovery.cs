@@ -77,7 +77,8 @@ internal sealed class RingRecovery : IAsyncDisposable
             return $"{rest} of {Ring.Members.Length} members are left, which is a majority. Use kv remove or kv replace instead.";
         var after = After(lost);
         var strong = Ring.Buckets.Definitions.FirstOrDefault(bucket =>
-            bucket.IsStrong && !DisasterRecovery.KeepsStrongKeys(Ring, after, bucket.Quorum.N));
+            bucket.IsStrong && !(DisasterRecovery.KeepsStrongKeys(Ring, after, Ring.CopiesOf(bucket))
+                && (!Ring.IsMigratingBucket(bucket) || DisasterRecovery.KeepsStrongKeys(Ring, after, bucket.Quorum.N))));
         return strong is null
             ? null
             : $"Bucket '{strong.Name}' is strong, and the remaining nodes may lack the latest values of its keys. "

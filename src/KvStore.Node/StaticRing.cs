@@ -19,8 +19,8 @@ internal static class StaticRing
         Of(settings, buckets, settings.Cluster.Placement, ClusterVersion.Highest, ClusterId.None);
 
     /// <summary>
-    /// Returns the cluster's initial ring. Once the data has a cluster id, that id determines the placement and cluster version,
-    /// regardless of the current settings.
+    /// Returns the cluster's initial ring. Once the data has a cluster id, that id determines the placement, the policy and the
+    /// cluster version, regardless of the current settings.
     /// </summary>
     internal static Ring Of(NodeSettings settings, NodeStartup startup, ClusterId joined) =>
         Of(
@@ -34,11 +34,14 @@ internal static class StaticRing
             .Select(member => RingMember.Of(member.Id, $"{member.Host}:{member.Port}", member.Rack))
             .ToImmutableArray();
         var quorum = Quorum.Create(settings.Quorum.N, settings.Quorum.R, settings.Quorum.W, sloppy: settings.Quorum.Sloppy);
+        var policy = buckets is null ? settings.Cluster.Policy : BucketPolicy.Siblings;
         buckets ??= Placed(BucketCatalogue.New(quorum), placement);
         var wanted = buckets.Definitions.Max(bucket => bucket.Placement);
         var founded = Enum.GetValues<KeyPlacement>()
             .SelectMany(_ => Enumerable.Range(ClusterVersion.First, ClusterVersion.Highest), Founding.Of)
-            .FirstOrDefault(earlier => ClusterOf(members, earlier) == joined, Founding.Of(wanted, highest));
+            .SelectMany(_ => Enum.GetValues<BucketPolicy>(), (founding, other) => founding with { Policy = other })
+            .FirstOrDefault(one => ClusterOf(members, one) == joined, Founding.Of(wanted, highest) with { Policy = policy });
+        if (founded.Policy != BucketPolicy.Siblings) buckets = WithPolicy(buckets, founded.Policy);
         var ring = RingPlanner.Create(
             ClusterOf(members, founded), members, settings.Cluster.Partitions, quorum.N,
             founded.Placement == wanted ? buckets : Placed(buckets, founded.Placement));
@@ -51,13 +54,24 @@ internal static class StaticRing
     private static BucketCatalogue Placed(BucketCatalogue buckets, KeyPlacement placement) =>
         new([.. buckets.Definitions.Select(bucket => bucket with { Placement = placement })], buckets.Dropped);
 
+    private static BucketCatalogue WithPolicy(BucketCatalogue buckets, BucketPolicy policy) => new(
+        [
+            .. buckets.Definitions.Select(bucket => bucket with
+            {
+                Policy = policy,
+                Quorum = policy == BucketPolicy.Strong ? Quorum.OfMajorities(bucket.Quorum.N, sloppy: false) : bucket.Quorum,
+            }),
+        ],
+        buckets.Dropped);
+
     /// <summary>
-    /// Derives the cluster id from the member list, the key placement and the initial cluster version. The first ring is not
+    /// Derives the cluster id from the members, the placement, the policy and the initial cluster version. The first ring is not
     /// voted on, so only the id keeps founders with different settings from forming one cluster.
     /// </summary>
     private static ClusterId ClusterOf(ImmutableArray<RingMember> members, Founding founding)
     {
         ulong high = 0, low = (ulong)founding.Placement + ((ulong)Math.Max(0, founding.Level - ClusterVersion.Commands) << 8);
+        low += (ulong)founding.Policy << 32;
         foreach (var member in members)
         {
             var bytes = new byte[2 * NodeId.Size];
@@ -71,6 +85,8 @@ internal static class StaticRing
 
     private readonly record struct Founding(KeyPlacement Placement, int Level)
     {
+        public BucketPolicy Policy { get; init; }
+
         /// <summary>
         /// Below version 3, a cluster with placement by key was founded at version 1, and any other at version 2.
         /// </summary>

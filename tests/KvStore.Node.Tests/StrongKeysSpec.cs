@@ -14,7 +14,7 @@ using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests;
 
-/// <summary>Strong keys on one node: the actors from the coordinator to the acceptor, over a real engine.</summary>
+/// <summary>Strong keys on one node: the actors from the coordinator to the log, over a real engine.</summary>
 public sealed class StrongKeysSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
 {
     private static readonly BucketKey Lock = new(BucketName.Create("locks"), Key.Of("door"));
@@ -117,15 +117,19 @@ public sealed class StrongKeysSpec(ITestOutputHelper output) : TestKit(TestNodes
     }
 
     [Fact]
-    public async Task A_message_of_an_epoch_before_the_fence_is_refused_with_the_newer_one()
+    public async Task A_register_does_not_vote_at_cluster_version_4()
     {
         await Start();
-        Done(new RegisterCommand.Put(Bytes("anna")));
-        var replicas = Sys.ActorSelection("/user/kv/replicas");
-        var partition = _node.Ring.PartitionOf(Lock);
-        var ballot = new Ballot(_node.Ring.Epoch, 1_000_000, _node.Settings.Id, 9);
-        replicas.Tell(new ReplicaProtocol.PrepareRegister(RingEpoch.None, partition, Lock, ballot), TestActor);
-        var refused = ExpectMsg<ReplicaProtocol.ReplicaRefused>();
+        var (replicas, partition) = (Sys.ActorSelection("/user/kv/replicas"), _node.Ring.PartitionOf(Lock));
+        var prepare = new ReplicaProtocol.PrepareRegister(
+            _node.Ring.Epoch, partition, Lock, new Ballot(_node.Ring.Epoch, 1_000_000, _node.Settings.Id, 9));
+        ReplicaProtocol.ReplicaRefused refused;
+        do
+        {
+            replicas.Tell(prepare, TestActor);
+            refused = ExpectMsg<ReplicaProtocol.ReplicaRefused>();
+        }
+        while (refused.Refusal == Refusal.NotReady);
         Assert.Equal((Refusal.StaleEpoch, _node.Ring.Epoch), (refused.Refusal, refused.Epoch));
     }
 

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Data;
 using KvStore.Node.Counting;
@@ -26,8 +27,6 @@ public sealed class CountsSpec : IDisposable
     [Fact]
     public void Counts_follow_writes_deletes_expiry_and_emptying_also_while_a_node_is_down() => Run(async () =>
     {
-        // This starts all acceptors. One that is still starting misses a write, and its partition would be listed once another is
-        // down.
         await Counted(0);
         await Write(0, 20);
         await Counted(20);
@@ -47,11 +46,11 @@ public sealed class CountsSpec : IDisposable
     });
 
     [Fact]
-    public void Counts_of_strong_keys_are_saved_at_a_stop_and_dropped_on_the_first_change_before_a_crash() => Run(async () =>
+    public void Counts_of_registers_are_saved_at_a_stop_and_dropped_on_the_first_change_before_a_crash() => Run(async () =>
     {
         await Write(0, 20);
         await Restart();
-        Assert.Equal(1, SavedRecords());
+        Assert.Equal(2, SavedRecords());
         await Counted(20);
         await Write(0, 5, deletes: true);
         await Counted(15);
@@ -59,7 +58,7 @@ public sealed class CountsSpec : IDisposable
         for (var node = 0; node < 3; node++) _cluster.Crash(node, CrashKind.Reset);
         await Restart();
         await Counted(15);
-    });
+    }, ClusterVersion.Objects);
 
     [Fact]
     public void A_damaged_key_counts_once_when_the_others_have_brought_it_back() => Run(async () =>
@@ -87,9 +86,10 @@ public sealed class CountsSpec : IDisposable
         new[] { DataKeys.StateCounts(PartitionOf(Buckets[0])), DataKeys.RegisterCounts(PartitionOf(Buckets[1])) }
             .Count(record => Enumerable.Range(0, 3).Any(node => _cluster.Node(node)!.Disk.Store.Get(record) is not null));
 
-    private void Run(Func<Task> test)
+    private void Run(Func<Task> test, int version = ClusterVersion.Highest)
     {
         _cluster = new SimulatedCluster(_world, nodes: 3, "", Scenario.Named("strong")!.Buckets);
+        for (var node = 0; node < 3; node++) _cluster.Install(node, version);
         _world.Run(async () =>
         {
             await _cluster.StartAll();

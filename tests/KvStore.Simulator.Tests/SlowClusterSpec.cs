@@ -5,14 +5,12 @@ using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Data;
-using KvStore.Node.Disk;
+using KvStore.Core.Rows;
 using KvStore.Node.Hints;
 using KvStore.Node.Membership;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
-using KvStore.Storage;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests;
@@ -94,10 +92,11 @@ public sealed class SlowClusterSpec : IDisposable
     {
         await Send(0, Strong, "INCR", "a");
         await Send(0, Strong, "DEL", "a");
-        Assert.Equal(3, Registers("a"));
+        await Wait(10);
+        Assert.Equal(3, Records("a"));
         for (var node = 0; node < 3; node++) _cluster.Machine(node).ClockOffset += TimeSpan.FromMinutes(11);
         await Wait(90);
-        Assert.Equal(0, Registers("a"));
+        Assert.Equal(0, Records("a"));
     }, "kv-store.anti-entropy.reap-interval = 30s");
 
     [Fact]
@@ -185,12 +184,11 @@ public sealed class SlowClusterSpec : IDisposable
     }
 
     /// <summary>Returns the number of nodes that store a record of the strong key.</summary>
-    private int Registers(string name) => Enumerable.Range(0, 3).Count(node =>
+    private int Records(string name) => Enumerable.Range(0, 3).Count(node =>
     {
         var key = KeyOf(Strong, name);
-        var options = new IterateOptions { Prefix = DataKeys.Register(_cluster.Ring(node)!.PartitionOf(key), key) };
-        using var records = NodeDisk.Get(_cluster.System(node)).Store.NewIterator(options);
-        records.SeekToFirst();
-        return records.Valid;
+        var ring = _cluster.Ring(node)!;
+        var row = new BucketRows(ring.Buckets.Find(Strong)!).Record(key.Key);
+        return LogCheck.LogOf(_cluster.Node(node)!, ring.PartitionOf(key)).TryGet(row, out _);
     });
 }

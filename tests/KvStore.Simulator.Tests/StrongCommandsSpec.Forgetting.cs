@@ -1,5 +1,7 @@
 using KvStore.Commands;
+using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Core.Rows;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Simulator.Machines;
@@ -15,11 +17,18 @@ public sealed partial class StrongCommandsSpec
     private static readonly TimeSpan SomeSweeps = TimeSpan.FromSeconds(20);
     private static readonly string[] Keys = [.. Enumerable.Range(0, 12).Select(number => $"key-{number}")];
 
-    [Fact]
-    public void Deleted_and_expired_keys_leave_no_record_and_begin_above_their_versions_after_all_nodes_have_crashed() =>
+    /// <summary>The cluster versions with registers and with logs.</summary>
+    public static TheoryData<int> Versions => [ClusterVersion.Objects, ClusterVersion.Highest];
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public void Deleted_and_expired_keys_leave_no_record_and_begin_above_their_versions_after_all_nodes_have_crashed(
+        int version) =>
         Run(1, async (world, cluster) =>
         {
             var caller = new Caller(world, cluster, 1);
+            // An acceptor that is still opening would miss a write, and registers are not repaired.
+            await world.Delay(TimeSpan.FromSeconds(1));
             await caller.Send(0, "SET", "stays", "v");
             await caller.Send(0, "DEL", "never written");
             foreach (var key in Keys) await caller.Send(0, "SET", key, "v", "EX", "100");
@@ -38,10 +47,10 @@ public sealed partial class StrongCommandsSpec
             await cluster.Connected();
             await AssertBeginAgain(caller, node: 0);
             Assert.Equal("v", Text(await caller.Send(2, "GET", "stays")));
-        }, SweptOften);
+        }, SweptOften, version: version);
 
     [Fact]
-    public void Nothing_is_forgotten_while_a_primary_that_has_missed_the_delete_is_down() => Run(2, async (world, cluster) =>
+    public void No_register_is_forgotten_while_a_primary_that_has_missed_the_delete_is_down() => Run(2, async (world, cluster) =>
     {
         var caller = new Caller(world, cluster, 1);
         foreach (var key in Keys) await caller.Send(0, "SET", key, "v");
@@ -53,10 +62,10 @@ public sealed partial class StrongCommandsSpec
         await world.Delay(SomeSweeps);
         Assert.Equal(0, Records(cluster));
         await AssertBeginAgain(caller, node: 2);
-    }, SweptOften);
+    }, SweptOften, version: ClusterVersion.Objects);
 
     [Fact]
-    public void A_former_primary_that_gets_a_partition_back_brings_no_forgotten_key_with_it() => Run(3, async (world, cluster) =>
+    public void A_former_primary_that_gets_a_partition_back_brings_no_forgotten_register() => Run(3, async (world, cluster) =>
     {
         var caller = new Caller(world, cluster, 1);
         foreach (var key in Keys) await caller.Send(0, "SET", key, "v");
@@ -67,10 +76,11 @@ public sealed partial class StrongCommandsSpec
         Assert.Equal(0, Records(cluster));
         await Leave(cluster, via: 0, leaver: 3);
         await AssertBeginAgain(caller, node: 0);
-    }, SweptOften);
+    }, SweptOften, version: ClusterVersion.Objects);
 
-    [Fact]
-    public void Versions_keep_rising_when_no_node_is_left_that_ever_held_the_key() => Run(4, async (world, cluster) =>
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public void Versions_keep_rising_when_no_node_is_left_that_ever_held_the_key(int version) => Run(4, async (world, cluster) =>
     {
         var caller = new Caller(world, cluster, 1);
         foreach (var key in Keys) await caller.Send(0, "SET", key, "v");
@@ -80,7 +90,7 @@ public sealed partial class StrongCommandsSpec
         for (var node = 0; node < 3; node++) await Join(cluster);
         await Leave(cluster, via: 1, leaver: 0);
         await AssertBeginAgain(caller, node: 1);
-    }, SweptOften, nodes: 1);
+    }, SweptOften, nodes: 1, version);
 
     /// <summary>Each key has had the versions 1 and 2.</summary>
     private static async Task AssertBeginAgain(Caller caller, int node)
@@ -101,7 +111,7 @@ public sealed partial class StrongCommandsSpec
 
     private static async Task Join(SimulatedCluster cluster)
     {
-        cluster.Add();
+        cluster.Add(highest: cluster.Ring(0)!.Level);
         await cluster.CommitStaged(0, ring => ring.Members.Length == cluster.Count);
         await cluster.Settled();
     }
@@ -113,7 +123,7 @@ public sealed partial class StrongCommandsSpec
         await cluster.Settled();
     }
 
-    /// <summary>The registers on the disks of all nodes that are up.</summary>
+    /// <summary>The records of strong keys on the disks of all nodes that are up.</summary>
     private static int Records(SimulatedCluster cluster)
     {
         var count = 0;
@@ -122,6 +132,9 @@ public sealed partial class StrongCommandsSpec
             using var records = NodeDisk.Get(cluster.System(node)).Store.NewIterator(new IterateOptions());
             for (records.SeekToFirst(); records.Valid; records.Next())
                 count += DataKeys.TryReadRegister(records.Key, out _) ? 1 : 0;
+            var (ring, running) = (cluster.Ring(node)!, cluster.Node(node)!);
+            var rows = new BucketRows(ring.Buckets.Find(Bucket)!).Records();
+            count += ring.Partitions.Sum(partition => LogCheck.LogOf(running, partition).Scan(rows).Count());
         }
         return count;
     }

@@ -111,14 +111,17 @@ public sealed partial class StrongCommandsSpec
         });
     }
 
-    private static void Run(int seed, Func<World, SimulatedCluster, Task> what, string settings = "", int nodes = 3)
+    private static void Run(
+        int seed, Func<World, SimulatedCluster, Task> what, string settings = "", int nodes = 3,
+        int version = ClusterVersion.Highest)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "strong commands"));
         var cluster = new SimulatedCluster(world, nodes, settings, Scenario.Named("strong")!.Buckets);
+        for (var node = 0; node < nodes; node++) cluster.Install(node, version);
         world.Run(async () =>
         {
             await cluster.StartAll();
-            while (Enumerable.Range(0, cluster.Count).Any(node => cluster.Ring(node)?.Level != ClusterVersion.Highest))
+            while (Enumerable.Range(0, cluster.Count).Any(node => cluster.Ring(node)?.Level != version))
                 await world.Delay(TimeSpan.FromSeconds(1));
             await what(world, cluster);
         });

@@ -80,6 +80,7 @@ public sealed class WrongClockSpec
     {
         var key = ExpiryCluster.KeyOf("lww", "k");
         var (fast, other) = (test.PrimariesOf(key)[0], test.PrimariesOf(key)[1]);
+        while (NodeClock.Get(test.Cluster.System(fast)).Cluster.Clocks < 3) await test.Wait(1);
         SetClock(test, fast, hours: 2);
         test.Cluster.Isolate(fast);
         await test.Wait(15);

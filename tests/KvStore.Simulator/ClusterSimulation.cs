@@ -1,3 +1,4 @@
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Objects;
@@ -45,12 +46,17 @@ internal static class ClusterSimulation
             {
                 SmallObjectBytes = smallBytes, FetchStepBytes = 8 * smallBytes, IndexedFromKeys = 1 + world.Fork("names").Next(3),
             },
+            // Mostly low limits, so that a member that was away needs a copy of several pages.
+            LogOptions = world.Fork("logs").Chance(0.3)
+                ? new LogOptions()
+                : new LogOptions { MaxRetainedBytes = 500, PageBytes = 300, VerifyInterval = TimeSpan.FromSeconds(40) },
         };
         for (var node = 0; node < cluster.Count; node++) cluster.Install(node, scenario.Level);
         var objects = scenario.HasObjects ? new ObjectClients(world, cluster, scenario) : null;
         var clients = new Clients(world, cluster, Clients, Keys, scenario.HasDeletes);
         var strong = scenario.HasStrongKeys ? new RegisterClients(world, cluster, Clients, Keys) : null;
         var commands = scenario.HasCommands ? new CommandClients(world, cluster, Clients, keys: 4) : null;
+        var transfers = scenario.HasTransfers ? new TransferClients(world, cluster, Clients) : null;
         var (healed, violations) = (TimeSpan.Zero, new List<string>());
         world.Run(() => Bounded(
             world, cluster, longest ?? Longest, isSound: !hasPlantedBug,
@@ -65,23 +71,28 @@ internal static class ClusterSimulation
                 if (objects is not null) await objects.Fill();
                 var faults = scenario.Faults(world, cluster);
                 await Task.WhenAll(clients.Run(OperationsPerClient), strong?.Run(OperationsPerClient) ?? Task.CompletedTask,
-                    commands?.Run(2 * OperationsPerClient) ?? Task.CompletedTask, objects?.Run(faults) ?? Task.CompletedTask);
+                    commands?.Run(2 * OperationsPerClient) ?? Task.CompletedTask, objects?.Run(faults) ?? Task.CompletedTask,
+                    transfers?.Run(OperationsPerClient) ?? Task.CompletedTask);
                 await faults;
                 cluster.HealAll();
                 await world.Delay(Settle);
                 healed = world.Now;
                 await clients.ReadEverything();
                 if (strong is not null) await strong.ReadEverything();
+                if (transfers is not null) await transfers.ReadEverything();
                 if (commands is not null)
                     violations.AddRange(CommandChecker.Check(commands.History, await commands.ReadEverything()));
                 if (scenario.Heals) violations.AddRange(await Convergence.Check(world, cluster, clients.AllKeys));
                 if (objects is not null)
                     violations.AddRange([.. await StoredObjects.Check(world, cluster), .. await objects.Check()]);
                 violations.AddRange(await CountCheck.Check(world, cluster, [.. clients.AllKeys], scenario.Heals));
+                if (!cluster.HasLostVotes) violations.AddRange(await LogCheck.Check(world, cluster));
                 violations.AddRange(NameIndexCheck.Check(cluster));
             }));
         violations.AddRange(HistoryChecker.Check(clients.History, scenario.IsSloppy ? healed : TimeSpan.Zero));
         violations.AddRange(RegisterChecker.Check(strong?.History ?? []));
+        violations.AddRange(TransferChecker.Check(transfers?.History ?? []));
+        if (transfers?.History.TrueForAll(call => call.Balances is null) == true) violations.Add("no transfer was answered");
         if (strong?.History.TrueForAll(call => call.Value is null) == true)
             violations.Add("no operation on a strong key was answered");
         return new SimulationResult(options, clients.History, violations, world.Now, world.Steps, world.TraceHash);

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node;
 using KvStore.Simulator.Worlds;
@@ -65,7 +66,7 @@ internal static class CountCheck
             if (DataKeys.TryReadState(at.Key, out var partition, out var name)
                 && SiblingSetCodec.TryRead(at.Value.ToArray(), out var set))
                 values = set.IsDeadAt(now.ToUnixTimeMilliseconds()) ? [] : BytesOf(set);
-            else if (DataKeys.TryReadRegister(at.Key, out partition, out name))
+            else if (node.Ring.Level < ClusterVersion.V4 && DataKeys.TryReadRegister(at.Key, out partition, out name))
                 values = WireCodec.DecodeRegister(at.Value.ToArray()).Value?.Data is { } data ? [data.Length] : [];
             else continue;
             var sum = counts.GetValueOrDefault((partition, name.Bucket));

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
@@ -46,6 +47,8 @@ internal sealed class SimulatedCluster
     }
 
     public ReplicaOptions ReplicaOptions { get; init; } = new();
+
+    public LogOptions LogOptions { get; init; } = new();
 
     /// <summary>The node whose pages the scenario damages.</summary>
     public NodeId Damaged { get; set; }
@@ -272,6 +275,7 @@ internal sealed class SimulatedCluster
             Buckets = _buckets,
             Highest = node.Highest,
             ReplicaOptions = ReplicaOptions,
+            LogOptions = LogOptions,
             FileSystem = node.Files,
             Scheduler = () => new SimulatedEngineScheduler(process),
             Network = _ => _world.Network.RouteOf(process, Port),

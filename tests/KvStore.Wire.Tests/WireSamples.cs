@@ -53,7 +53,10 @@ internal static class WireSamples
     private static readonly HandoffId Handoff = new(Partition, A, B, Epoch);
 
     public static IEnumerable<(string Name, IWireMessage Message)> All =>
-        [.. Replica(), .. Client(), .. Registers(), .. Exchanges(), .. Nodes(), .. RingLogs(), .. Transfers(), .. Leaders()];
+    [
+        .. Replica(), .. Client(), .. Registers(), .. Exchanges(), .. Nodes(), .. RingLogs(), .. Transfers(), .. Leaders(),
+        .. LogSamples.All,
+    ];
 
     /// <summary>A ring with a change in progress and a removed node.</summary>
     public static Ring Changing()

@@ -76,6 +76,8 @@ internal static class StatusCommand
     /// <summary>Prints the nodes that keep the cluster version from being raised. Older nodes do not report it.</summary>
     private static void RemarkVersion(JsonElement status)
     {
+        if (status.TryGetProperty("migrating", out var migrating) && migrating.GetBoolean())
+            HttpVerb.Remark("strong keys are being migrated to the partition logs; requests continue, and ring changes wait");
         if (!status.TryGetProperty("level", out var inForce)) return;
         var members = status.Items("members").Select(member => (Id: member.Text("node_id"), Highest: HighestOf(member))).ToList();
         var next = inForce.GetInt32() + 1;

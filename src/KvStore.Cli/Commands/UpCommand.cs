@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Core.Buckets;
 
 namespace KvStore.Cli.Commands;
 
@@ -38,17 +39,25 @@ internal static class UpCommand
             Description = $"run the cluster in the background. {Installation.Kv} down stops it",
         };
         var tls = new Option<bool>("--tls") { Description = "use TLS in a new cluster. The certificates are made in DIR/tls" };
+        var policy = PolicyOption();
         var json = new Option<bool>("--json") { Description = "print the addresses as a JSON object" };
         var command = new Command(Name, "Start a cluster on this machine, or restart its stopped nodes.")
         {
-            nodes, offset, data, detach, tls, json,
+            nodes, offset, data, detach, tls, policy, json,
         };
         command.SetAction(async (parsed, cancelled) =>
         {
             var directory = ClusterDirectory.At(parsed.GetValue(data));
             var cluster = directory.Load() is { } known
                 ? await LocalRing.Follow(directory, known, cancelled)
-                : ClusterLayout.New(parsed.GetValue(nodes) ?? DefaultNodes, parsed.GetValue(offset), parsed.GetValue(tls));
+                : ClusterLayout.New(parsed.GetValue(nodes) ?? DefaultNodes, parsed.GetValue(offset), parsed.GetValue(tls))
+                    with { Policy = parsed.GetValue(policy) };
+            var has = cluster.Policy ?? PolicyNames.Of(BucketPolicy.Siblings);
+            if ((parsed.GetValue(policy) ?? has) != has)
+                throw new CliException(
+                    ExitCode.Failed,
+                    $"the cluster in {directory.Path} has the policy {has}, which cannot change; nothing was started. "
+                    + "Leave out --policy, or use another --data.");
             if (parsed.GetValue(tls) && !cluster.HasTls)
                 throw new CliException(
                     ExitCode.Failed, $"the cluster in {directory.Path} has no TLS; nothing was started. Use another --data.");
@@ -58,6 +67,21 @@ internal static class UpCommand
             return await Run(directory, cluster, call, cancelled);
         });
         return command;
+    }
+
+    private static Option<string?> PolicyOption()
+    {
+        var option = new Option<string?>("--policy")
+        {
+            Description = "policy of a new cluster's default bucket: siblings (the default), lww or strong",
+        };
+        option.CompletionSources.Add([.. Enum.GetValues<BucketPolicy>().Select(PolicyNames.Of)]);
+        option.Validators.Add(result =>
+        {
+            if (PolicyNames.Find(result.GetValueOrDefault<string?>()) is null)
+                result.AddError($"--policy must be {PolicyNames.All}.");
+        });
+        return option;
     }
 
     private static async Task<int> Run(ClusterDirectory directory, ClusterLayout cluster, Call call, CancellationToken cancelled)

@@ -52,7 +52,10 @@ internal static class WhereCommands
         HttpVerb.Remark(
             $"bucket {answer.Text("bucket")} ({answer.Text("policy")}), partition {answer.Text("partition")}, "
             + $"ring {answer.Text("epoch")}, N={answer.Text("n")} R={answer.Text("r")} W={answer.Text("w")}; the "
-            + "primaries that replied " + (answer.Is("equal") ? "agree" : "differ: a read repairs them, and so does kv repair"));
+            + "primaries that replied "
+            + (answer.Is("equal") ? "agree"
+                : answer.Text("policy") == "strong" ? "differ: some have not applied the latest changes yet"
+                : "differ: a read repairs them, and so does kv repair"));
         var table = new TextTable("node", "role", "answer", "version", "bytes", "value", "hash", "written", "expires");
         foreach (var copy in answer.Items("copies"))
         {

@@ -137,7 +137,8 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 Add(row);
                 continue;
             }
-            var most = target.Bucket(BucketOf(row)) is { IsStrong: true } ? target.MaxValueBytes : RestoredPart.UsualBytes;
+            var isRegister = target.HasRegisters && target.Bucket(BucketOf(row)) is { IsStrong: true };
+            var most = isRegister ? target.MaxValueBytes : RestoredPart.UsualBytes;
             foreach (var piece in row.With(row.Members, most))
             {
                 if (rows.Count > 0 && bytes + piece.Bytes > most)
@@ -202,8 +203,10 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             return $"A member has {longest:N0} bytes, and the cluster's limit is {Limit}.";
         if (entry.Rows.Sum(row => row.Bytes) + entry.Rows[0].Key.Length > CommandBatch.MaxWrittenBytes)
             return $"A field and its value have more than {CommandBatch.MaxWrittenBytes:N0} bytes with their key. Shorten them.";
-        return bucket.IsStrong && entry.IsFirst && (!entry.IsLast || entry.ToMembers().Bytes > target.MaxValueBytes)
-            ? $"In a strong bucket a {type} has at most {target.MaxValueBytes:N0} bytes. Name another bucket with --into."
+        return target.HasRegisters && bucket.IsStrong && entry.IsFirst
+            && (!entry.IsLast || entry.ToMembers().Bytes > target.MaxValueBytes)
+            ? $"In a strong bucket a {type} has at most {target.MaxValueBytes:N0} bytes until all nodes have been upgraded. "
+                + "Name another bucket with --into."
             : null;
     }
 

@@ -11,10 +11,14 @@ internal sealed record ImportTarget(Func<BucketName, BucketDefinition?> Bucket, 
     /// <summary>The cluster's <c>kv-store.limits.value-bytes</c>.</summary>
     public int WriteLimit { get; init; } = MaxValueBytes;
 
+    /// <summary>Whether strong keys are in registers, which take an object only as a whole.</summary>
+    public bool HasRegisters { get; init; }
+
     /// <summary>Below cluster version 4 there may be nodes of release 0.2.0, which apply their setting to an import.</summary>
     public static ImportTarget Of(Ring ring, int writeLimit) => new(
         ring.Buckets.Find, ring.Level >= ClusterVersion.V4 ? RestoreBatch.MaxValueBytes : writeLimit)
     {
         WriteLimit = writeLimit,
+        HasRegisters = ring.Level < ClusterVersion.V4,
     };
 }

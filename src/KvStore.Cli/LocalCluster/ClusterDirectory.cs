@@ -131,6 +131,7 @@ internal sealed class ClusterDirectory
             text.AppendLine(string.Join(",\n", cluster.Nodes.Where(member => member.IsFounder)
                 .Select(member => $"    \"{member.Id}@127.0.0.1:{member.RemotingPort}\"")));
             text.AppendLine("  ]");
+            if (cluster.Policy is { } policy) text.AppendLine($"  cluster.policy = {policy}");
         }
         else text.AppendLine($"  cluster.seeds = [\"{node.Seed}\"]");
         text.AppendLine($"  listeners.resp.port = {node.RespPort}");

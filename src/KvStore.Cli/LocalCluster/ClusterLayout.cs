@@ -15,6 +15,10 @@ internal sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFoun
     /// <summary>Whether the nodes use TLS with each other and with clients.</summary>
     public bool HasTls { get; init; }
 
+    /// <summary>The policy of the default bucket, if it was chosen when the cluster was created.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Policy { get; init; }
+
     /// <summary>The nodes that should be running.</summary>
     [JsonIgnore]
     public IEnumerable<LocalNode> Active => Nodes.Where(node => !node.IsRetired);

@@ -20,6 +20,9 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
 
     public long LargestValue { get; private set; }
 
+    /// <summary>Whether a strong collection comes in parts, which a register cannot take.</summary>
+    public bool NeedsLogs { get; private set; }
+
     /// <summary>A description of the data that cannot be restored, or null if there is none.</summary>
     public string? Loss => _lost.Count > 0 ? $"{_lost.Count} partitions have no complete, readable copy" : _oversized;
 
@@ -67,7 +70,8 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
             else
                 _oversized ??= $"the key {key.Key} of bucket '{bucket}' is too large, "
                     + $"with {key.Values.Length} siblings and {key.Bytes} bytes";
-            LargestValue = Math.Max(LargestValue, key.LargestValue);
+            LargestValue = Math.Max(LargestValue, key.LargestValueIn(hasLogs: true));
+            NeedsLogs |= key.Version > 0 && !key.IsWhole;
         }
         _sizes[bucket] = size;
     }

@@ -1,10 +1,11 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
-using KvStore.Core.Objects;
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 using KvStore.Core.Restoring;
+using KvStore.Core.Rows;
 using KvStore.Data;
 using KvStore.Data.Backups;
 using KvStore.Storage;
@@ -38,7 +39,8 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
                 .DefaultIfEmpty().Max());
         return new PartitionCopy(copy.Node, meta with { IsWhole = meta.IsWhole && !copy.IsForHints }, floor, lastMinted)
         {
-            ReadCells = (key, cells, type) => CellsOf(cells.On(new StoredPages(_store.Value, copy.Node, partition), key), type),
+            ReadCells = (key, cells, type) =>
+                Guarded(cells.On(new StoredPages(_store.Value, copy.Node, partition), key).All(type)),
         };
     });
 
@@ -47,6 +49,22 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
 
     public IEnumerable<(Key Key, AcceptorState<RegisterValue> Held)> Registers(BackupPart part, Func<Key, bool> takes) =>
         Records(DataKeys.Registers(part.Partition, part.Bucket.Name), takes, RegisterOf);
+
+    public LogState? LogStateOf(PartitionId partition) => Guarded(() => LogOf(partition).ReadState());
+
+    public LogBatch BatchOf(PartitionId partition, ulong slot) => Guarded(() => LogOf(partition).ReadBatch(slot));
+
+    /// <summary>Opens a part's rows, which <paramref name="open"/> follows.</summary>
+    public LogCopies RowsOf(BackupPart part, LogBatch? open) =>
+        Guarded(() => new LogCopies(part.Bucket, LogOf(part.Partition), open));
+
+    /// <summary>Enumerates something that is read from this copy.</summary>
+    public IEnumerable<T> Guarded<T>(IEnumerable<T> items)
+    {
+        using var cursor = items.GetEnumerator();
+        var next = cursor.MoveNext;
+        while (Guarded(next)) yield return cursor.Current;
+    }
 
     public void Dispose()
     {
@@ -88,12 +106,7 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
         }
     }
 
-    private IEnumerable<Cell> CellsOf(CellMap map, ObjectType type)
-    {
-        using var cells = map.All(type).GetEnumerator();
-        var next = cells.MoveNext;
-        while (Guarded(next)) yield return cells.Current;
-    }
+    private StoredLog LogOf(PartitionId partition) => new(_store.Value, new LogKeys(partition)) { FillsCache = false };
 
     private AcceptorState<RegisterValue> RegisterOf(ReadOnlyMemory<byte> bytes)
     {
@@ -108,7 +121,7 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
 
     private DamagedCopyException Unreadable() => new(this, "a record cannot be read");
 
-    private T Guarded<T>(Func<T> read)
+    public T Guarded<T>(Func<T> read)
     {
         try
         {
@@ -118,8 +131,9 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
         {
             throw new DamagedCopyException(this, $"a part of the key {unread.Key} cannot be read");
         }
-        catch (Exception problem) when (problem is StorageException or WireFormatException)
+        catch (Exception failure) when (failure is StorageException or WireFormatException or RowsUnavailableException)
         {
+            var problem = failure is RowsUnavailableException { InnerException: { } cause } ? cause : failure;
             // Omit the engine's advice, which applies to a node's data directory.
             throw new DamagedCopyException(
                 this, problem is CorruptionException found ? $"{found.File}: {found.Detail}" : problem.Message);

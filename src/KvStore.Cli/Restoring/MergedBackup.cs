@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Data.Backups;
 
@@ -17,23 +18,55 @@ internal sealed class MergedBackup(
 
     public void PassOver(CopyReader copy, BackupPart part) => _passedOver.Add((copy, part));
 
-    /// <summary>Returns the selected keys of a part in order, and the merge that produces them.</summary>
+    /// <summary>Returns the selected keys of a part, and the merge that tells how many copies of it there are.</summary>
     /// <exception cref="DamagedCopyException">A copy is corrupt. Also thrown during enumeration.</exception>
     public (CopyMerge Merge, IEnumerable<RestoredKey> Keys) Read(BackupPart part)
     {
         var copies = Array.FindAll(_copies, copy => !_passedOver.Contains((copy, part)));
-        var plan = manifest.Ring.PreferenceList(part.Partition, part.Bucket.Quorum.N);
-        var merge = new CopyMerge(
-            part.Bucket, plan, Array.ConvertAll(copies, copy => copy.Describe(part.Partition)), wallMilliseconds);
-        return (merge, part.Bucket.IsStrong
-            ? InStep(copies.Select(copy => copy.Registers(part, selection.Takes)), (key, held) =>
-                merge.Merge(key, held) is { } merged ? [merged] : [])
-            : InStep(copies.Select(copy => copy.States(part, selection.Takes)), (key, held) => merge.Merge(key, held)));
+        var described = Array.ConvertAll(copies, copy => copy.Describe(part.Partition));
+        var merge = new CopyMerge(part.Bucket, PlanOf(part, part.Bucket.Quorum.N), described, wallMilliseconds);
+        if (part.Bucket.IsStrong) return ReadStrong(part, copies, described, merge);
+        return (merge, InStep(copies.Select(copy => copy.States(part, selection.Takes)), (key, held) => merge.Merge(key, held)));
     }
 
     public void Dispose()
     {
         foreach (var copy in _copies) copy.Dispose();
+    }
+
+    private PreferenceList PlanOf(BackupPart part, int copies) => manifest.Ring.PreferenceList(part.Partition, copies);
+
+    /// <summary>
+    /// Reads a strong bucket from its log, and the keys that the log has not imported from their registers. The copies decide
+    /// which form counts, not the backup's ring: the migration may have advanced while they were taken.
+    /// </summary>
+    private (CopyMerge, IEnumerable<RestoredKey>) ReadStrong(
+        BackupPart part, CopyReader[] copies, PartitionCopy[] described, CopyMerge registers)
+    {
+        IEnumerable<RestoredKey> Registers(Func<Key, bool> takes) => InStep(
+            copies.Select(copy => copy.Registers(part, selection.Takes)),
+            (key, held) => takes(key) && registers.Merge(key, held) is { } merged ? [merged] : []);
+
+        var states = Array.ConvertAll(copies, copy => copy.LogStateOf(part.Partition));
+        var merge = new CopyMerge(
+            part.Bucket, PlanOf(part, manifest.Ring.CopiesOf(part.Bucket)),
+            [.. described.Zip(states, (copy, log) => log?.IsComplete == false
+                ? copy with { Meta = copy.Meta with { IsWhole = false } }
+                : copy)],
+            wallMilliseconds);
+        var (best, open) = LogCopies.Choose(states);
+        // Registers may be on fewer nodes than the log.
+        var whileImporting =
+            manifest.Ring.IsMigratingBucket(part.Bucket) && registers.CompletePrimaries < merge.CompletePrimaries
+                ? registers
+                : merge;
+        if (best < 0) return (whileImporting, Registers(_ => true));
+        var source = copies[best];
+        var log = source.RowsOf(part, open < 0 ? null : copies[open].BatchOf(part.Partition, states[open]!.Applied.Slot + 1));
+        var rows = source.Guarded(log.Keys(selection.Takes, wallMilliseconds));
+        return log.HasImportedAll
+            ? (merge, rows)
+            : (whileImporting, rows.Concat(Registers(key => !source.Guarded(() => log.HasImported(key)))));
     }
 
     private static IEnumerable<RestoredKey> InStep<T>(

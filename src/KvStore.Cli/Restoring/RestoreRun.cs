@@ -3,6 +3,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Restoring;
@@ -98,6 +99,11 @@ internal sealed class RestoreRun(
                 ExitCode.Failed,
                 $"the backup has a value of {survey.LargestValue} bytes, and the cluster's limit is {state.MaxValueBytes}; "
                 + "nothing was changed. Finish the upgrade of all nodes, or raise kv-store.limits.value-bytes on all of them.");
+        if (survey.NeedsLogs && state.Ring.Level < ClusterVersion.V4)
+            throw new CliException(
+                ExitCode.Failed,
+                $"the backup has a large collection in a strong bucket, which needs cluster version {ClusterVersion.V4}; "
+                + "nothing was changed. Finish the upgrade of all nodes.");
         if (survey.Keys == 0 && !Selection.TakesEveryKey)
             throw new CliException(
                 ExitCode.Absent,

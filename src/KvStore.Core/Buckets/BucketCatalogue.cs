@@ -34,6 +34,7 @@ public sealed partial class BucketCatalogue
             Require(definitions[i - 1].Name < definitions[i].Name, "Buckets are sorted by name, each once.");
         Require(dropped.All(bucket => bucket.CreatedAt < bucket.DroppedAt), "A bucket is dropped after it was created.");
         _byName = definitions.ToDictionary(bucket => bucket.Name);
+        HasStrong = definitions.Any(bucket => bucket.IsStrong);
         Require(_byName.ContainsKey(BucketName.Default), "There is a default bucket.");
     }
 
@@ -49,6 +50,8 @@ public sealed partial class BucketCatalogue
 
     /// <summary>The most recently dropped or emptied buckets, oldest first.</summary>
     public ImmutableArray<DroppedBucket> Dropped { get; }
+
+    internal bool HasStrong { get; }
 
     /// <summary>The lowest cluster version that supports these buckets.</summary>
     internal int Level =>

@@ -13,6 +13,6 @@ public enum BucketPolicy : byte
     /// <summary>The latest timestamp wins: <see cref="ConflictPolicy.LastWriterWins"/>.</summary>
     LastWriterWins = 1,
 
-    /// <summary>Writes are never concurrent: each key is a Paxos register.</summary>
+    /// <summary>Writes are never concurrent: the keys of a partition change through one replicated log.</summary>
     Strong = 2,
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
@@ -24,6 +25,18 @@ internal ref struct FieldReader(ReadOnlyMemory<byte> source)
 
     /// <summary>Reads a count of items that each take at least one byte.</summary>
     public int Items() => Count() is var count && Require(count <= _rest.Length) ? (int)count : 0;
+
+    public bool Flag() => Count(1) == 1;
+
+    /// <summary>Reads a time in milliseconds since 1970 (UTC).</summary>
+    public long Time() => Count(long.MaxValue);
+
+    public RingEpoch Epoch() => new((uint)Count(uint.MaxValue), Number());
+
+    public BucketName Bucket() =>
+        Require(BucketName.TryCreate(Encoding.ASCII.GetString(Bytes().Span), out var name, out _)) ? name : default;
+
+    public Key Key() => Require(Identity.Key.TryCreate(Bytes(), out var key, out _)) ? key : default;
 
     public long Signed()
     {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
+using KvStore.Core.Identity;
 
 namespace KvStore.Core.Objects;
 
@@ -9,8 +10,9 @@ namespace KvStore.Core.Objects;
 /// </summary>
 internal static class ObjectCodec
 {
+    public const int MaxDigest = (4 * CellMap.Trees + 6) * ClockCodec.MaxVarint;
+
     private const int Total = CellMap.Trees;
-    private const int MaxDigest = (4 * CellMap.Trees + 6) * ClockCodec.MaxVarint;
 
     private enum Form
     {
@@ -35,7 +37,11 @@ internal static class ObjectCodec
         foreach (var sibling in set.Siblings) Write(ref writer, sibling);
         var cells = set.Cells;
         writer.Count((int)(!cells.IsLarge ? Form.Inline : cells.Change is null ? Form.Digest : Form.DigestWithChange));
-        if (cells.IsLarge) WriteDigest(ref writer, cells);
+        if (cells.IsLarge)
+        {
+            writer.Node(cells.Holder);
+            WriteDigest(ref writer, cells);
+        }
         else WriteInline(ref writer, cells);
         if (cells.Change is { } change) Write(ref writer, change);
         return writer.Length;
@@ -49,7 +55,7 @@ internal static class ObjectCodec
         var reader = new FieldReader(source);
         for (var i = 0; i < siblings.Length; i++) siblings[i] = siblings[i].With(ReadPart(ref reader, siblings[i]));
         var form = (Form)reader.Count((int)Form.DigestWithChange);
-        var cells = form == Form.Inline ? ReadInline(ref reader, clock) : ReadDigest(ref reader);
+        var cells = form == Form.Inline ? ReadInline(ref reader, clock) : ReadDigest(ref reader, reader.Node());
         if (form == Form.DigestWithChange) cells = cells.With(ReadChange(ref reader, clock));
         return reader.IsDone && SiblingSet.Wrap(clock, siblings).With(cells) is { IsPlain: false } set ? set : null;
     }
@@ -107,9 +113,9 @@ internal static class ObjectCodec
         return map;
     }
 
-    private static void WriteDigest(ref FieldWriter writer, CellMap cells)
+    /// <summary>Writes the roots of a large map, without its holder.</summary>
+    public static void WriteDigest(ref FieldWriter writer, CellMap cells)
     {
-        writer.Node(cells.Holder);
         writer.Count(cells.Layout!.Next);
         writer.Count(cells.Bytes);
         for (var i = 0; i < CellMap.Trees; i++)
@@ -119,9 +125,9 @@ internal static class ObjectCodec
         }
     }
 
-    private static CellMap ReadDigest(ref FieldReader reader)
+    public static CellMap ReadDigest(ref FieldReader reader, NodeId holder)
     {
-        var (holder, next, bytes, roots) = (reader.Node(), reader.Count(), reader.Count(), new CellNode[CellMap.Trees]);
+        var (next, bytes, roots) = (reader.Count(), reader.Count(), new CellNode[CellMap.Trees]);
         for (var i = 0; i < roots.Length; i++) roots[i] = PageCodec.ReadLink(ref reader, (int)reader.Count(PageCodec.MaxHeight));
         return new CellMap(roots, bytes, new PageLayout(holder, roots, next));
     }

@@ -23,7 +23,7 @@ internal static class LostMembers
     /// Whether the change cannot end, because strong keys would have to move without a majority of their primaries.
     /// </summary>
     public static bool BlocksStrongKeys(Ring ring) =>
-        ring.Buckets.Definitions.Any(bucket => bucket.IsStrong) && ring.Partitions.Any(partition =>
+        ring.Buckets.HasStrong && ring.Partitions.Any(partition =>
             !HasMajority(ring, [.. ring.NextPrimaries(partition)])
             || (ring.PhaseOf(partition) is MovePhase.Waiting or MovePhase.WriteBothReadOld
                 && !HasMajority(ring, [.. ring.OldOrder(partition).Take(ring.Replicas)])));

@@ -100,6 +100,24 @@ public sealed class Ring
         init => (_clusterVersion, Buckets) = (RingShape.CheckClusterVersion(value), Buckets.At(value));
     }
 
+    /// <summary>
+    /// The epoch from which the cluster has had strong buckets without interruption, or null if it has none that use partition
+    /// logs. Logs from before that epoch are void: without a strong bucket, partitions move without their logs.
+    /// </summary>
+    internal RingEpoch? LogsSince =>
+        _clusterVersion >= ClusterVersion.V4 && Buckets.HasStrong ? StrongEpochs.FirstBucket : null;
+
+    internal StrongEpochs StrongEpochs { get; init; }
+
+    /// <summary>Whether strong keys are being migrated from registers to the partition logs.</summary>
+    internal bool IsMigrating => !StrongEpochs.Migration.IsNone;
+
+    /// <summary>Whether keys of this bucket may still be in registers only.</summary>
+    internal bool IsMigratingBucket(BucketDefinition bucket) => bucket.IsStrong && bucket.CreatedAt < StrongEpochs.Migration;
+
+    /// <summary>Returns the number of a bucket's copies. All strong keys of a partition are in its one log.</summary>
+    internal int CopiesOf(BucketDefinition bucket) => bucket.IsStrong && LogsSince is not null ? Replicas : bucket.Quorum.N;
+
     /// <summary>The number of partitions, Q.</summary>
     public int PartitionCount => Owners.Length;
 
@@ -160,6 +178,7 @@ public sealed class Ring
     public bool IsSameAs(Ring other) =>
         ReferenceEquals(this, other)
         || (Cluster == other.Cluster && Epoch == other.Epoch && Replicas == other.Replicas && Level == other.Level
+            && StrongEpochs == other.StrongEpochs
             && Members.SequenceEqual(other.Members)
             && Owners.SequenceEqual(other.Owners)
             && NextOwners.SequenceEqual(other.NextOwners)
@@ -177,8 +196,24 @@ public sealed class Ring
     {
         var gone = Members.Select(member => member.Id).Except(members.Select(member => member.Id));
         ImmutableArray<NodeId> removed = [.. Removed.Concat(gone).TakeLast(RingShape.MaxRemoved)];
-        return new Ring(Cluster, epoch, Replicas, members, owners, nextOwners, phases, removed, Buckets) { Level = Level };
+        return new Ring(Cluster, epoch, Replicas, members, owners, nextOwners, phases, removed, Buckets)
+        {
+            Level = Level,
+            StrongEpochs = StrongEpochs,
+        };
     }
+
+    /// <summary>
+    /// Returns this ring at the next epoch, with the same placement. The other arguments default to this ring's.
+    /// </summary>
+    internal Ring Next(
+        ImmutableArray<RingMember>? members = null, BucketCatalogue? buckets = null, int? level = null,
+        StrongEpochs? strongEpochs = null) =>
+        new(Cluster, Epoch.Next(), Replicas, members ?? Members, Owners, NextOwners, Phases, Removed, buckets ?? Buckets)
+        {
+            Level = level ?? Level,
+            StrongEpochs = strongEpochs ?? StrongEpochs,
+        };
 
     internal ImmutableArray<NodeId> OldOrder(PartitionId partition) =>
         RingWalk.Order(Owners, partition, _racks, _distinctOwners);

@@ -61,7 +61,7 @@ internal static class RingSteps
     /// <summary>
     /// Applies a bucket change, producing the same ring with another catalogue. This is allowed while partitions move, because
     /// the move coordinator repeats any proposal that it displaces. A change that deletes keys is refused then, because a stream
-    /// from an earlier epoch would bring the keys back. Strong keys are not streamed, so a strong bucket can be dropped.
+    /// from an earlier epoch would bring the keys back. The rows of a strong bucket carry its epoch, so it can be dropped.
     /// <paramref name="vacant"/> contains the databases that were just found to have no keys.
     /// </summary>
     public static BucketRefusal? ChangeBucket(Ring ring, BucketChange change, out Ring? next, DatabaseSet vacant = default)
@@ -81,23 +81,18 @@ internal static class RingSteps
             return new BucketRefusal(
                 BucketProblem.Invalid,
                 "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.");
-        next = new Ring(
-            ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners, ring.NextOwners, ring.Phases, ring.Removed,
-            buckets)
-        {
-            Level = ring.Level,
-        };
+        var isFirstStrong = ring.Level >= ClusterVersion.V4 && buckets.HasStrong && !ring.Buckets.HasStrong;
+        next = ring.Next(
+            buckets: buckets, strongEpochs: isFirstStrong ? ring.StrongEpochs with { FirstBucket = ring.Epoch.Next() } : null);
         return null;
     }
 
     /// <summary>Changes a member's address. Ownership and any change in progress are unaffected.</summary>
-    public static Ring Relocate(Ring ring, NodeId node, string address) => new(
-        ring.Cluster, ring.Epoch.Next(), ring.Replicas,
-        [.. ring.Members.Select(member => member.Id == node ? member with { Address = address } : member)], ring.Owners,
-        ring.NextOwners, ring.Phases, ring.Removed, ring.Buckets)
-    {
-        Level = ring.Level,
-    };
+    public static Ring Relocate(Ring ring, NodeId node, string address) =>
+        ring.Next(members: [.. ring.Members.Select(member => member.Id == node ? member with { Address = address } : member)]);
+
+    /// <summary>Records that every partition's log has imported its registers.</summary>
+    public static Ring EndMigration(Ring ring) => ring.Next(strongEpochs: ring.StrongEpochs with { Migration = RingEpoch.None });
 
     /// <summary>
     /// Returns the ring with the highest cluster version that every member supports, or null if it already has that version.
@@ -114,11 +109,8 @@ internal static class RingSteps
             : ring.Level;
         if (clusterVersion <= ring.Level)
             return null;
-        return new Ring(
-            ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners, ring.NextOwners, ring.Phases, ring.Removed,
-            ring.Buckets)
-        {
-            Level = clusterVersion,
-        };
+        var migrates = ring.Level < ClusterVersion.V4 && clusterVersion >= ClusterVersion.V4 && ring.Buckets.HasStrong;
+        return ring.Next(
+            level: clusterVersion, strongEpochs: migrates ? ring.StrongEpochs with { Migration = ring.Epoch.Next() } : null);
     }
 }

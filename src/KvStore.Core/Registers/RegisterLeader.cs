@@ -57,6 +57,9 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// <summary>Whether no request is pending.</summary>
     public bool IsIdle => _waiting.Count == 0 && _batch.Count == 0;
 
+    /// <summary>The pending requests, in order.</summary>
+    public IEnumerable<RegisterRequest> Pending => _batch.Concat(_waiting);
+
     /// <summary>The size of the value cached for the next round, in bytes.</summary>
     public int CachedValueBytes => _cachedValue?.Data?.Length ?? 0;
 

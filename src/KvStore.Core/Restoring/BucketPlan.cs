@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
 namespace KvStore.Core.Restoring;
@@ -20,7 +21,10 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
         var (name, found) = (saved.Name, ring.Buckets.IsImplicit(saved.Name) ? null : ring.Buckets.Find(saved.Name));
         if (name == FunctionBucket.Name) return new BucketPlan(found is null ? [FunctionBucket.CreationIn(ring.Buckets)] : []);
         if (found is not null && found.Policy != saved.Policy)
-            return new BucketPlan([], Refusal: $"bucket '{name}' has another policy in the cluster than in the backup");
+            return new BucketPlan(
+                [],
+                Refusal: $"bucket '{name}' has another policy in the cluster than in the backup"
+                    + (name == BucketName.Default ? $" (start a new cluster with --policy {PolicyNames.Of(saved.Policy)})" : ""));
         if (found is not null && !isEmpty) return new BucketPlan([]);
 
         var copies = found?.Quorum.N ?? Math.Min(saved.Quorum.N, ring.Replicas);

@@ -47,7 +47,7 @@ internal sealed class CopyMerge(
         {
             [] => [],
             [{ Type: not ObjectType.Bytes } head] =>
-                PartsOf(new RestoredKey(key, [ValueOf(head)]), head.Type, all.Hash, CellsOf(key, held, head.Type)),
+                RestoredPart.Split(new RestoredKey(key, [ValueOf(head)]), head.Type, all.Hash, CellsOf(key, held, head.Type)),
             [var only] => [new RestoredKey(key, [ValueOf(only)])],
             var several =>
                 [new RestoredKey(key, [.. several.OrderBy(sibling => (sibling.Timestamp, sibling.Dot)).Select(ValueOf)])],
@@ -55,7 +55,7 @@ internal sealed class CopyMerge(
     }
 
     /// <summary>
-    /// Returns the value of a strong key that the next Paxos round would find, or null if not even a version remains.
+    /// Returns the value of a register that the next Paxos round would find, or null if not even a version remains.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="held">The key's state in each copy, or null.</param>
@@ -73,25 +73,6 @@ internal sealed class CopyMerge(
         return shown.IsPast(wallMilliseconds)
             ? new RestoredKey(key, [], value.Version + 1)
             : new RestoredKey(key, [shown], value.Version) { Part = part };
-    }
-
-    private static IEnumerable<RestoredKey> PartsOf(RestoredKey key, ObjectType type, ulong source, IEnumerable<Cell> cells)
-    {
-        var (members, bytes, isFirst) = (new List<Member>(), 0L, true);
-        foreach (var cell in cells)
-        {
-            if (members.Count > 0 && bytes + cell.Bytes > RestoredPart.UsualBytes)
-            {
-                yield return key with
-                {
-                    Part = new RestoredPart(Members.OfSorted(type, members), source, isFirst, IsLast: false),
-                };
-                (members, bytes, isFirst) = ([], 0, false);
-            }
-            members.Add(new Member(cell.Name, cell.Value));
-            bytes += cell.Bytes;
-        }
-        yield return key with { Part = new RestoredPart(Members.OfSorted(type, members), source, isFirst) };
     }
 
     /// <summary>

@@ -8,8 +8,8 @@ using KvStore.Core.Replication;
 namespace KvStore.Core.Restoring;
 
 /// <summary>
-/// Keys of one bucket that are being restored from a backup, and the function that their leader runs to write them: in one batch,
-/// or in one Paxos round for a strong key.
+/// Keys of one bucket that are being restored from a backup, and the function that their leader runs to write them in one batch.
+/// <see cref="Strong.StrongRestore"/> writes strong keys, and <see cref="Decide"/> a register.
 /// <para>Invariants: (1) it is idempotent; (2) it deletes nothing; (3) no version decreases.</para>
 /// </summary>
 /// <param name="Keys">The keys, without duplicates.</param>
@@ -50,14 +50,17 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
     public static bool HasRoomFor(RestoredKey key) => key.Values.Length <= MaxValues && key.Bytes <= MaxPerKey;
 
     /// <summary>Returns a sentence that describes why the bucket cannot accept this batch, or null if it can.</summary>
-    public string? ProblemIn(BucketDefinition bucket, int maxValueBytes)
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="maxValueBytes">The limit for a string or a member, and for a whole object in a register.</param>
+    /// <param name="hasLogs">Whether strong keys are in partition logs instead of registers.</param>
+    public string? ProblemIn(BucketDefinition bucket, int maxValueBytes, bool hasLogs = false)
     {
         foreach (var key in Keys)
         {
-            if ((key.Version > 0) != bucket.IsStrong || (bucket.IsStrong && !key.IsWhole)
+            if ((key.Version > 0) != bucket.IsStrong || (bucket.IsStrong && !hasLogs && !key.IsWhole)
                 || (key.Values.Length > 1 && bucket.Policy != BucketPolicy.Siblings))
                 return $"The keys are from a bucket with another policy than '{bucket.Name}' has.";
-            if (key.LargestValue > maxValueBytes)
+            if (key.LargestValueIn(hasLogs) > maxValueBytes)
                 return $"A value has more than {maxValueBytes} bytes, the most that can be stored.";
         }
         return null;
@@ -120,7 +123,7 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
     /// Writes one part of an object. The head is written even if no member is new, because an earlier attempt may have reached
     /// fewer than W primaries.
     /// </summary>
-    private RestoreOutcome WritePart(RestoredKey key, in KeyContent found, ref KeyContent? changed)
+    internal RestoreOutcome WritePart(RestoredKey key, in KeyContent found, ref KeyContent? changed)
     {
         var (part, expiresAt) = (key.Part!, key.Values[0].ExpiresAt);
         var (members, isBegun) = (part.Members, part.IsSourceOf(found.RestoreMark));
@@ -148,10 +151,10 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
         return outcome;
     }
 
-    private RestoreOutcome OutcomeOf(bool hasOwn) =>
+    internal RestoreOutcome OutcomeOf(bool hasOwn) =>
         !hasOwn ? RestoreOutcome.Restored : Replaces ? RestoreOutcome.Replaced : RestoreOutcome.Kept;
 
-    private static RestoredValue? Latest(RestoredKey key, long wall)
+    internal static RestoredValue? Latest(RestoredKey key, long wall)
     {
         for (var i = key.Values.Length - 1; i >= 0; i--)
         {

@@ -20,11 +20,12 @@ internal sealed record RestoredKey(Key Key, ImmutableArray<RestoredValue> Values
     public bool IsWhole => Part is null or { IsFirst: true, IsLast: true };
 
     /// <summary>
-    /// The size that the value limit applies to: that of the longest string or member, or of an entire strong object.
+    /// The size that the value limit applies to: that of the longest string or member, or of an entire object in a register.
     /// </summary>
-    public long LargestValue =>
+    /// <param name="hasLogs">Whether strong keys are in partition logs instead of registers.</param>
+    public long LargestValueIn(bool hasLogs) =>
         Part is { Members: var members }
-            ? Version > 0 ? members.Bytes : members.Longest
+            ? Version > 0 && !hasLogs ? members.Bytes : members.Longest
             : Values.DefaultIfEmpty().Max(static value => value.Bytes.Length);
 
     /// <summary>The size of the key and all its values.</summary>

@@ -1,3 +1,4 @@
+using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
@@ -20,6 +21,26 @@ internal sealed record RestoredPart(Members Members, ulong Source, bool IsFirst 
     /// written.
     /// </summary>
     public const int UsualBytes = 128 * 1024;
+
+    /// <summary>Splits an object, whose cells are read lazily, into parts of the usual size.</summary>
+    public static IEnumerable<RestoredKey> Split(RestoredKey key, ObjectType type, ulong source, IEnumerable<Cell> cells)
+    {
+        var (members, bytes, isFirst) = (new List<Member>(), 0L, true);
+        foreach (var cell in cells)
+        {
+            if (members.Count > 0 && bytes + cell.Bytes > UsualBytes)
+            {
+                yield return key with
+                {
+                    Part = new RestoredPart(Members.OfSorted(type, members), source, isFirst, IsLast: false),
+                };
+                (members, bytes, isFirst) = ([], 0, false);
+            }
+            members.Add(new Member(cell.Name, cell.Value));
+            bytes += cell.Bytes;
+        }
+        yield return key with { Part = new RestoredPart(Members.OfSorted(type, members), source, isFirst) };
+    }
 
     /// <summary>Whether a mark denotes a partial object. Only such a mark survives a client's change.</summary>
     internal static bool IsUnfinished(RequestId mark) => mark.Sequence % 2 == 1;

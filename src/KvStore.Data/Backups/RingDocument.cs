@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -13,12 +14,19 @@ internal sealed record RingDocument(
     NodeId[] NextOwners, MovePhase[] Phases, NodeId[] Removed, RingDocument.Bucket[] Buckets,
     RingDocument.Dropped[] DroppedBuckets)
 {
+    /// <summary>While registers are being migrated, the epoch in which they were frozen.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RingEpoch? MigratingSince { get; init; }
+
     public static RingDocument Of(Ring ring) => new(
         ring.Cluster, ring.Epoch, ring.Level, ring.Replicas,
         [.. ring.Members.Select(member => new Member(member.Id, member.Address, member.Rack, member.Weight, member.Status))],
         [.. ring.Owners], [.. ring.NextOwners], [.. ring.Phases], [.. ring.Removed],
         [.. ring.Buckets.Definitions.Select(Bucket.From)],
-        [.. ring.Buckets.Dropped.Select(bucket => new Dropped(bucket.Name, bucket.CreatedAt, bucket.DroppedAt))]);
+        [.. ring.Buckets.Dropped.Select(bucket => new Dropped(bucket.Name, bucket.CreatedAt, bucket.DroppedAt))])
+    {
+        MigratingSince = ring.IsMigrating ? ring.StrongEpochs.Migration : null,
+    };
 
     /// <exception cref="ArgumentException">The fields do not form a valid ring.</exception>
     public Ring ToRing()
@@ -32,6 +40,7 @@ internal sealed record RingDocument(
         return new Ring(Cluster, Epoch, Replicas, [.. members], [.. Owners], [.. NextOwners], [.. Phases], [.. Removed], buckets)
         {
             Level = Level,
+            StrongEpochs = new StrongEpochs(RingEpoch.None, MigratingSince ?? RingEpoch.None),
         };
     }
 

@@ -5,10 +5,12 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Routing;
 using KvStore.Node.Counting;
 using KvStore.Node.Health;
+using KvStore.Node.PartitionLogs;
 using KvStore.Node.Routing;
 using KvStore.Node.Settings;
 using KvStore.Transport.Loop;
@@ -19,7 +21,7 @@ namespace KvStore.Node.Coordination;
 /// <summary>
 /// /user/kv/coordinator: routes client requests. A plain read or write (a Get or Put message) runs in a short-lived
 /// <see cref="AggregateActor"/>. A command (a Redis command that is evaluated at the leader) goes to a
-/// <see cref="LeaderActor"/>, and a request on a strong key to the <see cref="StrongLeadersActor"/>.
+/// <see cref="LeaderActor"/>, and a request on strong keys to the partition's <see cref="LogActor"/>.
 /// <para>Writes and commands run at the leader of their partition, so that only replicas assign write IDs (dots), a hot key does
 /// not accumulate siblings, and proposers of a strong key do not compete. The <see cref="RequestRouter"/> takes them to an
 /// elected leader. If the bucket does not use terms (elections), or no majority of the primaries is reachable, they are forwarded
@@ -97,6 +99,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case ClientProtocol.RunCommand command: OnClientCommand(command); break;
             case StartBatch start: _aggregates.Start(start.Batch); break;
             case ClientProtocol.DoRegister request: OnRegister(request, ArrivalOf(request)); break;
+            case LogProtocol.RelayedRequest relayed: RunStrong(relayed.Request, Sender, mayRelay: false); break;
             case InternalCommand own: OnCommand(own.Command, new Arrival(Sender)); break;
             case ClientProtocol.ListKeys list: OnList(list); break;
             case QuorumCount.CountKeys count: OnCount(count); break;
@@ -237,7 +240,7 @@ internal sealed class CoordinatorActor : UntypedActor
         if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (node != _context.Self)
             _context.Peers.Link(node).Tell(request with { ForwardedAtEpoch = plan.Epoch, Budget = TimeToStart(request) }, client);
-        else ForwardToStrongLeader(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, client);
+        else RunStrong(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, client);
     }
 
     /// <summary>
@@ -248,13 +251,15 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         if (request.Key.Bucket.IsReserved && Sender is not Links.ReplyRef && !InternalBuckets.OnlyReads(request))
             Refuse(request, Sender, InternalBuckets.Refusal(request.Key.Bucket));
+        else if (RowRequest.IsEncodedIn(request.Invocation) && Sender is not Links.ReplyRef)
+            Refuse(request, Sender, "The command is damaged. Nothing was done.");
         else OnCommand(request, ArrivalOf(request));
     }
 
     private void OnCommand(ClientProtocol.RunCommand request, in Arrival arrival)
     {
         var client = arrival.ReplyTo;
-        var isStrong = _context.Ring.Buckets.Find(request.Key.Bucket) is { IsStrong: true };
+        var isStrong = BucketOf(request) is { IsStrong: true };
         if (!Admit(request, client, isStrong, asked: null, out var bucket, out var quorum)) return;
         var plan = PreferenceListOf(request.Key, quorum);
         if (TryRoute(request, plan, quorum, arrival)) return;
@@ -270,8 +275,7 @@ internal sealed class CoordinatorActor : UntypedActor
         // primaries, so reply Unreachable, which the sender retries.
         else if (client is Links.ReplyRef requester && !_context.IsReachable(requester.Node))
             client.Tell(NotRun(request, CommandFailure.Unreachable));
-        else if (isStrong)
-            ForwardToStrongLeader(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, client);
+        else if (isStrong) RunStrong(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, client);
         else if (arrival.Mandate is null && !MayRunWithoutTerm(plan, quorum))
             client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
         else if (!Leader(plan.Partition).Slots.TryTake()) RefuseAsBusy(request, client);
@@ -293,12 +297,17 @@ internal sealed class CoordinatorActor : UntypedActor
     private bool MayRunWithoutTerm(PreferenceList plan, Quorum quorum) =>
         !Mandate.IsRequired(_context.Ring, plan, quorum) || (quorum.Sloppy && plan.Fallbacks.Any(_context.IsReachable));
 
-    private void ForwardToStrongLeader(ClientProtocol.ILeaderRequest request, IActorRef client)
+    /// <summary>Runs a request on this node's log of its partition, or below cluster version 4 on its register.</summary>
+    private void RunStrong(ClientProtocol.ILeaderRequest request, IActorRef client, bool mayRelay = true)
     {
-        _strongLeaders ??= StartStrongLeaders();
-        if (request.StartBy < Now) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
-        else if (!_strongLeaders.Slots.TryTake()) RefuseAsBusy(request, client);
-        else _strongLeaders.Actor.Tell(request, client);
+        var ring = _context.Ring;
+        var registers = ring.Level < ClusterVersion.V4 ? _strongLeaders ??= StartStrongLeaders() : null;
+        if (request.StartBy < Now || request is ClientProtocol.Put)
+            client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
+        else if (!(registers?.Slots ?? _context.LogSlots).TryTake()) RefuseAsBusy(request, client);
+        else if (registers is not null) registers.Actor.Tell(request, client);
+        else if (ring.PartitionOf(request.Key) is var partition)
+            _context.Logs.For(partition).Tell(new LogActor.Run(partition, request, mayRelay), client);
     }
 
     private LeaderTable.Entry StartStrongLeaders()
@@ -355,16 +364,24 @@ internal sealed class CoordinatorActor : UntypedActor
         quorum = null!;
         if (_requestSlots.IsFull) RefuseAsBusy(request, client);
         else if (!VersionGate.IsOpen(_context.Ring)) Hold(request, client);
-        else if (_context.Ring.Buckets.Find(request.Key.Bucket) is not { } found)
+        else if (BucketOf(request) is not { } found)
             Refuse(request, client, $"There is no bucket '{request.Key.Bucket}'. Nothing was done.");
         else if (!found.Admits(asRegister, asked, out quorum, out var error)) Refuse(request, client, error);
         else
         {
             bucket = found;
+            if (_context.Ring.CopiesOf(found) is var copies && copies != quorum.N)
+                quorum = Quorum.OfMajorities(copies, sloppy: false);
             return true;
         }
         return false;
     }
+
+    private BucketDefinition? BucketOf(ClientProtocol.IClientRequest request) =>
+        _context.Ring.Buckets.Find(request.Key.Bucket)
+        ?? (request is ClientProtocol.RunCommand run && RowRequest.IsEncodedIn(run.Invocation)
+            ? PartitionKeys.In(_context.Ring)
+            : null);
 
     private void Hold(ClientProtocol.IClientRequest request, IActorRef client)
     {
@@ -404,6 +421,8 @@ internal sealed class CoordinatorActor : UntypedActor
         else if (!VersionGate.IsOpen(_context.Ring)) Hold(request, Sender);
         else if (_context.Ring.Buckets.Find(request.Bucket) is not { } bucket)
             Refuse(request, Sender, $"There is no bucket '{request.Bucket}'. Nothing was done.");
+        else if (bucket.IsStrong && _context.Ring.LogsSince is not null)
+            StartChild(StrongListing.Props(_context, request, Sender), "list");
         else
         {
             var ring = _context.Ring;
@@ -418,6 +437,7 @@ internal sealed class CoordinatorActor : UntypedActor
         var ring = _context.Ring;
         if (_requestSlots.IsFull || !VersionGate.IsOpen(ring) || ring.Buckets.Find(request.Bucket) is not { } bucket)
             Sender.Tell(QuorumCount.KeysCounted.Nothing(ring.PartitionCount));
+        else if (bucket.IsStrong && ring.LogsSince is not null) StartChild(StrongCount.Props(_context, request, Sender), "list");
         else StartChild(QuorumCount.Props(_context, bucket, request, Sender), "list");
     }
 

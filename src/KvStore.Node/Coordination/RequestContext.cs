@@ -1,11 +1,13 @@
 using Akka.Actor;
 using KvStore.Commands.Objects;
 using KvStore.Core.Causality;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Node.Clocks;
 using KvStore.Node.Membership;
+using KvStore.Node.PartitionLogs;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 
@@ -49,7 +51,17 @@ internal sealed record RequestContext(
     public int MaxValueBytes { get; init; } = LimitSettings.LargestString;
 
     /// <summary>Counts and limits the commands that wait at leaders.</summary>
-    public LeaderCapacity LeaderCapacity { get; init; } = new(int.MaxValue);
+    public LeaderCapacity LeaderCapacity
+    {
+        get;
+        init => (field, LogSlots) = (value, value.NewShare());
+    } = new(int.MaxValue);
+
+    /// <summary>The slots of the requests at this node's partition logs.</summary>
+    public LeaderCapacity.Share LogSlots { get; private init; } = new LeaderCapacity(int.MaxValue).NewShare();
+
+    /// <summary>Direct references to this node's partition logs.</summary>
+    public LogTable Logs { get; init; } = new();
 
     /// <summary>Returns what the node is waiting for while it serves no requests (<see cref="VersionGate"/>).</summary>
     internal Func<string?> WhyNotServing { get; init; } = static () => null;
@@ -88,4 +100,10 @@ internal sealed record RequestContext(
         node => node == Peers.Self || (Peers.IsLinkUsable(node) && Reachability.IsReachable(node));
 
     public bool IsReachable(NodeId node) => Reaches(node);
+
+    /// <summary>Whether this node's disk is full, or so many of the primaries' that the others are no majority.</summary>
+    public bool LacksDiskSpace(PreferenceList plan, bool isOwnDiskFull) => isOwnDiskFull
+        || (Peers.Health.Slow is { IsEmpty: false } slow
+            && plan.Primaries.Count(node => slow.GetValueOrDefault(node) == SlowReason.DiskFull)
+                > (plan.Primaries.Length - 1) / 2);
 }

@@ -96,8 +96,8 @@ public sealed class RequestCounters
     /// <summary>Records the rewrite of a strong key during a move, which is itself background work.</summary>
     internal static void OnRewrite(RequestResult result, TimeSpan took) => Record("register", LabelOf(result), took);
 
-    internal void OnRegister(RegisterResult result, TimeSpan took) =>
-        OnReplied("register", result.Answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result.Status), took);
+    internal void OnRegister(RequestResult result, object? answer, TimeSpan took) =>
+        OnReplied("register", answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result), took);
 
     /// <summary>Records that a batch has replied to all its commands.</summary>
     internal void OnBatch(RequestResult result, TimeSpan took) => OnReplied("turn", LabelOf(result), took);

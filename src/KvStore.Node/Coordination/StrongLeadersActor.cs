@@ -13,9 +13,9 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// /user/kv/coordinator/strong-N: runs all requests on the strong keys that this node leads. It performs the effects of each
-/// key's <see cref="RegisterLeader"/>. A child of the coordinator. If it fails, its requests time out at their senders, and the
-/// next request starts a new actor.
+/// /user/kv/coordinator/strong-N: below cluster version 4, runs all requests on the strong keys that this node leads. It performs
+/// the effects of each key's <see cref="RegisterLeader"/>. A child of the coordinator. If it fails, its requests time out at
+/// their senders, and the next request starts a new actor.
 /// <para>Invariants: (1) a key has one leader on this node; (2) an acceptor's reply is passed to that leader only if it answers
 /// the leader's latest prepare, accept or read.</para>
 /// </summary>
@@ -74,7 +74,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
                 Add(register.Key, new RegisterRequest(register.Request, register.Command, Now + register.Budget)
                 {
                     IsRepeat = register.IsRepeat,
-                    Tag = new Requester(Sender, IsCommand: false, Now),
+                    Tag = new Requester(Sender, register, Now),
                 });
                 break;
             case Tick:
@@ -106,7 +106,7 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         {
             IsRepeat = run.IsRepeat,
             Settled = run.Settled,
-            Tag = new Requester(Sender, IsCommand: true, Now),
+            Tag = new Requester(Sender, run, Now),
         });
 
     private void Refuse(ClientProtocol.RunCommand run, string reason)
@@ -117,6 +117,11 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
 
     private void Add(BucketKey key, RegisterRequest request)
     {
+        if (_context.Ring.Level >= ClusterVersion.V4)
+        {
+            HandOver(request);
+            return;
+        }
         // Checks against the current ring, because the coordinator may have admitted the request under an earlier one.
         if (_context.Ring.Buckets.Find(key.Bucket) is not { IsStrong: true } bucket)
         {
@@ -180,6 +185,12 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     {
         if (ring.Epoch <= _ringEpoch) return;
         _idle.Clear();
+        if (ring.Level >= ClusterVersion.V4)
+        {
+            foreach (var request in _busy.Values.SelectMany(leader => leader.Register.Pending)) HandOver(request);
+            _busy.Clear();
+            _leadersByTag.Clear();
+        }
         foreach (var leader in _busy.Values.ToList())
         {
             var isEmptied = !ring.Buckets.Admits(leader.Key.Bucket, _ringEpoch);
@@ -188,6 +199,22 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
             Perform(leader);
         }
         _ringEpoch = ring.Epoch;
+    }
+
+    /// <summary>
+    /// Returns a request to the coordinator, because the registers are frozen. If it has changed its register, the partition's
+    /// log finds its reply there.
+    /// </summary>
+    private void HandOver(RegisterRequest request)
+    {
+        _slots.Release(1);
+        var (client, sent, _) = (Requester)request.Tag!;
+        var (budget, isRepeat) = (request.Deadline > Now ? request.Deadline - Now : TimeSpan.Zero, request.MayHaveRun);
+        Context.Parent.Tell(
+            new LogProtocol.RelayedRequest(sent is ClientProtocol.RunCommand run
+                ? run with { Budget = budget, IsRepeat = isRepeat, StartBy = null }
+                : (ClientProtocol.DoRegister)sent with { Budget = budget, IsRepeat = isRepeat, StartBy = null }),
+            client);
     }
 
     private void Perform(StrongLeader leader)
@@ -250,8 +277,8 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
     {
         _slots.Release(1);
         var requester = (Requester)request.Tag!;
-        _context.Requests.OnRegister(result, Now - requester.Since);
-        if (!requester.IsCommand)
+        _context.Requests.OnRegister(result.Status, result.Answer, Now - requester.Since);
+        if (requester.Request is ClientProtocol.DoRegister)
         {
             requester.Client.Tell(result.Answer is TypeMismatch typeMismatch
                 ? ClientProtocol.BadRequest.WrongType(request.Id, typeMismatch.Type) with { Mismatch = typeMismatch }
@@ -288,8 +315,8 @@ internal sealed class StrongLeadersActor : UntypedActor, IWithTimers
         return new LeaderTime(time.Now, time.WallMilliseconds, random ^ random >> 31, time.Majority);
     }
 
-    /// <summary>The client that awaits a reply, the kind of reply, and the request's start time.</summary>
-    private sealed record Requester(IActorRef Client, bool IsCommand, TimeSpan Since);
+    /// <summary>The client that awaits a reply, its request, and the request's start time.</summary>
+    private sealed record Requester(IActorRef Client, ClientProtocol.ILeaderRequest Request, TimeSpan Since);
 
     private sealed class Tick : ILocalMessage
     {

@@ -23,6 +23,7 @@ internal sealed class ReaderActor : ReceiveActor
             load.ReplyTo.Tell(new StorageProtocol.Loaded(load.WriterId, load.Name, _disk.Load(load.Key))));
         Receive<StorageProtocol.ReadRecord>(OnReadRecord);
         Receive<Open>(OnOpen);
+        Receive<DiskJob>(job => job.Step(disk, Self));
     }
 
     public static Props Props(NodeDisk disk, OperationTimer timer) => LocalProps.Of(() => new ReaderActor(disk, timer));
@@ -36,7 +37,7 @@ internal sealed class ReaderActor : ReceiveActor
         }
         finally
         {
-            if (message is StorageProtocol.Load or StorageProtocol.ReadRecord) _timer.End();
+            if (message is StorageProtocol.Load or StorageProtocol.ReadRecord or DiskJob) _timer.End();
         }
     }
 

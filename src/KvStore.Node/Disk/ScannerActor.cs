@@ -26,6 +26,7 @@ internal sealed class ScannerActor : ReceiveActor
         Receive<StorageProtocol.ListDue>(list => TellPaced(list.ReplyTo, DueListing.Read(disk.Store, list)));
         Receive<NameIndex.ReadNames>(read => TellPaced(read.ReplyTo, NamePage.Read(disk.Store, read)));
         Receive<StorageProtocol.ListNames>(list => list.ReplyTo.Tell(new NameListing(list).Read(disk.Store)));
+        Receive<DiskJob>(job => job.Step(disk, Self));
         Receive<ScanSnapshot>(OnScan);
         // A restart or a canceled scan leaves a pending message behind.
         Receive<ContinueScan>(next => OnContinueScan(next.Scan), next => next.Scan == _running);

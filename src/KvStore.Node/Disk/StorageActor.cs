@@ -91,6 +91,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case StorageProtocol.ListDue list: ScannerOf(list.Partition.Value).Tell(list); break;
             case StorageProtocol.ListNames list: ScannerOf(list.Request.Partition.Value).Tell(list); break;
             case NameIndex.ReadNames { From: not null } read: ScannerOf(read.Partition.Value).Tell(read); break;
+            case DiskJob { NeedsSnapshot: false } job: Start(job); break;
             case StorageProtocol.CloseDisk: OnClose(Sender); break;
             default: OnOrderedRead(message); break;
         }
@@ -115,6 +116,13 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case NameIndex.ReadNames read:
                 WhenSettled(read.ReplyTo, () => ScannerOf(read.Partition.Value).Tell(read));
                 break;
+            case DiskJob job:
+                WhenSettled(job.ReplyTo, () =>
+                {
+                    job.Snapshot = _disk.Store.Snapshot();
+                    Start(job);
+                });
+                break;
             case StorageProtocol.Settle settle:
                 WhenSettled(settle.ReplyTo, () => settle.ReplyTo.Tell(new StorageProtocol.Settled(settle.WriterId, _generation)));
                 break;
@@ -127,6 +135,12 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private IActorRef ReaderOf(int partition) => _readers[partition % _readers.Length];
 
     private IActorRef ScannerOf(int partition) => _scanners[partition % _scanners.Length];
+
+    private void Start(DiskJob job)
+    {
+        if (job.Scans) ScannerOf(job.Partition.Value).Tell(job);
+        else ReadKey(job.Partition.Value, job);
+    }
 
     /// <summary>Passes a read of one key to its reader. It is timed from here, because it may wait behind others.</summary>
     private void ReadKey(int partition, object read)

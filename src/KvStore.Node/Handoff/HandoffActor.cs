@@ -12,8 +12,8 @@ namespace KvStore.Node.Handoff;
 /// <summary>
 /// /user/kv/handoff: manages the partitions that are moving to or from this node. It routes each message to the child that runs
 /// its stream: a <see cref="FillActor"/> receives a partition, a <see cref="SourceActor"/> sends one, and a
-/// <see cref="ReaffirmActor"/> writes strong keys to the new primaries. A child of the node supervisor. A restart loses all state
-/// that is not on disk, and requesters retry.
+/// <see cref="ReaffirmActor"/> writes registers to the new primaries. A partition's log moves by itself. A child of the node
+/// supervisor. A restart loses all state that is not on disk, and requesters retry.
 /// <para>Invariant: there is at most one stream for each partition, epoch, direction and peer.</para>
 /// </summary>
 internal sealed class HandoffActor : ReceiveActor
@@ -80,10 +80,15 @@ internal sealed class HandoffActor : ReceiveActor
     {
         var (ring, keys) = (_context.Ring.Value!, (ask.Partition, ask.Epoch));
         if (ring.Epoch < ask.Epoch || ring.PhaseOf(ask.Partition) != MovePhase.WriteBothReadOld) return;
-        if (!ring.Buckets.Definitions.Any(bucket => bucket.IsStrong))
+        if (!ring.Buckets.HasStrong)
         {
             // A strong bucket that is created later writes to the old and the new primaries from its first key on.
             _context.Announce(new ReplicaProtocol.KeysReaffirmed(_context.Self, ask.Partition, ask.Epoch));
+            return;
+        }
+        if (ring.LogsSince is not null)
+        {
+            _context.Logs.For(ask.Partition).Tell(ask);
             return;
         }
         if (!_reaffirmations.TryGetValue(keys, out var child))

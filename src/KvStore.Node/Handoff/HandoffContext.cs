@@ -5,6 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Node.Coordination;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
+using KvStore.Node.PartitionLogs;
 using KvStore.Wire;
 
 namespace KvStore.Node.Handoff;
@@ -23,6 +24,8 @@ internal sealed record HandoffContext(
 {
     /// <summary>The bytes of cells up to which a stream carries a large object itself, instead of its digest.</summary>
     public int MaxStreamedObjectBytes { get; init; }
+
+    public LogTable Logs { get; init; } = new();
 
     /// <summary>Sends a message to the ring owners of all members, because any of them may be coordinating the move.</summary>
     public void Announce(IWireMessage fact)

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Node.Health;
+using KvStore.Node.PartitionLogs;
 using KvStore.Node.Replication;
 using KvStore.Wire;
 
@@ -21,6 +22,7 @@ internal sealed class LinkDispatcher
     private volatile IActorRef? _clusterJoin;
     private volatile IActorRef? _storage;
     private volatile ReplicaTable? _table;
+    private volatile LogTable? _logs;
 
     public IActorRef? Supervisor { get; init; }
 
@@ -90,9 +92,17 @@ internal sealed class LinkDispatcher
         set => _table = value;
     }
 
+    public LogTable? Logs
+    {
+        get => _logs;
+        set => _logs = value;
+    }
+
     /// <summary>Returns the recipient of a message, or null if there is none.</summary>
     public IActorRef? For(IWireMessage message) => message switch
     {
+        LogProtocol.IForLog forLog => _logs?.For(forLog.Partition),
+        LogProtocol.RelayedRequest => Coordinator,
         ReplicaProtocol.FillReplica or ReplicaProtocol.ReaffirmKeys or NodeProtocol.HandoffEnvelope => Handoff,
         ReplicaProtocol.StoreReplica { FallbackFor: not null } => Hints,
         ReplicaProtocol.LeadershipRequest => Coordinator,

@@ -23,7 +23,8 @@ internal static class LinkTraffic
     public static bool ExpectsReply(IWireMessage message) => message is not (
         GossipProtocol.Gossip or ReplicaProtocol.ExchangeStep or ReplicaProtocol.CommitReap or NodeProtocol.RingLogEnvelope
         or NodeProtocol.HandoffEnvelope or ReplicaProtocol.FillReplica or ReplicaProtocol.ReplicaFilled
-        or ReplicaProtocol.ReaffirmKeys or ReplicaProtocol.KeysReaffirmed or HealthProtocol.Probe or HealthProtocol.ProbeReply);
+        or ReplicaProtocol.ReaffirmKeys or ReplicaProtocol.KeysReaffirmed or HealthProtocol.Probe or HealthProtocol.ProbeReply
+        or LogProtocol.LogEnvelope);
 
     /// <summary>Returns how long a message is worth delivering, or its reply worth waiting for.</summary>
     public static TimeSpan BudgetOf(IWireMessage message) => message switch
@@ -33,6 +34,7 @@ internal static class LinkTraffic
         ReplicaProtocol.ListReplica list => list.Budget,
         LeaderProtocol.RoutedRequest routed => routed.StartTimeLeft + routed.ExtraTimeToFinish,
         ClientProtocol.IClientRequest request => request.Budget,
+        LogProtocol.RelayedRequest relayed => relayed.Request.Budget,
         ReplicaProtocol.FenceReplica or ReplicaProtocol.FillReplica or ReplicaProtocol.ReaffirmKeys => WireLimits.MaxBudget,
         _ => DefaultBudget,
     };
@@ -63,6 +65,7 @@ internal static class LinkTraffic
         ClientProtocol.RunCommand command => new ClientProtocol.CommandDone(
             command.Request, wasSent ? RequestResult.Unknown : RequestResult.NotDone, CommandFailure.Unreachable, default),
         ClientProtocol.DoRegister register => new ClientProtocol.RegisterDone(register.Request, FailedOutcome(wasSent)),
+        LogProtocol.RelayedRequest relayed => Refuse(relayed.Request, node, refusal, wasSent),
         ReportProtocol.AskReport => new ReportProtocol.Reported(null),
         _ => null,
     };

@@ -40,6 +40,12 @@ internal sealed class AutomaticRingChanges(
         });
     }
 
+    public void EndMigration()
+    {
+        if (rings is { Current: { IsMigrating: true } ring, IsProposing: false })
+            proposals.ProposeAutomatic(RingSteps.EndMigration(ring));
+    }
+
     public void OnFenced(ReplicaProtocol.ReplicaFenced m) =>
         Run(effects => moves.OnFenced(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
 

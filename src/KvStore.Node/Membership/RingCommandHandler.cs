@@ -79,6 +79,10 @@ internal sealed class RingCommandHandler(
         if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
         else if (ring.Buckets.Definitions.FirstOrDefault(bucket => PreventsMoves(ring, bucket)) is { } bucket)
             requester.Tell(CannotMove(ring, bucket.Name, bucket.Quorum.N));
+        else if (ring.IsMigrating)
+            requester.Tell(Refused(
+                "Strong keys are being migrated to the format of this release, and cannot move meanwhile. Nothing was changed. "
+                + "Try again when kv status no longer reports the migration. It needs a majority of each key's primaries."));
         else if (_staged.Commit(ring, commit.AcceptRisk, out var next) is { } refusal) requester.Tell(ReplyOf(refusal));
         else if (ring.IsChanging && !CanEndInterruptedChange(next!)) requester.Tell(ReplyOf(RingRefusal.UpgradeNeeded));
         else Propose(commit, requester, next!);
@@ -95,7 +99,7 @@ internal sealed class RingCommandHandler(
     {
         if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
         else if (ring.IsChanging && change.Change is BucketChange.Create { Policy: BucketPolicy.Strong } strong
-            && strong.Quorum.N != ring.Replicas)
+            && strong.Quorum.N != ring.Replicas && ring.Level < ClusterVersion.V4)
             requester.Tell(CannotMove(ring, strong.Name, strong.Quorum.N));
         else if (change.Vacant is null && ring.Buckets.UnsettledBy(change.Change) is [_, ..] unsettled
             && coordinator() is { } counter)
@@ -119,9 +123,10 @@ internal sealed class RingCommandHandler(
             || next.Members.All(member => next.IsLost(member.Id) || members.HighestOf(member.Id) >= ClusterVersion.V4);
 
     /// <summary>
-    /// The voters on a strong key follow the partition's move phases, which are defined only for the ring's own replica count.
+    /// The voters on a register follow the partition's move phases, which are defined only for the ring's own replica count.
     /// </summary>
-    private static bool PreventsMoves(Ring ring, BucketDefinition bucket) => bucket.IsStrong && bucket.Quorum.N != ring.Replicas;
+    private static bool PreventsMoves(Ring ring, BucketDefinition bucket) =>
+        bucket.IsStrong && ring.CopiesOf(bucket) != ring.Replicas;
 
     private RingCommands.Answered CannotMove(Ring ring, BucketName bucket, int copies) => Refused(
         $"Bucket '{bucket}' is strong and has {copies} copies, but the ring has {ring.Replicas}. Such keys cannot move. "

@@ -93,6 +93,12 @@ internal static class RingCommands
     /// </summary>
     public sealed record AwaitEpoch(NodeId Node, RingEpoch AtLeast) : ILocalMessage;
 
+    /// <summary>Proposes that the migration of strong keys has ended. There is no reply, and the sender repeats it.</summary>
+    internal sealed class EndMigration : ILocalMessage
+    {
+        public static readonly EndMigration Instance = new();
+    }
+
     /// <summary>Resends the pending requests of a ring change, if this node directs one. There is no reply.</summary>
     public sealed class AdvanceMoves : ILocalMessage
     {

@@ -9,6 +9,7 @@ using KvStore.Data;
 using KvStore.Node.Clocks;
 using KvStore.Node.Counting;
 using KvStore.Node.Disk;
+using KvStore.Node.Migration;
 using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
@@ -30,6 +31,7 @@ namespace KvStore.Node.Replication;
 /// (6) At most <see cref="MaxPendingRequests"/> messages are held, and at most <see cref="MaxPendingPerKey"/> for one key.
 /// Further messages, and all messages while storage is stalled, are rejected as busy. A vote request that has waited for a round
 /// timeout is rejected if one with a higher ballot is queued behind it.
+/// (7) From cluster version 4 on, the registers are frozen: the acceptor casts no vote, and only exports them to the log.
 /// </summary>
 internal sealed partial class AcceptorActor : ReceiveActor
 {
@@ -71,6 +73,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         Receive<ReplicaProtocol.AcceptRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.ReadRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.ForgetRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
+        Receive<LogProtocol.ExportRegisters>(OnExport);
         Receive<ReplicaProtocol.RaiseFloor>(OnRaiseFloor);
         Receive<ReplicaProtocol.DropRegisters>(OnDrop);
         Receive<ReplicaProtocol.FenceReplica>(OnFence);
@@ -126,7 +129,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
             Refuse(request, Refusal.NotReady);
             return;
         }
-        if (RefuseIfBucketDropped(key, request, _context.Ring)) return;
+        if (RefuseIfObsolete(key, request, _context.Ring)) return;
         var waiting = _inFlight.GetValueOrDefault(key);
         if (_context.Disk.IsBehind || IsDropping || _pendingRequests >= MaxPendingRequests || waiting?.Count >= MaxPendingPerKey)
         {
@@ -167,7 +170,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         // Check the bucket again. If it was emptied while the request waited, its stored promises are ignored, so an outdated
         // ballot could be accepted.
         var ring = _context.Ring;
-        if (RefuseIfBucketDropped(key, request, ring))
+        if (RefuseIfObsolete(key, request, ring))
         {
             Next(key);
             return;
@@ -206,10 +209,30 @@ internal sealed partial class AcceptorActor : ReceiveActor
                 new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), write, Synced: true));
     }
 
-    /// <summary>Rejects the request and returns true if it predates the creation or emptying of the current bucket.</summary>
-    private bool RefuseIfBucketDropped(BucketKey key, Request request, Ring ring)
+    /// <summary>
+    /// Reads frozen registers. A vote that was cast before they were frozen may still be on its way to the disk, and the
+    /// requester then asks again.
+    /// </summary>
+    private void OnExport(LogProtocol.ExportRegisters export)
     {
-        if (ring.Buckets.Admits(key.Bucket, request.Epoch)) return false;
+        var ring = _context.Ring;
+        if (_registers is null || !ring.IsMigrating || _inFlight.Count > 0 || _housekeeping is not null)
+            RefuseHousekeeping(Refusal.NotReady);
+        else if (_isFloorLost) RefuseHousekeeping(Refusal.Unreadable);
+        else if (!ring.Buckets.Admits(export.Bucket, export.Epoch)) RefuseHousekeeping(Refusal.StaleEpoch);
+        else _context.Storage.Tell(
+            new RegisterExportJob(Sender, _context.Self, export, ring.Buckets.Find(export.Bucket)!, _registers.Floor));
+    }
+
+    /// <summary>
+    /// Rejects the request and returns true if it predates the creation or emptying of the current bucket, or if it could vote on
+    /// a frozen register.
+    /// </summary>
+    private bool RefuseIfObsolete(BucketKey key, Request request, Ring ring)
+    {
+        var isInspection = request.Message is ReplicaProtocol.ReadRegister && request.Epoch >= ring.StrongEpochs.Migration
+            && ring.IsMigrating;
+        if (ring.Buckets.Admits(key.Bucket, request.Epoch) && (ring.Level < ClusterVersion.V4 || isInspection)) return false;
         request.Requester.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, Refusal.StaleEpoch, ring.Epoch));
         return true;
     }

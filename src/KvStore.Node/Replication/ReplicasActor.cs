@@ -167,6 +167,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         ReplicaProtocol.PrepareRegister prepare => prepare.Epoch,
         ReplicaProtocol.AcceptRegister accept => accept.Epoch,
         ReplicaProtocol.ReadRegister read => read.Epoch,
+        LogProtocol.ExportRegisters export => export.Epoch,
         ReplicaProtocol.RaiseFloor raise => raise.Epoch,
         ReplicaProtocol.FenceReplica fence => fence.Epoch,
         _ => RingEpoch.None,
@@ -178,6 +179,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
             AcceptorOf(request.Partition),
         ReplicaProtocol.ForgetRegister or ReplicaProtocol.RaiseFloor or ReplicaProtocol.DropRegisters =>
             AcceptorOf(request.Partition),
+        LogProtocol.ExportRegisters => AcceptorOf(request.Partition),
         ReplicaProtocol.FenceReplica => _acceptors[request.Partition.Value] ?? ReplicaOf(request.Partition),
         _ => ReplicaOf(request.Partition),
     };

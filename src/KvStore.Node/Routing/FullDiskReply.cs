@@ -23,8 +23,9 @@ internal sealed class FullDiskReply(IInternalActorRef client, NodeId full) : Min
     {
         // The node that a client is connected to explains the refusal, not one that the request was forwarded to.
         if (context.Peers.Health.Slow is not { IsEmpty: false } slow || client is Links.ReplyRef
-            || context.Ring.Buckets.Find(request.Key.Bucket)?.Quorum is not { } quorum)
+            || context.Ring.Buckets.Find(request.Key.Bucket) is not { } bucket)
             return client;
+        var quorum = bucket.IsStrong ? Quorum.OfMajorities(context.Ring.CopiesOf(bucket)) : bucket.Quorum;
         var plan = context.Ring.PreferenceList(request.Key, quorum.N);
         var (full, writable) = (NodeId.None, 0);
         foreach (var primary in plan.Primaries)

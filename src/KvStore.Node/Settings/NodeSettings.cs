@@ -88,6 +88,9 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
     /// <summary>The key placement of a new cluster's default bucket.</summary>
     public KeyPlacement Placement { get; init; } = KeyPlacement.Tag;
 
+    /// <summary>The policy of a new cluster's default bucket.</summary>
+    public BucketPolicy Policy { get; init; } = BucketPolicy.Siblings;
+
     /// <summary>The highest cluster version that this node allows, or null for no limit.</summary>
     public int? MaxLevel { get; init; }
 
@@ -120,6 +123,7 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
             Seeds = [.. seeds],
             Rack = reader.Text("kv-store.node.rack"),
             Placement = ReadPlacement(reader),
+            Policy = ReadPolicy(reader),
             MaxLevel = reader.Int("kv-store.node.max-cluster-version", 0, ClusterVersion.Most) is > 0 and var clusterVersion
                 ? clusterVersion : null,
         };
@@ -131,6 +135,14 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
         var placement = PlacementNames.Find(reader.Text(path));
         if (placement is null && reader.AreGood(path)) reader.Mistake(path, $"must be {PlacementNames.All}");
         return placement ?? KeyPlacement.Tag;
+    }
+
+    private static BucketPolicy ReadPolicy(SettingsReader reader)
+    {
+        const string path = "kv-store.cluster.policy";
+        var policy = PolicyNames.Find(reader.Text(path));
+        if (policy is null && reader.AreGood(path)) reader.Mistake(path, $"must be {PolicyNames.All}");
+        return policy ?? BucketPolicy.Siblings;
     }
 
     private static string ReadSecret(SettingsReader reader)

@@ -85,7 +85,7 @@ internal sealed class SweeperActor : ReceiveActor, IWithTimers
     {
         _ring = _replicas.Ring;
         _remaining.Clear();
-        if (VersionGate.IsOpen(_ring) && !_ring.IsChanging && _ring.Buckets.Definitions.Any(bucket => bucket.IsStrong))
+        if (VersionGate.IsOpen(_ring) && _ring.Level < ClusterVersion.V4 && !_ring.IsChanging && _ring.Buckets.HasStrong)
             foreach (var partition in _ring.PartitionsOf(_replicas.Self, _ring.Replicas)) _remaining.Enqueue(partition);
         OnStep();
     }

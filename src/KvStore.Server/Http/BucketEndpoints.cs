@@ -57,7 +57,7 @@ internal static class BucketEndpoints
         buckets = Shown(ring.Buckets, counts).Select(bucket => new
         {
             name = bucket.Name.Value,
-            policy = BucketRequest.NameOf(bucket.Policy),
+            policy = PolicyNames.Of(bucket.Policy),
             placement = PlacementNames.Of(bucket.Placement),
             created = bucket.CreatedAt.ToString(),
             n = bucket.Quorum.N,

@@ -16,11 +16,6 @@ internal static class BucketRequest
 {
     private static readonly string[] Numbers = ["n", "r", "w", "pr", "pw", "dw"];
 
-    private static readonly (string Name, BucketPolicy Policy)[] Policies =
-        [("siblings", BucketPolicy.Siblings), ("lww", BucketPolicy.LastWriterWins), ("strong", BucketPolicy.Strong)];
-
-    public static string NameOf(BucketPolicy policy) => Policies.First(known => known.Policy == policy).Name;
-
     /// <summary>Returns a change that needs only the bucket's name.</summary>
     public static Outcome<BucketChange> Of(string name, Func<BucketName, BucketChange> change) =>
         BucketName.TryCreate(name, out var bucket, out var wrong)
@@ -77,13 +72,12 @@ internal static class BucketRequest
     private static Outcome<BucketPolicy> PolicyOf(IReadOnlyDictionary<string, string> parameters, BucketDefinition? known)
     {
         if (!parameters.TryGetValue("policy", out var text)) return known?.Policy ?? BucketPolicy.Siblings;
-        if (!Policies.Any(policy => policy.Name == text))
+        if (PolicyNames.Find(text) is not { } policy)
             return Problem.Wrong($"'{text}' is not a policy. Use siblings, lww or strong. Nothing was changed.");
-        var policy = Policies.First(named => named.Name == text).Policy;
         return known is null || known.Policy == policy
             ? policy
             : Problem.Wrong(
-                $"The policy of '{known.Name}' is {NameOf(known.Policy)} and cannot become {text}. Nothing was changed. "
+                $"The policy of '{known.Name}' is {PolicyNames.Of(known.Policy)} and cannot become {text}. Nothing was changed. "
                 + "Create another bucket with that policy and copy the keys.");
     }
 

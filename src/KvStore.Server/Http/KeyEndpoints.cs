@@ -39,7 +39,7 @@ internal static class KeyEndpoints
     {
         var ring = node.Ring;
         if (!TryRead(ring, named, hex, bucketName, out var key, out var bucket, out var wrong)) return Refused(wrong);
-        var plan = ring.PreferenceList(key, bucket.Quorum.N);
+        var plan = ring.PreferenceList(key, ring.CopiesOf(bucket));
         return Results.Json(new
         {
             schema = 1,
@@ -66,10 +66,7 @@ internal static class KeyEndpoints
     {
         var ring = node.Ring;
         if (!TryRead(ring, named, hex, bucketName, out var key, out var bucket, out var wrong)) return Refused(wrong);
-        if (bucket.IsStrong)
-            return Refused(
-                $"Bucket '{bucket.Name}' is strong, so the individual copies of its keys cannot be shown. "
-                + "Nothing was done. Read the key.");
+        if (bucket.IsStrong) return await StrongCopies.Explain(node, ring, bucket, key);
         var plan = ring.PreferenceList(key, bucket.Quorum.N);
         var copies = await KeyInspection.Ask(plan, key, node.ReplicasOf, node.Settings.Timeouts.Replica);
         return Results.Json(new
@@ -77,7 +74,7 @@ internal static class KeyEndpoints
             schema = 1,
             key = key.Key.ToString(),
             bucket = bucket.Name.Value,
-            policy = NameOf(bucket.Policy),
+            policy = PolicyNames.Of(bucket.Policy),
             partition = plan.Partition.Value,
             epoch = plan.Epoch.ToString(),
             n = plan.N,
@@ -133,10 +130,11 @@ internal static class KeyEndpoints
     private static string? CountAt(Sibling total, SiblingSet state) =>
         ObjectView.Flatten(state).Find(total.Dot) is { } count ? Shown(count) : null;
 
-    private static string? Shown(Sibling version) =>
-        version.IsTombstone || version.Value.Length > ShownBytes || !IsText(version.Value.Span)
-            ? null
-            : Encoding.UTF8.GetString(version.Value.Span);
+    private static string? Shown(Sibling version) => version.IsTombstone ? null : Shown(version.Value);
+
+    /// <summary>Returns a value if it is a short text.</summary>
+    internal static string? Shown(ReadOnlyMemory<byte> value) =>
+        value.Length > ShownBytes || !IsText(value.Span) ? null : Encoding.UTF8.GetString(value.Span);
 
     private static bool IsText(ReadOnlySpan<byte> bytes)
     {
@@ -160,27 +158,22 @@ internal static class KeyEndpoints
         { Kind: ReadReplyKind.NotFound } => "not found",
         { Kind: ReadReplyKind.NoInformation } => "no information",
         { Kind: ReadReplyKind.Unreadable } => "damaged",
-        _ => copy.Refusal switch
-        {
-            Refusal.Unreachable => "out of reach",
-            Refusal.Expired => "no answer in time",
-            var other => $"refused ({other})",
-        },
+        _ => AnswerOf(copy.Refusal),
     };
 
-    private static string RoleOf(PreferenceList plan, NodeId node)
+    internal static string AnswerOf(Refusal refusal) => refusal switch
+    {
+        Refusal.Unreachable => "out of reach",
+        Refusal.Expired => "no answer in time",
+        _ => $"refused ({refusal})",
+    };
+
+    internal static string RoleOf(PreferenceList plan, NodeId node)
     {
         if (!plan.IsPrimary(node)) return "fallback";
         if (!plan.IsMoving || (plan.OldPrimaries.Contains(node) && plan.NewPrimaries.Contains(node))) return "primary";
         return plan.NewPrimaries.Contains(node) ? "new primary" : "old primary";
     }
-
-    private static string NameOf(BucketPolicy policy) => policy switch
-    {
-        BucketPolicy.LastWriterWins => "lww",
-        BucketPolicy.Strong => "strong",
-        _ => "siblings",
-    };
 
     private static bool TryRead(
         Ring ring, byte[]? named, string? hex, string? bucketName, out BucketKey name,

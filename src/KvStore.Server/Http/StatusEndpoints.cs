@@ -52,6 +52,7 @@ internal static class StatusEndpoints
         ring_epoch = node.Ring.Epoch.ToString(),
         level = node.Ring.Level,
         can_do = ClusterVersion.Highest,
+        migrating = node.Ring.IsMigrating,
         partitions = node.PartitionCount,
         incomplete = node.IncompletePartitions,
         start = node.Disk.Data.StartNumber,

@@ -18,7 +18,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     internal VersionedKeys Versions { get; } = new(gateway);
 
     /// <summary>Runs commands atomically on several keys.</summary>
-    internal MultiKeyRunner Together { get; } = new(gateway);
+    internal MultiKeyRunner Together { get; } = new(gateway, ring);
 
     internal KeyUpdates Updates { get; } = new(gateway);
 

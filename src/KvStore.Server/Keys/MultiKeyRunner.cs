@@ -3,11 +3,12 @@ using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.Placement;
 
 namespace KvStore.Server.Keys;
 
 /// <summary>Runs a command atomically on all its keys, on their common leader. Thread-safe.</summary>
-internal sealed class MultiKeyRunner(KeyValueGateway gateway)
+internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
 {
     /// <summary>Begins with Redis Cluster's message, which clients recognize.</summary>
     private const string Apart = "Keys in request don't hash to the same slot. Nothing was done.";
@@ -32,22 +33,24 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway)
     }
 
     /// <summary>Returns the reason why the command cannot run atomically, or null if it can.</summary>
-    private static Problem? Refuses(BucketDefinition bucket, Command command, Invocation invocation)
+    private Problem? Refuses(BucketDefinition bucket, Command command, Invocation invocation)
     {
         var (first, count) = (default(Key), 0);
         foreach (var name in command.KeysIn(invocation).Distinct(BytesComparer.Instance))
         {
             if (!Key.TryCreate(name, out var key, out var wrong)) return Problem.Wrong($"{wrong} Nothing was changed.");
             if (++count == 1) first = key;
-            else if (bucket.IsStrong || !bucket.KeepsTogether(first, key))
+            else if (HasRegisters(bucket) || !bucket.KeepsTogether(first, key))
                 return new Problem("CROSSSLOT", $"{Apart} {Advice(bucket)}");
             else if (count > CommandBatch.MaxKeys) return TooMany;
         }
         return InvocationCodec.MaxSize(invocation) > CommandLimits.MaxAtomicBytes ? TooLong : null;
     }
 
-    private static string Advice(BucketDefinition bucket) =>
-        bucket.IsStrong ? "In a strong bucket a command, a transaction or a script has one key."
+    private bool HasRegisters(BucketDefinition bucket) => bucket.IsStrong && ring().LogsSince is null;
+
+    private string Advice(BucketDefinition bucket) =>
+        HasRegisters(bucket) ? "Until all nodes are upgraded, a command, a transaction or a script has one strong key."
         : bucket.Placement == KeyPlacement.Tag ? "Give the keys the same {tag}."
         : $"Bucket '{bucket.Name}' places each key independently. Use a bucket that places keys by their {{tag}}.";
 }

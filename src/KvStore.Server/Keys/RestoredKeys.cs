@@ -8,7 +8,7 @@ using KvStore.Wire;
 namespace KvStore.Server.Keys;
 
 /// <summary>
-/// Sends keys from a backup to their leaders: one batch per partition, or one per key in a strong bucket. Thread-safe.
+/// Sends keys from a backup to their leaders: one batch per partition, or one for each register. Thread-safe.
 /// </summary>
 internal sealed class RestoredKeys(KeySpaces spaces)
 {
@@ -21,9 +21,10 @@ internal sealed class RestoredKeys(KeySpaces spaces)
     {
         var ring = spaces.Ring;
         if (!spaces.Bucket(name).TryGet(out var bucket, out var problem)) return problem;
-        if (batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes) is { } wrong)
+        var hasLogs = ring.LogsSince is not null;
+        if (batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes, hasLogs) is { } wrong)
             return Problem.Wrong($"{wrong} Nothing was changed.");
-        var parts = bucket.IsStrong
+        var parts = bucket.IsStrong && !hasLogs
             ? batch.Keys.Select(key => batch with { Keys = [key] })
             : batch.Keys.GroupBy(key => ring.PartitionOf(bucket.TokenOf(key.Key)))
                 .Select(keys => batch with { Keys = [.. keys] });

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
@@ -87,7 +88,7 @@ internal sealed class ClusterView
     /// <summary>Returns the number of a key's primaries that can be down while reads and writes still succeed.</summary>
     private static int SpareCopies(Ring ring, BucketDefinition bucket)
     {
-        var quorum = ring.InForce(bucket.Quorum);
+        var quorum = ring.InForce(bucket.IsStrong ? Quorum.OfMajorities(ring.CopiesOf(bucket)) : bucket.Quorum);
         return bucket.IsStrong ? (quorum.N - 1) / 2 : quorum.N - Math.Max(quorum.R, quorum.W);
     }
 

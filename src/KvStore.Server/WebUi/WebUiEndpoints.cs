@@ -30,7 +30,7 @@ internal static class WebUiEndpoints
         Read(app, "/api/cluster", request => view.Show(request.Query["epoch"], request.Query["focus"]));
         Read(app, "/api/report", _ => view.OwnReport());
         Read(app, "/api/keys", request => KeySearch.Find(spaces, request));
-        Read(app, "/api/accepted", request => StrongCopies.Show(node, request));
+        Read(app, "/api/accepted", request => KeyEndpoints.Explain(node, null, request.Query["hex"], request.Query["bucket"]));
         app.MapPost(
             $"{Root}/api/playground/{{action}}",
             Answering(request => playground?.Do(request) ?? Task.FromResult(Playground.Absent)));

@@ -6,7 +6,8 @@ namespace KvStore.Wire.Formats;
 
 /// <summary>
 /// Encodes a ring as <c>cluster | epoch | replicas | members | Q | primary of each partition | changing (1 byte) | [next
-/// primaries | phase of each partition] | removed | buckets | dropped buckets | [cluster version | placement of each bucket]</c>.
+/// primaries | phase of each partition] | removed | buckets | dropped buckets | [cluster version | placement of each bucket |
+/// [strong epochs]]</c>.
 /// Primaries are varint indexes into the member list: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>The same bytes are stored on disk. Every release must be able to parse as far as the cluster version, to report that it
 /// does not support it. So existing fields keep their positions and values, and new attributes of members, partitions or buckets
@@ -40,6 +41,10 @@ internal static class RingFields
             return;
         writer.Count(ring.Level);
         writer.Placements(ring.Buckets);
+        if (ring.Level < ClusterVersion.V4)
+            return;
+        writer.Epoch(ring.StrongEpochs.FirstBucket);
+        writer.Epoch(ring.StrongEpochs.Migration);
     }
 
     public static Ring Ring(this ref WireReader reader)
@@ -59,9 +64,14 @@ internal static class RingFields
         var clusterVersion = reader.HasMore ? reader.Count(ClusterVersion.Most) : ClusterVersion.First;
         if (clusterVersion > ClusterVersion.First)
             buckets = reader.Placements(buckets);
+        var strongEpochs = clusterVersion < ClusterVersion.V4 ? default : new StrongEpochs(reader.Epoch(), reader.Epoch());
         try
         {
-            return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets) { Level = clusterVersion };
+            return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)
+            {
+                Level = clusterVersion,
+                StrongEpochs = strongEpochs,
+            };
         }
         catch (ArgumentException wrong)
         {

@@ -15,7 +15,10 @@ public sealed class ObjectRowsSpec
 
     private static readonly ImportTarget Target = new(
         name => BucketDefinition.Default(3) with { Policy = name.Value == "locks" ? BucketPolicy.Strong : BucketPolicy.Siblings },
-        40);
+        40)
+    {
+        HasRegisters = true,
+    };
 
     [Theory]
     [InlineData("a|hash|[1]", "line 2: The value '[1]' is not a valid hash. Write it as JSON")]

@@ -8,6 +8,7 @@ using KvStore.Core.Registers;
 using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
 using KvStore.Node.Membership;
+using KvStore.Node.PartitionLogs;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Wire;
@@ -37,6 +38,7 @@ public sealed class CoordinatorSpec : TestKit
             ContextSigner.Of(_settings.Cluster, ring), new BallotSource(_settings.Id, 1))
         {
             Hints = TestActor,
+            Logs = new LogTable { Parent = TestActor },
             AntiEntropy = TestActor,
             Requests = new RequestCounters(),
             Alarms = new Alarms(Sys.Scheduler),
@@ -144,7 +146,7 @@ public sealed class CoordinatorSpec : TestKit
         coordinator.Tell(PutOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() }, TestActor);
         ExpectMsg<ReplicaMessages.MintReplica>();
         coordinator.Tell(DoOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() }, TestActor);
-        ExpectMsg<ReplicaProtocol.ReadRegister>();
+        ExpectMsg<LogActor.Run>();
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using KvStore.Node.Links;
+using KvStore.Node.PartitionLogs;
 using KvStore.Wire;
 using Xunit.Abstractions;
 
@@ -33,6 +34,7 @@ public sealed class LinkDispatcherSpec(ITestOutputHelper output) : TestKit(TestN
         typeof(LeaderProtocol.NotRouted), typeof(LeaderProtocol.LeaderFound), typeof(LeaderProtocol.PreVoteCast),
         typeof(LeaderProtocol.TermPromised), typeof(ClientConnectionProtocol.Ping), typeof(ClientConnectionProtocol.Pong),
         typeof(ClientConnectionProtocol.Timed), typeof(ClientConnectionProtocol.Expired),
+        typeof(LogProtocol.KeyInspected), typeof(LogProtocol.RegistersExported),
     ];
 
     [Fact]
@@ -42,6 +44,7 @@ public sealed class LinkDispatcherSpec(ITestOutputHelper output) : TestKit(TestN
         {
             Replicas = TestActor, Coordinator = TestActor, Gossip = TestActor, Ring = TestActor,
             Handoff = TestActor, Hints = TestActor, ClusterJoin = TestActor, Supervisor = TestActor, Health = TestActor,
+            Logs = new LogTable { Parent = TestActor },
         };
         var messages = typeof(IWireMessage).Assembly.GetTypes()
             .Where(type => typeof(IWireMessage).IsAssignableFrom(type) && type is { IsAbstract: false });

@@ -39,8 +39,9 @@ public sealed class AcceptorSpec : TestKit
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
         _disk = NodeDisk.Get(Sys);
-        _disk.Open(settings, new NodeStartup(NodeId.None) { FileSystem = new MemoryFileSystem() });
-        _current.Publish(_ring = StaticRing.Of(settings));
+        var startup = new NodeStartup(NodeId.None) { FileSystem = new MemoryFileSystem(), Highest = ClusterVersion.Objects };
+        _disk.Open(settings, startup);
+        _current.Publish(_ring = StaticRing.Of(settings, startup, ClusterId.None));
         var context = new ReplicaContext(settings, _current, new NodeStart(1), _disk, TestActor)
         {
             Peers = new Peers("kv", settings.Id),

@@ -59,6 +59,8 @@ internal sealed class StoredObjects : IPageStore
         foreach (var disk in disks)
         {
             var left = PagesOf(disk._node).Select(Convert.ToHexString).Except(disk._reached).ToList();
+            // The pages below a damaged branch remain until their object is deleted. A key ends with its page's number.
+            if (disk.Holder == cluster.Damaged) left.RemoveAll(page => disk._reached.Any(other => other[..^16] == page[..^16]));
             if (disk._objects.FirstOrDefault(held => held.Value.Cells is null) is { Value.State: not null } unread)
             {
                 // Corruption is detected only when the page is read, which may never happen.

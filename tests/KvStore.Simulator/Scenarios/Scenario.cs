@@ -34,6 +34,9 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     /// <summary>Whether clients also use strong keys.</summary>
     public bool HasStrongKeys { get; init; }
 
+    /// <summary>Whether clients also run transactions on several strong keys, which needs the partition logs.</summary>
+    public bool HasTransfers => HasStrongKeys && (Level >= ClusterVersion.V4 || Faults == Migrations);
+
     /// <summary>Whether clients also increment counters.</summary>
     public bool HasCommands { get; init; }
 
@@ -84,6 +87,19 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         new("strong-split", "strong keys are changed while network partitions repeatedly divide five nodes", 5, Splits)
         {
             HasStrongKeys = true,
+        },
+        new("strong-pause", "strong keys are changed while nodes pause and resume", 3, Pauses) { HasStrongKeys = true },
+        new("strong-outage", "strong keys are changed while all nodes lose power at once", 3, Outages) { HasStrongKeys = true },
+        new("strong-registers", "strong keys in registers are changed during crashes and network partitions", 3,
+            CrashesAndPartitions)
+        {
+            HasStrongKeys = true,
+            Level = ClusterVersion.Objects,
+        },
+        new("strong-migration", "strong keys are migrated from registers while they are changed and nodes crash", 3, Migrations)
+        {
+            HasStrongKeys = true,
+            Level = ClusterVersion.Objects,
         },
         new("pause", "nodes pause and resume", 3, Pauses),
         new("split", "network partitions repeatedly divide five nodes; sloppy quorums keep both sides available", 5, Splits)
@@ -300,12 +316,27 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         await cluster.Settled();
     }
 
-    private static BucketCatalogue WithStrong()
+    private static async Task Migrations(World world, SimulatedCluster cluster)
+    {
+        for (var node = 0; node < cluster.Count; node++)
+        {
+            await world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)));
+            await cluster.Stop(node);
+            cluster.Install(node, ClusterVersion.Highest);
+            await cluster.Start(node);
+        }
+        while (cluster.Ring(0)!.Level < ClusterVersion.Highest) await world.Delay(TimeSpan.FromMilliseconds(20));
+        await Crashes(world, cluster);
+    }
+
+    private BucketCatalogue WithStrong()
     {
         var create = new BucketChange.Create(RegisterClients.Bucket, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false));
         Invariant.Check(
             BucketCatalogue.New(Quorum.Create(3, 2, 2, sloppy: false))
                 .Apply(create, RingEpoch.First, replicas: 3, out var buckets) is null);
+        var banks = create with { Name = TransferClients.Bucket, Placement = KeyPlacement.Tag };
+        Invariant.Check(!HasTransfers || buckets!.Apply(banks, RingEpoch.First, replicas: 3, out buckets) is null);
         return buckets!;
     }
 

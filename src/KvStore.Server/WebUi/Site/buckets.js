@@ -81,7 +81,7 @@ async function create({ ring }) {
   const { name, ...terms } = typed;
   if (ring.buckets.some(bucket => bucket.name === name)) throw new Error(`The bucket ${name} already exists. Nothing was changed. Choose another name.`);
   return put(name, terms, 'Create', terms.policy === 'strong' && Number(terms.n) !== ring.replicas
-    && callout('warn', `No node can join or leave while a strong bucket has an N other than ${ring.replicas}.`));
+    && callout('warn', `A strong bucket keeps ${ring.replicas} copies, whatever its N.`));
 }
 
 /** @param {Bucket} bucket @param {Cluster} cluster */

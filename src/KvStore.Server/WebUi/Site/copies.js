@@ -99,7 +99,9 @@ function shownCopy(cluster, copy) {
     copy.versions.length === 0 && h('p', {}, hasAnswered(copy) ? 'No data.' : badge('bad', copy.answer)),
     copy.versions.map(version => h('div.version', {},
       h('p', {}, version.value && !version.type ? inline(fromText(version.value), 80) : h('i', {}, summaryOf(version))),
-      version.ballot ? h('small', {}, `${version.dot}, ballot ${version.ballot}`) : h('small', {}, 'dot ', dots(cluster, version.dot)),
+      version.ballot || version.slot
+        ? h('small', {}, `${version.dot}, ${version.ballot ? `ballot ${version.ballot}` : `log at slot ${version.slot}`}`)
+        : h('small', {}, 'dot ', dots(cluster, version.dot)),
       version.written && h('small', {}, `written ${instant(version.written)}`),
       version.expires && h('small', {}, `${hasExpired(version) ? 'expired' : 'expires'} ${instant(version.expires)}`))),
     dotsOf(copy.clock).length > 0 && h('small', {}, 'clock ', dots(cluster, copy.clock)));

@@ -62,7 +62,8 @@ interface Version {
   added?: string | null;
   written?: string | null;
   expires?: string | null;
-  ballot?: string;
+  ballot?: string | null;
+  slot?: number | null;
 }
 interface Copy { node_id: string; role: string; answer: string; clock: string; versions: Version[] }
 interface Copies { partition: number; copies: Copy[] }

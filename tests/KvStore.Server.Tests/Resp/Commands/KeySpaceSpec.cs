@@ -82,16 +82,14 @@ public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable
     }
 
     [Fact]
-    public void A_strong_object_is_no_larger_than_a_value_and_versioned_requests_do_not_treat_it_as_a_string()
+    public void A_strong_object_may_be_larger_than_a_value_and_versioned_requests_do_not_treat_it_as_a_string()
     {
         var part = new string('v', 1_000_000);
         Assert.Equal(":1", Last($"KV.USE {RespNode.Strong}; HSET full a {part}; EXPIRE full 900"));
-        Assert.StartsWith(
-            "-ERR the hash would have 5000085 bytes, and in a strong bucket the limit is 4194304",
-            Last($"HSET full b {part} c {part} d {part} e {part}"), StringComparison.Ordinal);
+        Assert.Equal(":4", Last($"HSET full b {part} c {part} d {part} e {part}"));
         Assert.All(Ask("KV.GET full; KV.PUT full text; GET full"), said =>
             Assert.StartsWith("-WRONGTYPE", said, StringComparison.Ordinal));
-        Assert.Equal("*3 +hash *1 $1 a :1", Last("WATCH full; MULTI; TYPE full; HKEYS full; PERSIST full; EXEC"));
+        Assert.Equal("*3 +hash :5 :1", Last("WATCH full; MULTI; TYPE full; HLEN full; PERSIST full; EXEC"));
     }
 
     private List<string> Scan(string type)

@@ -33,13 +33,15 @@ public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, I
             "*3 +OK +OK $1 1", Last($"KV.USE {RespNode.Together}; MULTI; SET left 1; RENAME left right; GET right; EXEC"));
 
     [Fact]
-    public void In_a_strong_bucket_a_transaction_has_one_key_and_is_one_change()
+    public void In_a_strong_bucket_a_transaction_is_one_change_of_colocated_keys()
     {
         Assert.Equal("*2 :1 :2", Last($"KV.USE {RespNode.Strong}; WATCH n; MULTI; INCR n; INCR n; EXEC"));
         Assert.Equal("*4 $5 value $1 2 $7 version :1", Last("KV.GET n"));
         Assert.Equal("*-1", Last("WATCH n; SET n 2; MULTI; DEL n; EXEC"));
-        Assert.StartsWith($"{Apart} In a strong bucket", Last("MULTI; INCR n; INCR {n}2; EXEC"), StringComparison.Ordinal);
-        Assert.Equal("$1 2", Last("GET n"));
+        Assert.Equal("*2 :3 :1", Last("MULTI; INCR n; INCR {n}2; EXEC"));
+        Assert.Equal("*-1", Last("WATCH {n}2; INCR {n}2; MULTI; DEL n; EXEC"));
+        Assert.StartsWith(Apart, Last("MULTI; INCR n; INCR {other}n; EXEC"), StringComparison.Ordinal);
+        Assert.Equal("$1 3", Last("GET n"));
     }
 
     [Theory]

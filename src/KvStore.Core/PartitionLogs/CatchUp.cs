@@ -1,0 +1,107 @@
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>
+/// Fetches batches and rows for a member that is behind, incomplete or damaged: one request at a time, and the next one when the
+/// reply is on disk. Owned by a <see cref="PartitionLog"/>.
+/// </summary>
+internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions options, LogOutput output)
+{
+    private ulong _target;
+    private TimeSpan _nextAt;
+    private TimeSpan _pause = options.ResendAfter;
+    private TimeSpan _timeout = 4 * options.ResendAfter;
+    private bool _holdsBudget;
+    private long _replyStore;
+
+    /// <summary>The member that is asked next. It was ahead of this one when it was last heard from.</summary>
+    public NodeId Source { get; private set; }
+
+    /// <summary>Whether rows could not be read. The member keeps serving the others until a copy begins.</summary>
+    public bool IsDamaged { get; private set; }
+
+    /// <summary>Whether a request is unanswered.</summary>
+    public bool IsFetching { get; private set; }
+
+    /// <summary>Whether the member lacks a slot that is known to be chosen, or rows.</summary>
+    public bool IsBehind => member.State.Applied.Slot < _target || !member.State.IsComplete;
+
+    /// <summary>The time since which the member has been behind, or null.</summary>
+    public TimeSpan? BehindSince { get; private set; }
+
+    public TimeSpan? NextTick => IsFetching || (!_holdsBudget && (IsBehind || IsDamaged)) ? _nextAt : null;
+
+    private byte[]? CopyFrom => member.State.CopyFrom ?? (IsDamaged ? [] : null);
+
+    /// <summary>Records that another member has applied a slot.</summary>
+    public void OnAhead(NodeId node, ulong slot)
+    {
+        if (node == output.Self || slot <= member.State.Applied.Slot) return;
+        if (!IsFetching && !IsBehind) _nextAt = TimeSpan.Zero;
+        if (!IsFetching && slot >= _target) Source = node;
+        _target = Math.Max(_target, slot);
+    }
+
+    public void OnDamaged() => IsDamaged = true;
+
+    /// <summary>Applies a reply. Returns whether the member has made progress.</summary>
+    public bool OnFetched(NodeId from, LogMessage.Fetched fetched, LogPosition keepAfter, in LogView view)
+    {
+        var (copyFrom, slot) = (CopyFrom, member.State.Applied.Slot);
+        var isApplied = member.Apply(fetched, copyFrom, keepAfter);
+        var hasCopied = isApplied && fetched.Page is not null && fetched.SourceSlot == member.State.Applied.Slot;
+        if (hasCopied && fetched.Page!.From is []) IsDamaged = false;
+        _target = Math.Max(_target, fetched.SourceSlot);
+        if (!IsFetching || from != Source) return isApplied;
+        (IsFetching, _replyStore, _timeout) = (false, member.Stores.Issued, 4 * options.ResendAfter);
+        if (hasCopied || member.State.Applied.Slot > slot || !(IsBehind || IsDamaged))
+            (_nextAt, _pause) = (view.Now, options.ResendAfter);
+        else
+        {
+            (_nextAt, _pause) = (view.Now + _pause, options.Doubled(_pause));
+            ChooseNextSource(view);
+        }
+        return isApplied;
+    }
+
+    public void Advance(in LogView view)
+    {
+        BehindSince = IsBehind ? BehindSince ?? view.Now : null;
+        if (IsFetching && (view.Now >= _nextAt || !view.IsReachable(Source)))
+        {
+            (IsFetching, _nextAt, _timeout) = (false, view.Now, options.Doubled(_timeout));
+            ChooseNextSource(view);
+        }
+        if (!IsFetching && member.Stores.Completed >= _replyStore) Release();
+        if (_holdsBudget || !(IsBehind || IsDamaged) || view.Now < _nextAt) return;
+        if (Source.IsNone || !view.IsReachable(Source)) ChooseNextSource(view);
+        if (Source.IsNone) (_nextAt, _pause) = (view.Now + _pause, options.Doubled(_pause));
+        else if (view.IsDiskFull) _nextAt = view.Now + options.TakeOverAfter;
+        else if (member.IsDiskBehind(view) || !budget.TryTake()) _nextAt = view.Now + options.ResendAfter / 5;
+        else
+        {
+            (IsFetching, _holdsBudget, _nextAt) = (true, true, view.Now + _timeout);
+            output.Send(Source, new LogMessage.Fetch(member.State.Applied, CopyFrom));
+        }
+    }
+
+    /// <summary>Returns the node's budget. The driver calls it when it discards the log.</summary>
+    public void Release()
+    {
+        if (_holdsBudget) budget.Release();
+        _holdsBudget = false;
+    }
+
+    private void ChooseNextSource(in LogView view)
+    {
+        var members = view.List.AllPrimaries;
+        var last = members.IndexOf(Source);
+        Source = NodeId.None;
+        for (var i = 1; i <= members.Length && Source.IsNone; i++)
+        {
+            var next = members[(last + i) % members.Length];
+            if (next != output.Self && view.IsReachable(next)) Source = next;
+        }
+    }
+}

@@ -1,0 +1,75 @@
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>A request that waits at a partition's leader. Owned by that <see cref="PartitionLog"/> until it replies.</summary>
+/// <param name="function">The operation.</param>
+/// <param name="deadline">The time at which it is answered regardless of progress, on the node's monotonic clock.</param>
+internal sealed class LogCall(IRowFunction function, TimeSpan deadline)
+{
+    public IRowFunction Function => function;
+
+    public TimeSpan Deadline => deadline;
+
+    public CallIdentity Identity { get; set; }
+
+    /// <summary>Whether another member may be asked to run it.</summary>
+    public bool MayRelay { get; init; }
+
+    /// <summary>The driver's handle for the requester; null for the log's own calls.</summary>
+    public object? Tag { get; init; }
+
+    /// <summary>Whether it was answered at its deadline while its batch was in flight.</summary>
+    internal bool IsAnswered { get; set; }
+
+    public LogResult Failure(CommandFailure reason) =>
+        new(Identity.MayHaveRun && !function.IsRead ? RequestResult.Unknown : RequestResult.NotDone, reason, Answer: null);
+}
+
+/// <summary>What a function needs in order to run a request at most once.</summary>
+/// <param name="Request">The request id, which is the same for every attempt.</param>
+/// <param name="Settled">The sequence number up to which the sender has all replies; null if it does not report that.</param>
+/// <param name="IsRepeat">Whether an attempt at another leader may have been applied, or may still be.</param>
+internal readonly record struct CallIdentity(RequestId Request, ulong? Settled = null, bool IsRepeat = false)
+{
+    /// <summary>If this leader has proposed it: the lowest <see cref="LogResult.Version"/> that it was proposed with.</summary>
+    public ulong? ProposedVersion { get; init; }
+
+    public bool MayHaveRun => IsRepeat || ProposedVersion is not null;
+}
+
+/// <summary>The outcome of a call.</summary>
+/// <param name="Status">Done, not done or unknown.</param>
+/// <param name="Failure">The reason that it was not done or is unknown.</param>
+/// <param name="Answer">The reply of its function, if it was done.</param>
+internal readonly record struct LogResult(RequestResult Status, CommandFailure Failure, object? Answer)
+{
+    /// <summary>The version under which the function recorded the request; 0 if it has recorded nothing.</summary>
+    public ulong Version { get; init; }
+
+    public static LogResult Done(object? answer = null) => new(RequestResult.Done, CommandFailure.None, answer);
+
+    public static LogResult NotDone(CommandFailure reason) => new(RequestResult.NotDone, reason, Answer: null);
+}
+
+/// <summary>
+/// An operation on a partition's rows. It is a pure function of the rows and its context, because it runs again after a lost
+/// round. A function that fails must do so before it changes anything. Immutable and thread-safe.
+/// </summary>
+internal interface IRowFunction
+{
+    /// <summary>Whether it has no effect that a client can observe.</summary>
+    bool IsRead { get; }
+
+    /// <summary>Whether it may store a value. Other functions still run when the disk is full.</summary>
+    bool MayStoreValue => !IsRead;
+
+    /// <summary>Whether it reads ranges, which always needs a thread that may block.</summary>
+    bool Scans => false;
+
+    /// <summary>Whether it may run a script, behind which no read of a single key may wait.</summary>
+    bool MayRunLong => false;
+
+    LogResult Run(BatchContext batch, in CallIdentity call);
+}

@@ -1,0 +1,237 @@
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Registers;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>
+/// The Multi-Paxos proposer of a partition, with one open slot at a time. It runs all waiting calls on its own member's rows, and
+/// proposes the resulting rows. A batch that changes nothing needs only a confirmation that no higher ballot exists.
+/// <para>Safety does not depend on a unique leader: any member may lead at any time, and two leaders only delay each other. Owned
+/// by a <see cref="PartitionLog"/>; not thread-safe.</para>
+/// <para>Invariants: (1) a ballot carries one batch for each slot; (2) before it runs a call, the leader has applied every slot
+/// that a member of its majority has, and has finished the open slot; (3) no result, not even a failed condition, is reported
+/// before its batch is chosen or confirmed; (4) a ballot is used only under the ring of its epoch.</para>
+/// </summary>
+internal sealed class LogLeader(LogMember member, PeerProgress peers, BallotSource ballots, LogOptions options, LogOutput output)
+{
+    private static readonly TimeSpan ShortestBackoff = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>The end of a stall of the engine is no event, so it is polled.</summary>
+    private static readonly TimeSpan DiskPause = TimeSpan.FromMilliseconds(20);
+
+    private readonly List<LogMessage.Promise> _promises = [];
+    private Stage _stage;
+    private Ballot _ballot;
+    private Ballot _highest;
+    private LogRound? _round;
+    private BatchEvaluation? _evaluation;
+    private ulong _confirmations;
+    private TimeSpan _retryAt;
+    private TimeSpan _backoff;
+    private TimeSpan _preparedAt;
+
+    private enum Stage
+    {
+        Following,
+        Preparing,
+
+        /// <summary>A majority has promised, and the leader's member is catching up with it.</summary>
+        Recovering,
+        Ready,
+        Evaluating,
+        Proposing,
+        Confirming,
+    }
+
+    public CallQueue Calls { get; } = new(output);
+
+    /// <summary>Whether this node has a ballot, or is about to get one.</summary>
+    public bool IsActive => _stage != Stage.Following || Calls.HasWaiting;
+
+    /// <summary>Whether it has finished recovery, and knows of no higher ballot.</summary>
+    public bool IsLeading => _stage >= Stage.Ready;
+
+    /// <summary>Whether the next batch seals the log. The log sets it once the new primaries have caught up.</summary>
+    public bool ShouldSeal { get; set; }
+
+    public TimeSpan? NextTick => Times.Earliest(
+        Calls.NextTick, _round?.NextTick, _stage is Stage.Following or Stage.Ready && Calls.HasWaiting ? _retryAt : null);
+
+    public void OnPromise(NodeId from, LogMessage.Promise promise)
+    {
+        if (_stage != Stage.Preparing || promise.Ballot != _ballot) return;
+        _promises.Add(promise);
+        if (_round!.Vote(from)) (_stage, _round) = (Stage.Recovering, null);
+    }
+
+    public void OnAccepted(NodeId from, LogMessage.Accepted accepted, in LogView view)
+    {
+        if (_round?.Message is not LogMessage.Accept accept || accepted.Ballot != _ballot
+            || accepted.Applied.Slot + 1 != accept.Slot || !_round.Vote(from))
+            return;
+        member.Learn(accept.Slot, _ballot, view.Now);
+        peers.AnnounceAt(view.Now + options.CommitAfter);
+        Invariant.Check(member.State.Applied.Slot == accept.Slot);
+        EndBatch();
+    }
+
+    public void OnConfirmed(NodeId from, LogMessage.Confirmed confirmed)
+    {
+        if (_round?.Message is LogMessage.Confirm confirm && (confirmed.Ballot, confirmed.Round) == (_ballot, confirm.Round)
+            && _round.Vote(from))
+            EndBatch();
+    }
+
+    public void OnRejected(NodeId from, LogMessage.Rejected rejected, in LogView view)
+    {
+        if (rejected.Promised > _highest) _highest = rejected.Promised;
+        if (_stage == Stage.Following || rejected.Ballot != _ballot) return;
+        if (rejected.Promised.Epoch > view.Ring.Epoch)
+            output.Effects.Add(new LogEffect.RefreshRing(from, rejected.Promised.Epoch));
+        BackOff(view);
+    }
+
+    public void OnEvaluated(BatchEvaluation evaluation, in LogView view)
+    {
+        if (evaluation != _evaluation || _stage != Stage.Evaluating) return;
+        if (evaluation.RowsVersion != member.RowsVersion || Calls.HasAnswered())
+        {
+            Calls.Requeue();
+            (_stage, _evaluation) = (Stage.Ready, null);
+            return;
+        }
+        Calls.Requeue(except: evaluation.Results.Count);
+        if (evaluation.Batch is { } batch)
+        {
+            Calls.OnProposed(evaluation.Results);
+            Propose(batch, view);
+        }
+        else
+            Begin(
+                Stage.Confirming, new LogMessage.Confirm(_ballot, ++_confirmations), LogQuorums.ToAccept(view, member.State),
+                bytes: 0, view);
+    }
+
+    /// <summary>Ends a batch whose rows could not be read. Its calls wait if another member can run them.</summary>
+    public void OnUnreadable(BatchEvaluation evaluation, bool canRelay)
+    {
+        if (evaluation != _evaluation || _stage != Stage.Evaluating) return;
+        if (!canRelay) Calls.FailBatch(CommandFailure.TooFewPrimaries);
+        Calls.Requeue();
+        (_stage, _evaluation) = (Stage.Ready, null);
+    }
+
+    public void StepDown()
+    {
+        Calls.Requeue();
+        _promises.Clear();
+        (_stage, _round, _evaluation) = (Stage.Following, null, null);
+    }
+
+    /// <summary>Gives up a ballot that is obsolete. Called before each event.</summary>
+    public void Check(in LogView view)
+    {
+        if (_stage == Stage.Following) return;
+        if (_ballot.Epoch != view.Ring.Epoch)
+        {
+            StepDown();
+            _retryAt = view.Now;
+        }
+        else if (member.State.Promised > _ballot || member.State.Agenda.Epoch > view.Ring.Epoch) BackOff(view);
+        else if (_round?.Message is LogMessage.Accept accept && member.State.Applied.Slot >= accept.Slot) StepDown();
+        else if (_stage >= Stage.Ready && !member.State.IsComplete) StepDown();
+    }
+
+    /// <summary>Takes the next step, if there is one. Called after each event.</summary>
+    public void Advance(in LogView view)
+    {
+        Check(view);
+        Calls.FailOverdue(view.Now, _backoff > TimeSpan.Zero ? CommandFailure.Contention : CommandFailure.TooFewPrimaries);
+        if (Calls.HasWaiting && !CanWin(view)) Calls.FailWaiting(CommandFailure.TooFewPrimaries);
+        if (_stage is Stage.Preparing or Stage.Recovering && !Calls.HasWaiting) StepDown();
+        if (_stage == Stage.Following && Calls.HasWaiting && view.Now >= _retryAt) Prepare(view);
+        if (_stage == Stage.Recovering) Recover(view);
+        if (_stage == Stage.Ready && Calls.HasWaiting && !member.IsDiskBehind(view)) Evaluate(view);
+        if (_stage == Stage.Ready && Calls.HasWaiting) _retryAt = view.Now + DiskPause;
+        if (view.Now >= _round?.NextTick) _round.Send(view, options, output);
+    }
+
+    private bool CanWin(in LogView view)
+    {
+        var isReachable = view.IsReachable;
+        foreach (var node in view.List.AllPrimaries)
+        {
+            if (!isReachable(node))
+                return LogQuorums.ToAccept(view, member.State).IsMajority(view.List.AllPrimaries.Where(isReachable).ToHashSet());
+        }
+        return true;
+    }
+
+    private void Prepare(in LogView view)
+    {
+        var seen = member.State.Promised > _highest ? member.State.Promised : _highest;
+        if (seen.Epoch > view.Ring.Epoch || member.State.Agenda.Epoch > view.Ring.Epoch)
+        {
+            // Only a newer ring helps. It arrives as an event.
+            _retryAt = view.Now + options.ResendAfter;
+            return;
+        }
+        (_ballot, _preparedAt) = (ballots.Next(view.Ring.Epoch, seen), view.Now);
+        Begin(Stage.Preparing, new LogMessage.Prepare(_ballot), LogQuorums.ToPrepare(view), bytes: 0, view);
+    }
+
+    private void Recover(in LogView view)
+    {
+        var applied = member.State.Applied.Slot;
+        if (!member.State.IsComplete || _promises.Exists(promise => promise.Applied.Slot > applied)) return;
+        var open = _promises.Where(promise => promise.Applied.Slot == applied).MaxBy(promise => promise.OpenBallot)?.Open;
+        _promises.Clear();
+        _stage = Stage.Ready;
+        if (open is not null) Propose(open, view);
+    }
+
+    private void Evaluate(in LogView view)
+    {
+        var seal = ShouldSeal || LogQuorums.IsSealed(view, member.State) ? LogQuorums.SealOf(view.List) : 0;
+        _evaluation = new BatchEvaluation(Calls.BeginBatch(options.MaxBatchCalls), member, view, seal, options)
+        {
+            NeedsBatch = ShouldSeal,
+        };
+        _stage = Stage.Evaluating;
+        output.Effects.Add(new LogEffect.Evaluate(_evaluation));
+    }
+
+    private void Propose(LogBatch batch, in LogView view) => Begin(
+        Stage.Proposing,
+        new LogMessage.Accept(_ballot, member.State.Applied.Slot + 1, batch, member.ChosenAt, peers.NeededByMembers(view)),
+        LogQuorums.ToAccept(view, member.State, batch.Agenda.Seal), batch.Encoded.Length, view);
+
+    private void Begin(Stage stage, LogMessage message, Electorate voters, int bytes, in LogView view)
+    {
+        (_stage, _round) = (stage, new LogRound(message, voters, options.ResendAfter * (1 + (bytes >> 20))));
+        _round.Send(view, options, output);
+    }
+
+    private void EndBatch()
+    {
+        if (_evaluation is not null) (_backoff, _retryAt) = (TimeSpan.Zero, TimeSpan.Zero);
+        Calls.EndBatch(_evaluation?.Results ?? []);
+        (_stage, _round, _evaluation) = (Stage.Ready, null, null);
+    }
+
+    /// <summary>
+    /// Steps down. The first retry is immediate, because the ballot may merely be old. Later ones wait for a random time that is
+    /// at least of the order of a round, so that one of two competing leaders can finish however slow the disks are.
+    /// </summary>
+    private void BackOff(in LogView view)
+    {
+        var hasCalls = Calls.NextTick is not null;
+        StepDown();
+        _retryAt = view.Now + _backoff * (0.5 + view.Random % 1024 / 1024.0);
+        var round = view.Now - _preparedAt < options.LongestPause ? view.Now - _preparedAt : options.LongestPause;
+        _backoff = !hasCalls ? TimeSpan.Zero
+            : _backoff == TimeSpan.Zero ? ShortestBackoff
+            : Times.Longest(round, _backoff < options.ResendAfter ? 2 * _backoff : _backoff);
+    }
+}

@@ -1,0 +1,56 @@
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>The limits and delays of a partition's log. Safety depends on none of them.</summary>
+internal sealed record LogOptions
+{
+    /// <summary>The wait before a message is repeated. It is extended for each MiB, and doubles with each repetition.</summary>
+    public TimeSpan ResendAfter { get; init; } = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The limit of every delay that doubles.</summary>
+    public TimeSpan LongestPause { get; init; } = TimeSpan.FromSeconds(8);
+
+    /// <summary>How long a chosen batch waits for a successor, with which it is stored and announced at no extra cost.</summary>
+    public TimeSpan CommitAfter { get; init; } = TimeSpan.FromMilliseconds(750);
+
+    /// <summary>
+    /// How long the first member waits for a silent leader before it finishes its work. The others wait longer.
+    /// </summary>
+    public TimeSpan TakeOverAfter { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a member catches up before it relays its calls.</summary>
+    public TimeSpan RelayAfter { get; init; } = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The shortest time between two sweeps that finish their work.</summary>
+    public TimeSpan SweepInterval { get; init; } = TimeSpan.FromMinutes(1);
+
+    public TimeSpan VerifyInterval { get; init; } = TimeSpan.FromDays(1);
+
+    public int MaxBatchCalls { get; init; } = 512;
+
+    /// <summary>A batch takes no further call once its changes and replies have this size.</summary>
+    public int BatchBytes { get; init; } = 1 << 20;
+
+    /// <summary>A batch takes no further call, and a sweep no further key, once it has loaded records of this size.</summary>
+    public int BatchReadBytes { get; init; } = 8 << 20;
+
+    /// <summary>A member that is further behind takes a copy.</summary>
+    public long MaxRetainedBytes { get; init; } = 8 << 20;
+
+    /// <summary>The limit instead of <see cref="MaxRetainedBytes"/> for a member that keeps fetching.</summary>
+    public long MaxRetainedForFetch { get; init; } = 1 << 30;
+
+    /// <summary>The size of the batches in one reply to a fetch. A single batch may exceed it.</summary>
+    public int FetchBytes { get; init; } = 2 << 20;
+
+    /// <summary>The size of the rows in one page of a copy. The last one may exceed it.</summary>
+    public int PageBytes { get; init; } = 1 << 20;
+
+    /// <summary>A member whose disk has this much to write takes no further batch.</summary>
+    public long MaxUnstoredBytes { get; init; } = 4 << 20;
+
+    /// <summary>The largest object that is stored in its key's record instead of in pages.</summary>
+    public int SmallObjectBytes { get; init; } = 1 << 10;
+
+    /// <summary>Returns the doubled pause, up to <see cref="LongestPause"/>.</summary>
+    public TimeSpan Doubled(TimeSpan pause) => pause * 2 < LongestPause ? pause * 2 : pause > LongestPause ? pause : LongestPause;
+}

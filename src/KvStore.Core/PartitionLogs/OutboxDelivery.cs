@@ -1,0 +1,61 @@
+using KvStore.Core.Cells;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>
+/// The oldest entries of one partition's outbox for another. The destination stores, with their changes, how far it has come for
+/// each source, and ignores older entries. So each entry is applied once and in order, even if a former leader sends it late.
+/// </summary>
+/// <param name="Since">The <see cref="Placement.Ring.LogsSince"/> of the source's log.</param>
+/// <param name="Source">The partition that sends them.</param>
+/// <param name="Destination">The partition that applies them.</param>
+/// <param name="Entries">The entries, in order.</param>
+internal sealed record OutboxDelivery(
+    RingEpoch Since, PartitionId Source, PartitionId Destination, IReadOnlyList<OutboxEntry> Entries) : RowRequest
+{
+    public override bool IsRead => false;
+
+    public static OutboxDelivery Read(ref FieldReader reader)
+    {
+        var (since, source, destination) = (reader.Epoch(), ReadPartition(ref reader), ReadPartition(ref reader));
+        var entries = new OutboxEntry[reader.Items()];
+        for (var i = 0; i < entries.Length; i++) entries[i] = new OutboxEntry(reader.Number(), reader.Bytes());
+        return new OutboxDelivery(since, source, destination, entries);
+    }
+
+    public override LogResult Run(BatchContext batch, in CallIdentity call)
+    {
+        if (batch.Ring.LogsSince != Since || batch.Partition != Destination) return LogResult.NotDone(CommandFailure.StaleRing);
+        var markKey = RowKeys.DeliveryMark(Source);
+        var mark = batch.Rows.TryGet(markKey, out var stored) ? RowKeys.ReadNumber(stored.ToArray(), 0) : 0;
+        foreach (var entry in Entries.Where(entry => entry.Sequence > mark))
+        {
+            var reader = new FieldReader(entry.Writes);
+            foreach (var write in RowWrite.ReadAll(ref reader)) batch.Rows.Apply(write);
+            batch.Rows.Put(markKey, RowKeys.BigEndian(entry.Sequence));
+        }
+        return Reply(default);
+    }
+
+    protected override void Write(FieldBuffer fields)
+    {
+        fields.Epoch(Since);
+        fields.Count(Source.Value);
+        fields.Count(Destination.Value);
+        fields.Count(Entries.Count);
+        foreach (var entry in Entries)
+        {
+            fields.Number(entry.Sequence);
+            fields.Bytes(entry.Writes.Span);
+        }
+    }
+
+    private static PartitionId ReadPartition(ref FieldReader reader) => new((int)reader.Count(PartitionId.MaxCount - 1));
+}
+
+/// <param name="Sequence">Increases with each entry of the source, whatever its destination.</param>
+/// <param name="Writes">The encoded row changes.</param>
+internal readonly record struct OutboxEntry(ulong Sequence, ReadOnlyMemory<byte> Writes);

@@ -1,0 +1,78 @@
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>
+/// What a member knows of the other members' progress. It decides which batches are kept for them, and announces the applied slot
+/// until they have it, so that a stale copy is repaired even if the partition is idle. Owned by a <see cref="PartitionLog"/>.
+/// </summary>
+internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutput output)
+{
+    private readonly Dictionary<NodeId, LogMessage.Progress> _known = [];
+    private readonly Dictionary<NodeId, (LogPosition After, TimeSpan Until)> _fetching = [];
+    private TimeSpan _pause;
+
+    /// <summary>The time of the next announcement; null if all members are up to date.</summary>
+    public TimeSpan? NextTick { get; private set; }
+
+    public void Record(NodeId peer, LogPosition applied, bool isComplete)
+    {
+        if (!_known.TryGetValue(peer, out var known) || known.Applied.Slot <= applied.Slot)
+            _known[peer] = new LogMessage.Progress(applied, isComplete);
+    }
+
+    /// <summary>Discards what is known, because members may have deleted their copies since.</summary>
+    public void Forget() => _known.Clear();
+
+    /// <summary>Keeps the batches that the peer's next fetch will ask for.</summary>
+    public void OnFetch(NodeId peer, LogMessage.Fetch fetch, TimeSpan now)
+    {
+        var state = member.State;
+        _fetching[peer] = (fetch.After.Slot < state.Trimmed.Slot ? state.Previous : fetch.After, now + 2 * options.LongestPause);
+    }
+
+    public bool HasApplied(NodeId peer, ulong slot) =>
+        _known.TryGetValue(peer, out var known) && known.IsComplete && known.Applied.Slot >= slot;
+
+    /// <summary>Returns the position after which some member that is not too far behind needs the batches.</summary>
+    public LogPosition NeededByMembers(in LogView view)
+    {
+        var (state, needed) = (member.State, member.State.Previous);
+        foreach (var peer in view.List.AllPrimaries)
+        {
+            var applied = _known.TryGetValue(peer, out var known) ? known.Applied : state.Trimmed;
+            if (peer != output.Self && IsWithin(applied, options.MaxRetainedBytes)) needed = LogPosition.Min(needed, applied);
+        }
+        return needed;
+    }
+
+    /// <summary>Returns the position, or an earlier one after which a fetching peer needs the batches.</summary>
+    public LogPosition KeepAfter(LogPosition position, TimeSpan now)
+    {
+        foreach (var (peer, (after, until)) in _fetching)
+        {
+            if (now >= until || !IsWithin(after, options.MaxRetainedForFetch)) _fetching.Remove(peer);
+            else position = LogPosition.Min(position, after);
+        }
+        return position;
+    }
+
+    public void AnnounceAt(TimeSpan time) => (NextTick, _pause) = (time, options.ResendAfter);
+
+    public void Advance(in LogView view)
+    {
+        if (!(view.Now >= NextTick)) return;
+        var slot = member.State.Applied.Slot;
+        NextTick = null;
+        foreach (var peer in view.List.AllPrimaries)
+        {
+            if (peer == output.Self || HasApplied(peer, slot)) continue;
+            if (view.IsReachable(peer)) output.Send(peer, new LogMessage.Commit(slot, member.ChosenAt));
+            NextTick = view.Now + _pause;
+        }
+        _pause = options.Doubled(_pause);
+    }
+
+    private bool IsWithin(LogPosition position, long bytes) =>
+        position.Slot >= member.State.Trimmed.Slot && (long)member.State.Applied.Offset - (long)position.Offset <= bytes;
+}

@@ -1,0 +1,44 @@
+using System.Buffers;
+using System.Text;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Rows;
+
+/// <summary>Writes fields that a <see cref="FieldReader"/> reads, into a buffer that grows. Not thread-safe.</summary>
+internal sealed class FieldBuffer(int capacity = 64)
+{
+    private readonly ArrayBufferWriter<byte> _bytes = new(capacity);
+
+    public ReadOnlyMemory<byte> Written => _bytes.WrittenMemory;
+
+    public void Number(ulong value) => _bytes.Advance(ClockCodec.WriteVarint(_bytes.GetSpan(ClockCodec.MaxVarint), value));
+
+    public void Count(long value) => Number((ulong)value);
+
+    public void Flag(bool value) => Number(value ? 1u : 0u);
+
+    public void Bytes(ReadOnlySpan<byte> value)
+    {
+        Count(value.Length);
+        _bytes.Write(value);
+    }
+
+    /// <summary>Appends fields that are already encoded.</summary>
+    public void Raw(ReadOnlySpan<byte> fields) => _bytes.Write(fields);
+
+    public void Bucket(BucketName name) => Bytes(Encoding.ASCII.GetBytes(name.Value));
+
+    public void Epoch(RingEpoch epoch)
+    {
+        Number(epoch.Generation);
+        Number(epoch.Number);
+    }
+
+    public void Node(NodeId node)
+    {
+        node.Write(_bytes.GetSpan(NodeId.Size));
+        _bytes.Advance(NodeId.Size);
+    }
+}

@@ -1,0 +1,136 @@
+using KvStore.Core.Cells;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.Strong;
+
+/// <summary>
+/// A client's operation on strong keys of one bucket in one partition. This class does what all such operations share.
+/// <para>Invariants: (1) all changes of a request are in one batch, with its reply, which is recorded at its first key; (2) an
+/// expired value is deleted in the batch that first finds it so, and no client sees it afterwards; (3) a repeated request that
+/// changes nothing is recorded too, so that a delayed earlier attempt cannot contradict its reply.</para>
+/// </summary>
+/// <param name="bucket">The bucket.</param>
+/// <param name="names">The distinct keys.</param>
+internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> names) : IRowFunction
+{
+    public abstract bool IsRead { get; }
+
+    public virtual bool MayStoreValue => !IsRead;
+
+    public virtual bool MayRunLong => false;
+
+    /// <summary>The lowest version that an attempt at another leader can have produced.</summary>
+    protected virtual ulong EarliestVersion => 1;
+
+    protected virtual long MaxWrittenBytes => CommandBatch.MaxWrittenBytes;
+
+    public LogResult Run(BatchContext batch, in CallIdentity call)
+    {
+        if (batch.Keys.In(bucket) is not { } stored) return LogResult.NotDone(CommandFailure.StaleRing);
+        var (keys, readBefore) = (new StrongKey[names.Count], batch.BytesRead);
+        for (var i = 0; i < keys.Length; i++)
+        {
+            // Emptying a bucket may change its placement.
+            if (batch.Ring.PartitionOf(new BucketKey(bucket, names[i])) != batch.Partition)
+                return LogResult.NotDone(CommandFailure.StaleRing);
+            keys[i] = stored[names[i]];
+            if (batch.BytesRead - readBefore > CommandBatch.MaxRead) return LogResult.NotDone(CommandFailure.OverBudget);
+        }
+        if (Postponement(batch, stored, keys) is { } postponed) return LogResult.Done(postponed);
+        if (!IsRead && keys[0].Replies.EarlierResult(call, EarliestVersion, batch.Rows) is { } earlier)
+            return earlier.Answer is RecordedReply recorded ? earlier with { Answer = AnswerOf(recorded) } : earlier;
+        foreach (var key in keys)
+        {
+            if (key.Value.IsExpiredAt(batch.Time.ExpiryTime)) key.Set(new StrongValue(key.Value.Version + 1, Exists: false));
+        }
+        var changes = new StrongValue?[keys.Length];
+        if (TryDecide(batch, stored, keys, changes) is not { } decision) return LogResult.NotDone(CommandFailure.OverBudget);
+        return Commit(batch, call, keys, changes, decision);
+    }
+
+    /// <summary>Computes the reply and the changes.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="keys">The keys, none of them expired. It must not change them.</param>
+    /// <param name="changes">Receives the new values, with their versions; left null for keys that do not change.</param>
+    protected abstract StrongDecision Decide(BatchContext batch, IReadOnlyList<StrongKey> keys, StrongValue?[] changes);
+
+    /// <summary>Returns the answer to a request that an earlier attempt has applied.</summary>
+    protected virtual object AnswerOf(RecordedReply recorded) => recorded.Reply;
+
+    /// <summary>Returns the version below which a key's next one must not be.</summary>
+    protected static ulong FloorOf(BatchContext batch, in StrongValue value) => value.Version == 0 ? batch.Keys.Floor : 0;
+
+    private static object? Postponement(BatchContext batch, StrongBucketKeys stored, StrongKey[] keys)
+    {
+        if (batch.Ring.IsMigrating && stored.Imported is var cursor
+            && keys.Where(key => !key.HasRecord && !cursor.Covers(key.Name)).Select(key => key.Name).ToList() is [_, ..] missing)
+            return new Postponed.UntilImported(stored.Rows.Bucket, missing);
+        foreach (var key in keys)
+        {
+            if (batch.Time.Majority.IsExpiryUncertain(key.Value.ExpiresAt, batch.Time.WallMilliseconds))
+                return Postponed.UntilClocksAreKnown.Instance;
+        }
+        return null;
+    }
+
+    /// <summary>Returns null if the request reads or writes too much.</summary>
+    private StrongDecision? TryDecide(BatchContext batch, StrongBucketKeys stored, StrongKey[] keys, StrongValue?[] changes)
+    {
+        PageReadBudget? budget = null;
+        foreach (var key in keys) key.LargeCells?.Pages?.ReadBudget = budget ??= new PageReadBudget(CommandBatch.MaxRead);
+        try
+        {
+            var (decision, written) = (Decide(batch, keys, changes), 0L);
+            for (var i = 0; i < keys.Length; i++)
+            {
+                if (changes[i] is not { } change) continue;
+                if ((written += keys[i].BytesToWrite(change)) > MaxWrittenBytes) return null;
+                changes[i] = keys[i].Detached(change);
+            }
+            stored.Pages.ThrowIfFailed();
+            batch.Charge(written + decision.Reply.Length);
+            return decision;
+        }
+        catch (CellsException unread)
+        {
+            stored.Pages.ThrowIfFailed();
+            return unread.Problem == CellsProblem.OverBudget ? null : throw new RowsUnavailableException(RowsProblem.Damaged);
+        }
+        finally
+        {
+            foreach (var key in keys) key.LargeCells?.Pages?.ReadBudget = null;
+        }
+    }
+
+    private LogResult Commit(
+        BatchContext batch, in CallIdentity call, StrongKey[] keys, StrongValue?[] changes, StrongDecision decision)
+    {
+        var isChanged = false;
+        for (var i = 0; i < keys.Length; i++)
+        {
+            if (changes[i] is not { } change) continue;
+            keys[i].Set(change.Exists ? change : new StrongValue(change.Version, Exists: false));
+            isChanged = true;
+        }
+        if (!isChanged && (IsRead || !call.MayHaveRun || !decision.IsRecordable)) return LogResult.Done(decision.Answer);
+        var first = keys[0];
+        var version = Math.Max(first.Value.Version, 1);
+        first.Set(first.Value);
+        first.Replies.Record(call, version, decision.Reply, batch);
+        return LogResult.Done(decision.Answer) with { Version = version };
+    }
+}
+
+/// <param name="Answer">The answer to the requester.</param>
+/// <param name="Reply">The encoded reply that is recorded for repetitions.</param>
+internal readonly record struct StrongDecision(object Answer, ReadOnlyMemory<byte> Reply)
+{
+    /// <summary>Whether the answer can be rebuilt from the record even if the request changed nothing.</summary>
+    public bool IsRecordable { get; init; } = true;
+
+    public static StrongDecision Of(ReadOnlyMemory<byte> reply) => new(reply, reply);
+}

@@ -1,0 +1,105 @@
+using KvStore.Core.Cells;
+using KvStore.Core.Counting;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.Strong;
+
+/// <summary>
+/// One strong key during a batch: its stored record, and its value after the calls so far. Owned by a <see cref="StrongKeySet"/>.
+/// <para>Invariant: the record, the pages, the due entry and the bucket's totals change in one batch.</para>
+/// </summary>
+internal sealed class StrongKey
+{
+    private readonly BucketRows _bucket;
+    private readonly RowPages _pages;
+    private readonly byte[] _row;
+    private readonly StrongValue _stored;
+    private readonly long _storedDueAt;
+
+    public StrongKey(Key name, BucketRows bucket, BatchContext batch, RowPages pages)
+    {
+        (Name, _bucket, _pages, _row) = (name, bucket, pages, bucket.Record(name));
+        HasRecord = batch.Rows.TryGet(_row, out var bytes);
+        batch.BytesRead += bytes.Length;
+        var record = HasRecord
+            ? StrongRecord.Decode(bytes, cells => cells.On(pages, new BucketKey(bucket.Bucket.Name, name)))
+            : new StrongRecord(default, new RecentReplies());
+        (_stored, _storedDueAt, Value, Replies) = (record.Value, HasRecord ? record.DueAt : 0, record.Value, record.Replies);
+    }
+
+    public Key Name { get; }
+
+    public StrongValue Value { get; private set; }
+
+    public RecentReplies Replies { get; private set; }
+
+    /// <summary>Whether the key has a record, which may be a tombstone, after the calls so far.</summary>
+    public bool HasRecord { get; private set; }
+
+    public bool IsChanged { get; private set; }
+
+    /// <summary>The stored cells of a large object, or null.</summary>
+    public CellMap? LargeCells => _stored.Members?.Cells is { IsLarge: true } cells ? cells : null;
+
+    /// <summary>Returns the number of bytes that a new value of this key adds to the batch.</summary>
+    public long BytesToWrite(in StrongValue value) =>
+        Name.Length + (value.Members is { } members ? members.BytesToWriteOn(LargeCells ?? CellMap.None) : value.Bytes.Length);
+
+    /// <summary>
+    /// Returns the value in a form that this key can store. The members of another key's large object are read now, because its
+    /// pages may be gone when the batch is written.
+    /// </summary>
+    public StrongValue Detached(in StrongValue value) =>
+        value.Members is { Cells.IsLarge: true } members && members.Origin != LargeCells
+            ? value with { Members = Members.OfSorted(members.Type, members.From(0)) }
+            : value;
+
+    public void Set(in StrongValue value, RecentReplies? replies = null) =>
+        (Value, Replies, HasRecord, IsChanged) = (value, replies ?? Replies, true, true);
+
+    /// <summary>Removes the tombstone.</summary>
+    public void Forget() => (Value, Replies, HasRecord, IsChanged) = (default, new RecentReplies(), false, true);
+
+    /// <summary>Writes the changes, and returns the change of the bucket's totals.</summary>
+    public KeyTotals Flush(BatchContext batch)
+    {
+        var (rows, value) = (batch.Rows, Value);
+        if (value.Members is not null || LargeCells is not null) value = value with { Members = WritePages(batch) };
+        // A tombstone stays for the whole window, even if its change is recorded with another key of the command.
+        if (!value.Exists) Replies.ChangedAt = Math.Max(Replies.ChangedAt, batch.Time.WallMilliseconds);
+        Replies.Trim(rows);
+        var record = new StrongRecord(value, Replies);
+        if (HasRecord) rows.Put(_row, record.Encode());
+        else rows.Delete(_row);
+
+        var (before, after, dueAt) = (TotalsOf(_stored), TotalsOf(value), HasRecord ? record.DueAt : 0);
+        if (_storedDueAt != 0 && _storedDueAt != dueAt) rows.Delete(_bucket.Due(_storedDueAt, Name));
+        if (dueAt != 0 && (dueAt != _storedDueAt || before != after))
+        {
+            rows.Put(_bucket.Due(dueAt, Name), StrongTotals.Encode(after));
+            batch.SweepBy(dueAt);
+        }
+        return after.Plus(before.Negated());
+    }
+
+    private Members? WritePages(BatchContext batch)
+    {
+        var pages = new PageBatch();
+        var cells = pages.ToStoredForm(
+            LargeCells ?? CellMap.None, Value.Members?.Cells ?? CellMap.None, batch.Options.SmallObjectBytes, NodeId.None);
+        _pages.ThrowIfFailed();
+        if (pages.DeletesFrom is not null) batch.Rows.Delete(_bucket.Pages(Name));
+        foreach (var (page, bytes) in pages.Pages)
+        {
+            if (bytes is null) batch.Rows.Delete(_bucket.Page(Name, page));
+            else batch.Rows.Put(_bucket.Page(Name, page), bytes);
+        }
+        return Value.Members is null ? null : Members.Of(Value.Type, cells);
+    }
+
+    private KeyTotals TotalsOf(in StrongValue value) =>
+        value.Exists ? new KeyTotals(1, Name.Length + value.Size, value.ExpiresAt == 0 ? 0 : 1, Names: 0) : default;
+}

@@ -1,0 +1,70 @@
+using KvStore.Core.Counting;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.Strong;
+
+/// <summary>The strong keys that one batch has read, by bucket. Owned by its <see cref="BatchContext"/>.</summary>
+internal sealed class StrongKeySet(BatchContext batch)
+{
+    private readonly List<StrongBucketKeys> _buckets = [];
+    private ulong? _floor;
+
+    /// <summary>The highest version that was removed from the partition. A key at version 0 continues above it.</summary>
+    public ulong Floor => _floor ??=
+        batch.Rows.TryGet(RowKeys.VersionFloor, out var stored) ? RowKeys.ReadNumber(stored.ToArray(), 0) : 0;
+
+    /// <summary>Returns the keys of a bucket, or null if the batch's ring has no such strong bucket.</summary>
+    public StrongBucketKeys? In(BucketName name)
+    {
+        foreach (var known in _buckets)
+        {
+            if (known.Rows.Bucket.Name == name) return known;
+        }
+        if (batch.Ring.Buckets.Find(name) is not { IsStrong: true } bucket) return null;
+        _buckets.Add(new StrongBucketKeys(new BucketRows(bucket), batch));
+        return _buckets[^1];
+    }
+
+    public void RaiseFloor(ulong version)
+    {
+        if (version <= Floor) return;
+        _floor = version;
+        batch.Rows.Put(RowKeys.VersionFloor, RowKeys.BigEndian(version));
+    }
+
+    public void Flush()
+    {
+        foreach (var bucket in _buckets) bucket.Flush();
+    }
+}
+
+/// <summary>The keys of one strong bucket that a batch has read.</summary>
+internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
+{
+    private readonly Dictionary<Key, StrongKey> _keys = [];
+
+    public BucketRows Rows => rows;
+
+    public RowPages Pages { get; } = new(batch.Rows, rows);
+
+    /// <summary>How far the bucket's registers have been imported into this partition.</summary>
+    public ImportCursor Imported =>
+        batch.Ring.IsMigratingBucket(rows.Bucket) ? ImportCursor.Of(batch.Rows, rows) : ImportCursor.Done;
+
+    /// <summary>Returns a key as it is stored, or as earlier calls of the batch left it. Its value may have expired.</summary>
+    public StrongKey this[Key name] => _keys.TryGetValue(name, out var known)
+        ? known
+        : _keys[name] = new StrongKey(name, rows, batch, Pages);
+
+    public void Flush()
+    {
+        KeyTotals change = default;
+        foreach (var key in _keys.Values)
+        {
+            if (key.IsChanged) change = change.Plus(key.Flush(batch));
+        }
+        if (change != default) batch.Rows.Put(rows.Totals, StrongTotals.Encode(StrongTotals.Of(batch.Rows, rows).Plus(change)));
+    }
+}

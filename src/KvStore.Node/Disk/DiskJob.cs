@@ -1,0 +1,54 @@
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Storage;
+using KvStore.Wire;
+
+namespace KvStore.Node.Disk;
+
+/// <summary>
+/// Reads that may block, for an actor that must not. The storage actor passes the job to a reader or a scanner, which runs it and
+/// sends its result to the requester.
+/// </summary>
+/// <param name="replyTo">The requester.</param>
+/// <param name="partition">Selects the reader or scanner.</param>
+internal abstract class DiskJob(IActorRef replyTo, PartitionId partition) : ILocalMessage
+{
+    public IActorRef ReplyTo => replyTo;
+
+    public PartitionId Partition => partition;
+
+    /// <summary>Whether it reads ranges. Reads of single records never wait behind such a job.</summary>
+    public virtual bool Scans => true;
+
+    /// <summary>Whether it reads a snapshot that has the requester's earlier writes, and none of its later ones.</summary>
+    public virtual bool NeedsSnapshot => false;
+
+    /// <summary>Set by the storage actor, and disposed after the job's last step.</summary>
+    public StoreSnapshot? Snapshot { get; set; }
+
+    /// <summary>
+    /// Runs a step on the current thread, and sends the result or schedules the next step at <paramref name="self"/>.
+    /// </summary>
+    public void Step(NodeDisk disk, IActorRef self)
+    {
+        var (result, backgroundBytes) = (default(object), 0L);
+        try
+        {
+            (result, backgroundBytes) = Run(disk.Store);
+        }
+        finally
+        {
+            if (result != this) Snapshot?.Dispose();
+        }
+        var recipient = result == this ? self : replyTo;
+        var delay = backgroundBytes == 0 ? TimeSpan.Zero : disk.Pace.Take(BackgroundWork.Scan, backgroundBytes);
+        if (delay == TimeSpan.Zero) recipient.Tell(result, ActorRefs.NoSender);
+        else disk.ActorSystem.Scheduler.ScheduleTellOnce(delay, recipient, result, ActorRefs.NoSender);
+    }
+
+    /// <summary>
+    /// Returns the result, or the job itself if it has another step; and the bytes that it has read for work that no client waits
+    /// for. <see cref="BackgroundPace"/> delays the result accordingly.
+    /// </summary>
+    protected abstract (object Result, long BackgroundBytes) Run(LsmStore store);
+}

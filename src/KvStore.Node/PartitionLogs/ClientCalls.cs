@@ -1,0 +1,121 @@
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Core.Coordination;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Registers;
+using KvStore.Core.Strong;
+using KvStore.Node.Coordination;
+using KvStore.Wire;
+
+namespace KvStore.Node.PartitionLogs;
+
+/// <summary>
+/// Translates between clients' requests and the calls of one partition's log. Owned by a <see cref="LogActor"/>.
+/// <para>Invariant: the slot that the coordinator took for a request is released exactly once.</para>
+/// </summary>
+internal sealed class ClientCalls(RequestContext context, Func<TimeSpan> clock)
+{
+    private int _open;
+
+    /// <summary>Returns the call for a request, or null after it has refused the request.</summary>
+    public LogCall? Begin(LogActor.Run run, IActorRef client)
+    {
+        var (request, now) = (run.Request, clock());
+        if (FunctionOf(request, now, out var refusal) is not { } function)
+        {
+            context.LogSlots.Release(1);
+            client.Tell(new ClientProtocol.BadRequest(request.Request, refusal!));
+            return null;
+        }
+        _open++;
+        return new LogCall(function, now + request.Budget)
+        {
+            Identity = request is ClientProtocol.RunCommand command
+                ? new CallIdentity(command.Request, command.Settled, command.IsRepeat)
+                : new CallIdentity(request.Request, Settled: null, ((ClientProtocol.DoRegister)request).IsRepeat),
+            MayRelay = run.MayRelay,
+            Tag = new Requester(client, request, now),
+        };
+    }
+
+    public void Reply(LogCall call, LogResult result)
+    {
+        var (client, request, since) = End(call);
+        if (call.Function is not RowRequest) context.Requests.OnRegister(result.Status, result.Answer, clock() - since);
+        if (result.Answer is TypeMismatch mismatch)
+            client.Tell(ClientProtocol.BadRequest.WrongType(request.Request, mismatch.Type) with { Mismatch = mismatch });
+        else if (request is ClientProtocol.DoRegister) client.Tell(RegisterReply(request, result));
+        else
+            client.Tell(new ClientProtocol.CommandDone(
+                request.Request, result.Status, result.Failure, result.Answer is ReadOnlyMemory<byte> reply ? reply : default));
+    }
+
+    public void Relay(LogEffect.Relay relay)
+    {
+        var (client, request, _) = End(relay.Call);
+        var (budget, isRepeat) = (Times.Longest(relay.Call.Deadline - clock(), TimeSpan.Zero), relay.Call.Identity.MayHaveRun);
+        context.Peers.Link(relay.To).Tell(
+            new LogProtocol.RelayedRequest(request is ClientProtocol.RunCommand command
+                ? command with { Budget = budget, IsRepeat = isRepeat }
+                : (ClientProtocol.DoRegister)request with { Budget = budget, IsRepeat = isRepeat }),
+            client);
+    }
+
+    /// <summary>Releases the slots of the calls that get no reply. Their clients time out.</summary>
+    public void Abandon()
+    {
+        context.LogSlots.Release(_open);
+        _open = 0;
+    }
+
+    private static ClientProtocol.RegisterDone RegisterReply(ClientProtocol.ILeaderRequest request, LogResult result)
+    {
+        var reason = result.Failure switch
+        {
+            CommandFailure.Contention => RegisterFailure.Contention,
+            CommandFailure.StaleRing => RegisterFailure.StaleRing,
+            CommandFailure.Forgotten => RegisterFailure.TooManyChangesSince,
+            _ => RegisterFailure.NoMajority,
+        };
+        return new ClientProtocol.RegisterDone(request.Request, result.Status switch
+        {
+            RequestResult.Done => (RegisterOutcome)result.Answer!,
+            RequestResult.NotDone => new RegisterOutcome.NotDone(reason),
+            RequestResult.Unknown => new RegisterOutcome.Unknown(reason),
+            _ => throw new UnreachableException(),
+        });
+    }
+
+    private IRowFunction? FunctionOf(ClientProtocol.ILeaderRequest request, TimeSpan now, out string? refusal)
+    {
+        refusal = null;
+        if (request is not ClientProtocol.RunCommand run)
+            return new StrongCommand(request.Key, ((ClientProtocol.DoRegister)request).Command);
+        if (RowRequest.IsEncodedIn(run.Invocation))
+        {
+            refusal = "The request is damaged, or exceeds the limits of sorted rows. Nothing was done.";
+            return RowRequest.Decode(run.Invocation);
+        }
+        if (RestoreCodec.TryRead(run.Invocation, out var batch))
+        {
+            refusal = ReceivedRestoreBatch.Refusal(batch, run, context);
+            return refusal is null ? new StrongRestore(run.Key.Bucket, batch) : null;
+        }
+        if (!ReceivedCommand.TryRead(run, now, out var command, out refusal)) return null;
+        var bucket = context.Ring.Buckets.Find(run.Key.Bucket);
+        if (command.Keys.Length == 1
+            || Array.TrueForAll(command.Keys, key => bucket?.KeepsTogether(run.Key.Key, key.Key) != false))
+            return new StrongCommandFunction(command, context, clock);
+        refusal = "The command's keys do not live together. Nothing was done. Give them the same {tag}.";
+        return null;
+    }
+
+    private Requester End(LogCall call)
+    {
+        _open--;
+        context.LogSlots.Release(1);
+        return (Requester)call.Tag!;
+    }
+
+    private sealed record Requester(IActorRef Client, ClientProtocol.ILeaderRequest Request, TimeSpan Since);
+}

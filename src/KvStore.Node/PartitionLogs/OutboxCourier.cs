@@ -1,0 +1,30 @@
+using Akka.Actor;
+using KvStore.Core.PartitionLogs;
+using KvStore.Wire;
+
+namespace KvStore.Node.PartitionLogs;
+
+/// <summary>Sends one log's outbox deliveries through the coordinator. Owned by a <see cref="LogActor"/>.</summary>
+internal sealed class OutboxCourier(LogContext context, IActorRef self, ITimerScheduler timers)
+{
+    private readonly Dictionary<long, OutboxDelivery> _inFlight = [];
+
+    public void Send(OutboxDelivery delivery)
+    {
+        var tag = context.Disk.NextLife();
+        _inFlight.Add(tag, delivery);
+        context.Coordinator()?.Tell(
+            PartitionRequests.To(delivery.Destination, delivery, context.Requests), new TaggedRef(self, tag));
+        timers.StartSingleTimer(tag, new Tagged(tag, new TimedOut()), 2 * context.Requests.Timeouts.Request);
+    }
+
+    /// <summary>Returns the delivery that a reply ends, or null if the reply is not for one.</summary>
+    public (OutboxDelivery Delivery, bool IsDone)? OnReply(Tagged reply)
+    {
+        if (!_inFlight.Remove(reply.Tag, out var delivery)) return null;
+        timers.Cancel(reply.Tag);
+        return (delivery, PartitionRequests.ReplyIn(reply.Answer) is not null);
+    }
+
+    private sealed class TimedOut : ILocalMessage;
+}

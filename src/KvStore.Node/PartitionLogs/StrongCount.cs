@@ -1,0 +1,74 @@
+using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Counting;
+using KvStore.Core.Identity;
+using KvStore.Core.Strong;
+using KvStore.Node.Coordination;
+using KvStore.Node.Counting;
+
+namespace KvStore.Node.PartitionLogs;
+
+/// <summary>
+/// Counts the keys of a strong bucket by asking the leader of each partition. A child of the coordinator that lives for one
+/// request. It replies when it stops, whatever the reason.
+/// </summary>
+internal sealed class StrongCount : ReceiveActor
+{
+    /// <summary>
+    /// During the migration a count makes its partition import all its registers, so fewer are asked at a time.
+    /// </summary>
+    private const int MaxWhileMigrating = 4;
+
+    private readonly RequestContext _context;
+    private readonly BucketName _bucket;
+    private readonly IActorRef _client;
+    private readonly Queue<PartitionId> _unasked;
+    private readonly HashSet<PartitionId> _open;
+    private KeyTotals _sum;
+    private DatabaseSet _vacant = DatabaseSet.All;
+    private int _awaited;
+
+    public StrongCount(RequestContext context, QuorumCount.CountKeys request, IActorRef client)
+    {
+        (_context, _bucket, _client) = (context, request.Bucket, client);
+        _open = [.. request.Among ?? context.Ring.Partitions];
+        _unasked = new Queue<PartitionId>(_open.Order());
+        Receive<Tagged>(OnReply);
+        Receive<ReceiveTimeout>(_ => Context.Stop(Self));
+    }
+
+    public static Props Props(RequestContext context, QuorumCount.CountKeys request, IActorRef client) =>
+        LocalProps.Of(() => new StrongCount(context, request, client));
+
+    protected override void PreStart()
+    {
+        SetReceiveTimeout(2 * _context.Timeouts.Request);
+        AskMore();
+    }
+
+    protected override void PostStop()
+    {
+        Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
+        _client.Tell(new QuorumCount.KeysCounted(_sum, [.. _open.Order()]) { Vacant = _open.Count == 0 ? _vacant : default });
+    }
+
+    private void OnReply(Tagged reply)
+    {
+        _awaited--;
+        if (PartitionRequests.ReplyIn(reply.Answer) is { } bytes && _open.Remove(new PartitionId((int)reply.Tag)))
+        {
+            var (totals, vacant) = CountStrongKeys.ReadReply(bytes);
+            (_sum, _vacant) = (_sum.Plus(totals), _vacant.Intersect(vacant));
+        }
+        AskMore();
+    }
+
+    private void AskMore()
+    {
+        var limit = _context.Ring.IsMigrating ? MaxWhileMigrating : CountOperation.MaxConcurrentPolls;
+        for (; _awaited < limit && _unasked.TryDequeue(out var partition); _awaited++)
+            Context.Parent.Tell(
+                PartitionRequests.To(partition, new CountStrongKeys(_bucket), _context), new TaggedRef(Self, partition.Value));
+        if (_awaited == 0) Context.Stop(Self);
+    }
+}

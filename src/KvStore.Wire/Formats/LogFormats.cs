@@ -1,0 +1,254 @@
+using System.Diagnostics;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Registers;
+using KvStore.Core.Rows;
+using KvStore.Core.Strong;
+
+namespace KvStore.Wire.Formats;
+
+/// <summary>The partition logs, and the migration to them: numbers 120 to 125. Kind numbers are never reused.</summary>
+internal static class LogFormats
+{
+    private const int MaxRowKey = 8 * 1024;
+
+    public static readonly MessageFormat[] All =
+    [
+        new MessageFormat<LogProtocol.LogEnvelope>(
+            120,
+            static (writer, message) =>
+            {
+                writer.Epoch(message.Epoch);
+                writer.Partition(message.Partition);
+                writer.Node(message.From);
+                writer.Step(message.Message);
+            },
+            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Node(), reader.Step())),
+        new MessageFormat<LogProtocol.RelayedRequest>(
+            121,
+            static (writer, message) => writer.Enclosed(message.Request, WireCodec.WriteNumbered),
+            static (ref WireReader reader) => new(reader.Enclosed(WireCodec.ReadRoutable))),
+        .. Inspection(),
+        .. Migration(),
+    ];
+
+    private static IEnumerable<MessageFormat> Inspection() =>
+    [
+        new MessageFormat<LogProtocol.InspectKey>(
+            122,
+            static (writer, message) =>
+            {
+                writer.Epoch(message.Epoch);
+                writer.Partition(message.Partition);
+                writer.Key(message.Key);
+            },
+            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key())),
+        new MessageFormat<LogProtocol.KeyInspected>(
+            123,
+            static (writer, message) =>
+            {
+                writer.Number(message.Slot);
+                writer.Flag(message.IsComplete);
+                writer.Flag(message.Copy is not null);
+                if (message.Copy is not { } copy) return;
+                writer.Number(copy.Version);
+                writer.Flag(copy.Type is not null);
+                if (copy.Type is { } type) writer.Byte((byte)type);
+                writer.Number((ulong)copy.Bytes);
+                writer.Number((ulong)copy.Members);
+                writer.Number(copy.Hash);
+                writer.Bytes(copy.Start.Span);
+                writer.Number((ulong)copy.ChangedAt);
+                writer.Number((ulong)copy.ExpiresAt);
+            },
+            static (ref WireReader reader) => new(
+                reader.Number(), reader.Flag(),
+                reader.Flag()
+                    ? new StrongCopy(
+                        reader.Number(), reader.Flag() ? reader.Choice<ObjectType>() : null, reader.Long(), reader.Long(),
+                        reader.Number(), reader.Bytes(StrongCopy.MaxStartBytes), reader.Long(), reader.Long())
+                    : null)),
+    ];
+
+    private static IEnumerable<MessageFormat> Migration() =>
+    [
+        new MessageFormat<LogProtocol.ExportRegisters>(
+            124,
+            static (writer, message) =>
+            {
+                writer.Epoch(message.Epoch);
+                writer.Partition(message.Partition);
+                writer.Bucket(message.Bucket);
+                writer.Flag(!message.After.IsNone);
+                if (!message.After.IsNone) writer.Bytes(message.After.Span);
+                writer.List([.. message.Keys], static (WireWriter target, Key key) => target.Bytes(key.Span));
+            },
+            static (ref WireReader reader) => new(
+                reader.Epoch(), reader.Partition(), reader.Bucket(), reader.Flag() ? reader.BareKey() : default,
+                reader.List(WireLimits.MaxList, itemSize: 2, static (ref WireReader source) => source.BareKey()))),
+        new MessageFormat<LogProtocol.RegistersExported>(
+            125,
+            static (writer, message) =>
+            {
+                writer.Node(message.Node);
+                writer.List([.. message.Page.Registers], static (WireWriter target, FrozenRegister register) =>
+                {
+                    target.Bytes(register.Key.Span);
+                    target.Ballot(register.Accepted);
+                    target.Value(register.Value);
+                });
+                writer.Flag(message.Page.IsLast);
+                writer.Number(message.Page.VersionFloor);
+            },
+            static (ref WireReader reader) => new(
+                reader.Node(),
+                new RegisterPage(
+                    reader.List(
+                        WireLimits.MaxList, itemSize: 2,
+                        static (ref WireReader source) => new FrozenRegister(source.BareKey(), source.Ballot(), source.Value())),
+                    reader.Flag(), reader.Number()))),
+    ];
+
+    private static void Step(this WireWriter writer, LogMessage message)
+    {
+        switch (message)
+        {
+            case LogMessage.Prepare prepare:
+                writer.Vote(1, prepare.Ballot);
+                break;
+            case LogMessage.Promise promise:
+                writer.Vote(2, promise.Ballot);
+                writer.Position(promise.Applied);
+                writer.Ballot(promise.OpenBallot);
+                writer.Flag(promise.Open is not null);
+                if (promise.Open is { } open) writer.Bytes(open.Encoded.Span);
+                break;
+            case LogMessage.Accept accept:
+                writer.Vote(3, accept.Ballot);
+                writer.Number(accept.Slot);
+                writer.Bytes(accept.Batch.Encoded.Span);
+                writer.Ballot(accept.PreviousChosenAt);
+                writer.Position(accept.KeepAfter);
+                break;
+            case LogMessage.Accepted accepted:
+                writer.Vote(4, accepted.Ballot);
+                writer.Position(accepted.Applied);
+                break;
+            case LogMessage.Confirm confirm:
+                writer.Vote(5, confirm.Ballot);
+                writer.Number(confirm.Round);
+                break;
+            case LogMessage.Confirmed confirmed:
+                writer.Vote(6, confirmed.Ballot);
+                writer.Number(confirmed.Round);
+                break;
+            case LogMessage.Rejected rejected:
+                writer.Vote(7, rejected.Ballot);
+                writer.Ballot(rejected.Promised);
+                break;
+            default:
+                writer.RepairStep(message);
+                break;
+        }
+    }
+
+    private static void RepairStep(this WireWriter writer, LogMessage message)
+    {
+        switch (message)
+        {
+            case LogMessage.Commit commit:
+                writer.Byte(8);
+                writer.Number(commit.Slot);
+                writer.Ballot(commit.ChosenAt);
+                break;
+            case LogMessage.Progress progress:
+                writer.Byte(9);
+                writer.Position(progress.Applied);
+                writer.Flag(progress.IsComplete);
+                break;
+            case LogMessage.Fetch fetch:
+                writer.Byte(10);
+                writer.Position(fetch.After);
+                writer.RowKeyOrNone(fetch.CopyFrom);
+                break;
+            case LogMessage.Fetched fetched:
+                writer.Byte(11);
+                writer.Position(fetched.Start);
+                writer.List([.. fetched.Batches], static (WireWriter target, LogBatch batch) => target.Bytes(batch.Encoded.Span));
+                writer.Number(fetched.SourceSlot);
+                writer.Flag(fetched.Page is not null);
+                if (fetched.Page is not { } page) break;
+                writer.Bytes(page.From);
+                writer.List([.. page.Rows], static (WireWriter target, Row row) =>
+                {
+                    target.Bytes(row.Key);
+                    target.Bytes(row.Value.Span);
+                });
+                writer.RowKeyOrNone(page.Next);
+                break;
+            case LogMessage.Checksum checksum:
+                writer.Byte(12);
+                writer.Number(checksum.Slot);
+                writer.Number(checksum.Hash);
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    private static LogMessage Step(this ref WireReader reader) => reader.Choice(12, first: 1) switch
+    {
+        1 => new LogMessage.Prepare(reader.Ballot()),
+        2 => new LogMessage.Promise(reader.Ballot(), reader.Position(), reader.Ballot(), reader.Flag() ? reader.Batch() : null),
+        3 => new LogMessage.Accept(reader.Ballot(), reader.Number(), reader.Batch(), reader.Ballot(), reader.Position()),
+        4 => new LogMessage.Accepted(reader.Ballot(), reader.Position()),
+        5 => new LogMessage.Confirm(reader.Ballot(), reader.Number()),
+        6 => new LogMessage.Confirmed(reader.Ballot(), reader.Number()),
+        7 => new LogMessage.Rejected(reader.Ballot(), reader.Ballot()),
+        8 => new LogMessage.Commit(reader.Number(), reader.Ballot()),
+        9 => new LogMessage.Progress(reader.Position(), reader.Flag()),
+        10 => new LogMessage.Fetch(reader.Position(), reader.RowKeyOrNone()),
+        11 => new LogMessage.Fetched(
+            reader.Position(), reader.List(WireLimits.MaxPage, itemSize: 2, static (ref WireReader source) => source.Batch()),
+            reader.Number(), reader.Flag() ? reader.Page() : null),
+        _ => new LogMessage.Checksum(reader.Number(), reader.Number()),
+    };
+
+    private static void Vote(this WireWriter writer, byte kind, Ballot ballot)
+    {
+        writer.Byte(kind);
+        writer.Ballot(ballot);
+    }
+
+    private static void Position(this WireWriter writer, LogPosition position)
+    {
+        writer.Number(position.Slot);
+        writer.Number(position.Offset);
+    }
+
+    private static LogPosition Position(this ref WireReader reader) => new(reader.Number(), reader.Number());
+
+    private static void RowKeyOrNone(this WireWriter writer, byte[]? key)
+    {
+        writer.Flag(key is not null);
+        if (key is not null) writer.Bytes(key);
+    }
+
+    private static byte[]? RowKeyOrNone(this ref WireReader reader) => reader.Flag() ? reader.RowKey() : null;
+
+    private static byte[] RowKey(this ref WireReader reader) => reader.Bytes(MaxRowKey).ToArray();
+
+    private static long Long(this ref WireReader reader) => (long)reader.Number(long.MaxValue);
+
+    /// <summary>A member keeps its open batch, which must not keep the link's whole buffer alive.</summary>
+    private static LogBatch Batch(this ref WireReader reader) =>
+        LogBatch.Decode(reader.Bytes(LogBatch.MaxBytes).ToArray()) ?? throw new WireFormatException("a log batch is malformed");
+
+    private static RowPage Page(this ref WireReader reader) => new(
+        reader.RowKey(),
+        reader.List(
+            WireLimits.MaxPage, itemSize: 2,
+            static (ref WireReader source) => new Row(source.RowKey(), source.Bytes(LogBatch.MaxBytes))),
+        reader.RowKeyOrNone());
+}

@@ -1,0 +1,49 @@
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Registers;
+using KvStore.Core.Strong;
+
+namespace KvStore.Wire;
+
+/// <summary>The messages of the partition logs, from cluster version 4.</summary>
+internal static class LogProtocol
+{
+    /// <summary>A message for a node's log of a partition.</summary>
+    public interface IForLog : IWireMessage
+    {
+        /// <summary>The epoch of the sender's ring. The receiver holds the message until it has that ring.</summary>
+        RingEpoch Epoch { get; }
+
+        PartitionId Partition { get; }
+    }
+
+    /// <summary>One step between two members. It has no reply of its own.</summary>
+    public sealed record LogEnvelope(RingEpoch Epoch, PartitionId Partition, NodeId From, LogMessage Message) : IForLog;
+
+    /// <summary>
+    /// A request that a member passes on because it is far behind. It runs at the receiver without a term, and is not passed on
+    /// again. The reply is that of the request.
+    /// </summary>
+    public sealed record RelayedRequest(ClientProtocol.ILeaderRequest Request) : IWireMessage;
+
+    /// <summary>
+    /// Reads one member's copy of a strong key, without a quorum. The reply is <see cref="KeyInspected"/> or a refusal.
+    /// </summary>
+    public sealed record InspectKey(RingEpoch Epoch, PartitionId Partition, BucketKey Key)
+        : IForLog, ReplicaProtocol.IReplicaRequest;
+
+    /// <param name="Slot">The last slot that the member has applied.</param>
+    /// <param name="IsComplete">False while the member takes a copy.</param>
+    /// <param name="Copy">Null if the member has no record of the key.</param>
+    public sealed record KeyInspected(ulong Slot, bool IsComplete, StrongCopy? Copy) : IWireMessage;
+
+    /// <summary>
+    /// Reads frozen registers of a bucket: the named keys, which are sorted, or if there are none, a page of the keys after
+    /// <paramref name="After"/>. The reply is <see cref="RegistersExported"/> or a refusal.
+    /// </summary>
+    public sealed record ExportRegisters(
+        RingEpoch Epoch, PartitionId Partition, BucketName Bucket, Key After, IReadOnlyList<Key> Keys)
+        : ReplicaProtocol.IReplicaRequest;
+
+    public sealed record RegistersExported(NodeId Node, RegisterPage Page) : IWireMessage;
+}

@@ -1,0 +1,136 @@
+using KvStore.Core.Placement;
+using KvStore.Core.SortedRows;
+using KvStore.Core.Tests.Checking;
+
+namespace KvStore.Core.Tests.PartitionLogs;
+
+/// <summary>
+/// Tests transactions over several keys while messages are lost, repeated and delayed, nodes crash and are cut off, disks are
+/// slow, and the partition moves in changes that are also canceled and reversed.
+/// </summary>
+public sealed class LogHistorySpec
+{
+    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 5_000 : 150;
+
+    [Fact]
+    public void Every_history_is_linearizable_and_ends_with_equal_members_and_an_empty_outbox()
+    {
+        var (calls, copies, moves) = (0, 0, 0UL);
+        for (var seed = 0; seed < Seeds; seed++)
+        {
+            try
+            {
+                var (world, history) = Run(seed);
+                (calls, copies, moves) =
+                    (calls + history, copies + world.Nodes.Sum(node => node.Copies), moves + world.Ring.Epoch.Number);
+            }
+            catch (Exception failure)
+            {
+                throw new InvalidOperationException($"seed {seed}", failure);
+            }
+        }
+        Assert.True(
+            calls > Seeds * 50 && copies > Seeds && moves > (ulong)Seeds * 5, $"{calls} calls, {copies} copies, {moves} epochs");
+    }
+
+    [Theory]
+    [Trait("Run", "Planted")]
+    [InlineData("CommitNamesNoBallot")]
+    [InlineData("ReplyWithoutConfirmation")]
+    [InlineData("ReplyBeforeChosen")]
+    [InlineData("AppliedBeforeChosen")]
+    [InlineData("OpenSlotIgnored")]
+    [InlineData("VoteWhileBehind")]
+    [InlineData("CopyLooksComplete")]
+    [InlineData("VoteBeforeSync")]
+    [InlineData("LongReplyNotKept")]
+    [InlineData("MoveWithoutSeal")]
+    [InlineData("DeliveryMarkIgnored")]
+    public void A_planted_bug_is_caught(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(Enumerable.Range(0, 3_000), seed => Record.Exception(() => Run(seed)) is not null);
+    }
+
+    private static (LogWorld World, int Calls) Run(int seed)
+    {
+        var world = new LogWorld(seed) { IsLossy = true };
+        var (history, mover) = (new List<RegisterCall>(), new LogMover(world));
+        var clients = Enumerable.Range(1, 4).Select(session => new LogClient(world, (ulong)session, history)).ToList();
+        // Some logs begin during a move.
+        foreach (var client in clients) world.After(seed % 4 == 0 ? TimeSpan.FromSeconds(1.5) : TimeSpan.Zero, client.Next);
+        for (var step = 0; step < 50; step++)
+        {
+            Disturb(world);
+            if (seed % 3 > 0) Move(world, mover);
+            world.Run(world.Random.NextDouble() * 0.6);
+        }
+
+        world.Heal();
+        clients.ForEach(client => client.IsStopped = true);
+        for (var step = 0; step < 60; step++)
+        {
+            mover.Step();
+            world.Run(0.5);
+        }
+        Assert.True(mover.Phase == MovePhase.None && clients.TrueForAll(client => client.IsIdle), "the log made no progress");
+        var start = world.Now.Ticks;
+        history.Add(
+            RegisterCall.Read(start, start + 1, Transfer.ReadReply(world.Call(world.Members[^1], new Transfer(0))).Number));
+        Assert.Equal(LinearizabilityVerdict.Linearizable, WglChecker.Check(history));
+        Assert.Equal(
+            LogClient.CountIn(world.Call(world.Members[0], new GetRows(LogClient.Counter, [[0]]))), world.Destination.Number);
+        while (world.Members.Any(member => member.Log!.NextTick < world.Now + TimeSpan.FromSeconds(1)
+            || !member.Disk.State!.Accepted.IsNone)
+            && world.Now < TimeSpan.FromSeconds(90))
+            world.Run(0.1);
+        world.AssertMembersAreEqual();
+        Assert.Empty(world.Differences);
+        Assert.All(world.Nodes.Except(world.Members), former => Assert.Empty(former.Disk.Rows));
+        return (world, history.Count);
+    }
+
+    private static void Disturb(LogWorld world)
+    {
+        var (node, other) =
+            (world.Members[world.Random.Next(world.Members.Count)], world.Nodes[world.Random.Next(world.Nodes.Count)]);
+        switch (world.Random.Next(12))
+        {
+            case 0:
+                node.Crash();
+                world.After(world.Delay(TimeSpan.FromSeconds(3)), node.Start);
+                break;
+            case 1:
+                node.Crash();
+                node.Start();
+                break;
+            case 2:
+                world.Isolate(node);
+                break;
+            case 3:
+                world.Cuts.Add((node.Id, other.Id));
+                break;
+            case 4:
+                node.MaxDiskDelay = TimeSpan.FromMilliseconds(world.Random.Next(2) == 0 ? 200 : 5);
+                break;
+            case 5:
+                world.IsDetectorBlind = !world.IsDetectorBlind;
+                break;
+            case 6 or 7 or 8:
+                world.Cuts.Clear();
+                break;
+        }
+        other.Learn(world.Ring);
+    }
+
+    private static void Move(LogWorld world, LogMover mover)
+    {
+        var choice = world.Random.Next(12);
+        if (mover.Phase == MovePhase.None && choice < 6)
+            mover.Begin(world.Nodes.OrderBy(_ => world.Random.Next()).Take(choice == 0 ? 1 : choice == 1 ? 2 : 3)
+                .Select(node => node.Id));
+        else if (choice == 0) mover.Reverse();
+        else if (choice == 1) mover.Cancel();
+        else mover.Step();
+    }
+}

@@ -1,0 +1,35 @@
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Registers;
+
+namespace KvStore.Core.Tests.PartitionLogs;
+
+/// <summary>Tests the rules of a member's vote whose violation needs too many coincidences for a random history.</summary>
+public sealed class LogMemberSpec
+{
+    private readonly LogNode _node = new LogWorld(seed: 1).Members[0];
+    private readonly LogMember _member;
+
+    public LogMemberSpec() =>
+        _member = new LogMember(new LogState(RingEpoch.First), open: null, new LogOptions(), new LogOutput(_node.Id));
+
+    [Fact]
+    public void A_copy_keeps_the_promise()
+    {
+        _member.Promise(_node.Id, BallotOf(round: 9));
+        var start = new LogMessage.Fetched(new LogPosition(50, 500), [], SourceSlot: 50, new RowPage([], [], Next: null));
+        Assert.True(_member.Apply(start, copyFrom: null, keepAfter: default));
+        Assert.Equal((50UL, true), (_member.State.Applied.Slot, _member.Rejects(_node.Id, BallotOf(round: 8), _node.View)));
+    }
+
+    [Fact]
+    public void A_ballot_of_an_earlier_ring_is_rejected_without_any_promise()
+    {
+        var ballot = BallotOf(round: 9);
+        Assert.False(_member.Rejects(_node.Id, ballot, _node.View));
+        _node.Learn(_node.Ring.Next());
+        Assert.True(_member.Rejects(_node.Id, ballot, _node.View));
+    }
+
+    private Ballot BallotOf(ulong round) => new(_node.Ring.Epoch, round, _node.Id, 1);
+}

@@ -1,0 +1,220 @@
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
+using KvStore.Core.Registers;
+using KvStore.Core.Replication;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.Tests.PartitionLogs;
+
+/// <summary>
+/// A node of a <see cref="LogWorld"/>. It drives its log as the actor does, on a disk that loses what is not synced.
+/// </summary>
+internal sealed class LogNode(LogWorld world, NodeId id)
+{
+    /// <summary>
+    /// The versions of the disk that a crash may leave, oldest first. The last has all stores that were issued.
+    /// </summary>
+    private readonly List<MemoryLog> _versions = [MemoryLog.Empty];
+    private readonly Queue<(NodeId From, RingEpoch Epoch, LogMessage Message)> _held = new();
+    private BallotSource _ballots = new(id, 1);
+    private uint _start = 1;
+    private int _session;
+    private TimeSpan _diskFreeAt;
+    private TimeSpan? _tickAt;
+
+    public NodeId Id => id;
+
+    public bool IsUp { get; private set; } = true;
+
+    public Ring Ring { get; private set; } = world.Ring;
+
+    public PartitionLog? Log { get; private set; }
+
+    /// <summary>What a read sees: the stores that have completed.</summary>
+    public MemoryLog Disk { get; private set; } = MemoryLog.Empty;
+
+    public TimeSpan MaxDiskDelay { get; set; } = TimeSpan.FromMilliseconds(5);
+
+    public bool IsDiskFull { get; set; }
+
+    public int Copies { get; private set; }
+
+    public LogView View => new(
+        Ring, world.Partition, new ReplicaTime(world.Now, LogWorld.Epoch + (long)world.Now.TotalMilliseconds),
+        (ulong)world.Random.NextInt64(), other => world.Reaches(id, other))
+    {
+        IsDiskFull = IsDiskFull,
+    };
+
+    /// <param name="keepsAll">Whether only the process fails, so that no write is lost.</param>
+    public void Crash(bool keepsAll = false)
+    {
+        (IsUp, Log, _tickAt, _session) = (false, null, null, _session + 1);
+        _held.Clear();
+        Reset(_versions[keepsAll ? _versions.Count - 1 : world.Random.Next(_versions.Count)]);
+    }
+
+    public void Start()
+    {
+        if (IsUp) return;
+        (IsUp, _ballots) = (true, new BallotSource(id, ++_start));
+        if (Disk.State is { } state) Open(state, state.Accepted.IsNone ? null : Disk.ReadBatch(state.Applied.Slot + 1));
+        Do((log, view) => log.OnTick(view));
+    }
+
+    /// <summary>Changes the disk behind the log's back. No store may be in flight.</summary>
+    public void Reset(MemoryLog disk)
+    {
+        _versions.Clear();
+        _versions.Add(Disk = disk);
+    }
+
+    public void Learn(Ring ring)
+    {
+        if (!IsUp || ring.Epoch <= Ring.Epoch) return;
+        Ring = ring;
+        Do((log, view) => log.OnTick(view));
+        for (var count = _held.Count; count > 0; count--)
+        {
+            var (from, epoch, message) = _held.Dequeue();
+            Receive(from, epoch, message);
+        }
+    }
+
+    public void Receive(NodeId from, RingEpoch epoch, LogMessage message)
+    {
+        if (IsUp && epoch > Ring.Epoch) _held.Enqueue((from, epoch, message));
+        else Do((log, view) => log.OnMessage(from, message, view));
+    }
+
+    public void Call(IRowFunction function, CallIdentity identity, Action<LogResult> reply, bool mayRelay = true)
+    {
+        var call = new LogCall(function, world.Now + LogWorld.Budget) { Identity = identity, MayRelay = mayRelay, Tag = reply };
+        if (!Do((log, view) => log.OnCall(call, view)) && IsUp) reply(call.Failure(CommandFailure.StaleRing));
+    }
+
+    /// <summary>Passes an event to the log. Returns false if the node is down or no member.</summary>
+    public bool Do(Action<PartitionLog, LogView> onEvent)
+    {
+        if (!IsUp) return false;
+        var view = View;
+        if (Log?.IsObsolete(view) == true)
+        {
+            Log.Close(CommandFailure.StaleRing, erase: true);
+            Perform(Log);
+            Log = null;
+        }
+        if (Log is null && view.List.IsPrimary(id)) Open(new LogState(Ring.LogsSince!.Value), open: null);
+        if (Log is not { } log) return false;
+        onEvent(log, view);
+        Perform(log);
+        if (log.NextTick is not { } next || _tickAt <= next) return true;
+        _tickAt = next;
+        Later(Times.Longest(next - world.Now, TimeSpan.FromMilliseconds(1)), log, (current, now) =>
+        {
+            if (_tickAt == next) _tickAt = null;
+            current.OnTick(now);
+        });
+        return true;
+    }
+
+    private void Open(LogState state, LogBatch? open) =>
+        (Log, _tickAt) = (new PartitionLog(state, open, _ballots, new FetchBudget(1), world.Options), null);
+
+    private void Perform(PartitionLog log)
+    {
+        LogEffect[] effects = [.. log.Effects];
+        log.Effects.Clear();
+        foreach (var effect in effects) Perform(log, effect);
+    }
+
+    private void Perform(PartitionLog log, LogEffect effect)
+    {
+        var snapshot = _versions[^1];
+        switch (effect)
+        {
+            case LogEffect.Send send:
+                world.Send(this, send.To, send.Message);
+                break;
+            case LogEffect.Store store:
+                Store(log, store);
+                break;
+            case LogEffect.Evaluate { Evaluation: var evaluation }:
+                Read(log, evaluation, (current, view) =>
+                {
+                    evaluation.Run(Disk);
+                    current.OnEvaluated(evaluation, view);
+                });
+                break;
+            case LogEffect.Serve serve:
+                Read(log, null, (_, _) =>
+                    world.Send(this, serve.To, LogSource.Serve(snapshot, serve.Request, serve.MayBeginCopy, world.Options)));
+                break;
+            case LogEffect.ComputeChecksum { Slot: var slot }:
+                Read(log, null, (current, view) => current.OnChecksum(slot, ChecksumOf(snapshot), view));
+                break;
+            case LogEffect.Reply reply:
+                world.Transmit(() => ((Action<LogResult>)reply.Call.Tag!)(reply.Result));
+                break;
+            case LogEffect.Relay { Call: var call } relay:
+                var identity = new CallIdentity(call.Identity.Request, call.Identity.Settled, call.Identity.MayHaveRun);
+                world.Transmit(
+                    () => world[relay.To].Call(call.Function, identity, (Action<LogResult>)call.Tag!, mayRelay: false));
+                break;
+            case LogEffect.Deliver { Delivery: var delivery }:
+                var isDone = world.Destination.Receive(delivery);
+                Later(world.Delay(TimeSpan.FromMilliseconds(30)), log,
+                    (current, view) => current.OnDelivered(delivery, isDone, view));
+                break;
+            case LogEffect.RefreshRing:
+                world.Transmit(() => Learn(world.Ring));
+                break;
+            case LogEffect.ChecksumsDiffer difference:
+                world.Differences.Add((id, difference.IsOutvoted));
+                break;
+        }
+    }
+
+    private static ulong ChecksumOf(MemoryLog disk)
+    {
+        var checksum = RowChecksum.Start;
+        while (checksum.Next is not null) checksum = checksum.Continue(disk, maxBytes: 300);
+        return checksum.Hash;
+    }
+
+    private void Store(PartitionLog log, LogEffect.Store store)
+    {
+        var (version, session) = (_versions[^1].With(store), _session);
+        if (version.State is { IsComplete: true } state) world.OnApplied(state, version);
+        if (store.Changes.OfType<LogChange.WriteRows>().Any(rows => rows.Writes is [{ Key: [] }, _, ..])) Copies++;
+        _versions.Add(version);
+        _diskFreeAt = Times.Longest(_diskFreeAt, world.Now + world.Delay(MaxDiskDelay));
+        world.After(_diskFreeAt - world.Now, () =>
+        {
+            if (session != _session) return;
+            Disk = version;
+            if (store.Synced) _versions.RemoveRange(0, _versions.FindIndex(other => ReferenceEquals(other, version)));
+            if (Log == log) Do((current, view) => current.OnStored(view));
+        });
+    }
+
+    private void Read(PartitionLog log, BatchEvaluation? evaluation, Action<PartitionLog, LogView> read) =>
+        Later(world.Random.Next(4) == 0 ? world.Delay(MaxDiskDelay) : TimeSpan.Zero, log, (current, view) =>
+        {
+            try
+            {
+                read(current, view);
+            }
+            catch (RowsUnavailableException failure)
+            {
+                current.OnUnreadable(evaluation, failure.Problem, view);
+            }
+        });
+
+    private void Later(TimeSpan delay, PartitionLog log, Action<PartitionLog, LogView> onEvent) => world.After(delay, () =>
+    {
+        if (Log == log) Do(onEvent);
+    });
+}

@@ -1,0 +1,42 @@
+using System.Text;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.Tests.PartitionLogs;
+
+/// <summary>
+/// The other partition of a <see cref="LogWorld"/>. It has one row, and fails if that row's number ever decreases.
+/// </summary>
+internal sealed class OutboxDestination(LogWorld world)
+{
+    public static readonly BucketKey PartitionKey = new(LogWorld.Bucket.Name, Key.Of("elsewhere"));
+    public static readonly byte[] SortKey = [1];
+
+    private MemoryLog _rows = MemoryLog.Empty;
+
+    public long Number => _rows.TryGet(new BucketRows(LogWorld.Bucket).Sorted(PartitionKey.Key, SortKey), out var value)
+        ? long.Parse(Encoding.ASCII.GetString(value.Span))
+        : 0;
+
+    /// <summary>
+    /// Returns whether the source learns that it was applied. In a lossy world it may also arrive late or twice.
+    /// </summary>
+    public bool Receive(OutboxDelivery delivery)
+    {
+        var sent = RowRequest.Decode(delivery.Encode())!;
+        if (world.IsLossy) world.After(world.Delay(TimeSpan.FromSeconds(3)), () => Apply(sent));
+        if (world.IsLossy && world.Random.Next(4) == 0) return false;
+        Apply(sent);
+        return true;
+    }
+
+    private void Apply(RowRequest delivery)
+    {
+        var view = world.Nodes[0].View with { Ring = world.Ring, Partition = world.Ring.PartitionOf(PartitionKey) };
+        var (batch, before) = (new BatchContext(new RowDraft(_rows), view, default, world.Options), Number);
+        delivery.Run(batch, default);
+        _rows = _rows.With(batch.Rows.ToWrites());
+        Assert.True(Number >= before, "an older entry of the outbox was applied after a newer one");
+    }
+}

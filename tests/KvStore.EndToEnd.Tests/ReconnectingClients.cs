@@ -1,0 +1,61 @@
+using System.Net.Sockets;
+
+namespace KvStore.EndToEnd;
+
+/// <summary>Clients that repeat a step, and connect to the next node when they lose their connection. Used by one test.</summary>
+internal sealed class ReconnectingClients : IAsyncDisposable
+{
+    private readonly Task[] _clients;
+    private volatile bool _isStopped;
+    private long _completed;
+
+    /// <param name="ports">The Redis ports of the nodes.</param>
+    /// <param name="count">The number of clients.</param>
+    /// <param name="step">Receives the connection and the client's number. Returns whether all its commands succeeded.</param>
+    public ReconnectingClients(int[] ports, int count, Func<RespClient, int, Task<bool>> step) =>
+        _clients = [.. Enumerable.Range(0, count).Select(client => Task.Run(() => Run(ports, client, step)))];
+
+    public long Completed => Interlocked.Read(ref _completed);
+
+    /// <summary>Waits until this many further steps have succeeded.</summary>
+    public Task Go(int steps)
+    {
+        var target = Completed + steps;
+        return Waiting.Until(
+            async () =>
+            {
+                await Task.WhenAll(_clients.Where(client => client.IsCompleted));
+                return Completed >= target;
+            },
+            $"{steps} more steps have succeeded");
+    }
+
+    /// <summary>Stops the clients, and throws the failed assertion of a step, if any.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _isStopped = true;
+        await Task.WhenAll(_clients);
+    }
+
+    private async Task Run(int[] ports, int client, Func<RespClient, int, Task<bool>> step)
+    {
+        // Limits the rate of attempts at a node that refuses at once.
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        for (var node = client; !_isStopped; node++)
+        {
+            try
+            {
+                using var connection = await RespClient.Connect(ports[node % ports.Length]);
+                while (!_isStopped)
+                {
+                    if (await step(connection, client)) Interlocked.Increment(ref _completed);
+                    else await pace.WaitForNextTickAsync();
+                }
+            }
+            catch (Exception lost) when (lost is IOException or SocketException)
+            {
+                await pace.WaitForNextTickAsync();
+            }
+        }
+    }
+}
