@@ -43,6 +43,18 @@ internal sealed class BenchCluster : IDisposable
         foreach (var node in Nodes) node.WaitUntilReady();
     }
 
+    /// <summary>Tries until every node serves the bucket, because nodes that are ready may not have met yet.</summary>
+    public void CreateBucket()
+    {
+        var (waited, failure) = (Stopwatch.StartNew(), TryCreateBucket());
+        while (Nodes.Select(BucketError).OfType<string>().FirstOrDefault() is { } error)
+        {
+            if (waited.Elapsed > BucketWithin) throw new IOException($"The strong bucket is unavailable: {failure ?? error}");
+            Thread.Sleep(200);
+            if (failure is not null) failure = TryCreateBucket();
+        }
+    }
+
     public void Dispose()
     {
         AppDomain.CurrentDomain.ProcessExit -= KillNodes;
@@ -56,29 +68,17 @@ internal sealed class BenchCluster : IDisposable
         return connection.Use(StrongBucket).Error ?? connection.Increment("ready"u8).Error;
     }
 
-    /// <summary>Tries until every node serves the bucket, because nodes that are ready may not have met yet.</summary>
-    private void CreateBucket()
-    {
-        var (waited, failure) = (Stopwatch.StartNew(), TryCreateBucket());
-        while (Nodes.Select(BucketError).OfType<string>().FirstOrDefault() is { } error)
-        {
-            if (waited.Elapsed > BucketWithin) throw new IOException($"The strong bucket is unavailable: {failure ?? error}");
-            Thread.Sleep(200);
-            if (failure is not null) failure = TryCreateBucket();
-        }
-    }
-
     /// <summary>Returns the reason for a failure, or null.</summary>
     private string? TryCreateBucket()
     {
         try
         {
-            ChildProcess.Execute(
-                "dotnet", Path.Combine(_app, "KvStore.Cli.dll"), "bucket", "create", StrongBucket, "--policy", "strong",
-                "--node", $"{Nodes[0].Web}");
-            return null;
+            using var http = new HttpClient();
+            using var response = http.Send(
+                new HttpRequestMessage(HttpMethod.Put, $"http://{Nodes[0].Web}/v1/buckets/{StrongBucket}?policy=strong"));
+            return response.IsSuccessStatusCode ? null : new StreamReader(response.Content.ReadAsStream()).ReadToEnd();
         }
-        catch (IOException cause)
+        catch (HttpRequestException cause)
         {
             return cause.Message;
         }

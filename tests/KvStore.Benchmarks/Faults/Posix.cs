@@ -6,7 +6,7 @@ namespace KvStore.Benchmarks.Faults;
 /// <summary>Signals, and a sleep that is more precise than a millisecond.</summary>
 internal static partial class Posix
 {
-    public const int SigCont = 18, SigStop = 19;
+    public const int SigKill = 9, SigCont = 18, SigStop = 19;
 
     public static void Signal(Process process, int signal)
     {

@@ -37,6 +37,8 @@ internal sealed class CommandTemplate
     /// <summary>Both commands are sent together, which saves Valkey a round trip.</summary>
     public static CommandTemplate SetAndWait { get; } = new($"SET key:{Key} {Value(Noise)}", "WAIT 1 0");
 
+    public static CommandTemplate IncrementOne { get; } = new("INCR counter");
+
     /// <summary>The writes that are compared with SET. Each has keys of its own.</summary>
     public static IReadOnlyList<CommandTemplate> OtherWrites { get; } =
     [
@@ -52,11 +54,14 @@ internal sealed class CommandTemplate
 
     public int Length => _bytes.Length;
 
+    /// <summary>Overwrites a field of one hash. The key's digits choose the field.</summary>
+    public static CommandTemplate SetField(string hash) => new($"HSET {hash} {Key} 1{Noise}");
+
     /// <summary>Writes one request of <see cref="Length"/> bytes.</summary>
     public void Write(Span<byte> output, int key, ulong random)
     {
         _bytes.CopyTo(output);
-        WriteDigits(output.Slice(_keyAt, Key.Length), (uint)key);
+        if (_keyAt >= 0) WriteDigits(output.Slice(_keyAt, Key.Length), (uint)key);
         if (_noiseAt >= 0) WriteDigits(output.Slice(_noiseAt, Noise.Length), (uint)(random >> 32));
         if (_memberAt >= 0) output[_memberAt] = (byte)('0' + random % Members);
     }

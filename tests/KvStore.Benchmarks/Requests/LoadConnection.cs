@@ -25,9 +25,14 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
 
     public Socket Socket { get; } = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 
-    public void Connect()
+    public void Connect(string? bucket)
     {
         Socket.Connect(endpoint);
+        if (bucket is not null)
+        {
+            Socket.Send(Encoding.ASCII.GetBytes($"KV.USE {bucket}\r\n"));
+            if (Socket.Receive(_input) == 0 || _input[0] != '+') throw new IOException($"{endpoint} has no bucket '{bucket}'.");
+        }
         Socket.Blocking = false;
     }
 

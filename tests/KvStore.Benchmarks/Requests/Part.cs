@@ -5,6 +5,8 @@ internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedC
 {
     public static Part Release { get; } = new("release", ReleasePart.Print, UsesSharedCluster: true);
 
+    public static Part Strong { get; } = new("strong", StrongPart.Print);
+
     /// <summary>In the order in which they run. The commands add keys to the shared cluster, so they use it last.</summary>
     public static IReadOnlyList<Part> All { get; } =
     [
@@ -12,6 +14,7 @@ internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedC
         new("valkey", ValkeyPart.Print, UsesSharedCluster: true),
         new("commands", CommandsPart.Print, UsesSharedCluster: true),
         new("kvrocks", KvrocksPart.Print),
+        Strong,
         new("idle", IdlePart.Print),
         new("stages", StagesPart.Print),
     ];

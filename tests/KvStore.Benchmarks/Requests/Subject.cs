@@ -24,10 +24,10 @@ internal sealed class Subject(
     public static Subject Of(string name, RequestsPlan plan, BenchCluster cluster) =>
         new(name, plan, cluster.Endpoints, [.. cluster.Nodes.Select(node => node.ProcessId)], cluster.Nodes);
 
-    public void WriteEachKey(CommandTemplate write)
+    public void WriteEachKey(CommandTemplate write, string? bucket = null)
     {
         Console.Error.WriteLine($"{name}: {write.Name} of {plan.Keys:N0} keys");
-        using var loop = Connect(Workload.Pipelined.Only(write));
+        using var loop = Connect(Workload.Pipelined.Only(write) with { Bucket = bucket });
         loop.WriteEachKey();
     }
 
@@ -72,5 +72,6 @@ internal sealed class Subject(
         return text;
     }
 
-    private LoadLoop Connect(Workload workload) => new(endpoints, workload, plan.Keys, code => CountErrors(code, 1));
+    private LoadLoop Connect(Workload workload) =>
+        new(endpoints, workload, workload.Keys ?? plan.Keys, code => CountErrors(code, 1));
 }

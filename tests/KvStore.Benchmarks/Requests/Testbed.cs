@@ -8,7 +8,7 @@ namespace KvStore.Benchmarks.Requests;
 
 /// <summary>
 /// Starts the servers of the parts. It owns one warm cluster of this build, which several parts share. A part owns the other
-/// servers that it asks for, and has at most one other cluster at a time.
+/// servers that it asks for, and has at most two clusters at a time, including the shared one.
 /// </summary>
 internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
 {
@@ -44,6 +44,16 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
 
     public BenchCluster StartCluster(string app, int size, string settings = "") =>
         Start(new NodeSetup(app) { Settings = settings }, size, plan.PortOffset + PortDistance);
+
+    /// <summary>Starts three nodes on the ports of the shared cluster, for a part that does not use that one.</summary>
+    public BenchCluster StartSecondCluster(string app) => Start(new NodeSetup(app), 3, plan.PortOffset);
+
+    public EtcdCluster StartEtcd(string program)
+    {
+        var first = 6379 + plan.PortOffset + 2 * PortDistance;
+        RequireFree(Enumerable.Range(first, 6).Select(port => new IPEndPoint(IPAddress.Loopback, port)));
+        return new EtcdCluster(program, Path.Combine(directory, "etcd"), first);
+    }
 
     /// <summary>Writes the keys to a new cluster, and warms it up with GET and SET.</summary>
     public Subject Warm(string name, BenchCluster cluster)

@@ -13,6 +13,12 @@ internal sealed record Workload(int Connections, int Depth, int ReadPercent)
 
     public CommandTemplate Write { get; init; } = CommandTemplate.Set;
 
+    /// <summary>The bucket; null for the default one.</summary>
+    public string? Bucket { get; init; }
+
+    /// <summary>Replaces the plan's number of keys.</summary>
+    public int? Keys { get; init; }
+
     public string Title =>
         $"{Connections} connection{(Connections == 1 ? "" : "s")}{(Depth == 1 ? "" : $" with {Depth} pipelined")}, "
         + $"{ReadPercent} % reads";

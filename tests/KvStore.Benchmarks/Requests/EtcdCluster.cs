@@ -1,0 +1,131 @@
+using System.Buffers.Binary;
+using System.Diagnostics;
+using System.Net;
+using System.Text;
+using KvStore.Benchmarks.Engine;
+using KvStore.Benchmarks.Load;
+
+namespace KvStore.Benchmarks.Requests;
+
+/// <summary>
+/// Three members of etcd at their default settings, which sync each write and serve linearizable reads, and a load for them. The
+/// load calls the gRPC methods Put and Range. Each of its callers is a stream on one connection to a member, as in etcd's client.
+/// </summary>
+internal sealed class EtcdCluster : IDisposable
+{
+    private const int Members = 3;
+
+    private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(30);
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly Process[] _members;
+    private readonly string[] _urls;
+    private readonly string _directory;
+
+    /// <param name="program">The path of etcd.</param>
+    /// <param name="directory">The folder for the members' data.</param>
+    /// <param name="firstPort">The first of six ports.</param>
+    public EtcdCluster(string program, string directory, int firstPort)
+    {
+        string UrlOf(int number) => $"http://{IPAddress.Loopback}:{firstPort + number}";
+        var all = string.Join(',', Enumerable.Range(0, Members).Select(i => $"m{i}={UrlOf(Members + i)}"));
+        (_directory, _urls) = (directory, [.. Enumerable.Range(0, Members).Select(UrlOf)]);
+        _members =
+        [
+            .. Enumerable.Range(0, Members).Select(i => ChildProcess.Start(
+                program, "--name", $"m{i}", "--data-dir", $"{directory}/m{i}", "--initial-cluster", all,
+                "--listen-client-urls", UrlOf(i), "--advertise-client-urls", UrlOf(i),
+                "--listen-peer-urls", UrlOf(Members + i), "--initial-advertise-peer-urls", UrlOf(Members + i))),
+        ];
+        AppDomain.CurrentDomain.ProcessExit += Kill;
+        foreach (var member in _members) member.BeginErrorReadLine();
+    }
+
+    public IReadOnlyList<int> ProcessIds => [.. _members.Select(member => member.Id)];
+
+    /// <summary>Waits for the members, and writes each key once.</summary>
+    public void Fill(int keys)
+    {
+        for (var waited = Stopwatch.StartNew(); !Call(0, key: 0, isRead: false).Result; Thread.Sleep(200))
+        {
+            if (waited.Elapsed > ReadyWithin) throw new IOException("etcd did not start.");
+        }
+        var next = -1;
+        Run(callers: 256, _ => Interlocked.Increment(ref next) is var key && key < keys ? (key, false) : null, _ => { });
+    }
+
+    public LoadResult RunFor(Workload workload, int keys, int seconds, Action<long> onErrors)
+    {
+        var clock = Stopwatch.StartNew();
+        var randoms = Enumerable.Range(1, workload.Connections).Select(i => new BenchRandom((ulong)(clock.ElapsedTicks + i)))
+            .ToArray();
+        return Run(
+            workload.Connections,
+            caller => clock.Elapsed.TotalSeconds < seconds
+                ? ((int)randoms[caller].Below(keys), randoms[caller].Below(100) < workload.ReadPercent)
+                : null,
+            onErrors);
+    }
+
+    public void Dispose()
+    {
+        AppDomain.CurrentDomain.ProcessExit -= Kill;
+        Kill(this, EventArgs.Empty);
+        _http.Dispose();
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    /// <summary>Encodes a request: field 1 is the key, and field 2 the value of a put. Both are shorter than 128 bytes.</summary>
+    private static byte[] MessageOf(int key, bool isRead)
+    {
+        byte[] value = isRead ? [] : [0x12, CommandTemplate.ValueBytes, .. new byte[CommandTemplate.ValueBytes]];
+        byte[] message = [0, 0, 0, 0, 0, 0x0A, 12, .. Encoding.ASCII.GetBytes($"key:{key:D8}"), .. value];
+        BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(1), message.Length - 5);
+        return message;
+    }
+
+    private LoadResult Run(int callers, Func<int, (int Key, bool IsRead)?> next, Action<long> onErrors)
+    {
+        var (latencies, clock, errors) = (new LatencyHistogram(), Stopwatch.StartNew(), 0L);
+        Task.WaitAll(Enumerable.Range(0, callers).Select(async caller =>
+        {
+            while (next(caller) is var (key, isRead))
+            {
+                var sent = Stopwatch.GetTimestamp();
+                if (!await Call(caller % Members, key, isRead)) Interlocked.Increment(ref errors);
+                else lock (latencies) latencies.Add((long)Stopwatch.GetElapsedTime(sent).TotalNanoseconds);
+            }
+        }));
+        if (errors > 0) onErrors(errors);
+        return new LoadResult(latencies.Count, clock.Elapsed.TotalSeconds, latencies.Percentile(0.99) / 1e6);
+    }
+
+    private async Task<bool> Call(int member, int key, bool isRead)
+    {
+        using var request = new HttpRequestMessage(
+            HttpMethod.Post, $"{_urls[member]}/etcdserverpb.KV/{(isRead ? "Range" : "Put")}")
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = new ByteArrayContent(MessageOf(key, isRead)) { Headers = { ContentType = new("application/grpc") } },
+        };
+        try
+        {
+            using var response = await _http.SendAsync(request);
+            return response.TrailingHeaders.TryGetValues("grpc-status", out var status) && status.Single() == "0";
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
+
+    private void Kill(object? sender, EventArgs arguments)
+    {
+        foreach (var member in _members)
+        {
+            member.Kill();
+            member.WaitForExit();
+        }
+    }
+}
