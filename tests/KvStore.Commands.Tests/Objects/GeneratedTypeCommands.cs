@@ -6,8 +6,7 @@ namespace KvStore.Commands.Tests.Objects;
 /// </summary>
 /// <param name="random">A seeded generator.</param>
 /// <param name="tag">The hash tag that groups the keys and separates them from those of other seeds.</param>
-/// <param name="hasOneKey">Whether all keys of a command are the same, as a strong bucket requires.</param>
-internal sealed class GeneratedTypeCommands(Random random, string tag, bool hasOneKey = false)
+internal sealed class GeneratedTypeCommands(Random random, string tag)
 {
     /// <summary>
     /// Command templates. Keys H, L, S, Z and T usually have one type, K has any, and X is a sorted set with one score. Lowercase
@@ -52,8 +51,6 @@ internal sealed class GeneratedTypeCommands(Random random, string tag, bool hasO
         "0x1.8p3", "0x", " 1", "1 ", "", "+2", "-0", "x", "123456789012345678901234567890", "1e+",
     ];
 
-    private string? _onlyKey;
-
     public IEnumerable<string> Keys => "HLSZT".SelectMany(type => new[] { KeyOf(type, 0), KeyOf(type, 1) }).Append(KeyOf('X', 0));
 
     /// <summary>Fills the keys. A large object has more than 16 KiB.</summary>
@@ -77,7 +74,6 @@ internal sealed class GeneratedTypeCommands(Random random, string tag, bool hasO
 
     public string[] Next()
     {
-        _onlyKey = null;
         string[] command = [.. Pick(Forms).Split(' ').SelectMany(part =>
             Enumerable.Range(0, part[0] == '?' ? random.GetItems([0, 0, 0, 1, 1, 1, 2, 3], 1)[0] : 1)
                 .SelectMany(_ => Pick(part.TrimStart('?').Split('|')).Split(',').Select(Word)))];
@@ -91,10 +87,9 @@ internal sealed class GeneratedTypeCommands(Random random, string tag, bool hasO
 
     private string Word(string form) => form switch
     {
-        "H" or "L" or "S" or "Z" or "T" or "K" or "X" when hasOneKey && _onlyKey is not null => _onlyKey,
         "H" or "L" or "S" or "Z" or "T" or "K" =>
-            _onlyKey = KeyOf(form == "K" || random.Next(15) == 0 ? "HLSZT"[random.Next(5)] : form[0], random.Next(2)),
-        "X" => _onlyKey = KeyOf('X', 0),
+            KeyOf(form == "K" || random.Next(15) == 0 ? "HLSZT"[random.Next(5)] : form[0], random.Next(2)),
+        "X" => KeyOf('X', 0),
         "m" => Pick(["a", "b", "c", "ab", "B", "", "1", "2", "-3", "10", "2.5", "\u00ff"]),
         "v" => Word(Pick(["m", "i", "f"])),
         "t" => new string(random.GetItems<char>("abc", random.Next(20))),

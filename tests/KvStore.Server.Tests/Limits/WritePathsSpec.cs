@@ -24,7 +24,7 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
     private static readonly string[] MemberPaths = ["HSET", "RPUSH", "SADD", "ZADD", "HTTP field"];
 
     public static TheoryData<string, string> UserBuckets =>
-        Matrix(("default", [.. StringPaths, .. MemberPaths]), ("strong", StringPaths));
+        Matrix(("default", [.. StringPaths, .. MemberPaths]), ("strong", [.. StringPaths, .. MemberPaths]));
 
     public static TheoryData<string, string> InternalBuckets =>
         Matrix(("kv.functions", [.. StringPaths, .. MemberPaths, "import"]), ("kv.restore", ["SET", "HSET", "import"]));

@@ -7,6 +7,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Restoring;
@@ -43,7 +44,8 @@ public sealed class LimitsDocumentSpec
         ("key", $"{Number(Key.MaxLength)} bytes, at least 1", Error),
         ("value", $"{Bytes(Default("limits.value-bytes"))} (`kv-store.limits.value-bytes`, "
             + $"up to {Bytes(LimitSettings.LargestString)})", Error),
-        ("object in a strong bucket", AsValue, Error),
+        ("values that one request loads in a strong bucket", Bytes(CommandBatch.MaxRead), Error),
+        ("changes of one request in a strong bucket", $"{Bytes(LogBatch.MaxBytes)}, including the pages of objects", Error),
         ("siblings of a key", Number(Replica.MaxSiblings),
             "the write is refused. Read the key with `KV.GET`, merge the values, and write with the context"),
         ("total size of a key's siblings", Bytes(Replica.MaxObjectBytes),

@@ -26,10 +26,10 @@ public sealed class GeneratedTransactionsSpec(RespNode node) : IClassFixture<Res
     private static readonly string[] Values = ["0", "7", "-3", "abc", "9223372036854775807"];
 
     [Theory]
-    [InlineData("default", 3, "2")]
-    [InlineData(RespNode.Together, 3, "3")]
-    [InlineData(RespNode.Strong, 1, "2")]
-    public async Task Generated_transactions_give_the_same_replies_as_redis_server(string bucket, int keys, string protocol)
+    [InlineData("default", "2")]
+    [InlineData(RespNode.Together, "3")]
+    [InlineData(RespNode.Strong, "2")]
+    public async Task Generated_transactions_give_the_same_replies_as_redis_server(string bucket, string protocol)
     {
         using var server = await RedisServer.Start();
         using RawRedis theirs = new(server.Port), ours = new(node.Port.Port);
@@ -41,7 +41,7 @@ public sealed class GeneratedTransactionsSpec(RespNode node) : IClassFixture<Res
             var random = new Random(seed);
             string[][] commands = [.. Lines(random).Select(line => line.Split(' ').Select(word => word switch
             {
-                "K" => $"{{{seed / 10}}}{random.Next(keys)}",
+                "K" => $"{{{seed / 10}}}{random.Next(3)}",
                 "V" => Values[random.Next(Values.Length)],
                 _ => word,
             }).ToArray())];

@@ -32,7 +32,7 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
         IEnumerable<string> Differences(int seed)
         {
             var random = new Random(seed);
-            var generated = new GeneratedTypeCommands(random, $"{seed}", hasOneKey: bucket == RespNode.Strong);
+            var generated = new GeneratedTypeCommands(random, $"{seed}");
             return
                 from command in generated
                     .Fill(isLarge: seed % 5 == 0)
