@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
@@ -198,13 +199,22 @@ internal sealed class LogActor : UntypedActor, IWithTimers
 
     private void OnCall(LogCall call)
     {
-        if (_log is not null && !(call.Function.MayStoreValue && _context.Requests.LacksDiskSpace(_view.List, _view.IsDiskFull)))
-            _log.OnCall(call, _view);
-        else if (_isUnreadable && call.MayRelay
-            && _view.List.Primaries.FirstOrDefault(node => node != Me && _isReachable(node)) is { IsNone: false } other)
+        if ((_isUnreadable || _view.IsDiskFull) && call.MayRelay && Substitute() is { } other)
             _clients.Relay(new LogEffect.Relay(call, other));
-        else _clients.Reply(
-            call, call.Failure(_log is null && !_isUnreadable ? CommandFailure.StaleRing : CommandFailure.TooFewPrimaries));
+        else if (_log is null)
+            _clients.Reply(call, call.Failure(_isUnreadable ? CommandFailure.TooFewPrimaries : CommandFailure.StaleRing));
+        else if (call.Function.MayStoreValue && _context.Requests.LacksDiskSpace(_view.List, _view.IsDiskFull))
+            _clients.Reply(call, call.Failure(CommandFailure.TooFewPrimaries));
+        else _log.OnCall(call, _view);
+    }
+
+    /// <summary>Returns a primary that can lead without this node's vote, or null.</summary>
+    private NodeId? Substitute()
+    {
+        var others = _view.List.Primaries.Where(node => node != Me && _isReachable(node)).ToList();
+        var slow = _context.Requests.Peers.Health.Slow;
+        if (!_isUnreadable) others.RemoveAll(node => slow.GetValueOrDefault(node) == SlowReason.DiskFull);
+        return others.Count > _view.List.Primaries.Length / 2 ? others[0] : null;
     }
 
     private void OnInspect(BucketKey key, IActorRef requester)
