@@ -178,7 +178,7 @@ export async function storedValues(site) {
     await type('New value', 'mine');
     await press('Save');
     await told(/was written/);
-    await sees(/version \d+, ballot/, card('Copies'));
+    await sees(/version \d+, log at slot/, card('Copies'));
     assert.equal(await (await fetch(url('door', 'locks'))).text(), 'mine');
     await open('keyring');
     await change('New set', { Member: 'brass' }, 'Add');
