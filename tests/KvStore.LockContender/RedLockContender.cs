@@ -22,10 +22,15 @@ internal sealed class RedLockContender(string mode, ConnectionMultiplexer redis)
             if (!held.IsAcquired) return;
             var from = Now;
             var until = ++_taken % 16 == 3 ? from + 1.1 * Lease : from;
-            do await work.WaitForNextTickAsync();
+            var isExtended = false;
+            do
+            {
+                await work.WaitForNextTickAsync();
+                // The library's extension also takes a lock that has expired, so only one within the first lease counts.
+                isExtended |= held.ExtendCount > 0 && Now < asked + 0.95 * Lease;
+            }
             while (Now < until);
             // The library requests the first extension after half a lease.
-            var isExtended = held.ExtendCount > 0;
             LogHeld(from, isExtended ? asked + Lease / 2 : asked);
             if (isExtended) Say("extended");
         }
