@@ -16,6 +16,7 @@ public sealed class JsonOutputSpec
     [InlineData(ExitCode.Usage, "Required argument missing", "put")]
     [InlineData(ExitCode.Usage, "--node must be HOST:PORT", "ring", "--node", "nonsense")]
     [InlineData(ExitCode.Usage, "--nodes must be 1 to 20", "up", "--nodes", "99")]
+    [InlineData(ExitCode.Usage, "--policy must be siblings, lww or strong", "up", "--policy", "exact")]
     public async Task A_failure_is_reported_in_JSON_too(int exitCode, string words, params string[] arguments)
     {
         var (code, output, errors) = await Kv([.. arguments, "--json", "--data", Nowhere]);

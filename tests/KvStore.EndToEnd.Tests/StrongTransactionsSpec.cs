@@ -86,6 +86,29 @@ public sealed class StrongTransactionsSpec(ITestOutputHelper output) : IAsyncLif
         }
     }
 
+    [Fact]
+    public async Task The_policy_of_kv_up_covers_all_databases_survives_a_restart_and_cannot_change()
+    {
+        await using var cluster = await RealCluster.Up(
+            nodes: 1, TestPorts.OffsetOf(nameof(StrongTransactionsSpec)), "--policy", "strong");
+        await AssertVersions(1);
+        Assert.Equal(0, (await cluster.Kv("down")).ExitCode);
+        var refused = await cluster.Kv("up", "--detach", "--policy", "lww");
+        Assert.Contains("has the policy strong, which cannot change", refused.Errors, StringComparison.Ordinal);
+        Assert.Equal(0, (await cluster.Kv("up", "--detach")).ExitCode);
+        await AssertVersions(2);
+
+        async Task AssertVersions(int expected)
+        {
+            using var redis = await RespClient.Connect(cluster.RespPort(1));
+            foreach (var database in (string[])["0", "15"])
+            {
+                var replies = await redis.AskAll([["SELECT", database], ["INCR", "k"], ["KV.GET", "k"]]);
+                Assert.Equal($"{expected}", replies[2]["version"].Text);
+            }
+        }
+    }
+
     private static string[] AccountsOf(int tag) => [.. Enumerable.Range(0, Accounts).Select(account => $"{{{tag}}}a{account}")];
 
     private static void AssertSum(Reply balances) =>
