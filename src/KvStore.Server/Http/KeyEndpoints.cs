@@ -69,7 +69,14 @@ internal static class KeyEndpoints
         if (bucket.IsStrong) return await StrongCopies.Explain(node, ring, bucket, key);
         var plan = ring.PreferenceList(key, bucket.Quorum.N);
         var copies = await KeyInspection.Ask(plan, key, node.ReplicasOf, node.Settings.Timeouts.Replica);
-        return Results.Json(new
+        var explained = copies.Select(copy => new ExplainedCopy(
+            copy.Node, AnswerOf(copy), copy.Answer?.Set.Context.ToString() ?? "", VersionsOf(copy.Answer)));
+        return Explanation(ring, bucket, key, plan, AreEqual(copies), explained);
+    }
+
+    internal static IResult Explanation(
+        Ring ring, BucketDefinition bucket, BucketKey key, PreferenceList plan, bool equal, IEnumerable<ExplainedCopy> copies) =>
+        Results.Json(new
         {
             schema = 1,
             key = key.Key.ToString(),
@@ -78,20 +85,19 @@ internal static class KeyEndpoints
             partition = plan.Partition.Value,
             epoch = plan.Epoch.ToString(),
             n = plan.N,
-            r = bucket.Quorum.R,
-            w = bucket.Quorum.W,
-            equal = AreEqual(copies),
+            r = bucket.IsStrong ? plan.N / 2 + 1 : bucket.Quorum.R,
+            w = bucket.IsStrong ? plan.N / 2 + 1 : bucket.Quorum.W,
+            equal,
             copies = copies.Select(copy => new
             {
                 node_id = copy.Node.ToString(),
                 address = ring.Member(copy.Node)!.Address,
                 role = RoleOf(plan, copy.Node),
-                answer = AnswerOf(copy),
-                clock = copy.Answer is { } found ? found.Set.Context.ToString() : "",
-                versions = VersionsOf(copy.Answer),
+                answer = copy.Answer,
+                clock = copy.Clock,
+                versions = copy.Versions,
             }),
         });
-    }
 
     /// <summary>Whether all primaries that replied have the same state.</summary>
     private static bool AreEqual(KeyCopy[] copies) =>
@@ -168,7 +174,7 @@ internal static class KeyEndpoints
         _ => $"refused ({refusal})",
     };
 
-    internal static string RoleOf(PreferenceList plan, NodeId node)
+    private static string RoleOf(PreferenceList plan, NodeId node)
     {
         if (!plan.IsPrimary(node)) return "fallback";
         if (!plan.IsMoving || (plan.OldPrimaries.Contains(node) && plan.NewPrimaries.Contains(node))) return "primary";
@@ -204,3 +210,6 @@ internal static class KeyEndpoints
     private static IResult Refused(string why) =>
         Results.Json(new { schema = 1, outcome = "refused", message = why }, statusCode: StatusCodes.Status400BadRequest);
 }
+
+/// <summary>One node's entry in the reply of <c>/v1/explain</c>.</summary>
+internal readonly record struct ExplainedCopy(NodeId Node, string Answer, string Clock, IEnumerable<object> Versions);

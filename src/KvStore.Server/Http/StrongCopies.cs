@@ -17,28 +17,10 @@ internal static class StrongCopies
     {
         var plan = ring.PreferenceList(key, ring.CopiesOf(bucket));
         var copies = await StrongInspection.Ask(node, ring, plan, key);
-        return Results.Json(new
-        {
-            schema = 1,
-            key = key.Key.ToString(),
-            bucket = bucket.Name.Value,
-            policy = PolicyNames.Of(bucket.Policy),
-            partition = plan.Partition.Value,
-            epoch = plan.Epoch.ToString(),
-            n = plan.N,
-            r = plan.N / 2 + 1,
-            w = plan.N / 2 + 1,
-            equal = copies.Where(copy => copy.Refusal == Refusal.None).DistinctBy(copy => copy.Copy?.Version ?? 0).Count() <= 1,
-            copies = copies.Select(copy => new
-            {
-                node_id = copy.Node.ToString(),
-                address = ring.Member(copy.Node)!.Address,
-                role = KeyEndpoints.RoleOf(plan, copy.Node),
-                answer = AnswerOf(copy),
-                clock = "",
-                versions = VersionsOf(copy),
-            }),
-        });
+        var versions = copies.Where(copy => copy.Refusal == Refusal.None).DistinctBy(copy => copy.Copy?.Version ?? 0).Count();
+        return KeyEndpoints.Explanation(
+            ring, bucket, key, plan, equal: versions <= 1,
+            copies.Select(copy => new ExplainedCopy(copy.Node, AnswerOf(copy), Clock: "", VersionsOf(copy))));
     }
 
     private static string AnswerOf(InspectedCopy copy) => copy switch
