@@ -22,7 +22,7 @@ internal static class WireCodec
         .. ClientConnectionFormats.All,
         .. ReplicaFormats.All, .. ClientFormats.All, .. CommandFormats.All, .. ListingFormats.All, .. RegisterFormats.All,
         .. NodeFormats.All, .. BatchFormats.All, .. CountFormats.All, .. ReportFormats.All, .. CellFormats.All,
-        .. HealthFormats.All, .. LeaderFormats.All, .. LogFormats.All,
+        .. HealthFormats.All, .. LeaderFormats.All, .. LogFormats.All, .. FormationFormats.All,
     ];
 
     private static readonly FrozenDictionary<Type, MessageFormat> ByType = All.ToFrozenDictionary(format => format.Type);

@@ -55,11 +55,16 @@ public sealed class PartitionLogSpec : IDisposable
     });
 
     [Fact]
-    public void A_client_cannot_send_a_request_for_rows() => Run(async () =>
+    public void A_client_can_neither_write_arbitrary_rows_nor_name_another_key_than_the_routed_one() => Run(async () =>
     {
-        var request = CommandOf(new WriteRows(KeyOf(Strong, "k"), [], [new([1], [1])]));
-        Assert.IsType<ClientProtocol.BadRequest>(
-            await _cluster.Coordinator(0)!.Ask<IWireMessage>(request, Timeout.InfiniteTimeSpan));
+        ClientProtocol.RunCommand[] requests =
+        [
+            CommandOf(new WriteRows(KeyOf(Strong, "k"), [], [new([1], [1])])),
+            CommandOf(new GetRows(KeyOf(Strong, "{tag}a"), [[1]])) with { Key = KeyOf(Strong, "{tag}b") },
+        ];
+        foreach (var request in requests)
+            Assert.IsType<ClientProtocol.BadRequest>(
+                await _cluster.Coordinator(0)!.Ask<IWireMessage>(request, Timeout.InfiniteTimeSpan));
     });
 
     [Fact]

@@ -12,6 +12,7 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
 {
     private readonly ulong _seed = view.Random;
     private StrongKeySet? _keys;
+    private Outbox? _outbox;
     private ulong _randomCount;
     private long _charged;
 
@@ -38,6 +39,8 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
     /// <summary>The strong keys that the batch has read. A key that many calls change is decoded and encoded once.</summary>
     public StrongKeySet Keys => _keys ??= new StrongKeySet(this);
 
+    public Outbox Outbox => _outbox ??= new Outbox(this);
+
     /// <summary>The approximate size of the batch's changes and replies.</summary>
     public long Bytes => rows.Bytes + _charged;
 
@@ -58,10 +61,11 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
         if (Agenda.DueAt == 0 || dueAt < Agenda.DueAt) Agenda = Agenda with { DueAt = dueAt };
     }
 
-    /// <summary>Writes the changed strong keys to the rows.</summary>
+    /// <summary>Writes the changed strong keys and the totals of the outbox to the rows.</summary>
     public void Flush()
     {
         _keys?.Flush();
         _keys = null;
+        _outbox?.Flush();
     }
 }

@@ -46,6 +46,11 @@ internal sealed class BatchEvaluation
     /// <summary>Whether it produces a batch even if no call changes anything.</summary>
     public bool NeedsBatch { get; init; }
 
+    public OutboxPickup Pickup { get; init; } = OutboxPickup.Initial;
+
+    /// <summary>The result of <see cref="Pickup"/>.</summary>
+    public OutboxPickup.Result? PickedUp { get; private set; }
+
     /// <summary>The results of the first calls. The other calls did not fit into the batch.</summary>
     public List<LogResult> Results { get; } = [];
 
@@ -61,7 +66,7 @@ internal sealed class BatchEvaluation
         for (Run(rows, _calls.Length); Batch?.Encoded.Length > LogBatch.MaxBytes; Run(rows, Results.Count / 2))
         {
             if (Results.Count > 1) continue;
-            (Results[0], Batch) = (LogResult.NotDone(CommandFailure.OverBudget), null);
+            (Results[0], Batch, PickedUp) = (LogResult.NotDone(CommandFailure.OverBudget), null, null);
             return;
         }
     }
@@ -79,6 +84,7 @@ internal sealed class BatchEvaluation
             if (context.Bytes >= _options.BatchBytes || context.HasReadEnough) break;
         }
         context.Flush();
+        PickedUp = Pickup.Run(context);
         var (agenda, wall) = (context.Agenda, _view.Time.WallMilliseconds);
         var isVerified = agenda.VerifyAt != 0 && agenda.VerifyAt <= wall;
         if (context.Rows.IsEmpty && agenda == _state.Agenda && !isVerified && !context.ClosesSlot) return;

@@ -23,6 +23,9 @@ internal sealed class LogCall(IRowFunction function, TimeSpan deadline)
     /// <summary>Whether it was answered at its deadline while its batch was in flight.</summary>
     internal bool IsAnswered { get; set; }
 
+    /// <summary>Whether its reply has been held <see cref="ReplyHold.UntilChanged"/>, which happens only once.</summary>
+    internal bool HasWaited { get; set; }
+
     public LogResult Failure(CommandFailure reason) =>
         new(Identity.MayHaveRun && !function.IsRead ? RequestResult.Unknown : RequestResult.NotDone, reason, Answer: null);
 }
@@ -47,6 +50,9 @@ internal readonly record struct LogResult(RequestResult Status, CommandFailure F
 {
     /// <summary>The version under which the function recorded the request; 0 if it has recorded nothing.</summary>
     public ulong Version { get; init; }
+
+    /// <summary>What the reply waits for; null if it is sent as soon as its batch has ended.</summary>
+    public ReplyHold? Hold { get; init; }
 
     public static LogResult Done(object? answer = null) => new(RequestResult.Done, CommandFailure.None, answer);
 

@@ -110,14 +110,4 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
         var longest = agenda.DueAt == 0 ? LongestSleep : options.SweepInterval;
         return TimeSpan.FromMilliseconds(Math.Clamp(dueAt - view.Time.WallMilliseconds, 0, longest.TotalMilliseconds));
     }
-
-    /// <summary>Makes this member lead, which finishes the open slot.</summary>
-    private sealed class NoChange : IRowFunction
-    {
-        public static readonly NoChange Instance = new();
-
-        public bool IsRead => true;
-
-        public LogResult Run(BatchContext batch, in CallIdentity call) => LogResult.Done();
-    }
 }

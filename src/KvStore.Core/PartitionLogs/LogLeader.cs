@@ -13,7 +13,9 @@ namespace KvStore.Core.PartitionLogs;
 /// that a member of its majority has, and has finished the open slot; (3) no result, not even a failed condition, is reported
 /// before its batch is chosen or confirmed; (4) a ballot is used only under the ring of its epoch.</para>
 /// </summary>
-internal sealed class LogLeader(LogMember member, PeerProgress peers, BallotSource ballots, LogOptions options, LogOutput output)
+internal sealed class LogLeader(
+    LogMember member, PeerProgress peers, BallotSource ballots, OutboxRelay outbox, HeldReplies held, LogOptions options,
+    LogOutput output)
 {
     private static readonly TimeSpan ShortestBackoff = TimeSpan.FromMilliseconds(5);
 
@@ -73,14 +75,14 @@ internal sealed class LogLeader(LogMember member, PeerProgress peers, BallotSour
         member.Learn(accept.Slot, _ballot, view.Now);
         peers.AnnounceAt(view.Now + options.CommitAfter);
         Invariant.Check(member.State.Applied.Slot == accept.Slot);
-        EndBatch();
+        EndBatch(view.Now);
     }
 
-    public void OnConfirmed(NodeId from, LogMessage.Confirmed confirmed)
+    public void OnConfirmed(NodeId from, LogMessage.Confirmed confirmed, TimeSpan now)
     {
         if (_round?.Message is LogMessage.Confirm confirm && (confirmed.Ballot, confirmed.Round) == (_ballot, confirm.Round)
             && _round.Vote(from))
-            EndBatch();
+            EndBatch(now);
     }
 
     public void OnRejected(NodeId from, LogMessage.Rejected rejected, in LogView view)
@@ -197,6 +199,7 @@ internal sealed class LogLeader(LogMember member, PeerProgress peers, BallotSour
         _evaluation = new BatchEvaluation(Calls.BeginBatch(options.MaxBatchCalls), member, view, seal, options)
         {
             NeedsBatch = ShouldSeal,
+            Pickup = outbox.Pickup(view.Now),
         };
         _stage = Stage.Evaluating;
         output.Effects.Add(new LogEffect.Evaluate(_evaluation));
@@ -213,10 +216,15 @@ internal sealed class LogLeader(LogMember member, PeerProgress peers, BallotSour
         _round.Send(view, options, output);
     }
 
-    private void EndBatch()
+    private void EndBatch(TimeSpan now)
     {
-        if (_evaluation is not null) (_backoff, _retryAt) = (TimeSpan.Zero, TimeSpan.Zero);
         Calls.EndBatch(_evaluation?.Results ?? []);
+        if (_evaluation is not null)
+        {
+            (_backoff, _retryAt) = (TimeSpan.Zero, TimeSpan.Zero);
+            outbox.OnBatch(_evaluation, now);
+            held.OnBatch(_evaluation.Batch, Calls, now);
+        }
         (_stage, _round, _evaluation) = (Stage.Ready, null, null);
     }
 

@@ -25,6 +25,15 @@ internal sealed record LogOptions
 
     public TimeSpan VerifyInterval { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>How long the reply to a write may wait for the delivery of its outbox entries.</summary>
+    public TimeSpan HoldFor { get; init; } = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>How long a read may wait for a change or a delivery. It is below a client's timeout for one attempt.</summary>
+    public TimeSpan WatchFor { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>The maximum number of reads that wait for a change. Each occupies one of the node's request slots.</summary>
+    public int MaxWatchers { get; init; } = 64;
+
     public int MaxBatchCalls { get; init; } = 512;
 
     /// <summary>A batch takes no further call once its changes and replies have this size.</summary>

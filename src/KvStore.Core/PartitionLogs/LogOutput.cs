@@ -13,6 +13,9 @@ internal sealed class LogOutput(NodeId self)
 
     public Queue<LogEffect.Reply> OwnReplies { get; } = new();
 
+    /// <summary>The replies for <see cref="HeldReplies"/>.</summary>
+    public Queue<LogEffect.Reply> ToHold { get; } = new();
+
     public void Send(NodeId to, LogMessage message)
     {
         if (to == self) ToSelf.Enqueue(message);
@@ -22,6 +25,7 @@ internal sealed class LogOutput(NodeId self)
     public void Reply(LogCall call, LogResult result)
     {
         if (call.Tag is null) OwnReplies.Enqueue(new LogEffect.Reply(call, result));
+        else if (result.Hold is not null) ToHold.Enqueue(new LogEffect.Reply(call, result));
         else Effects.Add(new LogEffect.Reply(call, result));
     }
 }

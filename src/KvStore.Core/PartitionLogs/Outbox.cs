@@ -5,94 +5,108 @@ using KvStore.Core.Rows;
 namespace KvStore.Core.PartitionLogs;
 
 /// <summary>
-/// The one way from a partition to another. An entry is a list of row changes for its destination, and is written in the same
-/// batch as the change that causes it. It stays until the destination has applied it.
+/// The one way from a partition to another. An entry is a change for its destination, and is written in the same batch as the
+/// change that causes it. It stays until the destination has applied it. The entries of a destination are numbered consecutively,
+/// so that no operation needs a scan. Owned by a <see cref="BatchContext"/>.
 /// </summary>
-internal static class Outbox
+internal sealed class Outbox
 {
     /// <summary>From this size on, the outbox takes no more entries.</summary>
     public const long MaxBytes = 64 << 20;
 
     private const int DeliveryBytes = 256 << 10;
-    private const int MaxDeliveries = 16;
+    private const int MaxRemovals = 4096;
 
-    public static bool IsFull(BatchContext batch) => ReadTotals(batch).Bytes >= MaxBytes;
+    private readonly BatchContext _batch;
+    private readonly SortedDictionary<PartitionId, (ulong First, ulong Last)> _queues = [];
 
-    public static void Add(BatchContext batch, PartitionId destination, IReadOnlyList<RowWrite> writes)
+    /// <summary>At least the highest number that any entry has had.</summary>
+    private ulong _sequence;
+    private long _bytes;
+    private bool _isChanged;
+
+    public Outbox(BatchContext batch)
     {
-        var (sequence, bytes) = ReadTotals(batch);
-        var entry = new FieldBuffer();
-        RowWrite.WriteAll(entry, writes);
-        batch.Rows.Put(RowKeys.OutboxEntry(destination, sequence + 1), entry.Written);
-        WriteTotals(batch, sequence + 1, bytes + entry.Written.Length);
-    }
-
-    private static (ulong Sequence, long Bytes) ReadTotals(BatchContext batch)
-    {
-        if (!batch.Rows.TryGet(RowKeys.OutboxTotals, out var value)) return default;
+        _batch = batch;
+        if (!batch.Rows.TryGet(RowKeys.OutboxTotals, out var value)) return;
         var reader = new FieldReader(value);
-        return (reader.Number(), reader.Count());
+        (_sequence, _bytes) = (reader.Number(), reader.Count());
+        for (var count = reader.Items(); count > 0; count--)
+            _queues.Add(new PartitionId((int)reader.Count()), (reader.Number(), reader.Number()));
     }
 
-    private static void WriteTotals(BatchContext batch, ulong sequence, long bytes)
+    public bool IsFull => _bytes >= MaxBytes;
+
+    /// <summary>The newest entry of each destination that has entries.</summary>
+    public IEnumerable<OutboxMark> Newest => _queues.Select(queue => new OutboxMark(queue.Key, queue.Value.Last));
+
+    public OutboxMark Add(PartitionId destination, DeferredChange change)
     {
+        _sequence++;
+        var (first, last) = _queues.TryGetValue(destination, out var queue)
+            ? (queue.First, queue.Last + 1)
+            : (_sequence, _sequence);
+        var entry = change.Encode();
+        _batch.Rows.Put(RowKeys.OutboxEntry(destination, last), entry);
+        (_queues[destination], _bytes, _isChanged) = ((first, last), _bytes + entry.Length, true);
+        return new OutboxMark(destination, last);
+    }
+
+    /// <summary>Deletes a limited number of the entries that their destinations have applied.</summary>
+    public void Remove(IReadOnlyDictionary<PartitionId, ulong> delivered)
+    {
+        var left = MaxRemovals;
+        foreach (var (destination, (first, last)) in _queues.ToArray())
+        {
+            var (next, end) = (first, Math.Min(last, delivered.GetValueOrDefault(destination)));
+            for (; next <= end && left > 0 && !_batch.HasReadEnough; next++, left--)
+            {
+                _bytes -= Read(destination, next).Length;
+                _batch.Rows.Delete(RowKeys.OutboxEntry(destination, next));
+                _isChanged = true;
+            }
+            if (next > last) _queues.Remove(destination);
+            else _queues[destination] = (next, last);
+        }
+    }
+
+    /// <summary>Returns the oldest entries of a destination that follow a number. There must be one.</summary>
+    public OutboxDelivery DeliveryTo(PartitionId destination, ulong after)
+    {
+        var (entries, bytes, (first, last)) = (new List<OutboxEntry>(), 0L, _queues[destination]);
+        for (var next = Math.Max(first, after + 1); next <= last && bytes < DeliveryBytes; next++)
+        {
+            entries.Add(new OutboxEntry(next, Read(destination, next)));
+            bytes += entries[^1].Change.Length + sizeof(ulong);
+        }
+        return new OutboxDelivery(_batch.Ring.LogsSince!.Value, _batch.Partition, destination, entries);
+    }
+
+    public void Flush()
+    {
+        if (!_isChanged) return;
         var fields = new FieldBuffer();
-        fields.Number(sequence);
-        fields.Count(bytes);
-        batch.Rows.Put(RowKeys.OutboxTotals, fields.Written);
-        batch.Agenda = batch.Agenda with { HasOutbox = bytes > 0 };
+        fields.Number(_sequence);
+        fields.Count(_bytes);
+        fields.Count(_queues.Count);
+        foreach (var (destination, (first, last)) in _queues)
+        {
+            fields.Count(destination.Value);
+            fields.Number(first);
+            fields.Number(last);
+        }
+        _batch.Rows.Put(RowKeys.OutboxTotals, fields.Written);
+        (_batch.Agenda, _isChanged) = (_batch.Agenda with { HasOutbox = _queues.Count > 0 }, false);
     }
 
-    /// <summary>
-    /// Deletes delivered entries, and returns the oldest entries of other destinations as a list of deliveries.
-    /// </summary>
-    /// <param name="Delivered">The deliveries that their destinations have applied.</param>
-    /// <param name="Busy">The destinations to leave out.</param>
-    /// <param name="First">The destination to begin with, so that each gets its turn.</param>
-    public sealed record Take(IReadOnlyList<OutboxDelivery> Delivered, IReadOnlySet<PartitionId> Busy, PartitionId First)
-        : IRowFunction
+    private ReadOnlyMemory<byte> Read(PartitionId destination, ulong sequence)
     {
-        public bool IsRead => true;
-
-        public bool Scans => true;
-
-        public LogResult Run(BatchContext batch, in CallIdentity call)
-        {
-            foreach (var delivery in Delivered) Remove(batch, delivery);
-            var (deliveries, first) = (new List<OutboxDelivery>(), RowKeys.OutboxEntry(First, 0));
-            Collect(batch, RowKeys.Outbox with { Begin = first }, deliveries);
-            Collect(batch, RowKeys.Outbox with { End = first }, deliveries);
-            return LogResult.Done(deliveries);
-        }
-
-        private static void Remove(BatchContext batch, OutboxDelivery delivery)
-        {
-            var (sequence, bytes) = ReadTotals(batch);
-            foreach (var entry in delivery.Entries)
-            {
-                var key = RowKeys.OutboxEntry(delivery.Destination, entry.Sequence);
-                if (!batch.Rows.TryGet(key, out var value)) continue;
-                batch.Rows.Delete(key);
-                WriteTotals(batch, sequence, bytes -= value.Length);
-            }
-        }
-
-        private void Collect(BatchContext batch, RowRange range, List<OutboxDelivery> deliveries)
-        {
-            while (deliveries.Count + Busy.Count < MaxDeliveries && batch.Rows.Scan(range).FirstOrDefault().Key is { } key)
-            {
-                var destination = RowKeys.ReadOutboxEntry(key).Destination;
-                var end = RowKeys.OutboxEntry(destination, ulong.MaxValue);
-                range = range with { Begin = end };
-                if (Busy.Contains(destination)) continue;
-                var (entries, bytes) = (new List<OutboxEntry>(), 0L);
-                foreach (var row in batch.Rows.Scan(new RowRange(key, end)))
-                {
-                    entries.Add(new OutboxEntry(RowKeys.ReadOutboxEntry(row.Key).Sequence, row.Value));
-                    if ((bytes += row.Key.Length + row.Value.Length) >= DeliveryBytes) break;
-                }
-                deliveries.Add(new OutboxDelivery(batch.Ring.LogsSince!.Value, batch.Partition, destination, entries));
-            }
-        }
+        if (!_batch.Rows.TryGet(RowKeys.OutboxEntry(destination, sequence), out var entry))
+            throw new RowsUnavailableException(RowsProblem.Damaged);
+        _batch.BytesRead += entry.Length;
+        return entry;
     }
 }
+
+/// <summary>The entries of an outbox for one destination, up to a number.</summary>
+internal readonly record struct OutboxMark(PartitionId Destination, ulong Sequence);

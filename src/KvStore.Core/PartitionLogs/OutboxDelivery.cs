@@ -22,7 +22,11 @@ internal sealed record OutboxDelivery(
     {
         var (since, source, destination) = (reader.Epoch(), ReadPartition(ref reader), ReadPartition(ref reader));
         var entries = new OutboxEntry[reader.Items()];
-        for (var i = 0; i < entries.Length; i++) entries[i] = new OutboxEntry(reader.Number(), reader.Bytes());
+        for (var i = 0; i < entries.Length; i++)
+        {
+            entries[i] = new OutboxEntry(reader.Number(), reader.Bytes());
+            reader.Require(DeferredChange.Decode(entries[i].Change) is not null);
+        }
         return new OutboxDelivery(since, source, destination, entries);
     }
 
@@ -33,8 +37,7 @@ internal sealed record OutboxDelivery(
         var mark = batch.Rows.TryGet(markKey, out var stored) ? RowKeys.ReadNumber(stored.ToArray(), 0) : 0;
         foreach (var entry in Entries.Where(entry => entry.Sequence > mark))
         {
-            var reader = new FieldReader(entry.Writes);
-            foreach (var write in RowWrite.ReadAll(ref reader)) batch.Rows.Apply(write);
+            DeferredChange.Decode(entry.Change)!.Apply(batch.Rows);
             batch.Rows.Put(markKey, RowKeys.BigEndian(entry.Sequence));
         }
         return Reply(default);
@@ -49,13 +52,13 @@ internal sealed record OutboxDelivery(
         foreach (var entry in Entries)
         {
             fields.Number(entry.Sequence);
-            fields.Bytes(entry.Writes.Span);
+            fields.Bytes(entry.Change.Span);
         }
     }
 
     private static PartitionId ReadPartition(ref FieldReader reader) => new((int)reader.Count(PartitionId.MaxCount - 1));
 }
 
-/// <param name="Sequence">Increases with each entry of the source, whatever its destination.</param>
-/// <param name="Writes">The encoded row changes.</param>
-internal readonly record struct OutboxEntry(ulong Sequence, ReadOnlyMemory<byte> Writes);
+/// <param name="Sequence">Increases with each entry of the source for this destination.</param>
+/// <param name="Change">The encoded <see cref="DeferredChange"/>.</param>
+internal readonly record struct OutboxEntry(ulong Sequence, ReadOnlyMemory<byte> Change);

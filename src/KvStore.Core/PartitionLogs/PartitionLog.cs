@@ -25,6 +25,7 @@ internal sealed class PartitionLog
     private readonly LogLeader _leader;
     private readonly LogDuties _duties;
     private readonly OutboxRelay _outbox;
+    private readonly HeldReplies _held;
     private readonly ChecksumVote _checksums;
 
     /// <param name="state">The stored state, or a new one.</param>
@@ -39,9 +40,10 @@ internal sealed class PartitionLog
         _catchUp = new CatchUp(_member, fetches, options, _output);
         _peers = new PeerProgress(_member, options, _output);
         _follower = new LogFollower(_member, _catchUp, _peers, options, _output);
-        _leader = new LogLeader(_member, _peers, ballots, options, _output);
+        _outbox = new OutboxRelay(_member, options, _output);
+        _held = new HeldReplies(_outbox, options, _output);
+        _leader = new LogLeader(_member, _peers, ballots, _outbox, _held, options, _output);
         _duties = new LogDuties(_member, _leader, _peers, options, _output);
-        _outbox = new OutboxRelay(_member, _leader, options, _output);
         _checksums = new ChecksumVote(ballots.Node);
         // Either this member or another may have missed batches while this node was down.
         if (!state.IsEmpty) _peers.AnnounceAt(TimeSpan.Zero);
@@ -129,6 +131,7 @@ internal sealed class PartitionLog
     {
         _leader.StepDown();
         _leader.Calls.FailWaiting(reason);
+        _held.ReleaseAll();
         _catchUp.Release();
         if (erase) _member.Erase(State.Since);
         else _member.Flush();
@@ -152,7 +155,7 @@ internal sealed class PartitionLog
                     _output.Send(from, new LogMessage.Confirmed(confirm.Ballot, confirm.Round));
                 break;
             case LogMessage.Confirmed confirmed:
-                _leader.OnConfirmed(from, confirmed);
+                _leader.OnConfirmed(from, confirmed, view.Now);
                 break;
             case LogMessage.Prepare prepare:
                 _duties.OnLeaderHeard();
@@ -220,16 +223,17 @@ internal sealed class PartitionLog
             if (_leader.Calls.HasWaiting && RelayTarget(view) is { } target) _leader.Calls.RelayWaiting(target);
             _leader.Check(view);
             _duties.Advance(view);
-            _outbox.Advance(view);
+            _outbox.Advance(_leader, view);
             _leader.Advance(view);
         }
         while (_output.ToSelf.Count > 0 || _output.OwnReplies.Count > 0);
+        _held.Advance(view.Now);
         _peers.Advance(view);
         if (view.Now >= _member.StoreAt) _member.Flush();
         var relayAt = _leader.Calls.HasWaiting ? _catchUp.BehindSince + _options.RelayAfter : null;
         NextTick = Times.Earliest(
             _leader.NextTick, _catchUp.NextTick, _peers.NextTick, _duties.NextTick, _outbox.NextTick, _member.StoreAt,
-            relayAt > view.Now ? relayAt : null);
+            _held.NextTick, relayAt > view.Now ? relayAt : null);
     }
 
     /// <summary>Returns the member that should run this one's calls, or null if they can run here soon.</summary>

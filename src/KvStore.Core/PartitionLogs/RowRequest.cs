@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using KvStore.Core.Cells;
+using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 using KvStore.Core.Strong;
@@ -7,7 +8,7 @@ using KvStore.Core.Strong;
 namespace KvStore.Core.PartitionLogs;
 
 /// <summary>
-/// A function that the store itself sends to a partition's leader, in place of a command. Its reply is encoded as bytes.
+/// A function that the store or a plugin sends to a partition's leader, in place of a command. Its reply is encoded as bytes.
 /// docs/formats/partition-log.md has the grammar.
 /// </summary>
 internal abstract record RowRequest : IRowFunction
@@ -23,6 +24,9 @@ internal abstract record RowRequest : IRowFunction
 
     public static bool IsEncodedIn(ReadOnlyMemory<byte> bytes) => bytes.Span is [Format, ..];
 
+    /// <summary>Whether the bytes are a request that a client may send: one on sorted rows, except an arbitrary write.</summary>
+    public static bool IsOpenToClients(ReadOnlyMemory<byte> bytes) => bytes.Span is [Format, 5 or 6 or >= 8 and <= 13, ..];
+
     /// <summary>Returns null if the bytes are malformed or exceed the request's limits.</summary>
     public static RowRequest? Decode(ReadOnlyMemory<byte> bytes)
     {
@@ -37,8 +41,15 @@ internal abstract record RowRequest : IRowFunction
             5 => GetRows.Read(ref reader),
             6 => ReadRange.Read(ref reader),
             7 => WriteRows.Read(ref reader),
+            8 => AwaitOutbox.Read(ref reader),
+            9 => AppendEvents.Read(ref reader),
+            10 => DeleteEvents.Read(ref reader),
+            11 => PutSnapshotPart.Read(ref reader),
+            12 => FindSnapshot.Read(ref reader),
+            13 => RemoveSnapshots.Read(ref reader),
             _ => null,
         };
+        if (request is SortedRequest sorted && reader.Flag()) request = sorted with { BucketEpoch = reader.Epoch() };
         return reader.IsDone ? request : null;
     }
 
@@ -55,9 +66,17 @@ internal abstract record RowRequest : IRowFunction
             GetRows => 5,
             ReadRange => 6,
             WriteRows => 7,
+            AwaitOutbox => 8,
+            AppendEvents => 9,
+            DeleteEvents => 10,
+            PutSnapshotPart => 11,
+            FindSnapshot => 12,
+            RemoveSnapshots => 13,
             _ => throw new UnreachableException(),
         });
         Write(fields);
+        if (this is SortedRequest sorted) fields.Flag(sorted.BucketEpoch is not null);
+        if (this is SortedRequest { BucketEpoch: { } epoch }) fields.Epoch(epoch);
         return fields.Written;
     }
 

@@ -72,6 +72,16 @@ internal sealed class LogCopies
         }
     }
 
+    /// <summary>Enumerates the sorted rows, with their sort keys.</summary>
+    public IEnumerable<(Key PartitionKey, Row Row)> SortedRows()
+    {
+        foreach (var row in _rows.Scan(_bucket.SortedRows))
+        {
+            var (partitionKey, sortKey) = _bucket.ReadSorted(row.Key);
+            yield return (partitionKey, row with { Key = sortKey });
+        }
+    }
+
     /// <summary>Differs between the states of an object, so that parts from two backups are not taken for one object.</summary>
     private static ulong SourceOf(StrongValue value, RecentReplies replies) =>
         Causality.Mix64.Fold(value.Version, (ulong)replies.ChangedAt);

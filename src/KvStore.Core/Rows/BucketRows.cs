@@ -46,6 +46,8 @@ internal sealed class BucketRows
     /// <summary>The due index: keys that expire, and tombstones, by the time at which they can be removed.</summary>
     public RowRange DueEntries => RowRange.WithPrefix([.. _prefix, DueArea]);
 
+    public RowRange SortedRows => RowRange.WithPrefix([.. _prefix, SortedArea]);
+
     /// <summary>Returns the name of the bucket that a row belongs to, and the range of all its rows of that epoch.</summary>
     public static (string Name, RowRange Rows) OwnerOf(byte[] key)
     {
@@ -75,6 +77,13 @@ internal sealed class BucketRows
 
     /// <summary>A sorted row of a partition key.</summary>
     public byte[] Sorted(Key partitionKey, ReadOnlySpan<byte> sortKey) => Scoped(SortedArea, partitionKey, sortKey);
+
+    /// <summary>Parses the key of a row in <see cref="SortedRows"/>.</summary>
+    public (Key PartitionKey, byte[] SortKey) ReadSorted(byte[] row)
+    {
+        var (start, length) = (_prefix.Length + 3, BinaryPrimitives.ReadUInt16BigEndian(row.AsSpan(_prefix.Length + 1)));
+        return (Key.Create(row.AsMemory(start, length)), row[(start + length)..]);
+    }
 
     /// <summary>The recent replies of a partition key's sorted rows.</summary>
     public byte[] SortedReplies(Key partitionKey) => Scoped(SortedRepliesArea, partitionKey, []);

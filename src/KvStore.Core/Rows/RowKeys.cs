@@ -18,7 +18,7 @@ internal static class RowKeys
     /// <summary>The highest version of a strong key that was removed from the partition.</summary>
     public static readonly byte[] VersionFloor = [PartitionSpace, 0x01];
 
-    /// <summary>The last sequence number of the outbox, and the size of its entries.</summary>
+    /// <summary>The size of the outbox, and the numbers of its entries.</summary>
     public static readonly byte[] OutboxTotals = [PartitionSpace, 0x02];
 
     public static readonly RowRange Outbox = RowRange.WithPrefix([OutboxSpace]);
@@ -32,9 +32,6 @@ internal static class RowKeys
 
     public static byte[] OutboxEntry(PartitionId destination, ulong sequence) =>
         [OutboxSpace, .. BigEndian((ulong)destination.Value)[6..], .. BigEndian(sequence)];
-
-    public static (PartitionId Destination, ulong Sequence) ReadOutboxEntry(byte[] key) =>
-        (new PartitionId(BinaryPrimitives.ReadUInt16BigEndian(key.AsSpan(1))), ReadNumber(key, 3));
 
     /// <summary>A reply that is too long for its key's record. Replies are ordered by time, so old ones form a range.</summary>
     public static byte[] Reply(long recordedAt, RequestId request) =>

@@ -17,21 +17,30 @@ internal sealed record ReadRange(BucketKey PartitionKey, byte[] From, byte[]? To
     /// <summary>The partition's writes wait while a page is read.</summary>
     public const int PageBytes = 1 << 20;
 
+    /// <summary>The sort key of a row that is read with the page, and that changes whenever the range grows.</summary>
+    public byte[]? Counter { get; init; }
+
+    /// <summary>Whether the reply with an empty page waits a short time for <see cref="Counter"/> to change.</summary>
+    public bool Waits { get; init; }
+
     public override bool IsRead => true;
 
     public override bool Scans => true;
 
     public static ReadRange Read(ref FieldReader reader) => new(
         ReadPartitionKey(ref reader), ReadSortKey(ref reader), reader.Flag() ? ReadSortKey(ref reader) : null, reader.Flag(),
-        (int)reader.Count(int.MaxValue));
+        (int)reader.Count(int.MaxValue))
+    {
+        Counter = reader.Flag() ? ReadSortKey(ref reader) : null,
+        Waits = reader.Flag(),
+    };
 
-    /// <summary>Returns the rows with their sort keys, and whether the range has more.</summary>
-    public static (List<Row> Rows, bool HasMore) ReadReply(ReadOnlyMemory<byte> reply)
+    public static RowPage ReadReply(ReadOnlyMemory<byte> reply)
     {
         var reader = new FieldReader(reply);
         var rows = new List<Row>();
         while (reader.Flag()) rows.Add(new Row(ReadSortKey(ref reader), reader.Bytes()));
-        return (rows, reader.Flag());
+        return new RowPage(rows, reader.Flag()) { Counter = reader.Bytes() };
     }
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
@@ -48,8 +57,13 @@ internal sealed record ReadRange(BucketKey PartitionKey, byte[] From, byte[]? To
         }
         reply.Flag(false);
         reply.Flag(hasMore);
+        var counterKey = Counter is null ? null : bucket.Sorted(key, Counter);
+        reply.Bytes(counterKey is not null && batch.Rows.TryGet(counterKey, out var counter) ? counter.Span : default);
         batch.Charge(reply.Written.Length);
-        return Reply(reply.Written);
+        return Reply(reply.Written) with
+        {
+            Hold = Waits && count == 0 && counterKey is not null ? new ReplyHold.UntilChanged(counterKey) : null,
+        };
     }
 
     protected override void Write(FieldBuffer fields)
@@ -59,5 +73,15 @@ internal sealed record ReadRange(BucketKey PartitionKey, byte[] From, byte[]? To
         WriteOptional(fields, To);
         fields.Flag(Descending);
         fields.Count(Limit);
+        WriteOptional(fields, Counter);
+        fields.Flag(Waits);
     }
+}
+
+/// <param name="Rows">The rows, with their sort keys.</param>
+/// <param name="HasMore">Whether the range has more.</param>
+internal readonly record struct RowPage(List<Row> Rows, bool HasMore)
+{
+    /// <summary>The value of <see cref="ReadRange.Counter"/>; empty if there is no such row.</summary>
+    public ReadOnlyMemory<byte> Counter { get; init; }
 }

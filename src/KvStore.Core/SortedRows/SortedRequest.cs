@@ -1,3 +1,4 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -20,8 +21,17 @@ internal abstract record SortedRequest(BucketKey PartitionKey) : RowRequest
 
     public const int MaxValueBytes = 8 << 20;
 
+    /// <summary>
+    /// The <see cref="BucketDefinition.CreatedAt"/> that the bucket must have, so that a sender notices when it has been emptied;
+    /// null for any.
+    /// </summary>
+    public RingEpoch? BucketEpoch { get; init; }
+
+    public bool IsFor(BucketDefinition bucket) => BucketEpoch is null || BucketEpoch == bucket.CreatedAt;
+
     public sealed override LogResult Run(BatchContext batch, in CallIdentity call) =>
-        batch.Keys.In(PartitionKey.Bucket) is { } bucket && batch.Ring.PartitionOf(PartitionKey) == batch.Partition
+        batch.Keys.In(PartitionKey.Bucket) is { } bucket && IsFor(bucket.Rows.Bucket)
+        && batch.Ring.PartitionOf(PartitionKey) == batch.Partition
             ? Run(batch, bucket.Rows, call)
             : LogResult.NotDone(CommandFailure.StaleRing);
 

@@ -87,10 +87,13 @@ internal sealed record WriteRows(BucketKey PartitionKey, IReadOnlyList<SortedRow
             var exists = batch.Rows.TryGet(bucket.Sorted(PartitionKey.Key, sortKey), out var value);
             if (exists != expected is not null || !value.Span.SequenceEqual(expected)) return (WriteOutcome.ConditionFailed, i);
         }
-        if (Deferred.Count > 0 && Outbox.IsFull(batch)) return (WriteOutcome.OutboxFull, 0);
+        if (Deferred.Count > 0 && batch.Outbox.IsFull) return (WriteOutcome.OutboxFull, 0);
         foreach (var change in Changes) batch.Rows.Apply(WriteOf(bucket, PartitionKey.Key, change));
         foreach (var changes in Deferred.GroupBy(one => batch.Ring.PartitionOf(PartitionKey with { Key = one.PartitionKey })))
-            Outbox.Add(batch, changes.Key, [.. changes.Select(one => WriteOf(bucket, one.PartitionKey, one.Change))]);
+        {
+            batch.Outbox.Add(
+                changes.Key, new DeferredRows([.. changes.Select(one => WriteOf(bucket, one.PartitionKey, one.Change))]));
+        }
         return (WriteOutcome.Written, 0);
     }
 

@@ -15,6 +15,8 @@ internal sealed class OutboxDestination(LogWorld world)
 
     private MemoryLog _rows = MemoryLog.Empty;
 
+    public bool IsDown { get; set; }
+
     public long Number => _rows.TryGet(new BucketRows(LogWorld.Bucket).Sorted(PartitionKey.Key, SortKey), out var value)
         ? long.Parse(Encoding.ASCII.GetString(value.Span))
         : 0;
@@ -24,6 +26,7 @@ internal sealed class OutboxDestination(LogWorld world)
     /// </summary>
     public bool Receive(OutboxDelivery delivery)
     {
+        if (IsDown) return false;
         var sent = RowRequest.Decode(delivery.Encode())!;
         if (world.IsLossy) world.After(world.Delay(TimeSpan.FromSeconds(3)), () => Apply(sent));
         if (world.IsLossy && world.Random.Next(4) == 0) return false;

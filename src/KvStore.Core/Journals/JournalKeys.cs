@@ -1,0 +1,82 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.Journals;
+
+/// <summary>
+/// The partition keys and sort keys of a journal's rows. A slice holds the events and snapshots of some persistence ids, and an
+/// index lists events in the order of their offsets. docs/formats/event-journal.md specifies both.
+/// </summary>
+internal static class JournalKeys
+{
+    /// <summary>The maximum size of a persistence id or a tag, in UTF-8.</summary>
+    public const int MaxNameBytes = 1024;
+
+    public const byte HeadArea = (byte)'h', EventArea = (byte)'e', ChunkArea = (byte)'o', ChunkOffsetArea = (byte)'r';
+
+    public static readonly Key AllEvents = Key.Of("all"), PersistenceIds = Key.Of("ids");
+
+    /// <summary>In a slice, the number of its last chunk. In an index, its last offset.</summary>
+    public static readonly byte[] Counter = [(byte)'c'];
+
+    private static ReadOnlySpan<byte> SlicePrefix => "slice/"u8;
+
+    public static Key Slice(int number) => Key.Of(string.Create(CultureInfo.InvariantCulture, $"slice/{number}"));
+
+    /// <summary>Returns the number of a slice, or null for any other partition key.</summary>
+    public static int? SliceNumberOf(Key key) => key.Span.StartsWith(SlicePrefix)
+        && int.TryParse(key.Span[SlicePrefix.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        && number < JournalLayout.Shards
+            ? number
+            : null;
+
+    public static Key Tag(Key tag) => Key.Create((byte[])[.. "tag/"u8, .. tag.Span]);
+
+    public static byte[] Head(Key id) => [HeadArea, .. id.Span];
+
+    public static byte[] Event(Key id, long sequenceNr) => Numbered(EventArea, id, (ulong)sequenceNr);
+
+    /// <summary>The exclusive upper bound of the events up to a sequence number.</summary>
+    public static byte[] AfterEvent(Key id, long sequenceNr) => Numbered(EventArea, id, (ulong)sequenceNr + 1);
+
+    public static byte[] Snapshot(Key id, ulong sequenceNr) => Numbered((byte)'s', id, sequenceNr);
+
+    public static byte[] Upload(Key id) => [(byte)'u', .. id.Span];
+
+    public static byte[] SnapshotPart(Key id, UniqueId upload, int part) =>
+        [.. Numbered((byte)'p', id, upload.Source), .. RowKeys.BigEndian(upload.Number), (byte)(part >> 8), (byte)(part & 0xFF)];
+
+    /// <summary>An index's chunk, by the last offset that it was given.</summary>
+    public static byte[] Chunk(long lastOffset) => [ChunkArea, .. RowKeys.BigEndian((ulong)lastOffset)];
+
+    /// <summary>The row in which an index finds a slice's chunk.</summary>
+    public static byte[] ChunkOffset(int slice, long chunk) => [ChunkOffsetArea, (byte)slice, .. RowKeys.BigEndian((ulong)chunk)];
+
+    /// <summary>Returns the number with which the key of an event, a snapshot or a chunk ends.</summary>
+    public static long NumberOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt64BigEndian(key[^sizeof(long)..]);
+
+    /// <summary>Returns the persistence id in the sort key of a head or an event.</summary>
+    public static Key IdOf(byte[] sortKey) =>
+        Key.Create(sortKey[0] == HeadArea ? sortKey.AsMemory(1) : sortKey.AsMemory(3..^sizeof(long)));
+
+    public static byte[] EncodeCounter(long value) => RowKeys.BigEndian((ulong)value);
+
+    /// <summary>A missing row counts as 0.</summary>
+    public static long ReadCounter(ReadOnlyMemory<byte> value) => value.Length < sizeof(long) ? 0 : NumberOf(value.Span);
+
+    public static Key ReadName(ref FieldReader reader) =>
+        reader.Key() is var name && reader.Require(name.Length <= MaxNameBytes) ? name : default;
+
+    private static byte[] Numbered(byte area, Key id, ulong number)
+    {
+        var key = new byte[1 + sizeof(ushort) + id.Length + sizeof(ulong)];
+        key[0] = area;
+        BinaryPrimitives.WriteUInt16BigEndian(key.AsSpan(1), (ushort)id.Length);
+        id.Span.CopyTo(key.AsSpan(1 + sizeof(ushort)));
+        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(^sizeof(ulong)), number);
+        return key;
+    }
+}

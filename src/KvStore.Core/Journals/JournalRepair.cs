@@ -1,0 +1,86 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Rows;
+using KvStore.Core.SortedRows;
+
+namespace KvStore.Core.Journals;
+
+/// <summary>
+/// Makes the indexes of a journal agree with its slices during a restore. A backup copies each partition at a different time, so
+/// an index may list events that its slice lacks, and the reverse. The caller passes all rows to <see cref="Survey"/>, then to
+/// <see cref="Keep"/>, and finally writes <see cref="IndexRows"/>. Not thread-safe.
+/// </summary>
+internal sealed class JournalRepair
+{
+    private readonly long[] _lastChunks = new long[JournalLayout.Shards];
+    private readonly Dictionary<(Key Index, int Slice), long> _indexedTo = [];
+    private readonly Dictionary<Key, long> _lastOffsets = [];
+    private readonly List<(Key Index, int Slice, long Chunk, IndexEntry Entry)> _missing = [];
+
+    public void Survey(Key partitionKey, Row row)
+    {
+        var isCounter = row.Key.AsSpan().SequenceEqual(JournalKeys.Counter);
+        if (JournalKeys.SliceNumberOf(partitionKey) is { } slice)
+        {
+            if (isCounter) _lastChunks[slice] = JournalKeys.ReadCounter(row.Value);
+        }
+        else if (isCounter) _lastOffsets[partitionKey] = JournalKeys.ReadCounter(row.Value);
+        // The rows are sorted, so the last one has the highest number.
+        else if (row.Key is [JournalKeys.ChunkOffsetArea, var source, ..])
+            _indexedTo[(partitionKey, source)] = JournalKeys.NumberOf(row.Key);
+    }
+
+    /// <summary>Returns whether a row is restored, and notes the events that an index lacks.</summary>
+    public bool Keep(Key partitionKey, Row row, JournalLayout layout)
+    {
+        if (JournalKeys.SliceNumberOf(partitionKey) is not { } slice)
+        {
+            return row.Key switch
+            {
+                [JournalKeys.ChunkOffsetArea, var source, ..] => JournalKeys.NumberOf(row.Key) <= _lastChunks[source],
+                [JournalKeys.ChunkArea, ..] =>
+                    IndexChunk.Decode(row.Value, lastOffset: 0) is var chunk && chunk.Number <= _lastChunks[chunk.Slice],
+                _ => false,
+            };
+        }
+        if (row.Key[0] == JournalKeys.HeadArea)
+        {
+            var entry = new IndexEntry(JournalKeys.IdOf(row.Key), SequenceNr: 0, Bytes: 0);
+            Require(JournalKeys.PersistenceIds, slice, JournalHead.Decode(row.Value).FirstChunk, entry);
+        }
+        else if (row.Key[0] == JournalKeys.EventArea)
+        {
+            var stored = JournalEvent.Decode(JournalKeys.NumberOf(row.Key), row.Value, out var chunk);
+            foreach (var index in IndexUpdates.IndexesOf(stored, layout.IndexesAll))
+                Require(index, slice, chunk, new IndexEntry(JournalKeys.IdOf(row.Key), stored.SequenceNr, row.Value.Length));
+        }
+        return true;
+    }
+
+    /// <summary>
+    /// Returns the counter of each index, and the chunks that it lacked. The offsets continue far above those of the backup,
+    /// because the original journal went on, and a reader that has saved one of its later offsets must not skip new events.
+    /// </summary>
+    /// <param name="restoredAt">The start of the restore, in milliseconds since 1970.</param>
+    public IEnumerable<(Key Index, SortedRow Row)> IndexRows(long restoredAt)
+    {
+        var missing = _missing.ToLookup(one => one.Index);
+        foreach (var index in _lastOffsets.Keys.Union(missing.Select(group => group.Key)))
+        {
+            var offset = Math.Max(_lastOffsets.GetValueOrDefault(index), restoredAt * 1000);
+            var chunks = missing[index].GroupBy(one => (one.Slice, one.Chunk), one => one.Entry).OrderBy(chunk => chunk.Key);
+            foreach (var entries in chunks)
+            {
+                var (slice, number) = entries.Key;
+                var chunk = new IndexChunk(slice, number, [.. entries.Select(entry => entry with { Offset = ++offset })]);
+                yield return (index, new SortedRow(JournalKeys.Chunk(offset), chunk.Encode(offset).ToArray()));
+                yield return (index, new SortedRow(JournalKeys.ChunkOffset(slice, number), JournalKeys.EncodeCounter(offset)));
+            }
+            yield return (index, new SortedRow(JournalKeys.Counter, JournalKeys.EncodeCounter(offset)));
+        }
+    }
+
+    private void Require(Key index, int slice, long chunk, IndexEntry entry)
+    {
+        if (chunk > _indexedTo.GetValueOrDefault((index, slice))) _missing.Add((index, slice, chunk, entry));
+    }
+}

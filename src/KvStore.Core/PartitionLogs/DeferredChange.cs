@@ -1,0 +1,56 @@
+using KvStore.Core.Cells;
+using KvStore.Core.Journals;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>The content of an <see cref="Outbox"/> entry: a change that cannot fail at its destination. Immutable.</summary>
+internal abstract record DeferredChange
+{
+    protected enum Kind
+    {
+        Rows = 0,
+        IndexEvents = 1,
+        UnindexEvents = 2,
+    }
+
+    /// <summary>Returns null if the bytes are malformed.</summary>
+    public static DeferredChange? Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new FieldReader(bytes);
+        DeferredChange? change = (Kind)reader.Count(byte.MaxValue) switch
+        {
+            Kind.Rows => new DeferredRows(RowWrite.ReadAll(ref reader)),
+            Kind.IndexEvents => IndexChange.Read(ref reader, removes: false),
+            Kind.UnindexEvents => IndexChange.Read(ref reader, removes: true),
+            _ => null,
+        };
+        return reader.IsDone ? change : null;
+    }
+
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var fields = new FieldBuffer();
+        Write(fields);
+        return fields.Written;
+    }
+
+    public abstract void Apply(RowDraft rows);
+
+    /// <summary>Writes the kind and the fields.</summary>
+    protected abstract void Write(FieldBuffer fields);
+}
+
+internal sealed record DeferredRows(IReadOnlyList<RowWrite> Writes) : DeferredChange
+{
+    public override void Apply(RowDraft rows)
+    {
+        foreach (var write in Writes) rows.Apply(write);
+    }
+
+    protected override void Write(FieldBuffer fields)
+    {
+        fields.Count((int)Kind.Rows);
+        RowWrite.WriteAll(fields, Writes);
+    }
+}

@@ -1,0 +1,24 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Membership;
+using KvStore.Core.Placement;
+
+namespace KvStore.Wire;
+
+/// <summary>The messages by which embedded nodes find or found their cluster (<see cref="Formation"/>), over Akka.Remote.</summary>
+internal static class FormationProtocol
+{
+    /// <summary>Asks for a node's state. The reply is <see cref="Answer"/>.</summary>
+    /// <param name="From">The sender's HOST:PORT.</param>
+    /// <param name="Claims">Whether the sender wants to found a cluster with the receiver.</param>
+    public sealed record Query(string From, bool Claims) : IWireMessage;
+
+    /// <param name="Node">The node that answers.</param>
+    /// <param name="State">Its state.</param>
+    /// <param name="First">The cluster's first ring, if the node has been running since it became a founder.</param>
+    public sealed record Answer(RingMember Node, FormationState State, Ring? First) : IWireMessage;
+
+    /// <summary>Asks a member to commit the sender's staged join. There is no reply, and the sender repeats it.</summary>
+    /// <param name="From">The joining node.</param>
+    /// <param name="Replaces">The HOST:PORT or the id of a lost member whose place it takes, or empty.</param>
+    public sealed record Admit(NodeId From, string Replaces) : IWireMessage;
+}

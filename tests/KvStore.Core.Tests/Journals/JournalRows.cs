@@ -1,0 +1,98 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Core.Restoring;
+using KvStore.Core.Rows;
+using KvStore.Core.SortedRows;
+using KvStore.Core.Tests.PartitionLogs;
+using KvStore.Core.Tests.Placement;
+
+namespace KvStore.Core.Tests.Journals;
+
+/// <summary>A journal's partitions without replication. Each request is one batch, and the test delivers the outboxes.</summary>
+internal sealed class JournalRows
+{
+    public static readonly JournalLayout Layout = new(Slices: 4, IndexesAll: true);
+
+    private static readonly Ring Ring = LogWorld.RingOf([Rings.Node(1)]);
+
+    private readonly Dictionary<PartitionId, (MemoryLog Disk, LogAgenda Agenda)> _partitions = [];
+    private ulong _requests;
+
+    public IEnumerable<PartitionId> WithOutbox =>
+        _partitions.Where(partition => partition.Value.Agenda.HasOutbox).Select(partition => partition.Key).Order();
+
+    /// <summary>The present rows of each partition, which later requests do not change.</summary>
+    public Dictionary<PartitionId, MemoryLog> Disks => _partitions.ToDictionary(one => one.Key, one => one.Value.Disk);
+
+    private static BucketDefinition Bucket => LogWorld.Bucket;
+
+    public static BucketKey KeyOf(Key partitionKey) => new(Bucket.Name, partitionKey);
+
+    public static BucketKey SliceOf(Key id) => KeyOf(JournalKeys.Slice(Layout.SliceOf(id.Span)));
+
+    public static IEnumerable<(Key PartitionKey, Row Row)> SortedRowsOf(IEnumerable<MemoryLog> disks) =>
+        disks.SelectMany(disk => new LogCopies(Bucket, disk, open: null).SortedRows());
+
+    /// <summary>Sends a request in its encoded form, and returns its reply.</summary>
+    public ReadOnlyMemory<byte> Ask(SortedRequest request) => Run(
+        Ring.PartitionOf(request.PartitionKey),
+        batch => (ReadOnlyMemory<byte>)RowRequest.Decode(request.Encode())!
+            .Run(batch, new CallIdentity(new RequestId(1, ++_requests), _requests - 1)).Answer!);
+
+    public (AppendOutcome Outcome, long Highest) Write(JournalWrite write) =>
+        AppendEvents.ReadReply(Ask(new AppendEvents(SliceOf(write.Id), Layout.IndexesAll, [write]))).Single();
+
+    /// <summary>Returns the next deliveries of a partition, which stay in its outbox.</summary>
+    public IReadOnlyList<OutboxDelivery> PickUp(PartitionId source) =>
+        Run(source, batch => OutboxPickup.Initial.Run(batch)?.Deliveries ?? []);
+
+    public void Apply(OutboxDelivery delivery) =>
+        Run(delivery.Destination, batch => RowRequest.Decode(delivery.Encode())!.Run(batch, default));
+
+    public void Confirm(OutboxDelivery delivery) => Run(delivery.Source, batch =>
+    {
+        batch.Outbox.Remove(new Dictionary<PartitionId, ulong> { [delivery.Destination] = delivery.Entries[^1].Sequence });
+        return 0;
+    });
+
+    public void DeliverAll()
+    {
+        while (WithOutbox.SelectMany(PickUp).ToList() is [_, ..] deliveries)
+        {
+            deliveries.ForEach(Apply);
+            deliveries.ForEach(Confirm);
+        }
+    }
+
+    public List<IndexEntry> Index(Key index) =>
+    [
+        .. SortedRowsOf(Disks.Values).Where(one => one.PartitionKey == index && one.Row.Key[0] == JournalKeys.ChunkArea)
+            .SelectMany(one => IndexChunk.Decode(one.Row.Value, JournalKeys.NumberOf(one.Row.Key)).Entries),
+    ];
+
+    public List<(Key Id, JournalEvent Event)> Events() =>
+    [
+        .. SortedRowsOf(Disks.Values)
+            .Where(one => JournalKeys.SliceNumberOf(one.PartitionKey) is not null && one.Row.Key[0] == JournalKeys.EventArea)
+            .Select(one =>
+                (JournalKeys.IdOf(one.Row.Key), JournalEvent.Decode(JournalKeys.NumberOf(one.Row.Key), one.Row.Value, out _))),
+    ];
+
+    /// <summary>The first byte of each row's sort key, which tells its kind.</summary>
+    public string Kinds() => string.Concat(SortedRowsOf(Disks.Values).Select(one => (char)one.Row.Key[0]).Order());
+
+    private T Run<T>(PartitionId partition, Func<BatchContext, T> function)
+    {
+        var (disk, agenda) = _partitions.GetValueOrDefault(partition, (MemoryLog.Empty, default));
+        var view = new LogView(Ring, partition, new ReplicaTime(default, LogWorld.Epoch), 1, _ => true);
+        var batch = new BatchContext(new RowDraft(disk), view, agenda, new LogOptions());
+        var result = function(batch);
+        batch.Flush();
+        _partitions[partition] = (disk.With(batch.Rows.ToWrites()), batch.Agenda);
+        return result;
+    }
+}
