@@ -18,7 +18,7 @@ namespace KvStore.Client;
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The first parameter is a Key or a string, so no call is ambiguous.")]
 public sealed partial class KvClient
 {
-    private TimeSpan Now => _system.Scheduler.MonotonicClock;
+    internal TimeSpan Now => _system.Scheduler.MonotonicClock;
 
     /// <summary>
     /// Adds to an integer stored as text, in any kind of bucket. A missing key counts as 0. The expiry is preserved.
@@ -206,7 +206,8 @@ public sealed partial class KvClient
         return await Sent();
 
         async Task<CommandOutcome> Sent() => deadline - Now is { Ticks: > 0 } rest
-            ? await Ask<CommandOutcome>(new CommandCall(key, bytes, rest) { IsRead = isRead }, cancelled)
+            ? await Ask<CommandOutcome>(
+                new CommandCall(key, bytes, rest) { IsRead = isRead, Name = invocation.Name }, cancelled)
             : CommandOutcome.Of(last: null, mayBeApplied: false, attempts: 0);
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
@@ -5,6 +6,8 @@ using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Configuration;
 using Akka.Remote;
 using KvStore.Client.Connection;
+using KvStore.Client.Diagnostics;
+using KvStore.Client.Locking;
 using KvStore.Client.Requests;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -18,7 +21,8 @@ namespace KvStore.Client;
 /// A client of a KvStore cluster. It connects through any node, learns the ring, and sends each request directly to a primary of
 /// the key. It follows ring changes and retries on another node when one does not reply. A retried write keeps its request id, so
 /// that it is applied once. The client is thread-safe, and one instance can serve a whole program.
-/// <para>Cluster failures are reported as results. An exception means a caller error, or that no cluster was found.</para>
+/// <para>The members of <see cref="IKvClient"/> throw when a request fails. The others report cluster failures as results, and
+/// throw only for a caller error, or if no cluster was found.</para>
 /// <example><code>
 /// await using var client = await KvClient.ConnectAsync(["127.0.0.1:4053"]);
 /// var written = await client.OverwriteAsync("fruit", "apple");
@@ -45,16 +49,33 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     private readonly bool _ownsSystem;
     private readonly IActorRef _actor;
     private readonly KvClientOptions _options;
+    private readonly ClientTelemetry _telemetry;
+    private readonly StrongBox<Ring?> _ring = new();
+    private readonly Func<string> _notConnected;
+    private readonly Task _stopped;
+    private readonly ulong _seed;
+
+    /// <summary>Whether the client belongs to its actor system, and so outlives <see cref="Dispose"/>.</summary>
+    private readonly bool _isShared;
 
     /// <summary>The number of requests that are currently being passed to the actor.</summary>
     private int _entering;
     private volatile bool _isEnded;
 
-    private KvClient(ActorSystem system, bool ownsSystem, KvClientOptions options, IReadOnlyList<Address> contacts)
+    private KvClient(
+        ActorSystem system, bool ownsSystem, KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local = null)
     {
-        (_system, _ownsSystem, _options) = (system, ownsSystem, options);
-        _actor = system.ActorOf(ClientActor.Props(options, contacts));
+        (_system, _ownsSystem, _options, _isShared) = (system, ownsSystem, options, local is not null);
+        (_seed, Locks) = (ClientActor.NewSession(system), new LockTaker(this));
+        _telemetry = new ClientTelemetry(options.Logger, system.Scheduler);
+        _notConnected = () => NotConnectedYet.Text(contacts, local);
+        _actor = system.ActorOf(ClientActor.Props(options, contacts, local, _ring));
+        _stopped = _actor.WatchAsync();
     }
+
+    internal KvClientOptions Options => _options;
+
+    internal long WallMilliseconds => _system.Scheduler.Now.ToUnixTimeMilliseconds();
 
     /// <summary>Connects using the client's own actor system, which terminates with the client.</summary>
     /// <param name="contactPoints">The initial nodes, as "HOST:PORT" with the remoting port, or as "akka.tcp://NAME@HOST:PORT"
@@ -67,10 +88,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     public static Task<KvClient> ConnectAsync(
         IEnumerable<string> contactPoints, KvClientOptions? options = null, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(contactPoints);
-        var wanted = (options ?? KvClientOptions.Default).Checked();
-        var contacts = ContactPoint.ParseAll(
-            contactPoints, wanted.ClusterName, wanted.CertificateFile is null ? ContactPoint.Plain : ContactPoint.Tls);
+        var (wanted, contacts) = Checked(contactPoints, options);
         if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<KvClient>(cancellationToken);
         return CallerContext.Without(() => ConnectAsync(
             new KvClient(NewSystem(wanted.CertificateFile), ownsSystem: true, wanted, contacts), contacts, cancellationToken));
@@ -88,6 +106,20 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     /// <exception cref="KvConnectException">No node was found within <see cref="KvClientOptions.ConnectTimeout"/>.</exception>
     public static KvClient Connect(IEnumerable<string> contactPoints, KvClientOptions? options = null) =>
         ConnectAsync(contactPoints, options).GetAwaiter().GetResult();
+
+    /// <summary>
+    /// Creates a client without waiting for the cluster, which may be down. It connects in the background, and until then each
+    /// request waits for at most its timeout.
+    /// </summary>
+    /// <param name="contactPoints">The initial nodes, as "HOST:PORT" with the remoting port, or as full addresses.</param>
+    /// <param name="options">The client's options; null for the defaults.</param>
+    /// <exception cref="ArgumentException">A contact point or an option is invalid.</exception>
+    /// <exception cref="ConfigurationException">The <see cref="KvClientOptions.CertificateFile"/> cannot be read.</exception>
+    public static KvClient Create(IEnumerable<string> contactPoints, KvClientOptions? options = null)
+    {
+        var (wanted, contacts) = Checked(contactPoints, options);
+        return CallerContext.Without(() => new KvClient(NewSystem(wanted.CertificateFile), ownsSystem: true, wanted, contacts));
+    }
 
     /// <summary>
     /// Connects using the caller's actor system, which must have remoting and the settings of <see cref="Configuration"/>.
@@ -202,15 +234,32 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Closes the client, and terminates its actor system if it created one. Pending requests end immediately, with an unknown
-    /// outcome. Later requests fail with <see cref="ObjectDisposedException"/>.
+    /// outcome. Later requests fail with <see cref="ObjectDisposedException"/>. The client of an embedded node is shared, and ends
+    /// only with its actor system.
     /// </summary>
     public ValueTask DisposeAsync() => new(CallerContext.Without(End));
 
     /// <summary>The blocking form of <see cref="DisposeAsync"/>.</summary>
     public void Dispose() => CallerContext.Without(End).GetAwaiter().GetResult();
 
+    internal static KvClient OfLocalNode(ActorSystem system)
+    {
+        var (setup, local) = (system.Settings.Setup.Get<KvClientSetup>(), LocalNode.Of(system));
+        var options = (setup.HasValue ? setup.Value.OptionsFor(system) : KvClientOptions.Default).Checked();
+        return CallerContext.Without(() => new KvClient(system, ownsSystem: false, options, [local.Address], local));
+    }
+
+    private static (KvClientOptions, List<Address>) Checked(IEnumerable<string> contactPoints, KvClientOptions? options)
+    {
+        ArgumentNullException.ThrowIfNull(contactPoints);
+        var wanted = (options ?? KvClientOptions.Default).Checked();
+        return (wanted, ContactPoint.ParseAll(
+            contactPoints, wanted.ClusterName, wanted.CertificateFile is null ? ContactPoint.Plain : ContactPoint.Tls));
+    }
+
     private async Task End()
     {
+        if (_isShared) return;
         _isEnded = true;
         // A caller that missed the flag is about to submit its request. Wait, so that the request precedes End and gets a result.
         SpinWait.SpinUntil(() => Volatile.Read(ref _entering) == 0);
@@ -273,7 +322,11 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         return Ask<WriteResult>(call, cancelled);
     }
 
-    private Task<T> Ask<T>(ClientCall call, CancellationToken cancelled) => Ask<T>(call, call.Timeout + Grace, cancelled);
+    private Task<T> Ask<T>(ClientCall call, CancellationToken cancelled) =>
+        _telemetry.IsEnabled ? Observed<T>(call, cancelled) : Ask<T>(call, call.Timeout + Grace, cancelled);
+
+    private Task<T> Observed<T>(ClientCall call, CancellationToken cancelled) =>
+        CallerContext.Without(() => _telemetry.Observe(call, () => Ask<T>(call, call.Timeout + Grace, cancelled)));
 
     private Task<T> Ask<T>(object message, TimeSpan maxWait, CancellationToken cancelled)
     {

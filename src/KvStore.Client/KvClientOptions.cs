@@ -1,4 +1,7 @@
+using KvStore.Client.Diagnostics;
 using KvStore.Core.Identity;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace KvStore.Client;
 
@@ -60,6 +63,11 @@ public sealed record KvClientOptions
 
     /// <summary>The bucket for requests that do not specify one.</summary>
     public BucketName Bucket { get; init; } = BucketName.Default;
+
+    /// <summary>Receives the client's log, in the category <c>KvStore.Client</c>; null for none.</summary>
+    public ILoggerFactory? LoggerFactory { get; init; }
+
+    internal ILogger Logger => LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
 
     /// <exception cref="ArgumentException">A value is out of range; the message names it and the allowed range.</exception>
     internal KvClientOptions Checked()

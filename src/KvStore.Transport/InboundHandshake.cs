@@ -40,6 +40,7 @@ internal sealed class InboundHandshake(
             timeout.CancelAfter(settings.HandshakeTimeout);
             settings.Apply(socket);
             stream = loop is null ? new NetworkStream(socket, ownsSocket: true) : new LoopStream(socket, loop, Stage.Link);
+            stream = settings.Filter(stream);
             place = _pendingHandshakes.Add(stream);
             if (tls is not null) stream = await tls.Accept(stream, timeout.Token).ConfigureAwait(false);
             var first = new byte[FrameReader.PrefixBytes];

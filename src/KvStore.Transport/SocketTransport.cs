@@ -53,6 +53,8 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
     {
         (System, Config, _loop) = (system, config, EventLoop.Of(system));
         _settings = TransportSettings.Read(config, system.Settings.Config);
+        if (system.Settings.Setup.Get<StreamFilterSetup>() is { HasValue: true } filter)
+            _settings = _settings with { Filter = filter.Value.Wrap };
         _tls = config.GetBoolean("enable-ssl") ? new TlsHandshake(config.GetConfig("ssl")) : null;
         if (_tls is not null && system.Settings.Setup.Get<DotNettySslSetup>().HasValue)
             throw new ConfigurationException(
@@ -279,6 +281,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
             timeout.Token).ConfigureAwait(false);
         try
         {
+            stream = _settings.Filter(stream);
             if (_tls is not null)
                 stream = await _tls.OpenConnection(stream, peer.Host.Trim('[', ']'), timeout.Token).ConfigureAwait(false);
             return new SocketChannel(socket, stream, _loop);

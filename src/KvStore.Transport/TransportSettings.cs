@@ -68,6 +68,9 @@ internal sealed record TransportSettings
     /// <summary>The maximum number of unidentified inbound connections. A further one evicts the oldest.</summary>
     public required int MaxPendingHandshakes { get; init; }
 
+    /// <summary>The function of a <see cref="StreamFilterSetup"/>.</summary>
+    public Func<Stream, Stream> Filter { get; init; } = stream => stream;
+
     /// <exception cref="ConfigurationException">A value cannot be used.</exception>
     public static TransportSettings Read(Config own, Config all)
     {

@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Remote;
+using KvStore.Client.Diagnostics;
 using KvStore.Client.Requests;
 using KvStore.Client.Routing;
 using KvStore.Client.Sessions;
@@ -9,6 +11,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Wire;
+using Microsoft.Extensions.Logging;
 
 namespace KvStore.Client.Connection;
 
@@ -37,6 +40,12 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly string _clusterName;
     private readonly string _protocol;
     private readonly ClientRoutes _nodeRoutes;
+    private readonly Func<string> _notConnected;
+    private readonly StrongBox<Ring?> _published;
+    private readonly ILogger _logger;
+
+    /// <summary>The calls that arrived before the first ring.</summary>
+    private readonly List<(ClientCall Call, IActorRef Requester, TimeSpan Deadline)> _early = [];
     private readonly SlowNodes _slow = new();
     private readonly Func<NodeId, bool> _isSlow;
     private readonly List<NodeId> _probes = [];
@@ -63,14 +72,16 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private ulong _round;
     private bool _isWatching;
 
-    public ClientActor(KvClientOptions options, IReadOnlyList<Address> contacts)
+    public ClientActor(KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local, StrongBox<Ring?> ring)
     {
+        (_published, _logger, _notConnected) = (ring, options.Logger, () => NotConnectedYet.Text(contacts, local));
         (_options, _clusterName, _protocol) = (options, contacts[0].System, contacts[0].Protocol);
         _random = new Random((int)(_session ^ _session >> 32));
         _isSlow = _slow.Contains;
         _budget = new RetryBudget(options.RetryShare);
-        _nodeRoutes = new ClientRoutes(Context, contacts, options.AttemptTimeout);
-        Receive<ClientCall>(OnCall);
+        _nodeRoutes = new ClientRoutes(Context, contacts, local, options.AttemptTimeout);
+        local?.Ready.PipeTo(Self, success: _ => LookForRing.Instance);
+        Receive<ClientCall>(call => OnCall(call, Sender));
         Receive<NodeRoute.Changed>(changed => changed.Route.On(changed));
         Receive<ClientProtocol.RingReply>(m => OnRing(m.Ring));
         Receive<ClientConnectionProtocol.Pong>(OnPong);
@@ -89,8 +100,13 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private NodeId? SendingNode => _routes?.NodeAt(Sender.Path.Address);
 
-    public static Props Props(KvClientOptions options, IReadOnlyList<Address> contacts) =>
-        Akka.Actor.Props.Create(() => new ClientActor(options, contacts)).WithDeploy(Deploy.Local);
+    /// <param name="options">The client's options.</param>
+    /// <param name="contacts">The contact points.</param>
+    /// <param name="local">The node in this actor system, if the client is for that node.</param>
+    /// <param name="ring">Receives each new ring, for readers on other threads.</param>
+    public static Props Props(
+        KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local = null, StrongBox<Ring?>? ring = null) =>
+        Akka.Actor.Props.Create<ClientActor>(options, contacts, local, ring ?? new StrongBox<Ring?>()).WithDeploy(Deploy.Local);
 
     protected override void PreStart()
     {
@@ -101,6 +117,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         foreach (var pending in _calls.Values) pending.Requester.Tell(ResultOfLost(pending));
+        FailEarly(TimeSpan.MaxValue);
         _nodeRoutes.End();
     }
 
@@ -112,24 +129,25 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         Context.Stop(Self);
     }
 
-    private void OnCall(ClientCall call)
+    private void OnCall(ClientCall call, IActorRef requester)
     {
+        if (_calls.Count + _early.Count >= _options.MaxInFlight)
+        {
+            requester.Tell(BusyResultOf(call));
+            return;
+        }
         if (_routes is null)
         {
-            Sender.Tell(NotConnectedResultOf(call));
+            _early.Add((call, requester, Now + call.Timeout));
+            WakeBy(_early[^1].Deadline);
             return;
         }
         // Nodes of earlier releases serve at lower cluster versions, where they would ignore a command or an expiry.
         if (call is CommandCall or StrongCall { Command.ExpiresAt: not 0 } && !VersionGate.IsOpen(_routes.Ring))
         {
-            Sender.Tell(call is CommandCall
+            requester.Tell(call is CommandCall
                 ? CommandOutcome.NotYet
                 : new StrongResult { Status = StrongStatus.NotDone, Problem = CommandOutcome.NotYet.Problem });
-            return;
-        }
-        if (_calls.Count >= _options.MaxInFlight)
-        {
-            Sender.Tell(BusyResultOf(call));
             return;
         }
         var now = Now;
@@ -137,9 +155,18 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             ? new RequestId(_commandSession, ++_commands)
             : (call as WriteCall)?.Id ?? new RequestId(_session, ++_sequence);
         var deadline = now + call.Timeout;
-        var pending = new PendingCall(call, id, Sender, now, deadline, NewRun(call, deadline));
+        var pending = new PendingCall(call, id, requester, now, deadline, NewRun(call, deadline));
         _calls.Add(id, pending);
         Do(pending, effects => pending.Run.Start(now, effects));
+    }
+
+    private void FailEarly(TimeSpan now)
+    {
+        foreach (var (call, requester, deadline) in _early)
+        {
+            if (deadline <= now) requester.Tell(NotConnectedYet.ResultOf(call, _notConnected()));
+        }
+        _early.RemoveAll(early => early.Deadline <= now);
     }
 
     private static object BusyResultOf(ClientCall call) => call switch
@@ -150,16 +177,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         CommandCall => CommandOutcome.Busy,
         ListCall => ListResult.Of(last: null),
         _ => BucketResults.Busy(),
-    };
-
-    private static object NotConnectedResultOf(ClientCall call) => call switch
-    {
-        ReadCall => ReadResults.NotConnected(),
-        WriteCall => WriteResults.NotConnected(),
-        StrongCall => StrongResults.NotConnected(),
-        CommandCall => CommandOutcome.NotConnected,
-        ListCall => ListResult.Of(last: null),
-        _ => BucketResults.NotConnected(),
     };
 
     private static object ResultOfLost(PendingCall pending) => pending.Call switch
@@ -261,7 +278,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             WriteCall write => WriteResultOf(pending, write, last),
             StrongCall strong =>
                 StrongResults.Of(last, strong.Command is RegisterCommand.Get, pending.Run.MayBeApplied, pending.Attempts),
-            CommandCall command => CommandOutcome.Of(last, pending.Run.MayBeApplied && !command.IsRead, pending.Attempts),
+            CommandCall command =>
+                CommandOutcome.Of(last, pending.Run.MayBeApplied && !command.IsRead, pending.Attempts, command.IsRaw),
             ListCall => ListResult.Of(last),
             _ => BucketResults.Of(last),
         };
@@ -341,6 +359,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             if (_calls.TryGetValue(id, out var pending)) Do(pending, effects => pending.Run.OnDue(now, effects));
         }
         if (_due.TryPeek(out _, out var next)) WakeBy(next);
+        FailEarly(now);
+        if (_early.Count > 0) WakeBy(_early.Min(early => early.Deadline));
     }
 
     private void WakeBy(TimeSpan at)
@@ -363,6 +383,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _probes.Clear();
         foreach (var node in _slow.OnTick(now, _probes))
         {
+            _logger.NodeSlow(node);
             foreach (var pending in _calls.Values.ToList()) Do(pending, effects => pending.Run.OnSlow(node, now, effects));
         }
         foreach (var node in _probes) _routes!.Coordinator(node)?.Probe(hasPings: _routes.HasDeadlines);
@@ -395,20 +416,30 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void Follow(Ring ring)
     {
-        if (_routes is null)
+        if (_routes is not null) _logger.RingChanged(ring.Epoch, ring.Members.Length);
+        else
+        {
+            _logger.Connected(ring.Cluster, ring.Members.Length);
             Timers.StartPeriodicTimer(LookForRing.Instance, LookForRing.Instance, _options.RingRefresh);
+        }
+        _published.Value = ring;
         _routes = new CoordinatorRefs(ring, _nodeRoutes.Follow(
             ring,
             member => ContactPoint.TryParse(member.Address, _clusterName, _protocol, out var address, out _) ? address : null));
         _slow.Follow(ring.Members.Select(member => member.Id));
         foreach (var waiting in _awaitRing) waiting.Tell(new RingKnown(ring));
         _awaitRing.Clear();
+        var now = Now;
+        FailEarly(now);
+        var early = _early.ToArray();
+        _early.Clear();
+        foreach (var (call, requester, deadline) in early) OnCall(call with { Timeout = deadline - now }, requester);
     }
 
     /// <summary>Replies with a ring freshly fetched from a node, even if it has not changed.</summary>
     private void OnAskRing()
     {
-        _askRing.Add(Sender);
+        Await(_askRing);
         for (var i = 0; i < AskedForRing; i++) AskAnyForRing(RingEpoch.None);
     }
 
@@ -417,13 +448,20 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private void OnAwaitRing()
     {
         if (_routes is { } routes) Sender.Tell(new RingKnown(routes.Ring));
-        else _awaitRing.Add(Sender);
+        else Await(_awaitRing);
+    }
+
+    /// <summary>While no node answers, the oldest requesters have long timed out.</summary>
+    private void Await(List<IActorRef> requesters)
+    {
+        if (requesters.Count > 2 * _options.MaxInFlight) requesters.RemoveRange(0, _options.MaxInFlight);
+        requesters.Add(Sender);
     }
 
     /// <summary>
     /// Creates a unique session id for this actor's requests, from the actor system's random UID, the time and a counter.
     /// </summary>
-    private static ulong NewSession(ActorSystem system)
+    public static ulong NewSession(ActorSystem system)
     {
         Span<byte> bytes = stackalloc byte[sizeof(int) + sizeof(long)];
         BitConverter.TryWriteBytes(bytes, AddressUidExtension.Uid(system));

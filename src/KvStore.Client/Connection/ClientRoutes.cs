@@ -3,6 +3,7 @@ using Akka.Cluster.Tools.Client;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Transport;
+using KvStore.Transport.Connections;
 using KvStore.Wire;
 
 namespace KvStore.Client.Connection;
@@ -13,21 +14,33 @@ namespace KvStore.Client.Connection;
 /// </summary>
 /// <param name="context">The context of the client's actor.</param>
 /// <param name="contacts">The contact points.</param>
+/// <param name="local">The node in this actor system, if the client is for that node.</param>
 /// <param name="silence">The time without a reply after which a connection is probed.</param>
-internal sealed class ClientRoutes(IActorContext context, IReadOnlyList<Address> contacts, TimeSpan silence)
+internal sealed class ClientRoutes(IActorContext context, IReadOnlyList<Address> contacts, LocalNode? local, TimeSpan silence)
 {
     private const string Coordinator = "/user/kv/coordinator";
 
     private readonly Dictionary<(Address Address, NodeId Node), NodeRoute> _nodes = [];
-    private readonly List<NodeRoute> _contacts = [];
+    private readonly Dictionary<Address, NodeRoute> _contacts = [];
     private IActorRef? _clusterClient;
 
     /// <summary>Requests the ring from every contact point.</summary>
     public void AskContacts(ClientProtocol.GetRing ask)
     {
-        if (_contacts.Count == 0)
-            _contacts.AddRange(contacts.Select(address => To(address, ClientHandshake.ForRing, AskReceptionists)));
-        foreach (var contact in _contacts) contact.Tell(ask, context.Self);
+        var addresses = local is { Ready.IsCompleted: false } ? [.. contacts.Union(local.Peers())] : contacts;
+        foreach (var gone in _contacts.Keys.Except(addresses).ToList())
+        {
+            _contacts[gone].End();
+            _contacts.Remove(gone);
+        }
+        foreach (var address in addresses)
+        {
+            if (!_contacts.TryGetValue(address, out var contact))
+                _contacts[address] = contact = address == local?.Address
+                    ? ToLocalNode(node: null)
+                    : To(address, ClientHandshake.ForRing, local is null ? AskReceptionists : RemotingTo(address, ClusterId.None));
+            contact.Tell(ask, context.Self);
+        }
     }
 
     /// <summary>Returns the routes to the members of a ring, and closes those to nodes that have left it.</summary>
@@ -35,7 +48,8 @@ internal sealed class ClientRoutes(IActorContext context, IReadOnlyList<Address>
     /// <param name="addressOf">Returns a member's address, or null if it is invalid.</param>
     public IReadOnlyDictionary<NodeId, NodeRoute> Follow(Ring ring, Func<RingMember, Address?> addressOf)
     {
-        var places = ring.Members.Select(member => (Address: addressOf(member)!, Node: member.Id))
+        var places = ring.Members
+            .Select(member => (Address: IsLocal(member.Id) ? local!.Address : addressOf(member)!, Node: member.Id))
             .Where(place => place.Address is not null).ToHashSet();
         foreach (var (gone, route) in _nodes.Where(known => !places.Contains(known.Key)).ToList())
         {
@@ -44,28 +58,51 @@ internal sealed class ClientRoutes(IActorContext context, IReadOnlyList<Address>
         }
         foreach (var place in places.Where(place => !_nodes.ContainsKey(place)))
         {
-            var remote = ((ExtendedActorSystem)context.System).Provider.ResolveActorRef(place.Address + Coordinator);
-            _nodes[place] = To(
-                place.Address, ClientHandshake.For(ring.Cluster, place.Node),
-                message => remote.Tell(AddressedTo(ring.Cluster, message), context.Self));
+            _nodes[place] = place.Address == local?.Address
+                ? ToLocalNode(place.Node)
+                : To(place.Address, ClientHandshake.For(ring.Cluster, place.Node), RemotingTo(place.Address, ring.Cluster));
         }
         return _nodes.ToDictionary(known => known.Key.Node, known => known.Value);
     }
 
     public void End()
     {
-        foreach (var route in _contacts.Concat(_nodes.Values)) route.End();
+        foreach (var route in _contacts.Values.Concat(_nodes.Values)) route.End();
     }
 
     private static IWireMessage AddressedTo(ClusterId cluster, IWireMessage message) =>
         message is ClientProtocol.GetRing ? message : new ClientProtocol.Addressed(cluster, WireCodec.EncodeNumbered(message));
 
-    private NodeRoute To(Address address, string call, Action<IWireMessage> byRemoting)
+    private bool IsLocal(NodeId node) => local is { Ready.IsCompletedSuccessfully: true } && local.Ready.Result.Node == node;
+
+    private Action<IWireMessage> RemotingTo(Address address, ClusterId cluster)
+    {
+        var remote = ((ExtendedActorSystem)context.System).Provider.ResolveActorRef(address + Coordinator);
+        return message => remote.Tell(AddressedTo(cluster, message), context.Self);
+    }
+
+    private NodeRoute To(Address address, string call, Action<IWireMessage> byRemoting) =>
+        To(address, call, SocketTransport.Of(context.System)?.Connections, (message, _) => byRemoting(message));
+
+    /// <summary>The route drops the messages for any other node that once had this address.</summary>
+    private NodeRoute ToLocalNode(NodeId? node)
+    {
+        IActorRef? replyTo = null;
+        var route = To(local!.Address, call: "", connections: null, (message, startBy) =>
+        {
+            if (local.Ready.IsCompletedSuccessfully && (node is null || IsLocal(node.Value)))
+                local.Ready.Result.Send(message, startBy, replyTo!);
+        });
+        replyTo = new Replies(context.Self, route);
+        return route;
+    }
+
+    private NodeRoute To(Address address, string call, Connector? connections, Action<IWireMessage, TimeSpan?> byActor)
     {
         var scheduler = context.System.Scheduler;
         return new NodeRoute(
-            context.Self, ActorPath.Parse(address + Coordinator), call, SocketTransport.Of(context.System)?.Connections,
-            new RouteState(silence), () => scheduler.MonotonicClock, byRemoting);
+            context.Self, ActorPath.Parse(address + Coordinator), call, connections, new RouteState(silence),
+            () => scheduler.MonotonicClock, byActor);
     }
 
     /// <summary>
@@ -77,5 +114,15 @@ internal sealed class ClientRoutes(IActorContext context, IReadOnlyList<Address>
         _clusterClient ??= context.ActorOf(ClusterClient.Props(ClusterClientSettings.Create(context.System).WithInitialContacts(
             [.. contacts.Select(address => ActorPath.Parse($"{address}/system/receptionist"))])), "cluster-client");
         _clusterClient.Tell(new ClusterClient.Send(Coordinator, ask, localAffinity: true), context.Self);
+    }
+
+    /// <summary>Passes the local node's replies to the client, with their route as the sender.</summary>
+    private sealed class Replies(IActorRef client, NodeRoute route) : MinimalActorRef
+    {
+        public override ActorPath Path => client.Path;
+
+        public override IActorRefProvider Provider => route.Provider;
+
+        protected override void TellInternal(object message, IActorRef? sender) => client.Tell(message, route);
     }
 }

@@ -20,10 +20,10 @@ namespace KvStore.Client.Connection;
 /// <param name="connections">Opens direct connections; null if the actor system's transport does not support them.</param>
 /// <param name="state">Chooses the route for each message.</param>
 /// <param name="clock">The monotonic clock.</param>
-/// <param name="byRemoting">Sends a message through Akka.Remote.</param>
+/// <param name="byActor">Sends a message through Akka.Remote, or with its deadline to a node in this actor system.</param>
 internal sealed class NodeRoute(
     IActorRef client, ActorPath node, string call, Connector? connections, RouteState state, Func<TimeSpan> clock,
-    Action<IWireMessage> byRemoting)
+    Action<IWireMessage, TimeSpan?> byActor)
         : MinimalActorRef
 {
     /// <summary>
@@ -149,7 +149,7 @@ internal sealed class NodeRoute(
     }
 
     private void SendByRemoting(object message) =>
-        byRemoting(message is ClientConnectionProtocol.Ping ? AnyRing : Leaving(message));
+        byActor(message is ClientConnectionProtocol.Ping ? AnyRing : Leaving(message), (message as RevocableRequest)?.StartBy);
 
     private static IWireMessage Leaving(object message) =>
         message is RevocableRequest revocable ? revocable.Take()! : (IWireMessage)message;

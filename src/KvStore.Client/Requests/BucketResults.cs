@@ -30,12 +30,6 @@ internal static class BucketResults
         },
     };
 
-    public static BucketResult NotConnected() => new()
-    {
-        Status = WriteStatus.NotDone,
-        Problem = NotConnectedYet.Text,
-    };
-
     public static BucketResult Busy() => new()
     {
         Status = WriteStatus.NotDone,

@@ -74,6 +74,12 @@ internal sealed record CommandCall(BucketKey Key, ReadOnlyMemory<byte> Invocatio
     /// <summary>Whether the command is read-only, so that an attempt without a reply does not matter.</summary>
     public bool IsRead { get; init; }
 
+    /// <summary>Whether the reply has an encoding of its own, and is returned in <see cref="CommandOutcome.Raw"/>.</summary>
+    public bool IsRaw { get; init; }
+
+    /// <summary>The name in traces and metrics.</summary>
+    public string Name { get; init; } = "command";
+
     public override ClientProtocol.RunCommand RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
         new(id, Key, Invocation, budget) { IsRepeat = isRepeat && !IsRead };
 }

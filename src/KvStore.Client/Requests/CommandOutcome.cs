@@ -9,8 +9,6 @@ namespace KvStore.Client.Requests;
 /// <summary>The outcome of a command. Pure.</summary>
 internal sealed record CommandOutcome(WriteStatus Status, string Problem, int Attempts = 0) : ILocalMessage
 {
-    public static readonly CommandOutcome NotConnected = new(WriteStatus.NotDone, NotConnectedYet.Text);
-
     public static readonly CommandOutcome Busy = new(WriteStatus.NotDone, WriteResults.Busy().Problem);
 
     public static readonly CommandOutcome NotYet = new(
@@ -20,8 +18,11 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
     /// <summary>The command's reply, if it is done.</summary>
     public Reply Answer { get; init; } = Reply.None;
 
-    /// <summary>The returned bytes if they are not a command reply, such as the result of a restore batch.</summary>
-    public ReadOnlyMemory<byte> Unread { get; init; }
+    /// <summary>The reply to a call that <see cref="CommandCall.IsRaw"/>.</summary>
+    public ReadOnlyMemory<byte> Raw { get; init; }
+
+    /// <summary>Whether the request itself is the problem, so that repeating it cannot help.</summary>
+    public bool IsRefused { get; init; }
 
     /// <summary>The reply, if it is an integer.</summary>
     public long Number => (Answer as Reply.Integer)?.Value ?? 0;
@@ -29,26 +30,28 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
     /// <summary>The reply, if it is a list.</summary>
     public IReadOnlyList<Reply> Items => (Answer as Reply.List)?.Items ?? [];
 
-    public static CommandOutcome Of(ReplyVerdict? last, bool mayBeApplied, int attempts) => last?.Answer switch
+    public static CommandOutcome Of(ReplyVerdict? last, bool mayBeApplied, int attempts, bool isRaw = false) => last?.Answer switch
     {
+        ClientProtocol.CommandDone { Result: RequestResult.Done } done when isRaw =>
+            new(WriteStatus.Done, "", attempts) { Raw = done.Answer },
         ClientProtocol.CommandDone { Result: RequestResult.Done } done =>
             (ReplyCodec.TryRead(done.Answer, out var said) ? said : null) switch
             {
                 Reply.Error { Code: ObjectCalls.WrongType } => new(WriteStatus.WrongType, ObjectCalls.OtherType, attempts),
                 Reply.Error wrong => new(WriteStatus.NotDone, $"Nothing was changed: {wrong.Text}.", attempts),
                 { } answer => new(WriteStatus.Done, "", attempts) { Answer = answer },
-                _ => new(WriteStatus.Unknown, "The command has run, but its reply was lost. Read the key to find out.", attempts)
-                {
-                    Unread = done.Answer,
-                },
+                _ => new(WriteStatus.Unknown, "The command has run, but its reply was lost. Read the key to find out.", attempts),
             },
         var other when mayBeApplied =>
             new(WriteStatus.Unknown, $"{Why(other)} The change may have been applied. Read the key to find out.", attempts),
-        ClientProtocol.BadRequest bad => new(WriteStatus.NotDone, bad.Text, attempts),
+        ClientProtocol.BadRequest bad => new(WriteStatus.NotDone, bad.Text, attempts) { IsRefused = true },
         ClientProtocol.CommandDone { Failure: CommandFailure.OverBudget } =>
             new(
                 WriteStatus.NotDone, "The call reads or writes too many bytes. Nothing was changed. Take fewer items at a time.",
-                attempts),
+                attempts)
+            {
+                IsRefused = true,
+            },
         var other => new(WriteStatus.NotDone, $"{Why(other)} Nothing was changed. Try again.", attempts),
     };
 

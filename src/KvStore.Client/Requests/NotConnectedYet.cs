@@ -1,7 +1,27 @@
+using Akka.Actor;
+using KvStore.Client.Connection;
+
 namespace KvStore.Client.Requests;
 
-/// <summary>The error text for a client whose actor has restarted and has not found a node yet.</summary>
+/// <summary>The results of a call whose client has found no node before the call's deadline.</summary>
 internal static class NotConnectedYet
 {
-    public const string Text = "This client is not connected yet. Nothing was sent. Try again a little later.";
+    public static string Text(IReadOnlyList<Address> contacts, LocalNode? local) => local switch
+    {
+        null => $"This client is not connected yet: no node has answered at {string.Join(", ", contacts)}. Nothing was sent. "
+            + "Check that a node runs there, that the port is its remoting port, and that the cluster has this name.",
+        { IsStarted: false } => "This actor system has no KvStore node. Nothing was sent. "
+            + "Start one with WithKvStore or Kv.Get, or configure the contact points of a separate cluster.",
+        _ => "The KvStore node of this actor system is not ready yet. Nothing was sent. Its log says what it waits for.",
+    };
+
+    public static object ResultOf(ClientCall call, string problem) => call switch
+    {
+        ReadCall => new ReadResult { Status = ReadStatus.Timeout, Problem = problem },
+        WriteCall => new WriteResult { Status = WriteStatus.NotDone, Problem = problem },
+        StrongCall => new StrongResult { Status = StrongStatus.NotDone, Problem = problem },
+        CommandCall => new CommandOutcome(WriteStatus.NotDone, problem),
+        ListCall => new ListResult(Page: null, problem),
+        _ => new BucketResult { Status = WriteStatus.NotDone, Problem = problem },
+    };
 }

@@ -42,12 +42,6 @@ internal static class ReadResults
             },
         };
 
-    public static ReadResult NotConnected() => new()
-    {
-        Status = ReadStatus.QuorumImpossible,
-        Problem = NotConnectedYet.Text,
-    };
-
     public static ReadResult Busy() => new()
     {
         Status = ReadStatus.Busy,

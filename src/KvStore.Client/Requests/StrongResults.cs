@@ -40,12 +40,6 @@ internal static class StrongResults
         },
     };
 
-    public static StrongResult NotConnected() => new()
-    {
-        Status = StrongStatus.NotDone,
-        Problem = NotConnectedYet.Text,
-    };
-
     public static StrongResult Busy() => new()
     {
         Status = StrongStatus.NotDone,

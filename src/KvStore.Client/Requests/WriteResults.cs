@@ -38,12 +38,6 @@ internal static class WriteResults
         };
     }
 
-    public static WriteResult NotConnected() => new()
-    {
-        Status = WriteStatus.NotDone,
-        Problem = NotConnectedYet.Text,
-    };
-
     public static WriteResult Busy() => new()
     {
         Status = WriteStatus.NotDone,

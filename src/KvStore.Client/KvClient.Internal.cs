@@ -4,12 +4,14 @@ using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
 using KvStore.Core.Restoring;
+using KvStore.Core.SortedRows;
 using KvStore.Wire;
 
 namespace KvStore.Client;
 
 /// <summary>
-/// The internal calls that kv export and kv import need: listings, expiry times, and writes with caller-supplied request ids.
+/// The internal calls of kv export, kv import and the plugins: listings, expiry times, sorted rows, and writes with
+/// caller-supplied request ids.
 /// </summary>
 public sealed partial class KvClient
 {
@@ -20,6 +22,16 @@ public sealed partial class KvClient
     internal Task<ReadResult> Send(ReadCall call, CancellationToken cancelled) => Ask<ReadResult>(call, cancelled);
 
     internal Task<WriteResult> Send(WriteCall call, CancellationToken cancelled) => Ask<WriteResult>(call, cancelled);
+
+    /// <summary>Runs a request on sorted rows, which must be safe to repeat. Its reply is in <see cref="CommandOutcome.Raw"/>.</summary>
+    internal Task<CommandOutcome> Send(SortedRequest request, CancellationToken cancelled) => Ask<CommandOutcome>(
+        new CommandCall(request.PartitionKey, request.Encode(), _options.RequestTimeout)
+        {
+            IsRead = request.IsRead,
+            IsRaw = true,
+            Name = request.GetType().Name,
+        },
+        cancelled);
 
     /// <summary>Returns the reply of PEXPIRETIME.</summary>
     internal Task<CommandOutcome> ReadExpiry(BucketKey key, CancellationToken cancelled) =>
@@ -36,8 +48,8 @@ public sealed partial class KvClient
         BucketName bucket, RestoreBatch batch, CancellationToken cancelled)
     {
         var call = new CommandCall(new BucketKey(bucket, batch.Keys[0].Key), RestoreCodec.Encode(batch), _options.RequestTimeout);
-        var outcome = await Ask<CommandOutcome>(call, cancelled);
-        return (outcome.Unread.Span is [var keyOutcome] ? (RestoreOutcome)keyOutcome : null, outcome.Problem);
+        var outcome = await Ask<CommandOutcome>(call with { IsRaw = true }, cancelled);
+        return (outcome.Raw.Span is [var keyOutcome] ? (RestoreOutcome)keyOutcome : null, outcome.Problem);
     }
 
     private static Invocation ExpiryOf(BucketKey key) => new("PEXPIRETIME", [key.Key.Memory]);

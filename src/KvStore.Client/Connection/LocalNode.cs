@@ -1,0 +1,37 @@
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Wire;
+
+namespace KvStore.Client.Connection;
+
+/// <summary>
+/// The node in an actor system, as the clients in that system reach it: without a socket. The node registers here when it has
+/// started, so the client does not depend on the node's package. Thread-safe.
+/// </summary>
+internal sealed class LocalNode(ActorSystem system) : IExtension
+{
+    private readonly TaskCompletionSource<Endpoint> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Task<Endpoint> Ready => _ready.Task;
+
+    /// <summary>Whether the application has started a node. It may not be ready yet.</summary>
+    public bool IsStarted { get; set; }
+
+    /// <summary>Returns other systems that may have a node, for the time in which this one waits to join.</summary>
+    public Func<IEnumerable<Address>> Peers { get; set; } = () => [];
+
+    public Address Address => ((ExtendedActorSystem)system).Provider.DefaultAddress;
+
+    public static LocalNode Of(ActorSystem system) => system.WithExtension<LocalNode, Provider>();
+
+    public void Register(Endpoint endpoint) => _ready.TrySetResult(endpoint);
+
+    /// <param name="Node">The node's id.</param>
+    /// <param name="Send">Takes a request, the time from which it must not start, and the receiver of the reply.</param>
+    public sealed record Endpoint(NodeId Node, Action<IWireMessage, TimeSpan?, IActorRef> Send);
+
+    internal sealed class Provider : ExtensionIdProvider<LocalNode>
+    {
+        public override LocalNode CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}

@@ -1,0 +1,52 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Configuration;
+
+namespace KvStore.Client.Connection;
+
+/// <summary>
+/// The clients that an actor system's plugins share: one for its own node, and one for each separate cluster. They live as long as
+/// the system. Thread-safe.
+/// </summary>
+internal sealed class SharedClients(ActorSystem system) : IExtension
+{
+    private readonly Lazy<KvClient> _local = new(() => KvClient.OfLocalNode(system));
+    private readonly ConcurrentDictionary<(string Contacts, KvClientOptions Options), Lazy<KvClient>> _separate = [];
+
+    public KvClient Local => _local.Value;
+
+    public static SharedClients Of(ActorSystem system) => system.WithExtension<SharedClients, Provider>();
+
+    /// <summary>Returns the client for a plugin's <c>contact-points</c>, <c>cluster-name</c> and <c>certificate-file</c>.</summary>
+    /// <exception cref="ConfigurationException">A setting is invalid.</exception>
+    public KvClient For(Config section)
+    {
+        var contacts = section.GetStringList("contact-points", []);
+        if (contacts.Count == 0) return Local;
+        var options = new KvClientOptions
+        {
+            ClusterName = section.GetString("cluster-name", KvClientOptions.Default.ClusterName),
+            CertificateFile = section.GetString("certificate-file") is { Length: > 0 } file ? file : null,
+        };
+        return _separate.GetOrAdd((string.Join(',', contacts), options), _ => new(() => Create(contacts, options))).Value;
+    }
+
+    private KvClient Create(IList<string> contacts, KvClientOptions options)
+    {
+        try
+        {
+            var client = KvClient.Create(contacts, options);
+            _ = system.WhenTerminated.ContinueWith(_ => client.DisposeAsync().AsTask(), TaskScheduler.Default);
+            return client;
+        }
+        catch (ArgumentException problem)
+        {
+            throw new ConfigurationException($"The contact points of KvStore are invalid: {problem.Message}", problem);
+        }
+    }
+
+    internal sealed class Provider : ExtensionIdProvider<SharedClients>
+    {
+        public override SharedClients CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}

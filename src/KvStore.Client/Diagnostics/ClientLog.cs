@@ -1,0 +1,20 @@
+using KvStore.Core.Identity;
+using Microsoft.Extensions.Logging;
+
+namespace KvStore.Client.Diagnostics;
+
+/// <summary>The client's log messages.</summary>
+internal static partial class ClientLog
+{
+    [LoggerMessage(1, LogLevel.Information, "Connected to cluster {Cluster}, which has {Nodes} nodes")]
+    public static partial void Connected(this ILogger logger, ClusterId cluster, int nodes);
+
+    [LoggerMessage(2, LogLevel.Debug, "The ring is now {Epoch}, with {Nodes} nodes")]
+    public static partial void RingChanged(this ILogger logger, RingEpoch epoch, int nodes);
+
+    [LoggerMessage(3, LogLevel.Warning, "Node {Node} is slow or down. Requests go to other nodes until it recovers")]
+    public static partial void NodeSlow(this ILogger logger, NodeId node);
+
+    [LoggerMessage(4, LogLevel.Warning, "{Operation} in bucket {Bucket} ended as {Status}: {Problem}")]
+    public static partial void RequestFailed(this ILogger logger, string operation, string bucket, WriteStatus status, string problem);
+}

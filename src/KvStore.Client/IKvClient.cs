@@ -1,0 +1,39 @@
+using KvStore.Core.Buckets;
+
+namespace KvStore.Client;
+
+/// <summary>
+/// The typed API of <see cref="KvClient"/>, for dependency injection and mocks. Every failure is a <see cref="KvException"/>.
+/// </summary>
+public interface IKvClient
+{
+    /// <summary>Returns a typed handle to a bucket of any policy. No request is sent until it is used.</summary>
+    /// <param name="name">The bucket's name. Every cluster has the bucket "default".</param>
+    /// <param name="options">The serializer, merge function and time to live; null for the defaults.</param>
+    /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
+    IBucket<T> Bucket<T>(string name = "default", BucketOptions<T>? options = null);
+
+    /// <summary>Creates a bucket unless it exists. Any number of programs may call it at the same time.</summary>
+    /// <param name="name">The bucket's name.</param>
+    /// <param name="policy">The handling of concurrent writes.</param>
+    /// <param name="cancellationToken">Cancels the wait. The bucket may still be created.</param>
+    /// <exception cref="KvException">The bucket has another policy, or could not be created.</exception>
+    Task EnsureBucketAsync(
+        string name, BucketPolicy policy = BucketPolicy.Siblings, CancellationToken cancellationToken = default);
+
+    /// <summary>Waits for a lock, and holds it until the result is disposed.</summary>
+    /// <param name="name">The lock's name, which is a key in <see cref="LockOptions.Bucket"/>.</param>
+    /// <param name="options">The lock's options; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="KvException">The cluster did not answer.</exception>
+    Task<IKvLock> AcquireLockAsync(string name, LockOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Like <see cref="AcquireLockAsync"/>, but returns null if the lock is still held after a time.</summary>
+    /// <param name="name">The lock's name.</param>
+    /// <param name="wait">The time to wait; zero tries once.</param>
+    /// <param name="options">The lock's options; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="KvException">The cluster did not answer.</exception>
+    Task<IKvLock?> TryAcquireLockAsync(
+        string name, TimeSpan wait = default, LockOptions? options = null, CancellationToken cancellationToken = default);
+}

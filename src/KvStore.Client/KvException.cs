@@ -1,0 +1,23 @@
+namespace KvStore.Client;
+
+/// <summary>A request of the typed API has failed. The message says what happened, whether anything changed, and what to do.</summary>
+public sealed class KvException : Exception
+{
+    /// <summary>Creates an exception without a message.</summary>
+    public KvException()
+    {
+    }
+
+    /// <summary>Creates an exception for a request that has changed nothing.</summary>
+    public KvException(string message) : base(message)
+    {
+    }
+
+    /// <summary>Creates an exception with a message and its cause.</summary>
+    public KvException(string message, Exception innerException) : base(message, innerException)
+    {
+    }
+
+    /// <summary>The outcome. Unless it is <see cref="WriteStatus.Unknown"/>, nothing was changed.</summary>
+    public WriteStatus Status { get; init; } = WriteStatus.NotDone;
+}

@@ -1,0 +1,70 @@
+using KvStore.Commands;
+using KvStore.Commands.Calls;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Identity;
+using KvStore.Transport;
+
+namespace KvStore.Client.Typed;
+
+/// <summary>One optimistic run of a transaction. It commits as WATCH, MULTI and EXEC do, in one command. Not thread-safe.</summary>
+internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, CancellationToken cancelled) : IBucketTransaction<T>
+{
+    private readonly Dictionary<Key, Task<(T? Value, WatchedKey State)>> _reads = [];
+    private readonly Dictionary<Key, ReadOnlyMemory<byte>?> _writes = [];
+    private bool _hasEnded;
+
+    public Task<T?> GetAsync(string key) => CallerContext.Without(async () =>
+    {
+        var name = NameOf(key);
+        if (_writes.TryGetValue(name, out var written)) return written is { } bytes ? keys.Deserialize(name, bytes) : default;
+        if (!_reads.TryGetValue(name, out var read)) _reads[name] = read = keys.Read(name, repairs, cancelled);
+        return (await read).Value;
+    });
+
+    public void Put(string key, T value) => _writes[NameOf(key)] = keys.Serialize(value);
+
+    public void Delete(string key) => _writes[NameOf(key)] = null;
+
+    /// <summary>Returns false if a key that the body has read has changed, in which case nothing was written.</summary>
+    public async Task<bool> Run(Func<IBucketTransaction<T>, Task> body)
+    {
+        try
+        {
+            await body(this);
+        }
+        catch (Exception problem) when (problem is not (KvException or OperationCanceledException) && _reads.Count > 1)
+        {
+            // The body may have thrown only because it read its keys at different times.
+            _writes.Clear();
+            if (!await Commit()) return false;
+            throw;
+        }
+        finally
+        {
+            _hasEnded = true;
+        }
+        return await Commit();
+    }
+
+    private Key NameOf(string key) => _hasEnded
+        ? throw new InvalidOperationException("The transaction has ended. Nothing was done. Use it only within its body.")
+        : Key.Of(key);
+
+    private async Task<bool> Commit()
+    {
+        Key[] all = [.. _writes.Keys.Union(_reads.Keys)];
+        if (all.Length == 0) return true;
+        var bucket = await keys.Definition(cancelled);
+        if (Array.FindIndex(all, key => !bucket.KeepsTogether(all[0], key)) is >= 0 and var apart)
+            throw new KvException(
+                $"The keys {all[0]} and {all[apart]} are not stored together. Nothing was changed. "
+                + "Give the keys of a transaction the same hash tag, as in {bank}anna and {bank}ben.");
+        var watched = Array.ConvertAll(await Task.WhenAll(_reads.Values), read => read.State);
+        var command = Transaction.Of(watched, _writes.Select(write => keys.Write(write.Key, write.Value)));
+        var reply = await keys.Run(all[0], command, cancelled);
+        if (ObjectCalls.Leaves(reply).OfType<Reply.Error>().FirstOrDefault() is { } error)
+            throw ResultExtensions.Failure(
+                WriteStatus.Unknown, $"A write of the transaction failed, and the others were applied: {error.Text}.");
+        return !ObjectCalls.IsNothing(reply);
+    }
+}

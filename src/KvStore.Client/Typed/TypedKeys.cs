@@ -1,0 +1,123 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using KvStore.Client.Requests;
+using KvStore.Commands;
+using KvStore.Commands.Calls;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Registers;
+
+namespace KvStore.Client.Typed;
+
+/// <summary>The requests of a <see cref="Bucket{T}"/>, for either kind of bucket. Each failure throws. Thread-safe.</summary>
+internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOptions<T> options)
+{
+    private const int PageKeys = 4096;
+
+    private readonly IValueSerializer<T> _serializer =
+        options.Serializer ?? new PlainSerializer() as IValueSerializer<T> ?? new JsonValueSerializer<T>();
+
+    public BucketName Bucket => bucket;
+
+    public async Task<BucketDefinition> Definition(CancellationToken cancelled) =>
+        await client.FindBucket(bucket, cancelled)
+        ?? throw new KvException($"There is no bucket '{bucket}'. Nothing was done. Create it with EnsureBucketAsync.");
+
+    /// <summary>Returns a key's value, and the state that a transaction checks.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="repairs">Whether to repair the replicas first, whose differences can fail a transaction's check.</param>
+    /// <param name="cancelled">Cancels the wait.</param>
+    public async Task<(T? Value, WatchedKey State)> Read(Key key, bool repairs, CancellationToken cancelled)
+    {
+        var definition = await Definition(cancelled);
+        if (definition.IsStrong)
+        {
+            var strong = (await client.Do(bucket, key, new RegisterCommand.Get(), cancelled)).EnsureDone();
+            return (
+                strong.Data is { } data ? Deserialize(key, data) : default,
+                new WatchedKey(key.Memory, strong.Version, strong.Data is not null));
+        }
+        var call = new ReadCall(new BucketKey(bucket, key), new GetOptions { Monotonic = repairs }, client.Options.RequestTimeout);
+        var state = (await client.Send(call with { WantsState = true }, cancelled)).EnsureKnown().State!;
+        var values = SiblingView.Shown(state, definition.Conflicts, client.WallMilliseconds)
+            .OrderBy(sibling => (sibling.Timestamp.Value, sibling.Dot))
+            .Select(sibling => Deserialize(key, sibling.Value))
+            .ToList();
+        return (
+            values.Count > 0 ? values.Aggregate(options.Merge ?? ((_, later) => later)) : default,
+            new WatchedKey(key.Memory, ObjectView.StampOf(state), values.Count > 0));
+    }
+
+    public ReadOnlyMemory<byte> Serialize(T value) => client.Checked(_serializer.Serialize(value));
+
+    public T Deserialize(Key key, ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            return _serializer.Deserialize(bytes);
+        }
+        catch (Exception problem) when (problem is not OutOfMemoryException)
+        {
+            throw new KvException(
+                $"The value of {key} in bucket '{bucket}' cannot be read as {typeof(T).Name}. Nothing was changed. "
+                + $"Check the serializer, or replace the value. {problem.Message}",
+                problem)
+            {
+                Status = WriteStatus.WrongType,
+            };
+        }
+    }
+
+    /// <summary>Returns the command that stores a value, or deletes the key if it is null.</summary>
+    public Invocation Write(Key key, ReadOnlyMemory<byte>? value) =>
+        value is not { } bytes ? ObjectCalls.Of("DEL", key)
+        : options.TimeToLive is not { } life ? ObjectCalls.Of("SET", key, bytes)
+        : ObjectCalls.Of(
+            "SET", key, bytes, ObjectCalls.Word("PX"), ArgumentParser.OfInteger((long)Math.Ceiling(life.TotalMilliseconds)));
+
+    public async Task<Reply> Run(Key key, Invocation command, CancellationToken cancelled)
+    {
+        var result = await client.Invoke(new BucketKey(bucket, key), command, cancelled);
+        return result.IsDone ? result.Value : throw ResultExtensions.Failure(
+            result.Status switch
+            {
+                ObjectStatus.Unknown => WriteStatus.Unknown,
+                ObjectStatus.WrongType => WriteStatus.WrongType,
+                _ => WriteStatus.NotDone,
+            },
+            result.Problem);
+    }
+
+    public async IAsyncEnumerable<Key> List([EnumeratorCancellation] CancellationToken cancelled)
+    {
+        await Definition(cancelled);
+        await foreach (var key in KeyPages.Read(await client.GetRingAsync(), default, Page)) yield return key;
+
+        // Each attempt goes to another node.
+        async Task<ListResult> Page(Core.Placement.ScanPosition from)
+        {
+            for (var attempt = 1; ; attempt++)
+            {
+                var call = new ListCall(bucket, from, PageKeys, attempt, client.Options.RequestTimeout);
+                var listed = await client.Send(call, cancelled);
+                if (listed.Page is not null) return listed;
+                if (attempt == client.Options.MaxAttempts)
+                    throw new KvException($"The keys could not be listed. {listed.Problem} Nothing was changed. Try again.");
+            }
+        }
+    }
+
+    private sealed class PlainSerializer : IValueSerializer<string>, IValueSerializer<byte[]>
+    {
+        public ReadOnlyMemory<byte> Serialize(string value) => Encoding.UTF8.GetBytes(value);
+
+        public ReadOnlyMemory<byte> Serialize(byte[] value) => value ?? throw new ArgumentNullException(nameof(value));
+
+        string IValueSerializer<string>.Deserialize(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
+
+        byte[] IValueSerializer<byte[]>.Deserialize(ReadOnlyMemory<byte> bytes) => bytes.ToArray();
+    }
+}
