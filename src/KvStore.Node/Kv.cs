@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using KvStore.Client;
+using KvStore.Client.Connection;
 using KvStore.Node.Settings;
 using KvStore.Transport;
 
@@ -17,6 +19,8 @@ public sealed class Kv : IExtension
     /// <summary>Settings that users have no reason to set, so their presence shows that the defaults were included.</summary>
     private const string OfDefaults = "kv-store.storage.batch-bytes", Serializer = "akka.actor.serializers.kv";
 
+    private readonly ActorSystem _system;
+
     internal Kv(ActorSystem system)
     {
         var setup = system.Settings.Setup.Get<KvSetup>();
@@ -26,8 +30,15 @@ public sealed class Kv : IExtension
                 ["the actor system does not have KvStore's default settings. Put Kv.DefaultConfig() below its own settings: "
                     + "ActorSystem.Create(name, config.WithFallback(Kv.DefaultConfig()))"]);
         var settings = given.Settings ?? NodeSettings.Read(system.Settings.Config);
+        _system = system;
         Started = CallerContext.Without(() => KvNode.Start(system, settings, given.Startup));
     }
+
+    /// <summary>
+    /// The client of this node's cluster. It needs no address, and reaches this node without a connection. Its requests wait for
+    /// the node to start, for at most their timeout. <see cref="KvClientSetup"/> sets its options.
+    /// </summary>
+    public KvClient Client => SharedClients.Of(_system).Local;
 
     /// <summary>
     /// Completes with the node when all its replicas accept requests; for a joining node, when it has been admitted. Fails as

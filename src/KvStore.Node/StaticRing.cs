@@ -27,12 +27,17 @@ internal static class StaticRing
             settings, startup.Buckets, startup.Highest < ClusterVersion.Commands ? KeyPlacement.Key : settings.Cluster.Placement,
             startup.Highest, joined);
 
-    private static Ring Of(NodeSettings settings, BucketCatalogue? buckets, KeyPlacement placement, int highest, ClusterId joined)
+    /// <summary>Returns the initial ring of founders that are not in the settings.</summary>
+    internal static Ring Of(NodeSettings settings, NodeStartup startup, IEnumerable<RingMember> founders) =>
+        Of(settings, startup.Buckets, settings.Cluster.Placement, startup.Highest, ClusterId.None, founders);
+
+    private static Ring Of(
+        NodeSettings settings, BucketCatalogue? buckets, KeyPlacement placement, int highest, ClusterId joined,
+        IEnumerable<RingMember>? founders = null)
     {
-        var members = settings.Cluster.Members
-            .OrderBy(member => member.Id)
-            .Select(member => RingMember.Of(member.Id, $"{member.Host}:{member.Port}", member.Rack))
-            .ToImmutableArray();
+        founders ??= settings.Cluster.Members.Select(
+            member => RingMember.Of(member.Id, $"{member.Host}:{member.Port}", member.Rack));
+        var members = founders.OrderBy(member => member.Id).ToImmutableArray();
         var quorum = Quorum.Create(settings.Quorum.N, settings.Quorum.R, settings.Quorum.W, sloppy: settings.Quorum.Sloppy);
         var policy = buckets is null ? settings.Cluster.Policy : BucketPolicy.Siblings;
         buckets ??= Placed(BucketCatalogue.New(quorum), placement);

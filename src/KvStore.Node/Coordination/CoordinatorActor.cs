@@ -251,7 +251,8 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         if (request.Key.Bucket.IsReserved && Sender is not Links.ReplyRef && !InternalBuckets.OnlyReads(request))
             Refuse(request, Sender, InternalBuckets.Refusal(request.Key.Bucket));
-        else if (RowRequest.IsEncodedIn(request.Invocation) && Sender is not Links.ReplyRef)
+        else if (RowRequest.IsEncodedIn(request.Invocation) && !RowRequest.IsOpenToClients(request.Invocation)
+            && Sender is not Links.ReplyRef)
             Refuse(request, Sender, "The command is damaged. Nothing was done.");
         else OnCommand(request, ArrivalOf(request));
     }
@@ -379,7 +380,7 @@ internal sealed class CoordinatorActor : UntypedActor
 
     private BucketDefinition? BucketOf(ClientProtocol.IClientRequest request) =>
         _context.Ring.Buckets.Find(request.Key.Bucket)
-        ?? (request is ClientProtocol.RunCommand run && RowRequest.IsEncodedIn(run.Invocation)
+        ?? (request is ClientProtocol.RunCommand { Key.Bucket.IsReserved: true } run && RowRequest.IsEncodedIn(run.Invocation)
             ? PartitionKeys.In(_context.Ring)
             : null);
 

@@ -31,9 +31,9 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
     /// <summary>Asks a seed to stage this node's join and to send its current ring.</summary>
     public void ContactSeed()
     {
-        if (context.Seeds.Count == 0) return;
+        if (context.Seeds() is not { Count: > 0 } seeds) return;
         LogIfUnanswered();
-        var seed = context.Routes.RingAt(context.Seeds[(int)(nextRandom() % (ulong)context.Seeds.Count)]);
+        var seed = context.Routes.RingAt(seeds[(int)(nextRandom() % (ulong)seeds.Count)]);
         var joining = context.Self with { Status = RingMemberStatus.Joining };
         seed.Tell(new NodeProtocol.StageChange(context.Cluster, new RingChange.Join(joining) { Level = context.Highest }));
         RequestRing(seed, RingEpoch.None);
@@ -76,6 +76,6 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
         log.Warning(
             "This node waits to join, and none of kv-store.cluster.seeds answers: {Seeds}. "
             + "Each must be the HOST:PORT of a member's remoting. It keeps retrying.",
-            string.Join(", ", context.Seeds));
+            string.Join(", ", context.Seeds()));
     }
 }

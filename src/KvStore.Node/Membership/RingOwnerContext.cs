@@ -28,7 +28,7 @@ internal sealed record RingOwnerContext(
     public bool IsFounder { get; init; }
 
     /// <summary>The members that a joining node contacts, as HOST:PORT.</summary>
-    public IReadOnlyList<string> Seeds { get; init; } = [];
+    public Func<IReadOnlyList<string>> Seeds { get; init; } = () => [];
 
     /// <summary>
     /// The journal and the snapshot store to use; empty for those that the actor system's other persistent actors use.

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Registers;
+using KvStore.Core.SortedRows;
 using KvStore.Core.Strong;
 using KvStore.Node.Coordination;
 using KvStore.Wire;
@@ -93,8 +95,9 @@ internal sealed class ClientCalls(RequestContext context, Func<TimeSpan> clock)
             return new StrongCommand(request.Key, ((ClientProtocol.DoRegister)request).Command);
         if (RowRequest.IsEncodedIn(run.Invocation))
         {
-            refusal = "The request is damaged, or exceeds the limits of sorted rows. Nothing was done.";
-            return RowRequest.Decode(run.Invocation);
+            var decoded = RowRequest.Decode(run.Invocation);
+            refusal = RefusalOf(decoded, run.Key);
+            return refusal is null ? decoded : null;
         }
         if (RestoreCodec.TryRead(run.Invocation, out var batch))
         {
@@ -109,6 +112,14 @@ internal sealed class ClientCalls(RequestContext context, Func<TimeSpan> clock)
         refusal = "The command's keys do not live together. Nothing was done. Give them the same {tag}.";
         return null;
     }
+
+    /// <summary>The coordinator has checked only the key by which the request was routed.</summary>
+    private string? RefusalOf(RowRequest? request, BucketKey routedBy) =>
+        request is null || (request is SortedRequest { PartitionKey: var key } && key != routedBy)
+            ? "The request is damaged, or exceeds the limits of sorted rows. Nothing was done."
+        : (request as SortedRequest)?.BucketEpoch < context.Ring.Buckets.Find(routedBy.Bucket)?.CreatedAt
+            ? $"Bucket '{routedBy.Bucket}' has been emptied or created again. Nothing was done."
+        : null;
 
     private Requester End(LogCall call)
     {

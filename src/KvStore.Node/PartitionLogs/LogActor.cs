@@ -161,7 +161,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
         {
             if (effect is LogEffect.Store store) _disk.Store(store);
             else if (effect is LogEffect.Reply { Call.Function: not Core.Registers.RegisterImport } reply)
-                _clients.Reply(reply.Call, reply.Call.Failure(reason));
+                _clients.Reply(reply.Call, reply.Result);
             else if (effect is LogEffect.Relay relay) _clients.Relay(relay);
         }
         Open();

@@ -94,6 +94,15 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
     /// <summary>The highest cluster version that this node allows, or null for no limit.</summary>
     public int? MaxLevel { get; init; }
 
+    /// <summary>The number of nodes with which a cluster forms in an application's Akka.NET cluster; 0 if it does not.</summary>
+    internal int InitialNodes { get; init; }
+
+    /// <summary>Whether such a node joins an existing cluster without an operator's commit.</summary>
+    internal bool JoinsAutomatically { get; init; }
+
+    /// <summary>The lost member whose place such a node takes, as HOST:PORT or the start of its id; empty for none.</summary>
+    internal string Replaces { get; init; } = "";
+
     private const int MinSecret = 16;
 
     internal static ClusterSettings Read(SettingsReader reader)
@@ -113,7 +122,8 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
         var seeds = reader.Texts(seedsPath);
         foreach (var seed in seeds)
             if (!SeedAddress.IsGood(seed, out var error)) reader.Mistake(seedsPath, error);
-        if (members.Count == 0 && seeds.Count == 0)
+        var initialNodes = ReadInitialNodes(reader, hasAddresses: members.Count + seeds.Count > 0);
+        if (members.Count == 0 && seeds.Count == 0 && initialNodes == 0)
             reader.Mistake(
                 path,
                 "is empty, and so is kv-store.cluster.seeds. "
@@ -121,12 +131,26 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
         return new ClusterSettings(reader.Text("kv-store.cluster.name"), partitions, members, ReadSecret(reader))
         {
             Seeds = [.. seeds],
+            InitialNodes = initialNodes,
+            JoinsAutomatically = reader.Flag("kv-store.cluster.join-automatically"),
+            Replaces = reader.Text("kv-store.cluster.replaces"),
             Rack = reader.Text("kv-store.node.rack"),
             Placement = ReadPlacement(reader),
             Policy = ReadPolicy(reader),
             MaxLevel = reader.Int("kv-store.node.max-cluster-version", 0, ClusterVersion.Most) is > 0 and var clusterVersion
                 ? clusterVersion : null,
         };
+    }
+
+    private static int ReadInitialNodes(SettingsReader reader, bool hasAddresses)
+    {
+        const string path = "kv-store.cluster.initial-nodes";
+        var count = reader.Int(path, 0, Ring.MaxMembers);
+        if (count > 0 && reader.IsStandalone)
+            reader.Mistake(path, "applies only to embedded nodes. Use kv-store.cluster.members or seeds");
+        else if (count > 0 && hasAddresses)
+            reader.Mistake(path, "takes the place of kv-store.cluster.members and seeds. Leave those empty");
+        return count;
     }
 
     private static KeyPlacement ReadPlacement(SettingsReader reader)

@@ -1,0 +1,96 @@
+using Akka.Actor;
+using Akka.Remote;
+using KvStore.Core.Identity;
+using KvStore.Core.Membership;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Node.Disk;
+using KvStore.Node.Embedding;
+using KvStore.Node.Links;
+using KvStore.Node.Settings;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Node;
+
+/// <summary>The part of a node's start that precedes its actors: it opens the data, and determines the node's cluster.</summary>
+internal static class NodeOpening
+{
+    /// <summary>Completes synchronously, unless the node has to wait for a <paramref name="formation"/>.</summary>
+    public static async Task<NodeContext> Open(
+        ActorSystem system, NodeSettings settings, NodeStartup startup, HostFormation? formation)
+    {
+        startup = Completed(system, settings, startup);
+        var disk = NodeDisk.Get(system);
+        if (startup.Init && settings.Id.IsNone && settings.Cluster.Members.Count > 0
+            && IsEmpty(settings.Storage.Directory, startup.FileSystem))
+            throw new SettingsException(
+                [$"kv-store.node.id: is not set, and {settings.Storage.Directory} is empty, so there is no id. "
+                    + "Set it to the id that this node has in kv-store.cluster.members"]);
+        // A founder's directory may be empty only when the cluster is new.
+        var data = disk.Open(settings, startup, mayBeEmpty: startup.Init || settings.Cluster.Members.Count == 0);
+        settings = settings.Of(data.Identity.Node);
+        var network = startup.Network?.Invoke(system) ?? new RemotingNetwork(system, settings.Links);
+        var own = network.Self;
+        var first = settings.Cluster.Members.Count > 0 ? StaticRing.Of(settings, startup, data.Identity.Cluster) : null;
+        if (formation is not null)
+        {
+            first = await formation.Run(JoiningMember(own, settings), hasCluster: !data.Identity.Cluster.IsNone, startup);
+            startup = startup with { Init = first is not null };
+        }
+        if (first is not null) data.Join(first.Cluster, InitialMetaOf(settings, first, startup.Init));
+
+        network.Introduce(data.Identity.Cluster, settings.Id, startup.JoinsByItself);
+        var self = first?.Member(settings.Id) ?? JoiningMember(own, settings);
+        if (own.HasGlobalScope) self = self with { Address = HostAndPortOf(own) };
+        var peers = own.HasGlobalScope
+            ? new Peers(system.Name, settings.Id) { Protocol = own.Protocol }
+            : new Peers(system.Name, settings.Id);
+        var context = new NodeContext(settings, self, new NodeStart(data.StartNumber), disk, peers, network)
+        {
+            StartedAt = system.Scheduler.Now,
+            First = first,
+            Seeds = () => formation is null ? settings.Cluster.Seeds : Array.ConvertAll(formation.Members, HostAndPortOf),
+            IsFounder = startup.Init,
+            JoinsByItself = startup.JoinsByItself,
+            Highest = startup.Highest,
+            ReplicaOptions = startup.ReplicaOptions,
+            LogOptions = startup.LogOptions,
+        };
+        context.Descriptions.Own = new NodeDescription { Level = startup.Highest };
+        return context;
+    }
+
+    private static NodeStartup Completed(ActorSystem system, NodeSettings settings, NodeStartup startup)
+    {
+        // In memory, every start is a first start. A caller that supplies its own file system controls what persists.
+        if (settings.Storage.InMemory && startup.FileSystem is RealFileSystem)
+            startup = startup with { FileSystem = new MemoryFileSystem(), Init = true };
+        if (settings.Cluster.MaxLevel is { } held)
+            startup = startup with { Highest = Math.Min(Math.Max(held, ClusterVersion.Lowest), startup.Highest) };
+        if (settings.Cluster.InitialNodes == 0 || !startup.FreshId.IsNone) return startup;
+        // The actor system's UID is random, and no two nodes start at one address at the same time.
+        var address = System.Text.Encoding.UTF8.GetBytes($"{((ExtendedActorSystem)system).Provider.DefaultAddress}");
+        var (uid, time) = ((ulong)AddressUidExtension.Uid(system), (ulong)system.Scheduler.Now.UtcTicks);
+        return startup with { FreshId = new NodeId(StableHash.Of(address, uid), StableHash.Of(address, time)) };
+    }
+
+    /// <summary>
+    /// Checked before opening the data: a directory initialized with an id that is not in the member list would be unusable.
+    /// </summary>
+    private static bool IsEmpty(string directory, IFileSystem files) =>
+        !files.DirectoryExists(directory) || files.List(directory).All(name => name == "lost+found");
+
+    /// <summary>Builds the ring member for a node that is not in the member list, from its remoting address.</summary>
+    private static RingMember JoiningMember(Address address, NodeSettings settings) =>
+        RingMember.Of(settings.Id, HostAndPortOf(address), settings.Cluster.Rack);
+
+    private static string HostAndPortOf(Address address) => $"{address.Host}:{address.Port}";
+
+    /// <summary>
+    /// Returns the initial state of this node's empty replicas: complete in a new cluster, otherwise waiting to be filled.
+    /// </summary>
+    private static IEnumerable<(PartitionId Partition, ReplicaMeta Meta)> InitialMetaOf(
+        NodeSettings settings, Ring ring, bool init) =>
+        ring.PartitionsOf(settings.Id, ring.Replicas)
+            .Select(partition => (partition, (init ? ReplicaMeta.New : ReplicaMeta.ToBeFilled) with { Fence = ring.Epoch }));
+}
