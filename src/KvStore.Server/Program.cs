@@ -3,10 +3,11 @@ using System.Security.Cryptography;
 using KvStore.Core.Identity;
 using KvStore.Node;
 using KvStore.Node.Settings;
-using KvStore.Server.Security;
+using KvStore.Listeners.Security;
+using KvStore.Listeners.Settings;
 using KvStore.Server.Settings;
 using KvStore.Server.Timing;
-using KvStore.Server.WebUi.Playing;
+using KvStore.Listeners.WebUi.Playing;
 using KvStore.Transport.Loop;
 
 namespace KvStore.Server;

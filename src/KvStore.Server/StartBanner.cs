@@ -5,7 +5,8 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.Settings;
-using KvStore.Server.Settings;
+using KvStore.Listeners;
+using KvStore.Listeners.Settings;
 
 namespace KvStore.Server;
 
@@ -16,7 +17,7 @@ internal static class StartBanner
     {
         var (data, ring) = (node.Disk.Data, node.Ring);
         return string.Create(CultureInfo.InvariantCulture, $"""
-            KvStore {NodeHost.Version} on {NodeHost.ActorRuntime}, {RuntimeInformation.FrameworkDescription}, process {Environment.ProcessId}
+            KvStore {Release.Version} on {Release.ActorRuntime}, {RuntimeInformation.FrameworkDescription}, process {Environment.ProcessId}
               node      {node.Settings.Id}, start {data.StartNumber} {How(data.IsUnbroken, data.StartNumber)}
               ring      {ring.Epoch} of cluster {ring.Cluster}: {Members(ring)}, {ring.PartitionCount} partitions, {Numbers(ring)}
               data      {DataAt(node.Settings.Storage)}

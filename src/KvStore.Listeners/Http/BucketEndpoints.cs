@@ -1,0 +1,102 @@
+using System.Diagnostics;
+using KvStore.Core.Buckets;
+using KvStore.Core.Counting;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node;
+using KvStore.Node.Membership;
+using KvStore.Listeners.Keys;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>
+/// HTTP routes that list, create, alter, empty and drop buckets. Each change is a new ring epoch and gets the same responses as a
+/// ring change (<see cref="RingEndpoints"/>). A malformed request returns 400 and changes nothing.
+/// </summary>
+internal static class BucketEndpoints
+{
+    /// <summary>The timeout for counting all buckets. It is short because the list is needed most when nodes are down.</summary>
+    private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
+
+    public static void Map(IEndpointRouteBuilder routes, KvNode node)
+    {
+        var counting = new Lazy<KeyCounting>(() => new KeyCounting(node.Coordinator, () => node.Ring));
+        routes.MapRead("/v1/buckets", async (string? counts) => counts switch
+        {
+            null or "true" => await List(node.Ring, counting.Value),
+            "false" => List(node.Ring),
+            _ => RingEndpoints.Malformed("counts is true or false. Nothing was changed."),
+        });
+        routes.MapPut("/v1/buckets/{name}", (string name, HttpRequest request) =>
+            Change(node, request, BucketRequest.Put(name, QueryOf(request), node.Ring)));
+        routes.MapPost("/v1/buckets/{name}/empty", (string name, HttpRequest request) =>
+            Change(node, request, BucketRequest.Empty(name, QueryOf(request))));
+        routes.MapDelete("/v1/buckets/{name}", (string name, HttpRequest request) =>
+            Change(node, request, BucketRequest.Of(name, bucket => new BucketChange.Drop(bucket))));
+    }
+
+    internal static async Task<IResult> List(Ring ring, KeyCounting counting)
+    {
+        var (began, counts) = (Stopwatch.GetTimestamp(), new Dictionary<BucketName, KeyTotals?>());
+        foreach (var bucket in ring.Buckets.Definitions)
+            counts[bucket.Name] = await counting.Estimate(bucket.Name, CountTimeout - Stopwatch.GetElapsedTime(began));
+        var left = CountTimeout - Stopwatch.GetElapsedTime(began);
+        foreach (var (name, tally) in (await counting.WithDatabases(
+            BucketName.Default, ring.Buckets.Implicit.Select(database => database.Name), left)).InUse)
+            counts[name] = tally;
+        return List(ring, counts);
+    }
+
+    private static IResult List(Ring ring, Dictionary<BucketName, KeyTotals?>? counts = null) => Results.Json(new
+    {
+        schema = 1,
+        epoch = ring.Epoch.ToString(),
+        buckets = Shown(ring.Buckets, counts).Select(bucket => new
+        {
+            name = bucket.Name.Value,
+            policy = PolicyNames.Of(bucket.Policy),
+            placement = PlacementNames.Of(bucket.Placement),
+            created = bucket.CreatedAt.ToString(),
+            n = bucket.Quorum.N,
+            r = bucket.Quorum.R,
+            w = bucket.Quorum.W,
+            pr = bucket.Quorum.PR,
+            pw = bucket.Quorum.PW,
+            dw = bucket.Quorum.DW,
+            sloppy = bucket.Quorum.Sloppy,
+            ttl_seconds = bucket.DefaultTtl?.TotalSeconds,
+            keys = counts?[bucket.Name]?.Keys,
+            bytes = counts?[bucket.Name]?.Bytes,
+        }),
+        databases = ring.Buckets.Implicit.Select(
+            database => new { name = database.Name.Value, empty = counts?.ContainsKey(database.Name) == false }),
+        dropped = ring.Buckets.Dropped.Select(bucket => new
+        {
+            name = bucket.Name.Value,
+            created = bucket.CreatedAt.ToString(),
+            dropped = bucket.DroppedAt.ToString(),
+        }),
+    });
+
+    private static IEnumerable<BucketDefinition> Shown(BucketCatalogue buckets, Dictionary<BucketName, KeyTotals?>? counts) =>
+        buckets.Definitions.Concat(buckets.Implicit.Where(database => counts?.GetValueOrDefault(database.Name)?.Keys > 0));
+
+    private static Dictionary<string, string> QueryOf(HttpRequest request) =>
+        request.Query.ToDictionary(pair => pair.Key, pair => pair.Value.ToString());
+
+    private static async Task<IResult> Change(KvNode node, HttpRequest request, Outcome<BucketChange> asked)
+    {
+        // Clients normalize /v1/buckets/NAME/keys/.. to this path, so deleting the key ".." would drop the bucket.
+        if (request.Path.Value is [.., '/'])
+        {
+            return RingEndpoints.Malformed(
+                "The path of a bucket ends with its name, not with a slash. Nothing was changed. To name a key, use ?key=TEXT.");
+        }
+        return asked.TryGet(out var change, out var problem)
+            ? await RingEndpoints.Do(node, new RingCommands.ChangeBucket(change))
+            : RingEndpoints.Malformed(problem.Text);
+    }
+}

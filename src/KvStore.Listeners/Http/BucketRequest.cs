@@ -1,0 +1,132 @@
+using System.Globalization;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Listeners.Keys;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>
+/// Parses the parameters of a bucket request: <c>n r w pr pw dw</c> (numbers), <c>sloppy</c> (true or false), <c>ttl</c> (whole
+/// seconds, 0 for none), <c>policy</c> (siblings, lww or strong) and <c>placement</c>. An omitted parameter keeps its current
+/// value, or takes the default in a new bucket. Pure.
+/// </summary>
+internal static class BucketRequest
+{
+    private static readonly string[] Numbers = ["n", "r", "w", "pr", "pw", "dw"];
+
+    /// <summary>Returns a change that needs only the bucket's name.</summary>
+    public static Outcome<BucketChange> Of(string name, Func<BucketName, BucketChange> change) =>
+        BucketName.TryCreate(name, out var bucket, out var wrong)
+            ? change(bucket)
+            : Problem.Wrong($"{wrong} Nothing was changed.");
+
+    /// <summary>Returns a change that creates the bucket, or alters it if the ring already has it.</summary>
+    public static Outcome<BucketChange> Put(string name, IReadOnlyDictionary<string, string> parameters, Ring ring)
+    {
+        if (!BucketName.TryCreate(name, out var bucket, out var wrong)) return Problem.Wrong($"{wrong} Nothing was changed.");
+        if (parameters.Keys.FirstOrDefault(
+            key => !Numbers.Contains(key) && key is not ("sloppy" or "ttl" or "policy" or "placement")) is { } unknown)
+        {
+            return Problem.Wrong(
+                $"'{unknown}' is not a parameter of a bucket. Those are n, r, w, pr, pw, dw, sloppy, ttl, policy and placement. "
+                + "Nothing was changed.");
+        }
+        var known = Known(ring.Buckets, bucket, parameters);
+        if (!PolicyOf(parameters, known).TryGet(out var policy, out var problem)) return problem;
+        if (!QuorumOf(parameters, known?.Quorum ?? Default(parameters, policy, ring)).TryGet(out var quorum, out problem))
+            return problem;
+        if (!TtlOf(parameters, known?.DefaultTtl).TryGet(out var ttl, out problem)) return problem;
+        if (ReadPlacement(parameters, out var placement) is { } unplaced) return unplaced;
+        if (known is null) return new BucketChange.Create(bucket, policy, quorum, ttl.Value) { Placement = placement };
+        if (placement is null || placement == known.Placement) return new BucketChange.Alter(bucket, quorum, ttl.Value);
+        return Problem.Wrong($"The placement of '{bucket}' is {PlacementNames.Of(known.Placement)}. Nothing was changed. "
+            + "It can change only when the bucket is emptied: see kv bucket empty.");
+    }
+
+    /// <summary>Returns a change that deletes the bucket's keys and optionally sets a new placement.</summary>
+    public static Outcome<BucketChange> Empty(string name, IReadOnlyDictionary<string, string> parameters)
+    {
+        if (parameters.Keys.FirstOrDefault(key => key != "placement") is { } unknown)
+            return Problem.Wrong($"'{unknown}' is not a parameter here. The only one is placement. Nothing was changed.");
+        if (ReadPlacement(parameters, out var placement) is { } problem) return problem;
+        return Of(name, bucket => new BucketChange.Empty(bucket) { Placement = placement });
+    }
+
+    /// <summary>
+    /// Finds the existing bucket. An implicit database counts as new if the request sets an immutable property.
+    /// </summary>
+    private static BucketDefinition? Known(
+        BucketCatalogue buckets, BucketName name, IReadOnlyDictionary<string, string> parameters) =>
+        buckets.IsImplicit(name) && parameters.Keys.Any(key => key is "policy" or "n" or "placement") ? null : buckets.Find(name);
+
+    private static Problem? ReadPlacement(IReadOnlyDictionary<string, string> parameters, out KeyPlacement? placement)
+    {
+        placement = parameters.TryGetValue("placement", out var text) ? PlacementNames.Find(text) : null;
+        return text is not null && placement is null
+            ? Problem.Wrong($"'{text}' is not a placement. Use {PlacementNames.All}. Nothing was changed.")
+            : null;
+    }
+
+    private static Outcome<BucketPolicy> PolicyOf(IReadOnlyDictionary<string, string> parameters, BucketDefinition? known)
+    {
+        if (!parameters.TryGetValue("policy", out var text)) return known?.Policy ?? BucketPolicy.Siblings;
+        if (PolicyNames.Find(text) is not { } policy)
+            return Problem.Wrong($"'{text}' is not a policy. Use siblings, lww or strong. Nothing was changed.");
+        return known is null || known.Policy == policy
+            ? policy
+            : Problem.Wrong(
+                $"The policy of '{known.Name}' is {PolicyNames.Of(known.Policy)} and cannot become {text}. Nothing was changed. "
+                + "Create another bucket with that policy and copy the keys.");
+    }
+
+    /// <summary>
+    /// Returns majority quorums for the requested N. N defaults to 3, or to the ring's replica count if that is lower.
+    /// </summary>
+    private static Quorum Default(IReadOnlyDictionary<string, string> parameters, BucketPolicy policy, Ring ring)
+    {
+        var n = parameters.TryGetValue("n", out var text) && TryNumber(text, out var asked) && asked is >= 1 and <= Quorum.MaxN
+            ? asked
+            : Math.Min(3, ring.Replicas);
+        return Quorum.OfMajorities(n, sloppy: policy != BucketPolicy.Strong);
+    }
+
+    private static Outcome<Quorum> QuorumOf(IReadOnlyDictionary<string, string> parameters, Quorum before)
+    {
+        var numbers = new Dictionary<string, int>
+        {
+            ["n"] = before.N, ["r"] = before.R, ["w"] = before.W, ["pr"] = before.PR, ["pw"] = before.PW, ["dw"] = before.DW,
+        };
+        foreach (var name in Numbers.Where(parameters.ContainsKey))
+        {
+            if (!TryNumber(parameters[name], out var value))
+                return Problem.Wrong($"{name} must be a number, and '{parameters[name]}' is not. Nothing was changed.");
+            numbers[name] = value;
+        }
+        var sloppy = before.Sloppy;
+        if (parameters.TryGetValue("sloppy", out var text) && !bool.TryParse(text, out sloppy))
+            return Problem.Wrong($"sloppy must be true or false, and '{text}' is neither. Nothing was changed.");
+        // N is immutable. Pass a changed N on regardless of the other numbers, so that it is refused with the right advice.
+        return numbers["n"] != before.N && numbers["n"] is >= 1 and <= Quorum.MaxN ? Quorum.OfMajorities(numbers["n"], sloppy)
+            : Quorum.TryCreate(
+                numbers["n"], numbers["r"], numbers["w"], numbers["pr"], numbers["pw"], numbers["dw"], sloppy, out var quorum,
+                out var wrong)
+                ? quorum
+            : Problem.Wrong($"{wrong} Nothing was changed.");
+    }
+
+    private static Outcome<Ttl> TtlOf(IReadOnlyDictionary<string, string> parameters, TimeSpan? before)
+    {
+        if (!parameters.TryGetValue("ttl", out var text)) return new Ttl(before);
+        if (!TryNumber(text, out var seconds))
+            return Problem.Wrong($"The ttl must be in whole seconds, 0 for none, and '{text}' is not. Nothing was changed.");
+        return new Ttl(seconds == 0 ? null : TimeSpan.FromSeconds(seconds));
+    }
+
+    private static bool TryNumber(string text, out int value) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value);
+
+    /// <summary>An optional time to live.</summary>
+    private readonly record struct Ttl(TimeSpan? Value);
+}

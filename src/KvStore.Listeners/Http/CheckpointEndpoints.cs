@@ -1,0 +1,108 @@
+using KvStore.Data.Backups;
+using KvStore.Node.Disk;
+using KvStore.Storage;
+using KvStore.Storage.Vfs;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>HTTP routes that <c>kv backup</c> uses to take a checkpoint, download its files and drop it.</summary>
+internal sealed class CheckpointEndpoints
+{
+    public const int MaxHolderLength = 64;
+
+    /// <summary>The maximum number of concurrent requests that access the disk. Each has its own thread.</summary>
+    public const int MaxAtWork = 16;
+
+    /// <summary>A checksum costs about this many times less than a download of the same file.</summary>
+    private const int ChecksumsPerCopy = 4;
+
+    private readonly NodeCheckpoints? _checkpoints;
+    private int _atWork;
+
+    private CheckpointEndpoints(NodeCheckpoints? checkpoints) => _checkpoints = checkpoints;
+
+    /// <param name="routes">The HTTP listener's routes.</param>
+    /// <param name="checkpoints">Null for a node without a disk.</param>
+    /// <param name="pace">Slows downloads and checksums down while they delay requests.</param>
+    public static void Map(IEndpointRouteBuilder routes, NodeCheckpoints? checkpoints, BackgroundPace? pace = null)
+    {
+        var listener = new CheckpointEndpoints(checkpoints);
+        routes.MapRead("/v1/checkpoints", () => Results.Json(new
+        {
+            schema = 1,
+            checkpoints = (checkpoints?.All ?? []).Select(held =>
+                new { id = held.Checkpoint.Id, holder = held.Holder, bytes = held.Checkpoint.Files.Sum(file => file.Bytes) }),
+        }));
+        routes.MapPost("/v1/checkpoints", (string holder, bool? onlyForHints) =>
+            listener.AtDisk(all => Take(all, holder, onlyForHints ?? false)));
+        routes.MapPost("/v1/checkpoints/{id}/renew", (string id) => checkpoints?.Renew(id) is null ? Gone() : Done());
+        routes.MapRead("/v1/checkpoints/{id}/files/{name}", async (HttpRequest request, string id, string name) =>
+        {
+            if (pace is not null && request.GetTypedHeaders().Range?.Ranges.FirstOrDefault() is { From: { } from, To: { } to })
+                await Task.Delay(pace.Take(BackgroundWork.Backup, Math.Clamp(to - from, 0, int.MaxValue)));
+            return await listener.AtDisk(all =>
+                all.PathOf(id, name) is { } path ? Results.File(File.OpenRead(path), enableRangeProcessing: true) : Gone());
+        });
+        routes.MapRead("/v1/checkpoints/{id}/checksums/{name}", (string id, string name) => listener.AtDisk(all =>
+            all.PathOf(id, name) is { } path
+                ? Results.Json(new { schema = 1, sha256 = Checksum.Of(RealFileSystem.Instance, path, Yield) })
+                : Gone()));
+        routes.MapDelete("/v1/checkpoints/{id}", (string id) => listener.AtDisk(all =>
+        {
+            all.Drop(id);
+            return Done();
+        }));
+
+        void Yield(int bytes) => Thread.Sleep(pace?.Take(BackgroundWork.Backup, bytes / ChecksumsPerCopy) ?? TimeSpan.Zero);
+    }
+
+    private static IResult Take(NodeCheckpoints all, string holder, bool onlyForHints) =>
+        holder.Length is > 0 and <= MaxHolderLength && holder.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '-')
+            ? Results.Json(new { schema = 1, checkpoint = all.Take(holder, onlyForHints) }, BackupJson.Options)
+            : RingEndpoints.Malformed(
+                $"holder must have 1 to {MaxHolderLength} letters, digits and dashes. Nothing was changed.");
+
+    /// <summary>Runs the work on a dedicated thread, because socket and actor threads must not block on the disk.</summary>
+    private async Task<IResult> AtDisk(Func<NodeCheckpoints, IResult> work)
+    {
+        if (_checkpoints is null)
+            return Refused(
+                StatusCodes.Status409Conflict,
+                "This node keeps its data in memory, and has no files to copy. Nothing was changed. Use kv export.");
+        try
+        {
+            return Interlocked.Increment(ref _atWork) > MaxAtWork
+                ? Refused(
+                    StatusCodes.Status503ServiceUnavailable,
+                    "Too many checkpoint requests are in progress. Nothing was changed. Try again.")
+                : await Task.Factory.StartNew(
+                    () => work(_checkpoints), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        catch (BackupException refused)
+        {
+            return Refused(StatusCodes.Status409Conflict, refused.Message);
+        }
+        catch (Exception problem) when (problem is StorageException or IOException or UnauthorizedAccessException)
+        {
+            return Refused(
+                StatusCodes.Status500InternalServerError,
+                $"{problem.Message.TrimEnd('.')}. No data was changed. Check this node's disk.");
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _atWork);
+        }
+    }
+
+    private static IResult Done() => Results.Json(new { schema = 1, outcome = "done" });
+
+    private static IResult Gone() => Refused(
+        StatusCodes.Status404NotFound,
+        "There is no such checkpoint or file: the node may have restarted. Nothing was changed. Begin the backup again.");
+
+    private static IResult Refused(int status, string why) =>
+        Results.Json(new { schema = 1, outcome = "refused", message = why }, statusCode: status);
+}

@@ -1,0 +1,36 @@
+using KvStore.Node;
+using KvStore.Storage;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>HTTP routes that start a full compaction of this node's store, and report its progress.</summary>
+internal static class CompactionEndpoints
+{
+    public static void Map(IEndpointRouteBuilder routes, KvNode node)
+    {
+        routes.MapRead("/v1/compaction", () => Progress(node.Disk.Store));
+        routes.MapPost("/v1/compaction", () =>
+        {
+            node.Disk.Store.StartCompaction();
+            return Progress(node.Disk.Store);
+        });
+    }
+
+    private static IResult Progress(LsmStore store)
+    {
+        var statistics = store.Statistics();
+        return Results.Json(new
+        {
+            schema = 1,
+            running = statistics.CompactionRemainingBytes is not null,
+            abandoned = statistics.CompactionWasAbandoned,
+            remaining_bytes = statistics.CompactionRemainingBytes ?? 0,
+            table_bytes = statistics.Levels.Sum(level => level.Bytes),
+            damage = statistics.Damage.Count,
+            disk_full = statistics.DiskIsFull,
+        });
+    }
+}

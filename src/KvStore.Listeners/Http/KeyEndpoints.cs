@@ -1,0 +1,215 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Text;
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
+using KvStore.Node;
+using KvStore.Node.Coordination;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>
+/// HTTP routes that show a key's nodes and the copy on each. The key is given as <c>key</c> (URL-encoded bytes) or <c>hex</c>
+/// (hexadecimal bytes); <c>bucket</c> is optional.
+/// </summary>
+internal static class KeyEndpoints
+{
+    /// <summary>The size of the largest value that is shown.</summary>
+    private const int ShownBytes = 256;
+
+    private static readonly long FirstInstant = DateTimeOffset.MinValue.ToUnixTimeMilliseconds();
+    private static readonly long LastInstant = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
+    public static void Map(IEndpointRouteBuilder routes, KvNode node)
+    {
+        routes.MapRead("/v1/locate", (HttpRequest request, string? hex, string? bucket) =>
+            Locate(node, QueryBytes.Find(request.QueryString, "key"), hex, bucket));
+        routes.MapRead("/v1/explain", (HttpRequest request, string? hex, string? bucket) =>
+            Explain(node, QueryBytes.Find(request.QueryString, "key"), hex, bucket));
+    }
+
+    internal static IResult Locate(KvNode node, byte[]? named, string? hex, string? bucketName)
+    {
+        var ring = node.Ring;
+        if (!TryRead(ring, named, hex, bucketName, out var key, out var bucket, out var wrong)) return Refused(wrong);
+        var plan = ring.PreferenceList(key, ring.CopiesOf(bucket));
+        return Results.Json(new
+        {
+            schema = 1,
+            key = key.Key.ToString(),
+            bucket = bucket.Name.Value,
+            partition = plan.Partition.Value,
+            epoch = plan.Epoch.ToString(),
+            n = plan.N,
+            moving = plan.IsMoving,
+            degraded = plan.IsDegraded,
+            nodes = plan.Primaries.Concat(plan.WriteTargets).Distinct().Concat(plan.Fallbacks).Select((id, i) => new
+            {
+                position = i + 1,
+                node_id = id.ToString(),
+                address = ring.Member(id)!.Address,
+                rack = ring.Member(id)!.Rack,
+                role = RoleOf(plan, id),
+                reachable = node.IsReachable(id),
+            }),
+        });
+    }
+
+    internal static async Task<IResult> Explain(KvNode node, byte[]? named, string? hex, string? bucketName)
+    {
+        var ring = node.Ring;
+        if (!TryRead(ring, named, hex, bucketName, out var key, out var bucket, out var wrong)) return Refused(wrong);
+        if (bucket.IsStrong) return await StrongCopies.Explain(node, ring, bucket, key);
+        var plan = ring.PreferenceList(key, bucket.Quorum.N);
+        var copies = await KeyInspection.Ask(plan, key, node.ReplicasOf, node.Settings.Timeouts.Replica);
+        var explained = copies.Select(copy => new ExplainedCopy(
+            copy.Node, AnswerOf(copy), copy.Answer?.Set.Context.ToString() ?? "", VersionsOf(copy.Answer)));
+        return Explanation(ring, bucket, key, plan, AreEqual(copies), explained);
+    }
+
+    internal static IResult Explanation(
+        Ring ring, BucketDefinition bucket, BucketKey key, PreferenceList plan, bool equal, IEnumerable<ExplainedCopy> copies) =>
+        Results.Json(new
+        {
+            schema = 1,
+            key = key.Key.ToString(),
+            bucket = bucket.Name.Value,
+            policy = PolicyNames.Of(bucket.Policy),
+            partition = plan.Partition.Value,
+            epoch = plan.Epoch.ToString(),
+            n = plan.N,
+            r = bucket.IsStrong ? plan.N / 2 + 1 : bucket.Quorum.R,
+            w = bucket.IsStrong ? plan.N / 2 + 1 : bucket.Quorum.W,
+            equal,
+            copies = copies.Select(copy => new
+            {
+                node_id = copy.Node.ToString(),
+                address = ring.Member(copy.Node)!.Address,
+                role = RoleOf(plan, copy.Node),
+                answer = copy.Answer,
+                clock = copy.Clock,
+                versions = copy.Versions,
+            }),
+        });
+
+    /// <summary>Whether all primaries that replied have the same state.</summary>
+    private static bool AreEqual(KeyCopy[] copies) =>
+        copies.Where(copy => copy.IsPrimary && copy.Answer is not null).Select(copy => (copy.Answer!.Kind, copy.Answer.Set.Hash))
+            .Distinct().Count()
+        <= 1;
+
+    private static object[] VersionsOf(ReadReply? answer)
+    {
+        if (answer is null) return [];
+        var versions = new List<object>();
+        foreach (var version in answer.Set.Siblings)
+        {
+            var (isHead, cells) = (version.Type != ObjectType.Bytes, answer.Set.Cells);
+            versions.Add(new
+            {
+                dot = version.Dot.ToString(),
+                deleted = version.IsTombstone,
+                type = version.IsTotal ? "total" : isHead ? version.Type.Name() : null,
+                cells = isHead ? cells.CountOf(version.Type) : default(long?),
+                added = version.IsTotal ? version.Added.ToString("+0;-0", CultureInfo.InvariantCulture) : null,
+                bytes = isHead ? cells.Bytes : version.Value.Length,
+                hash = (isHead ? cells.Sum : StableHash.Of(version.Value.Span)).ToString("x16", CultureInfo.InvariantCulture),
+                value = isHead ? null : version.IsTotal ? CountAt(version, answer.Set) : Shown(version),
+                written = Instant(version.Timestamp.Milliseconds),
+                expires = Instant(version.ExpiresAt),
+            });
+        }
+        return [.. versions];
+    }
+
+    /// <summary>
+    /// Returns the counter's value for its latest total. Totals include increments from before a SET, so their sum is not the
+    /// value.
+    /// </summary>
+    private static string? CountAt(Sibling total, SiblingSet state) =>
+        ObjectView.Flatten(state).Find(total.Dot) is { } count ? Shown(count) : null;
+
+    private static string? Shown(Sibling version) => version.IsTombstone ? null : Shown(version.Value);
+
+    /// <summary>Returns a value if it is a short text.</summary>
+    internal static string? Shown(ReadOnlyMemory<byte> value) =>
+        value.Length > ShownBytes || !IsText(value.Span) ? null : Encoding.UTF8.GetString(value.Span);
+
+    private static bool IsText(ReadOnlySpan<byte> bytes)
+    {
+        foreach (var b in bytes)
+            if (b < ' ') return false;
+        return System.Text.Unicode.Utf8.IsValid(bytes);
+    }
+
+    /// <summary>
+    /// Formats a time; null for 0. A client may set an expiry beyond the calendar's range, so the time is clamped.
+    /// </summary>
+    internal static string? Instant(long milliseconds) => milliseconds == 0
+        ? null
+        : DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(milliseconds, FirstInstant, LastInstant))
+            .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    private static string AnswerOf(KeyCopy copy) => copy.Answer switch
+    {
+        { Kind: ReadReplyKind.Found, Provisional: false } => "found",
+        { Kind: ReadReplyKind.Found } => "found, not an owner's word",
+        { Kind: ReadReplyKind.NotFound } => "not found",
+        { Kind: ReadReplyKind.NoInformation } => "no information",
+        { Kind: ReadReplyKind.Unreadable } => "damaged",
+        _ => AnswerOf(copy.Refusal),
+    };
+
+    internal static string AnswerOf(Refusal refusal) => refusal switch
+    {
+        Refusal.Unreachable => "out of reach",
+        Refusal.Expired => "no answer in time",
+        _ => $"refused ({refusal})",
+    };
+
+    private static string RoleOf(PreferenceList plan, NodeId node)
+    {
+        if (!plan.IsPrimary(node)) return "fallback";
+        if (!plan.IsMoving || (plan.OldPrimaries.Contains(node) && plan.NewPrimaries.Contains(node))) return "primary";
+        return plan.NewPrimaries.Contains(node) ? "new primary" : "old primary";
+    }
+
+    private static bool TryRead(
+        Ring ring, byte[]? named, string? hex, string? bucketName, out BucketKey name,
+        [NotNullWhen(true)] out BucketDefinition? bucket, [NotNullWhen(false)] out string? wrong)
+    {
+        (name, bucket) = (default, null);
+        if (!TryReadBytes(named, hex, out var bytes, out wrong)) return false;
+        if (!Key.TryCreate(bytes, out var key, out wrong)) return false;
+        if (!BucketName.TryCreate(bucketName ?? BucketName.Default.Value, out var bucketOf, out wrong)) return false;
+        bucket = ring.Buckets.Find(bucketOf);
+        name = new BucketKey(bucketOf, key);
+        if (bucket is null) wrong = $"There is no bucket '{bucketOf}'. Nothing was done. List the buckets to see their names.";
+        return bucket is not null;
+    }
+
+    /// <summary>Reads a key's bytes from the <c>key</c> or <c>hex</c> parameter.</summary>
+    internal static bool TryReadBytes(byte[]? named, string? hex, out byte[] bytes, [NotNullWhen(false)] out string? wrong)
+    {
+        wrong = null;
+        bytes = named ?? [];
+        if ((named is null) == (hex is null)) wrong = "Give the key as key=TEXT or as hex=DIGITS, not both. Nothing was done.";
+        else if (hex is not null && (hex.Length % 2 != 0 || !hex.All(char.IsAsciiHexDigit)))
+            wrong = $"'{hex}' is not hexadecimal: it needs an even number of digits 0-9 and a-f. Nothing was done.";
+        else if (hex is not null) bytes = Convert.FromHexString(hex);
+        return wrong is null;
+    }
+
+    private static IResult Refused(string why) =>
+        Results.Json(new { schema = 1, outcome = "refused", message = why }, statusCode: StatusCodes.Status400BadRequest);
+}
+
+/// <summary>One node's entry in the reply of <c>/v1/explain</c>.</summary>
+internal readonly record struct ExplainedCopy(NodeId Node, string Answer, string Clock, IEnumerable<object> Versions);

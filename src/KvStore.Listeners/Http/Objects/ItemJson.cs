@@ -1,0 +1,73 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+using KvStore.Commands.Calls;
+using KvStore.Core.Objects;
+using Microsoft.AspNetCore.Http;
+
+namespace KvStore.Listeners.Http.Objects;
+
+/// <summary>
+/// The JSON format of an object's items. Bytes are a string if they are valid UTF-8, and otherwise <c>{"base64":"..."}</c>.
+/// <para>Invariant: posting a page unchanged creates the same items.</para>
+/// </summary>
+internal static class ItemJson
+{
+    /// <summary>The maximum number of items in a page or a request.</summary>
+    public const int MaxItems = 1000;
+
+    /// <summary>
+    /// More tokens than <see cref="MaxItems"/> items can have. A parsed token takes many times its size in memory.
+    /// </summary>
+    private const int MaxTokens = 20 * MaxItems;
+
+    public static object Of(Member member, ObjectType type) => member.Shown(type, Shown);
+
+    /// <exception cref="BadHttpRequestException">The body is not a list of items of this type.</exception>
+    public static Member[] Read(ReadOnlyMemory<byte> body, ObjectType type)
+    {
+        try
+        {
+            var reader = new Utf8JsonReader(body.Span);
+            for (var tokens = 0; reader.Read(); tokens++)
+            {
+                if (tokens == MaxTokens) throw Wrong(type);
+            }
+            using var json = JsonDocument.Parse(body);
+            var items = json.RootElement.GetProperty("items");
+            return items.GetArrayLength() is > 0 and <= MaxItems
+                ? [.. items.EnumerateArray().Select(item => MemberOf(item, type))]
+                : throw Wrong(type);
+        }
+        catch (Exception problem)
+            when (problem is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
+        {
+            throw Wrong(type);
+        }
+    }
+
+    private static object Shown(ReadOnlyMemory<byte> bytes) =>
+        Utf8.IsValid(bytes.Span) ? Encoding.UTF8.GetString(bytes.Span) : new { base64 = bytes };
+
+    private static Member MemberOf(JsonElement item, ObjectType type) => (type, item.GetPropertyCount()) switch
+    {
+        (ObjectType.Hash, 2) => new Member(BytesOf(item.GetProperty("field")), BytesOf(item.GetProperty("value"))),
+        (ObjectType.List, 1) => new Member(default, BytesOf(item.GetProperty("value"))),
+        (ObjectType.Set, 1) => new Member(BytesOf(item.GetProperty("member")), default),
+        (ObjectType.SortedSet, 2) when ObjectCalls.ScoreOf(item.GetProperty("score").ToString()) is { } score =>
+            new Member(BytesOf(item.GetProperty("member")), Score.Write(score)),
+        _ => throw Wrong(type),
+    };
+
+    private static byte[] BytesOf(JsonElement given) =>
+        given.ValueKind == JsonValueKind.String
+            ? Encoding.UTF8.GetBytes(given.GetString()!)
+            : given.GetProperty("base64").GetBytesFromBase64();
+
+    private static BadHttpRequestException Wrong(ObjectType type)
+    {
+        var example = JsonSerializer.Serialize(new Member(default, Score.Write(1)).Shown(type, _ => "TEXT"));
+        return new BadHttpRequestException(
+            $$"""The body must be JSON like {"items":[{{example}}]}, with 1 to {{MaxItems}} items.""");
+    }
+}

@@ -1,0 +1,97 @@
+using KvStore.Commands;
+using KvStore.Commands.Calls;
+using KvStore.Node.Memory;
+using KvStore.Listeners.Keys;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Routing;
+
+namespace KvStore.Listeners.Http.Objects;
+
+/// <summary>
+/// HTTP routes for hashes, lists, sets and sorted sets. Each request matches one of the <see cref="ObjectRoutes"/> and runs as
+/// one command on its key's leader.
+/// </summary>
+internal sealed class ObjectEndpoints(KeySpaces spaces)
+{
+    /// <summary>Large enough for the largest value in base64.</summary>
+    private const int MaxItemsBytes = 12 * 1024 * 1024;
+
+    public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces)
+    {
+        var objects = new ObjectEndpoints(spaces);
+        foreach (var forms in ObjectRoutes.All.GroupBy(route => (route.Kind, route.Method)))
+        {
+            string[] methods = HttpMethods.IsGet(forms.Key.Method) ? [HttpMethods.Get, HttpMethods.Head] : [forms.Key.Method];
+            foreach (var start in (string[])["/v1", "/v1/buckets/{bucket}"])
+                routes.MapMethods($"{start}/{forms.Key.Kind}/{{**key}}", methods, context => objects.Serve(context, forms))
+                    .WithMetadata(RawBodyMetadata.Instance);
+        }
+    }
+
+    private async Task Serve(HttpContext context, IEnumerable<ObjectRoute> forms)
+    {
+        using var share = spaces.Gateway.Memory.Open();
+        ValueResponses.Guard(context.Response);
+        var route = forms.FirstOrDefault(form => form.Selector is null || context.Request.Query.ContainsKey(form.Selector));
+        var outcome = route is null ? Incomplete(forms.First()) : await Run(context, route, share);
+        await (outcome.TryGet(out var answer, out var problem) ? answer : ValueResponses.Of(problem)).ExecuteAsync(context);
+    }
+
+    private static Problem Incomplete(ObjectRoute route) => Problem.Wrong(
+        $"{route.Method} needs the parameter {route.Selector} here. Nothing was changed."
+        + (HttpMethods.IsDelete(route.Method) ? " DELETE /v1/objects/KEY deletes a whole key." : ""));
+
+    private async Task<Outcome<IResult>> Run(HttpContext context, ObjectRoute route, RequestMemory.Share share)
+    {
+        var (request, isRead) = (context.Request, HttpMethods.IsGet(route.Method));
+        if (!ValueRequest.Find(request, context.GetRouteValue("bucket") as string, spaces, route.Parameters)
+            .TryGet(out var asked, out var problem))
+            return problem;
+        if (request.Query.FirstOrDefault(parameter => parameter.Value.Count > 1).Key is { } twice)
+            return Problem.Wrong($"The parameter {twice} is given twice. Nothing was done. Give it once.");
+        if (!isRead && request.Headers.IfMatch.Count + request.Headers.IfNoneMatch.Count > 0)
+            return Problem.Wrong(
+                "This request cannot have a condition. Nothing was changed. Leave out If-Match and If-None-Match.");
+        if (!(await BodyOf(request, route.Body, share)).TryGet(out var body, out problem)) return problem;
+
+        var call = route.Call(new ObjectRequest(request, asked.Key.Key, body));
+        var told = await spaces.Gateway.Run(
+            asked.Key, call.Invocation, asked.Options.Budget ?? spaces.Gateway.MaxBudget, context.RequestAborted);
+        if (!Problems.OfCommand(told, isRead).TryGet(out var answer, out problem)) return problem;
+        if (answer is Reply.Error wrong) return ProblemOf(wrong);
+        var result = call.Show(answer);
+        // The budget never blocks the reply to a write: it may hold the only copy of an element.
+        return isRead && result is FileContentHttpResult bytes && !share.TryTake(bytes.FileContents.Length)
+            ? ValueBody.Busy
+            : new Outcome<IResult>(result);
+    }
+
+    public static Problem ProblemOf(Reply.Error wrong) => wrong.Code switch
+    {
+        ObjectCalls.WrongType => new Problem(wrong.Code, ObjectCalls.OtherType),
+        "ERR" => new Problem(
+            KeyUpdates.Unfit,
+            wrong.Text.Contains("nothing was", StringComparison.OrdinalIgnoreCase)
+                ? wrong.Text
+                : $"{wrong.Text}. Nothing was changed"),
+        _ => new Problem(wrong.Code, wrong.Text),
+    };
+
+    private async Task<Outcome<ReadOnlyMemory<byte>>> BodyOf(HttpRequest request, BodyKind kind, RequestMemory.Share share)
+    {
+        var most = kind switch { BodyKind.Value => spaces.Gateway.MaxValueBytes, BodyKind.Items => MaxItemsBytes, _ => 0 };
+        var body = await ValueBody.Read(request, most, share);
+        return (body.Problem?.Code, kind) switch
+        {
+            (ValueBody.TooLarge, BodyKind.None) =>
+                Problem.Wrong("This request takes no body. Nothing was done. Put the parameters into the URL."),
+            (ValueBody.TooLarge, BodyKind.Items) =>
+                new Problem(
+                    ValueBody.TooLarge,
+                    $"The body has more than {MaxItemsBytes} bytes. Nothing was changed. Send fewer items at a time."),
+            _ => body,
+        };
+    }
+}

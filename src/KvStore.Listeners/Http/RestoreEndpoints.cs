@@ -1,0 +1,137 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
+using KvStore.Core.Restoring;
+using KvStore.Core.SortedRows;
+using KvStore.Node.Memory;
+using KvStore.Listeners.Keys;
+using KvStore.Wire;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>
+/// HTTP routes for <c>kv restore</c>. Request bodies use the binary wire format. A 503 means that the request can be retried.
+/// </summary>
+internal sealed class RestoreEndpoints(KeySpaces spaces)
+{
+    private const int MaxChangeBytes = 1024;
+
+    private static readonly Problem Unreadable =
+        Problem.Wrong(
+            "the body is not what kv restore of this release sends. Nothing was changed. Use the kv of the node's release.");
+
+    private readonly RequestMemory _held = new(4L * RequestMemory.CopiesOfWrite * RestoreBatch.MaxBytes);
+    private readonly RestoredKeys _keys = new(spaces);
+
+    public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces)
+    {
+        var restore = new RestoreEndpoints(spaces);
+        routes.MapRead("/v1/restore", (bool? whole, CancellationToken cancelled) => restore.Describe(whole ?? false, cancelled));
+        routes.MapPost("/v1/restore/buckets", (HttpRequest request) => restore.Change(request))
+            .WithMetadata(RawBodyMetadata.Instance);
+        routes.MapPost("/v1/restore/keys", (string bucket, HttpRequest request) => restore.Write(bucket, request))
+            .WithMetadata(RawBodyMetadata.Instance);
+        routes.MapRead("/v1/restore/journal", (string bucket, CancellationToken cancelled) => restore.Journal(bucket, cancelled));
+        routes.MapPost("/v1/restore/rows", (HttpRequest request) => restore.WriteRows(request))
+            .WithMetadata(RawBodyMetadata.Instance);
+    }
+
+    private async Task<IResult> Describe(bool whole, CancellationToken cancelled)
+    {
+        var (ring, inUse, note) = (spaces.Ring, default(string), ReadOnlyMemory<byte>.Empty);
+        foreach (var bucket in ring.Buckets.Definitions.Where(bucket => whole && bucket.Name != RestoreBucket.Name))
+        {
+            var failed = await new KeyListing(spaces)
+                .Each(bucket.Name, keys => (inUse = keys.Count > 0 ? bucket.Name.Value : null) is null, cancelled);
+            if (failed is not null) return Answer(failed);
+            if (inUse is not null) break;
+        }
+        var vacant = whole && inUse is null
+            ? (await spaces.Counting.Agreed(BucketName.Default, cancelled)).Vacant
+            : DatabaseSet.All;
+        foreach (var database in ring.Buckets.Implicit.Where(database => !vacant.Contains(database.Name)))
+        {
+            if (!(await new KeyListing(spaces).Count(database.Name, cancelled)).TryGet(out var keys, out var problem))
+                return Answer(problem);
+            if (keys > 0) inUse ??= database.Name.Value;
+        }
+        if (whole && spaces.Of(RestoreBucket.Name).TryGet(out var space, out _))
+        {
+            if (!(await space.Read(RestoreBucket.Note, cancelled)).TryGet(out var held, out var problem)) return Answer(problem);
+            note = held.Bytes;
+        }
+        // Nodes of release 0.2.0 apply their own setting to a batch.
+        var limit = ring.Level >= ClusterVersion.V4 ? RestoreBatch.MaxValueBytes : spaces.Gateway.MaxValueBytes;
+        return Results.Json(
+            new { schema = 1, ring = WireCodec.EncodeRing(ring), value_bytes = limit, bucket_with_keys = inUse, note });
+    }
+
+    private async Task<IResult> Change(HttpRequest request)
+    {
+        using var share = _held.Open();
+        if (!(await ValueBody.Read(request, MaxChangeBytes, share)).TryGet(out var body, out var problem)) return Answer(problem);
+        if (!RestoreCodec.TryReadChange(body, out var change)) return Answer(Unreadable);
+        return await spaces.Changes.Make(change, request.HttpContext.RequestAborted) is { } failed
+            ? Answer(failed)
+            : Results.Json(new { schema = 1, outcome = "done" });
+    }
+
+    private async Task<IResult> Write(string bucket, HttpRequest request)
+    {
+        if (!BucketName.TryCreate(bucket, out var name, out var wrong))
+            return Answer(Problem.Wrong($"{wrong} Nothing was changed."));
+        using var share = _held.Open();
+        if (!(await ValueBody.Read(request, RestoreBatch.MaxBytes, share)).TryGet(out var body, out var problem))
+            return Answer(problem);
+        if (!RestoreCodec.TryRead(body, out var batch)) return Answer(Unreadable);
+        if (!(await _keys.Write(name, batch, request.HttpContext.RequestAborted)).TryGet(out var outcomes, out problem))
+            return Answer(problem);
+        return Results.Json(new
+        {
+            schema = 1,
+            outcome = "done",
+            restored = outcomes.Count(keyOutcome => keyOutcome == RestoreOutcome.Restored),
+            replaced = outcomes.Count(keyOutcome => keyOutcome == RestoreOutcome.Replaced),
+            kept = outcomes.Count(keyOutcome => keyOutcome == RestoreOutcome.Kept),
+        });
+    }
+
+    /// <summary>Returns the marker of a bucket's journal, which is empty if it has none.</summary>
+    private async Task<IResult> Journal(string bucket, CancellationToken cancelled)
+    {
+        if (!BucketName.TryCreate(bucket, out var name, out var wrong)) return Answer(Problem.Wrong(wrong));
+        var marker = ReadOnlyMemory<byte>.Empty;
+        if (spaces.Of(name).TryGet(out var space, out _))
+        {
+            var read = await space.Read(new BucketKey(name, JournalLayout.MarkerKey), cancelled);
+            if (!read.TryGet(out var held, out var problem)) return Answer(problem);
+            marker = held.Bytes;
+        }
+        return Results.Json(new { schema = 1, marker });
+    }
+
+    private async Task<IResult> WriteRows(HttpRequest request)
+    {
+        using var share = _held.Open();
+        if (!(await ValueBody.Read(request, RestoreBatch.MaxBytes, share)).TryGet(out var body, out var problem))
+            return Answer(problem);
+        if (RowRequest.Decode(body) is not WriteRows { Conditions: [], Deferred: [], PartitionKey.Bucket.IsReserved: false } rows)
+            return Answer(Unreadable);
+        return await _keys.Write(rows, request.HttpContext.RequestAborted) is { } failed
+            ? Answer(failed)
+            : Results.Json(new { schema = 1, outcome = "done" });
+    }
+
+    private static IResult Answer(Problem problem) => problem.Code switch
+    {
+        "UNKNOWN" => Results.Json(
+            new { schema = 1, outcome = "unknown", message = problem.Text }, statusCode: StatusCodes.Status503ServiceUnavailable),
+        ValueBody.TooLarge => ValueResponses.Of(problem with { Text = Unreadable.Text }),
+        _ => ValueResponses.Of(problem),
+    };
+}

@@ -1,0 +1,100 @@
+using Akka.Actor;
+using KvStore.Core.Clocks;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node;
+using KvStore.Node.Clocks;
+using KvStore.Node.Health;
+using KvStore.Storage;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>HTTP routes for node status and health probes.</summary>
+internal static class StatusEndpoints
+{
+    public static void Map(IEndpointRouteBuilder routes, KvNode node, Address address)
+    {
+        routes.MapRead("/health/live", () => "ok");
+        routes.MapRead("/health/ready", () => Ready(node, address));
+        // The default path of load balancers' health checks. HAProxy uses OPTIONS.
+        routes.MapMethods("/", [HttpMethods.Get, HttpMethods.Head, HttpMethods.Options], () => Ready(node, address));
+        HealingEndpoints.Map(routes, node);
+        KeyEndpoints.Map(routes, node);
+        StatsEndpoints.Map(routes, node);
+        CompactionEndpoints.Map(routes, node);
+        routes.MapRead("/v1/status", () => Status(node, address));
+    }
+
+    /// <summary>
+    /// The readiness check. Listeners open once the replicas have started, so the node is ready if other nodes can reach it, its
+    /// cluster version is high enough, and it has no fault that the other nodes lack.
+    /// </summary>
+    private static IResult Ready(KvNode node, Address address) =>
+        (WhyNotReady(node, address) ?? node.Readiness.DescribeFault()) is { } why
+            ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable)
+            : Results.Text("ok");
+
+    internal static IResult Status(KvNode node, Address address) => Results.Json(new
+    {
+        schema = 1,
+        node_id = node.Settings.Id.ToString(),
+        cluster = node.Ring.Cluster.ToString(),
+        address = address.ToString(),
+        runtime = Release.ActorRuntime,
+        version = Release.Version,
+        // Every release of kv shows a node that is not ready as "waiting" or "unheard", so a fault has its own field.
+        ready = WhyNotReady(node, address) is null,
+        fault = node.Readiness.DescribeFault(),
+        ring_epoch = node.Ring.Epoch.ToString(),
+        level = node.Ring.Level,
+        can_do = ClusterVersion.Highest,
+        migrating = node.Ring.IsMigrating,
+        partitions = node.PartitionCount,
+        incomplete = node.IncompletePartitions,
+        start = node.Disk.Data.StartNumber,
+        keys = node.Keys,
+        bytes = BytesOf(node.Disk.Store.Statistics()),
+        sync = node.Disk.Settings.Sync.ToString().ToLowerInvariant(),
+        max_value = node.Settings.Limits.ValueBytes,
+        quorum = NumbersOf(QuorumOf(node.Ring)),
+        quorum_now = NumbersOf(node.Ring.InForce(QuorumOf(node.Ring))),
+        clock = ClockOf(NodeClock.Of(node).Cluster),
+        members = node.Ring.Members.Select(member => new
+        {
+            node_id = member.Id.ToString(),
+            address = member.Address,
+            rack = member.Rack,
+            reachable = node.IsReachable(member.Id),
+            highest_level = node.DescriptionOf(member.Id)?.Level,
+            redis = node.DescriptionOf(member.Id)?.Redis,
+            http = node.DescriptionOf(member.Id)?.Http,
+            slow = node.ReportedSlowReasonOf(member.Id)?.Label(),
+            slow_because = node.ReportedSlowReasonOf(member.Id)?.Describe(),
+        }),
+    });
+
+    private static string? WhyNotReady(KvNode node, Address address) =>
+        node.FormerAddress is { } former
+        ? $"This node is at {address.Host}:{address.Port}, but the other nodes expect it at {former}. "
+            + "It has proposed the new address. A majority of the nodes must agree. "
+            + "If the old address is right, change akka.remote.dot-netty.tcp back and restart the node."
+        : node.IsUnheard
+            ? "The other nodes are running, but none receives messages from this one. It is reconnecting. No action is needed."
+        : node.WhyNotServing;
+
+    /// <summary>Returns the default bucket's quorum.</summary>
+    private static Quorum QuorumOf(Ring ring) => ring.Buckets.Find(BucketName.Default)!.Quorum;
+
+    private static object ClockOf(ClusterTime time) =>
+        new { state = time.State.ToString().ToLowerInvariant(), offset_ms = time.Offset, compared = time.Clocks };
+
+    private static object NumbersOf(Quorum quorum) => new { n = quorum.N, r = quorum.R, w = quorum.W };
+
+    /// <summary>Returns the size of the node's data in tables and memtables.</summary>
+    internal static long BytesOf(StoreStatistics statistics) =>
+        statistics.Levels.Sum(level => level.Bytes) + statistics.MemtableBytes;
+}

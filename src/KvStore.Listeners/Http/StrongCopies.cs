@@ -1,0 +1,55 @@
+using System.Globalization;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
+using KvStore.Node;
+using KvStore.Node.PartitionLogs;
+using Microsoft.AspNetCore.Http;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>The reply of <c>/v1/explain</c> for a strong key, in the format that it has for other keys.</summary>
+internal static class StrongCopies
+{
+    public static async Task<IResult> Explain(KvNode node, Ring ring, BucketDefinition bucket, BucketKey key)
+    {
+        var plan = ring.PreferenceList(key, ring.CopiesOf(bucket));
+        var copies = await StrongInspection.Ask(node, ring, plan, key);
+        var versions = copies.Where(copy => copy.Refusal == Refusal.None).DistinctBy(copy => copy.Copy?.Version ?? 0).Count();
+        return KeyEndpoints.Explanation(
+            ring, bucket, key, plan, equal: versions <= 1,
+            copies.Select(copy => new ExplainedCopy(copy.Node, AnswerOf(copy), Clock: "", VersionsOf(copy))));
+    }
+
+    private static string AnswerOf(InspectedCopy copy) => copy switch
+    {
+        { Refusal: Refusal.Unreadable } => "damaged",
+        { Refusal: not Refusal.None } => KeyEndpoints.AnswerOf(copy.Refusal),
+        { IsCopying: true } => "no information",
+        { Copy.Version: > 0 } => "found",
+        _ => "not found",
+    };
+
+    private static object[] VersionsOf(InspectedCopy inspected) =>
+        inspected is not { Copy: { Version: > 0 } copy, IsCopying: false }
+        ? []
+        :
+        [
+            new
+            {
+                dot = string.Create(CultureInfo.InvariantCulture, $"version {copy.Version}"),
+                slot = inspected.Slot,
+                ballot = inspected.Accepted?.ToString(),
+                deleted = copy.Type is null,
+                type = copy.Type is null or ObjectType.Bytes ? null : copy.Type.Value.Name(),
+                cells = copy.Members > 0 ? copy.Members : default(long?),
+                bytes = copy.Bytes,
+                hash = copy.Type == ObjectType.Bytes ? copy.Hash.ToString("x16", CultureInfo.InvariantCulture) : "",
+                value = copy.Type == ObjectType.Bytes ? KeyEndpoints.Shown(copy.Start) : null,
+                written = KeyEndpoints.Instant(copy.ChangedAt),
+                expires = KeyEndpoints.Instant(copy.ExpiresAt),
+            },
+        ];
+}

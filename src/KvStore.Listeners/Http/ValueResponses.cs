@@ -1,0 +1,117 @@
+using System.Globalization;
+using System.Text.Json;
+using KvStore.Commands.Calls;
+using KvStore.Core.Objects;
+using KvStore.Listeners.Keys;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Net.Http.Headers;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>
+/// Builds HTTP responses for values. A single value is the raw body. Siblings return 300 with a list, as JSON or, if the client
+/// accepts it, as <c>multipart/mixed</c>.
+/// <para>Invariant: a browser never runs or renders stored data. It receives opaque bytes, which only same-origin pages can
+/// load.</para>
+/// </summary>
+internal static class ValueResponses
+{
+    public const string Bytes = "application/octet-stream", Json = "application/json; charset=utf-8";
+
+    public static IResult Of(Versions found, HttpContext context)
+    {
+        var response = context.Response;
+        Guard(response);
+        var tag = SetTag(response, found);
+        if (found.Values.Count == 0) return NotFound("there is no value under this key");
+        if (found.Values is [var value]) return Results.Bytes(value, Bytes, enableRangeProcessing: true, entityTag: tag);
+
+        response.StatusCode = StatusCodes.Status300MultipleChoices;
+        response.Headers.Vary = HeaderNames.Accept;
+        return context.Request.GetTypedHeaders().Accept.Any(type => type.Type == "multipart")
+            ? Multipart(found.Values, tag)
+            : Results.Bytes(JsonOf(found.Values), Json, entityTag: tag);
+    }
+
+    /// <summary>Sets the security headers of every response that contains stored data.</summary>
+    public static void Guard(HttpResponse response)
+    {
+        response.Headers.XContentTypeOptions = "nosniff";
+        response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        response.Headers.CacheControl = "no-cache"; // caches must revalidate
+    }
+
+    public static IResult NotFound(string words) => Answer(StatusCodes.Status404NotFound, "not found", words);
+
+    /// <summary>Sets the ETag for the next write to use. A key that was never written has none.</summary>
+    public static EntityTagHeaderValue? SetTag(HttpResponse response, Versions found)
+    {
+        if (Preconditions.TagOf(found) is not { Length: > 0 } tag) return null;
+        response.Headers.ETag = $"\"{tag}\"";
+        return new EntityTagHeaderValue($"\"{tag}\"");
+    }
+
+    /// <summary>
+    /// Maps a problem code to a status. A request that was certainly not applied can be retried by any client; if the outcome is
+    /// unknown, the client must decide.
+    /// </summary>
+    public static IResult Of(Problem problem) => problem.Code switch
+    {
+        "BUSY" or "TRYAGAIN" => new Later(Answer(StatusCodes.Status503ServiceUnavailable, "refused", problem.Text)),
+        "UNKNOWN" => Answer(StatusCodes.Status504GatewayTimeout, "unknown", problem.Text),
+        "MISMATCH" => Answer(StatusCodes.Status412PreconditionFailed, "refused", problem.Text),
+        KeyUpdates.Unfit => Answer(StatusCodes.Status409Conflict, "refused", problem.Text),
+        ObjectCalls.WrongType => Results.Json(
+            new
+            {
+                schema = 1,
+                outcome = "refused",
+                message = $"{problem.Text} /v1/objects reads and deletes keys of any type.",
+                type = problem.Type?.Name(),
+            },
+            statusCode: StatusCodes.Status409Conflict),
+        ValueBody.TooLarge => Answer(StatusCodes.Status413PayloadTooLarge, "refused", problem.Text),
+        _ => Answer(StatusCodes.Status400BadRequest, "refused", problem.Text),
+    };
+
+    private static IResult Answer(int status, string outcome, string words) => Results.Json(
+        new { schema = 1, outcome, message = $"{char.ToUpperInvariant(words[0])}{words[1..].TrimEnd('.')}." },
+        statusCode: status);
+
+    private static byte[] JsonOf(IReadOnlyList<ReadOnlyMemory<byte>> values) => JsonSerializer.SerializeToUtf8Bytes(new
+    {
+        schema = 1,
+        outcome = "siblings",
+        message = $"The key has {values.Count} values, written at the same time. "
+            + "Merge them, and PUT the result with this response's ETag as If-Match.",
+        siblings = values.Select(value => new { base64 = value }),
+    });
+
+    /// <summary>Builds a multipart response. The boundary is random, so that no value can be crafted to contain it.</summary>
+    private static IResult Multipart(IReadOnlyList<ReadOnlyMemory<byte>> values, EntityTagHeaderValue? tag)
+    {
+        var boundary = Guid.NewGuid().ToString("N");
+        using var body = new MemoryStream();
+        foreach (var value in values)
+        {
+            body.Write(Ascii($"--{boundary}\r\nContent-Type: {Bytes}\r\nContent-Length: {value.Length}\r\n\r\n"));
+            body.Write(value.Span);
+            body.Write("\r\n"u8);
+        }
+        body.Write(Ascii($"--{boundary}--\r\n"));
+        return Results.Bytes(body.ToArray(), $"multipart/mixed; boundary={boundary}", entityTag: tag);
+    }
+
+    private static byte[] Ascii(FormattableString text) =>
+        System.Text.Encoding.ASCII.GetBytes(text.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>A response with a Retry-After header.</summary>
+    private sealed class Later(IResult answer) : IResult
+    {
+        public Task ExecuteAsync(HttpContext httpContext)
+        {
+            httpContext.Response.Headers.RetryAfter = "1";
+            return answer.ExecuteAsync(httpContext);
+        }
+    }
+}

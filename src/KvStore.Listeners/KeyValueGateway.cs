@@ -1,0 +1,106 @@
+using Akka.Actor;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Registers;
+using KvStore.Core.Restoring;
+using KvStore.Core.SortedRows;
+using KvStore.Node.Clocks;
+using KvStore.Node.Memory;
+using KvStore.Node.Settings;
+using KvStore.Listeners.Requests;
+using KvStore.Transport.Loop;
+using KvStore.Wire;
+
+namespace KvStore.Listeners;
+
+/// <summary>
+/// The listeners' access to the store. Sends each request to this node's coordinator with a request ID and a time budget, and
+/// bounds the wait for the reply. Thread-safe.
+/// </summary>
+internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings, IWorkQueue? queue = null)
+{
+    /// <summary>The extra wait beyond a request's budget, so that the coordinator's own timeout reply arrives first.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
+
+    private readonly ulong _session = (ulong)Random.Shared.NextInt64() | 1;
+    private readonly RequestSender _sender = new(coordinator, Grace) { Queue = queue ?? ThreadPoolQueue.Instance };
+    private readonly RequestSender _internal = new(coordinator, Grace) { IsInternal = true };
+    private ulong _lastRequest;
+
+    internal IActorRef Coordinator => coordinator;
+
+    /// <summary>Runs the listeners' work that follows a reply.</summary>
+    internal IWorkQueue Queue => _sender.Queue;
+
+    public int MaxValueBytes => settings.Limits.ValueBytes;
+
+    /// <summary>Shared by all Redis connections of the node.</summary>
+    public ValueSizeEstimate ValueSizes { get; } = new(settings.Limits.ValueBytes);
+
+    /// <summary>The memory that the requests of all listeners share.</summary>
+    public RequestMemory Memory { get; init; } = new(settings.Memory.RequestBytes);
+
+    /// <summary>The default and maximum time budget of a request.</summary>
+    public TimeSpan MaxBudget => settings.Timeouts.Request;
+
+    /// <summary>The node's clock, which corrects a system clock that is far off. If null, the system clock is used.</summary>
+    public NodeClock? Clock { get; init; }
+
+    /// <summary>The time for expiry, in milliseconds since 1970 (UTC).</summary>
+    public long Now => Clock?.Now ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
+    /// <summary>Returns the context for a command that runs now.</summary>
+    public CommandContext CurrentContext() => new(
+        Now, (ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes,
+        () => TimeSpan.FromMilliseconds(Environment.TickCount64));
+
+    public ClientProtocol.Get Get(BucketKey key) => new(NextRequest(), key, settings.Timeouts.Request) { KnowsObjects = true };
+
+    /// <summary>Creates a write that replaces the key's content, whatever its type. A null value deletes.</summary>
+    public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value, long expiresAt = 0) =>
+        new(NextRequest(), key, value, settings.Timeouts.Request) { ReplacesObjects = true, ExpiresAt = expiresAt };
+
+    public ClientProtocol.DoRegister Register(BucketKey key, RegisterCommand command) =>
+        new(NextRequest(), key, command, settings.Timeouts.Request);
+
+    public ClientProtocol.ListKeys List(BucketName bucket, ScanPosition from, int max) =>
+        new(NextRequest(), bucket, from, max, settings.Timeouts.Request);
+
+    /// <summary>
+    /// Runs a command on its key's leader. Returns a <see cref="ClientProtocol.CommandDone"/>, a refusal, or null on a timeout.
+    /// </summary>
+    public Task<IWireMessage?> Run(BucketKey key, Invocation invocation, CancellationToken cancelled) =>
+        Run(key, invocation, MaxBudget, cancelled);
+
+    /// <summary>Runs a command with a timeout chosen by the client.</summary>
+    public Task<IWireMessage?> Run(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled) =>
+        _sender.Run(key, InvocationCodec.Encode(invocation), within, cancelled);
+
+    /// <summary>Runs a command of the store itself, which may write to an internal bucket.</summary>
+    internal Task<IWireMessage?> RunInternal(BucketKey key, Invocation invocation, CancellationToken cancelled) =>
+        _internal.Run(key, InvocationCodec.Encode(invocation), MaxBudget, cancelled);
+
+    /// <summary>Writes keys from a backup on their common leader. The reply is the same as for a command.</summary>
+    internal Task<IWireMessage?> Restore(BucketName bucket, RestoreBatch batch, CancellationToken cancelled) =>
+        _internal.Run(new BucketKey(bucket, batch.Keys[0].Key), RestoreCodec.Encode(batch), MaxBudget, cancelled);
+
+    /// <summary>Writes sorted rows from a backup. The reply is the same as for a command.</summary>
+    internal Task<IWireMessage?> Restore(WriteRows rows, CancellationToken cancelled) =>
+        _internal.Run(rows.PartitionKey, rows.Encode(), MaxBudget, cancelled);
+
+    /// <summary>Returns the coordinator's reply, or null on a timeout. <see cref="RequestSender"/> retries writes.</summary>
+    public Task<IWireMessage?> Ask(ClientProtocol.IClientRequest request, CancellationToken cancelled) =>
+        _sender.Send(request, cancelled);
+
+    /// <summary>Like <see cref="Ask"/>, but without a task: the reply goes to <paramref name="pending"/>.</summary>
+    internal void Send(ClientProtocol.IClientRequest request, PendingRequest pending, CancellationToken cancelled) =>
+        pending.Start(_sender, request, cancelled);
+
+    /// <summary>Sends a command to its key's leader. The reply goes to <paramref name="pending"/>.</summary>
+    internal void Send(BucketKey key, Invocation invocation, PendingRequest pending, CancellationToken cancelled) =>
+        Send(_sender.NextCommand(key, InvocationCodec.Encode(invocation), MaxBudget), pending, cancelled);
+
+    private RequestId NextRequest() => new(_session, Interlocked.Increment(ref _lastRequest));
+}

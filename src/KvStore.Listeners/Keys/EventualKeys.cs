@@ -1,0 +1,77 @@
+using KvStore.Commands;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Wire;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>
+/// Keys in buckets that are not strong. If a key has siblings (concurrent versions), a read returns the latest one and increments
+/// a conflict metric.
+/// </summary>
+internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy policy, ListenerMetrics metrics) : IKeySpace
+{
+    public Task<Outcome<KeyValue>> Read(BucketKey key, CancellationToken cancelled) => Read(gateway.Get(key), cancelled);
+
+    public Task<Outcome<KeyValue>> ReadMonotonic(BucketKey key, CancellationToken cancelled) =>
+        Read(gateway.Get(key) with { Monotonic = true }, cancelled);
+
+    /// <summary>
+    /// Runs a command. Read-modify-write commands and commands on collections run on the key's leader. The others are evaluated
+    /// on this node: a read uses the result of a quorum read, and an unconditional write, such as a plain SET, becomes a quorum
+    /// write.
+    /// </summary>
+    public void Start(BucketKey key, KeyCommand command, Invocation invocation, IKeyCaller caller, CancellationToken cancelled)
+    {
+        if (command.Access == AccessMode.Updates || command.ReadsMembers)
+            gateway.Send(key, invocation, new LeaderRequest(caller, command.IsRead), cancelled);
+        else if (command.Access == AccessMode.Reads)
+            gateway.Send(gateway.Get(key), new ReadRequest(caller, this, command), cancelled);
+        else Write(key, command.Run(KeyValue.Nothing, gateway.CurrentContext()), caller, cancelled);
+    }
+
+    private void Write(BucketKey key, Decision decision, IKeyCaller caller, CancellationToken cancelled)
+    {
+        if (decision.Change?.After(KeyValue.Nothing) is not { } after) caller.OnOutcome(decision.Answer);
+        else
+            gateway.Send(
+                gateway.Put(key, after.BytesOrNull, after.ExpiresAt), new WriteRequest(caller, decision.Answer), cancelled);
+    }
+
+    private Reply Evaluate(KeyCommand read, SiblingSet state)
+    {
+        var at = gateway.CurrentContext();
+        return read.Run(Show(state, at.Now), at).Answer;
+    }
+
+    private async Task<Outcome<KeyValue>> Read(ClientProtocol.Get get, CancellationToken cancelled)
+    {
+        var answer = await gateway.Ask(get, cancelled);
+        return answer is ClientProtocol.GetDone { Result: GetResult.Done } done
+            ? Show(done.State, gateway.CurrentContext().Now) with { Stamp = ObjectView.StampOf(done.State) }
+            : Problems.OfRead(answer);
+    }
+
+    private KeyValue Show(SiblingSet state, long now)
+    {
+        var held = KeyValue.Of(state, policy, now, out var hidden);
+        if (hidden > 0) metrics.SiblingsHidden.Add(1);
+        return held;
+    }
+
+    private sealed class ReadRequest(IKeyCaller caller, EventualKeys keys, KeyCommand command) : KeyRequest(caller)
+    {
+        protected override Outcome<Reply> OutcomeOf(IWireMessage? reply) =>
+            reply is ClientProtocol.GetDone { Result: GetResult.Done } done
+                ? keys.Evaluate(command, done.State)
+                : Problems.OfRead(reply);
+    }
+
+    private sealed class WriteRequest(IKeyCaller caller, Reply whenDone) : KeyRequest(caller)
+    {
+        protected override Outcome<Reply> OutcomeOf(IWireMessage? reply) =>
+            Problems.OfWrite(reply, isRepeatable: true) is { } problem ? problem : whenDone;
+    }
+}

@@ -1,0 +1,33 @@
+using KvStore.Commands;
+using KvStore.Listeners.Requests;
+using KvStore.Wire;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>The request that a command on one key needs. It converts the coordinator's reply for the caller.</summary>
+internal abstract class KeyRequest(IKeyCaller caller) : PendingRequest
+{
+    /// <summary>Returns the command's outcome. A null reply means a timeout.</summary>
+    protected abstract Outcome<Reply> OutcomeOf(IWireMessage? reply);
+
+    protected sealed override void OnEnded(IWireMessage? reply)
+    {
+        Outcome<Reply> outcome;
+        try
+        {
+            outcome = OutcomeOf(reply);
+        }
+        catch (Exception failure)
+        {
+            caller.OnFailure(failure);
+            return;
+        }
+        caller.OnOutcome(outcome);
+    }
+}
+
+/// <summary>A command that runs on its key's leader.</summary>
+internal sealed class LeaderRequest(IKeyCaller caller, bool onlyReads) : KeyRequest(caller)
+{
+    protected override Outcome<Reply> OutcomeOf(IWireMessage? reply) => Problems.OfCommand(reply, onlyReads);
+}

@@ -1,0 +1,55 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>Selects the key space for a bucket's policy, according to the current ring. Thread-safe.</summary>
+internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, Func<Ring> ring, ListenerMetrics metrics)
+{
+    private readonly EventualKeys _siblings = new(gateway, ConflictPolicy.Siblings, metrics);
+    private readonly EventualKeys _lastWriter = new(gateway, ConflictPolicy.LastWriterWins, metrics);
+    private readonly StrongKeys _strong = new(gateway);
+
+    public KeyValueGateway Gateway => gateway;
+
+    /// <summary>Access to siblings, contexts and versions, for APIs that expose them.</summary>
+    internal VersionedKeys Versions { get; } = new(gateway);
+
+    /// <summary>Runs commands atomically on several keys.</summary>
+    internal MultiKeyRunner Together { get; } = new(gateway, ring);
+
+    internal KeyUpdates Updates { get; } = new(gateway);
+
+    internal KeyCounting Counting { get; } = new(gateway.Coordinator, ring);
+
+    public BucketChanges Changes => changes;
+
+    public Ring Ring => ring();
+
+    /// <summary>
+    /// The error to return while the cluster version is too low to serve requests, otherwise null. It is for requests that bypass
+    /// the coordinator, which makes the same check.
+    /// </summary>
+    internal Problem? NotServing => VersionGate.IsOpen(ring()) ? null : new Problem(
+        "TRYAGAIN", $"The node is not ready; nothing was done. {VersionGate.Requirement(ring().Level)} See kv status.");
+
+    /// <summary>Returns the bucket, or a problem if it does not exist.</summary>
+    public Outcome<BucketDefinition> Bucket(BucketName name) =>
+        ring().Buckets.Find(name) is { } bucket
+            ? bucket
+            : NotServing ?? Problem.Wrong(
+                $"there is no bucket '{name}'. Nothing was done. Create it (kv bucket create {name}), or use another.");
+
+    public Outcome<IKeySpace> Of(BucketName name)
+    {
+        if (!Bucket(name).TryGet(out var bucket, out var problem)) return problem;
+        return new Outcome<IKeySpace>(bucket.Policy switch
+        {
+            BucketPolicy.Strong => _strong,
+            BucketPolicy.LastWriterWins => _lastWriter,
+            _ => _siblings,
+        });
+    }
+}

@@ -1,0 +1,102 @@
+using System.Diagnostics;
+using KvStore.Commands;
+using KvStore.Commands.Calls;
+using KvStore.Commands.Strings;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Wire;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>
+/// HTTP operations that run on a key's leader, which serializes them: increments, and conditional writes outside strong buckets.
+/// Thread-safe.
+/// </summary>
+internal sealed class KeyUpdates(KeyValueGateway gateway)
+{
+    /// <summary>The problem code for a value that the command cannot operate on.</summary>
+    public const string Unfit = "UNFIT";
+
+    private static readonly Problem NoNumbers = Problem.Wrong(
+        "a write with a condition uses the bucket's quorum. Nothing was changed. Leave out n, w, pw, dw, sloppy and strict");
+
+    private static readonly Problem Present = new(
+        "MISMATCH", "the key has a value; nothing was changed, read it and decide again");
+
+    private static readonly Problem Changed = new(
+        "MISMATCH", "the key has been written or deleted since it was read; nothing was changed, read it and decide again");
+
+    private static readonly Problem Unsettled = new(
+        "TRYAGAIN", "the copies of the key did not agree in time; nothing was changed, try again");
+
+    /// <summary>Increments the key and returns the new value.</summary>
+    public Task<Outcome<long>> Increment(BucketKey key, long amount, VersionOptions options, CancellationToken cancelled) =>
+        Run(
+            key, new Invocation("INCRBY", [key.Key.Span.ToArray(), ArgumentParser.OfInteger(amount)]),
+            options.Budget ?? gateway.MaxBudget, cancelled);
+
+    /// <summary>
+    /// Writes if the key still matches the options' context or, without a context, if it has no value. A null value deletes.
+    /// </summary>
+    public async Task<Outcome<Versions>> Write(
+        BucketKey key, ReadOnlyMemory<byte>? value, VersionOptions options, CancellationToken cancelled)
+    {
+        if (options.Quorum is not null) return NoNumbers;
+        var expected = options.Context.IsEmpty ? default(ReadOnlyMemory<byte>?) : options.Context;
+        var (write, began) = (new ConditionalWrite(new WriteIf(value, options.ExpiresAt), expected), Stopwatch.GetTimestamp());
+        while (write.Outcome is null)
+        {
+            if (write.NeedsRead)
+            {
+                if (!(await Read(key, write.NeedsRepair, Rest(), cancelled)).TryGet(out var found, out var unread))
+                    return unread with { Text = $"{unread.Text}; nothing was changed" };
+                if (KeyValue.Of(found.State, options.Bucket.Conflicts, gateway.CurrentContext().Now, out _).Type
+                    is not ObjectType.Bytes and var type)
+                    return Problem.NoValue(type);
+                write.OnRead(found.Context, found.State);
+            }
+            else if ((await Run(key, write.Command.On(key.Key), Rest(), cancelled)).TryGet(out var reply, out var problem))
+                write.OnReply(reply);
+            else return problem;
+        }
+        return write.Outcome switch
+        {
+            ConditionalWrite.Result.Written =>
+                new Versions([], await ContextAfter(key, write.Command, Rest(), cancelled), Version: null, default),
+            ConditionalWrite.Result.Present => Present,
+            ConditionalWrite.Result.Changed => Changed,
+            _ => Unsettled,
+        };
+
+        TimeSpan Rest() => (options.Budget ?? gateway.MaxBudget) - Stopwatch.GetElapsedTime(began);
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ContextAfter(
+        BucketKey key, WriteIf write, TimeSpan within, CancellationToken cancelled) =>
+        write.Value is not null && (await Read(key, repairs: false, within, cancelled)).TryGet(out var found, out _)
+        && write.IsAllOf(found.State)
+            ? found.Context
+            : default;
+
+    private async Task<Outcome<ClientProtocol.GetDone>> Read(
+        BucketKey key, bool repairs, TimeSpan within, CancellationToken cancelled)
+    {
+        if (within <= TimeSpan.Zero) return Problems.OfRead(null);
+        var answer = await gateway.Ask(
+            gateway.Get(key) with { Budget = within, Monotonic = repairs, WantsContext = true }, cancelled);
+        return answer is ClientProtocol.GetDone { Result: GetResult.Done } done ? done : Problems.OfRead(answer);
+    }
+
+    private async Task<Outcome<long>> Run(BucketKey key, Invocation invocation, TimeSpan within, CancellationToken cancelled)
+    {
+        if (within <= TimeSpan.Zero) return Unsettled;
+        if (!Problems.OfCommand(await gateway.Run(key, invocation, within, cancelled), onlyReads: false)
+            .TryGet(out var answer, out var problem))
+            return problem;
+        if (answer is Reply.Error { Code: ObjectCalls.WrongType }) return Problem.NoValue(type: null);
+        return answer is Reply.Error wrong
+            ? new Problem(Unfit, $"{wrong.Text}. Nothing was changed. Read the key")
+            : ((Reply.Integer)answer).Value;
+    }
+}

@@ -1,0 +1,29 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>Either a result or a problem.</summary>
+internal readonly struct Outcome<T>
+{
+    private readonly T _value;
+
+    public Outcome(T value)
+        : this(value, null)
+    {
+    }
+
+    private Outcome(T value, Problem? problem) => (_value, Problem) = (value, problem);
+
+    public Problem? Problem { get; }
+
+    /// <summary>Returns true with the result, or false with the problem.</summary>
+    public bool TryGet([MaybeNullWhen(false)] out T value, [NotNullWhen(false)] out Problem? problem)
+    {
+        (value, problem) = (_value, Problem);
+        return problem is null;
+    }
+
+    public static implicit operator Outcome<T>(T value) => new(value, null);
+
+    public static implicit operator Outcome<T>(Problem problem) => new(default!, problem);
+}

@@ -1,0 +1,21 @@
+using KvStore.Commands.Calls;
+using KvStore.Core.Objects;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>
+/// An error for a client: what happened, whether anything changed, and what to do. Codes: <c>BUSY</c> and <c>TRYAGAIN</c> mean
+/// certainly not applied, <c>UNKNOWN</c> possibly applied, and <c>ERR</c> an invalid request.
+/// </summary>
+internal sealed record Problem(string Code, string Text)
+{
+    /// <summary>The key's actual type, if the problem is a type mismatch and the type is known.</summary>
+    public ObjectType? Type { get; init; }
+
+    public static Problem Wrong(string text) => new("ERR", text);
+
+    /// <summary>Returns the problem for a value request on a key that holds an object.</summary>
+    public static Problem NoValue(ObjectType? type) => new(ObjectCalls.WrongType, ObjectTypes.NoValue(type)) { Type = type };
+
+    public override string ToString() => $"{Code} {Text}";
+}

@@ -1,0 +1,74 @@
+using System.Collections.Concurrent;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Restoring;
+using KvStore.Core.SortedRows;
+using KvStore.Wire;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>
+/// Sends keys from a backup to their leaders: one batch per partition, or one for each register. Thread-safe.
+/// </summary>
+internal sealed class RestoredKeys(KeySpaces spaces)
+{
+    private const int SideBySide = 32;
+
+    /// <summary>
+    /// Returns the keys' outcomes, unordered. After a problem, some keys may be written, and the batch can be retried.
+    /// </summary>
+    public async Task<Outcome<RestoreOutcome[]>> Write(BucketName name, RestoreBatch batch, CancellationToken cancelled)
+    {
+        var ring = spaces.Ring;
+        if (!spaces.Bucket(name).TryGet(out var bucket, out var problem)) return problem;
+        var hasLogs = ring.LogsSince is not null;
+        if (batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes, hasLogs) is { } wrong)
+            return Problem.Wrong($"{wrong} Nothing was changed.");
+        var parts = bucket.IsStrong && !hasLogs
+            ? batch.Keys.Select(key => batch with { Keys = [key] })
+            : batch.Keys.GroupBy(key => ring.PartitionOf(bucket.TokenOf(key.Key)))
+                .Select(keys => batch with { Keys = [.. keys] });
+        var outcomes = new ConcurrentQueue<RestoreOutcome>();
+        await Parallel.ForEachAsync(
+            parts, new ParallelOptions { MaxDegreeOfParallelism = SideBySide, CancellationToken = cancelled },
+            async (part, token) =>
+            {
+                if (problem is null && await Send(bucket, part, outcomes, token) is { } failed) problem = failed;
+            });
+        return problem is null ? outcomes.ToArray() : problem;
+    }
+
+    /// <summary>Writes sorted rows. After a problem, they may be written, and can be sent again.</summary>
+    public async Task<Problem?> Write(WriteRows rows, CancellationToken cancelled) =>
+        await spaces.Gateway.Restore(rows, cancelled) is var reply and not ClientProtocol.CommandDone { Result: RequestResult.Done }
+            ? ProblemOf(reply)
+            : null;
+
+    private async Task<Problem?> Send(
+        BucketDefinition bucket, RestoreBatch part, ConcurrentQueue<RestoreOutcome> outcomes, CancellationToken cancelled)
+    {
+        switch (await spaces.Gateway.Restore(bucket.Name, part, cancelled))
+        {
+            case ClientProtocol.CommandDone { Result: RequestResult.Done } done when done.Answer.Length == part.Keys.Length:
+                foreach (var outcome in done.Answer.Span) outcomes.Enqueue((RestoreOutcome)outcome);
+                return null;
+            // The keys' current values exceed the read limit of one batch.
+            case ClientProtocol.CommandDone { Failure: CommandFailure.OverBudget } when part.Keys.Length / 2 is > 0 and var half:
+                return await Send(bucket, part with { Keys = part.Keys[..half] }, outcomes, cancelled)
+                    ?? await Send(bucket, part with { Keys = part.Keys[half..] }, outcomes, cancelled);
+            case var reply:
+                return ProblemOf(reply);
+        }
+    }
+
+    private static Problem ProblemOf(IWireMessage? reply) => reply switch
+    {
+        ClientProtocol.BadRequest bad => Problems.OfRefusal(bad),
+        ClientProtocol.CommandDone { Result: not RequestResult.Done } failed => Unknown(Problems.Why(failed.Failure)),
+        _ => Unknown("a node is busy, or did not answer in time"),
+    };
+
+    private static Problem Unknown(string why) =>
+        new("UNKNOWN", $"{why}; some keys of the batch may be written, and it can be sent again");
+}

@@ -1,0 +1,24 @@
+using KvStore.Commands;
+using KvStore.Core.Identity;
+using KvStore.Core.Registers;
+using KvStore.Wire;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>Keys in strong buckets. Each operation is linearizable, or reports that it may not have taken effect.</summary>
+internal sealed class StrongKeys(KeyValueGateway gateway) : IKeySpace
+{
+    /// <summary>Reads the key. A hash, list, set or sorted set is returned without its members.</summary>
+    public async Task<Outcome<KeyValue>> Read(BucketKey key, CancellationToken cancelled) =>
+        await gateway.Ask(gateway.Register(key, new RegisterCommand.Get()), cancelled) switch
+        {
+            ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Done done } => KeyValue.Of(done.Value),
+            ClientProtocol.BadRequest { Mismatch: { } typeMismatch } =>
+                new KeyValue(Exists: true, default, typeMismatch.ExpiresAt, typeMismatch.Version) { Type = typeMismatch.Type },
+            var answer => Problems.OfRegister(answer)!,
+        };
+
+    /// <summary>Runs the command on the key's leader.</summary>
+    public void Start(BucketKey key, KeyCommand command, Invocation invocation, IKeyCaller caller, CancellationToken cancelled) =>
+        gateway.Send(key, invocation, new LeaderRequest(caller, command.IsRead), cancelled);
+}

@@ -1,0 +1,36 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Registers;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>The options of a versioned read or write, independent of the client's protocol.</summary>
+/// <param name="Bucket">The bucket's definition in the ring.</param>
+internal sealed record VersionOptions(BucketDefinition Bucket)
+{
+    /// <summary>The quorum of this request; null for the bucket's.</summary>
+    public Quorum? Quorum { get; init; }
+
+    /// <summary>The token of the read that the write is based on; empty without one.</summary>
+    public ReadOnlyMemory<byte> Context { get; init; }
+
+    /// <summary>
+    /// Outside strong buckets: whether the key must match the context exactly or, without a context, have no value.
+    /// </summary>
+    public bool IsConditional { get; init; }
+
+    /// <summary>Whether the write replaces all current versions, not only those that the context covers.</summary>
+    public bool Overwrites { get; init; }
+
+    /// <summary>The precondition for writing a strong key; null for none.</summary>
+    public RegisterExpectation? Expected { get; init; }
+
+    /// <summary>The expiry in milliseconds since 1970; 0 for none.</summary>
+    public long ExpiresAt { get; init; }
+
+    /// <summary>Whether every later read must see what this read returns.</summary>
+    public bool IsMonotonic { get; init; }
+
+    /// <summary>The time budget; null for the node's request timeout.</summary>
+    public TimeSpan? Budget { get; init; }
+}

@@ -1,0 +1,166 @@
+using System.Net;
+using Akka.Actor;
+using KvStore.Core.Health;
+using KvStore.Data.Backups;
+using KvStore.Listeners.Http;
+using KvStore.Listeners.Keys;
+using KvStore.Listeners.Palettes;
+using KvStore.Listeners.Resp;
+using KvStore.Listeners.Resp.Slots;
+using KvStore.Listeners.Security;
+using KvStore.Listeners.Settings;
+using KvStore.Listeners.WebUi;
+using KvStore.Listeners.WebUi.Playing;
+using KvStore.Node;
+using KvStore.Node.Clocks;
+using KvStore.Transport.Loop;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Resources;
+
+namespace KvStore.Listeners;
+
+/// <summary>Opens the ports of a running node, in a web application of their own.</summary>
+/// <param name="node">The node.</param>
+/// <param name="listeners">The listeners' settings.</param>
+/// <param name="tls">The node's certificates; null without TLS.</param>
+internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsSettings? tls)
+{
+    /// <summary>
+    /// The time that listeners get to finish accepted requests; a client that does not read is then disconnected. It exceeds the
+    /// usual request budget, and leaves time to close the data within the 15 s that <c>kv down</c> waits.
+    /// </summary>
+    private static readonly TimeSpan DrainsWithin = TimeSpan.FromSeconds(7);
+
+    /// <summary>The event loop; null to use the thread pool.</summary>
+    public EventLoop? Loop { get; init; }
+
+    /// <summary>The web UI's playground; null unless kv up has started the cluster.</summary>
+    public Playground? Playground { get; init; }
+
+    /// <summary>Adds the log's destination, and whatever else depends on the process.</summary>
+    public Action<WebApplicationBuilder> Configure { get; init; } =
+        builder => builder.Logging.AddSimpleConsole(options => options.SingleLine = true);
+
+    private ActorSystem ActorSystem => node.Disk.ActorSystem;
+
+    private Address Address => ((ExtendedActorSystem)ActorSystem).Provider.DefaultAddress;
+
+    /// <summary>Returns the application, which the caller stops before the node.</summary>
+    public async Task<WebApplication> Start()
+    {
+        var app = Build();
+        try
+        {
+            // Without an endpoint, Kestrel would choose one.
+            if (listeners.OpensResp || listeners.OpensHttp) await app.StartAsync();
+        }
+        catch
+        {
+            await app.DisposeAsync();
+            throw;
+        }
+        Announce(new Queue<string>(app.Urls));
+        if (listeners.Console is not null) ConsoleListener.Open(ActorSystem, node, Address);
+        ActorSystem.ActorOf(SecurityWatchActor.Props(listeners, tls), "kv-security");
+        return app;
+    }
+
+    private WebApplication Build()
+    {
+        // The other builders watch the working directory for settings, and would wake on every write to a data directory in it.
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddRouting();
+        // ErrorResponses writes the message
+        builder.Services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);
+        builder.Logging.SetMinimumLevel(LogLevel.Warning)
+            .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None); // the caller reports a failed start
+        Configure(builder);
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = DrainsWithin);
+        builder.Services.AddSingleton(node);
+        builder.Services.AddSingleton(services => RespLimits.Of(services.GetRequiredService<KeySpaces>().Gateway));
+        builder.Services.AddSingleton<ListenerMetrics>();
+        // The operator's OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence.
+        builder.Services.AddOpenTelemetry()
+            .ConfigureResource(resource =>
+                resource.AddService("kvstore", serviceVersion: Release.Version, serviceInstanceId: node.Settings.Id.ToString())
+                    .AddEnvironmentVariableDetector())
+            .WithMetrics(metrics => metrics.AddMeter("KvStore.*").AddRuntimeInstrumentation().AddPrometheusExporter());
+        builder.Services.AddSingleton(
+            new RespConnections(listeners.Resp.MaxConnections, listeners.Resp.Password.Length > 0)
+            {
+                FirstBucket = listeners.Resp.Bucket,
+            });
+        builder.Services.AddSingleton(services => new KeySpaces(
+            new KeyValueGateway(node.Coordinator, node.Settings, Loop)
+            {
+                Clock = NodeClock.Of(node),
+                Memory = node.RequestMemory,
+            },
+            new BucketChanges(node.RingOwner), () => node.Ring, services.GetRequiredService<ListenerMetrics>()));
+        builder.Services.AddSingleton(services => new RespListener(
+            services.GetRequiredService<KeySpaces>(), services.GetRequiredService<RespConnections>(), listeners.Resp.Password,
+            () => Facts(node)));
+        builder.Services.AddSingleton(new SlotDirectory(
+            node.Settings.Id, listeners.Resp.Bucket, () => node.Ring,
+            other => node.IsReachable(other) ? node.DescriptionOf(other)?.RedisCluster : null,
+            other => node.SlowReasonOf(other) != SlowReason.None, TimeProvider.System));
+        if (!node.Settings.Storage.InMemory)
+            builder.Services.AddSingleton(
+                _ => new NodeCheckpoints(node.Disk.Data, node.Settings.Storage.Directory, () => node.Ring, TimeProvider.System));
+        builder.WebHost.UseKestrelCore();
+        // Listener code waits only for the store's replies, so it can run inline on the socket event threads.
+        // An idle connection keeps its 4 KiB buffer, which saves one system call per request.
+        builder.WebHost.UseSockets(
+            sockets => (sockets.UnsafePreferInlineScheduling, sockets.WaitForDataBeforeAllocatingBuffer) = (true, false));
+        ListenerBindings.SpareDescriptors(builder.Services, listeners, tls, Loop);
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            kestrel.AddServerHeader = false;
+            ListenerBindings.Open(kestrel, listeners, tls);
+        });
+        var app = builder.Build();
+        HttpMiddleware.Use(app, listeners.Http);
+        app.MapPrometheusScrapingEndpoint("/metrics");
+        RestoreEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
+        RingEndpoints.Map(app, node);
+        BucketEndpoints.Map(app, node);
+        CheckpointEndpoints.Map(app, app.Services.GetService<NodeCheckpoints>(), node.Disk.Pace);
+        StatusEndpoints.Map(app, node, Address);
+        ValueEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
+        WebUiEndpoints.Map(app, node, app.Services.GetRequiredService<KeySpaces>(), Playground);
+        return app;
+    }
+
+    /// <summary>
+    /// Announces this node's listener addresses, so that any node can give them to clients. Port 0 is resolved here.
+    /// </summary>
+    /// <param name="bound">The bound addresses, in the order in which the listeners were opened.</param>
+    private void Announce(Queue<string> bound)
+    {
+        node.Announce(
+            listeners.OpensResp ? At(listeners.Resp.Public, listeners.Resp.Endpoint) : "",
+            listeners.OpensHttp ? At(listeners.Http.Public, listeners.Http.Endpoint) : "",
+            listeners is { OpensResp: true, Resp.Cluster: { } cluster } ? At(listeners.Resp.ClusterPublic, cluster) : "");
+
+        string At(PublicAddress outside, IPEndPoint listener) =>
+            outside.Of(new IPEndPoint(listener.Address, BindingAddress.Parse(bound.Dequeue()).Port), Address.Host);
+    }
+
+    private static string Text(long number) => number.ToString(System.Globalization.CultureInfo.InvariantCulture);
+
+    private static IReadOnlyList<(string Name, string Value)> Facts(KvNode node) =>
+    [
+        ("node_id", node.Settings.Id.ToString()), ("cluster_id", node.Ring.Cluster.ToString()),
+        ("ring_epoch", node.Ring.Epoch.ToString()), ("actor_runtime", Release.ActorRuntime),
+        ("requests_started", Text(node.Requests.Started)), ("remote_messages", Text(node.Links.Messages)),
+        ("remote_items", Text(node.Links.Items)),
+        ("cpu_milliseconds", Text((long)Environment.CpuUsage.TotalTime.TotalMilliseconds)),
+    ];
+}

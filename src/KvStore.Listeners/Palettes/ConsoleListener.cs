@@ -1,0 +1,51 @@
+using Akka.Actor;
+using Akka.Configuration;
+using KvStore.Node;
+using KvStore.Listeners.Settings;
+using Petabridge.Cmd.Cluster;
+using Petabridge.Cmd.Cluster.Sharding;
+using Petabridge.Cmd.Host;
+using Petabridge.Cmd.Remote;
+
+namespace KvStore.Listeners.Palettes;
+
+/// <summary>Sets up a node's operator console, with the cluster palettes and the node's own.</summary>
+internal static class ConsoleListener
+{
+    /// <summary>
+    /// Gives the console the Redis port's password unless it has its own. A console host without password support requires none;
+    /// like this one, it listens on loopback.
+    /// </summary>
+    public static Config WithPassword(Config settings, ListenerSettings listeners)
+    {
+        const string path = "petabridge.cmd.password";
+        var given = settings.HasPath(path) ? settings.GetString(path) : "";
+        return string.IsNullOrEmpty(given) && listeners.Resp.Password.Length > 0
+            ? ConfigurationFactory.ParseString($"{path} = {Quoted(listeners.Resp.Password)}").WithFallback(settings)
+            : settings;
+    }
+
+    /// <summary>
+    /// Registers the actor system's palettes. Call it before any peer connects, so that the console sees every association.
+    /// </summary>
+    public static void Prepare(ActorSystem system)
+    {
+        var console = PetabridgeCmd.Get(system);
+        console.RegisterCommandPalette(ClusterCommands.Instance);
+        console.RegisterCommandPalette(ClusterShardingCommands.Instance);
+        console.RegisterCommandPalette(RemoteCommands.Instance);
+    }
+
+    /// <summary>
+    /// Starts the console. If its port is unavailable, the console host logs that and the node runs without it.
+    /// </summary>
+    public static void Open(ActorSystem system, KvNode node, Address address)
+    {
+        var console = PetabridgeCmd.Get(system);
+        console.RegisterCommandPalette(new KvPalette(node, address));
+        console.Start();
+    }
+
+    private static string Quoted(string text) =>
+        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+}

@@ -1,0 +1,113 @@
+using System.Text;
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node;
+using KvStore.Node.Embedding;
+using KvStore.Node.Membership;
+using KvStore.Listeners.Http;
+using KvStore.Listeners.Keys;
+using Microsoft.AspNetCore.Http;
+using Petabridge.Cmd;
+using Petabridge.Cmd.Host;
+
+namespace KvStore.Listeners.Palettes;
+
+/// <summary>
+/// Handles the palette <c>kv</c> by formatting the HTTP API's responses as lines. Each console client has its own instance. It
+/// never blocks: results are piped to the sender.
+/// </summary>
+internal sealed class KvHandler : CommandHandlerActor
+{
+    private const string Staged = "staged: nothing moves yet. 'kv plan' shows what would move, 'kv commit' starts it";
+    private const string Committed = "committed: 'kv transfers' and 'kv ring' show the progress";
+
+    private readonly KvNode _node;
+
+    public KvHandler(KvNode node, Address address) : base(KvCommands.Palette)
+    {
+        _node = node;
+        Process(KvCommands.Status.Name, _ => Show(() => Task.FromResult(StatusEndpoints.Status(node, address))));
+        Process(KvCommands.Ring.Name, (_, given) => ShowRing(given.ArgumentValues("partitions").Any()));
+        Process(KvCommands.Locate.Name, (_, given) => ShowKey(KvCommands.Locate, given.ArgumentValues, (key, hex, bucket) =>
+            Task.FromResult(KeyEndpoints.Locate(node, key, hex, bucket))));
+        Process(KvCommands.Explain.Name, (_, given) => ShowKey(KvCommands.Explain, given.ArgumentValues, (key, hex, bucket) =>
+            KeyEndpoints.Explain(node, key, hex, bucket)));
+        Process(KvCommands.Transfers.Name, _ => Show(() => RingEndpoints.Transfers(node)));
+        Process(KvCommands.Hints.Name, _ => Show(() => HealingEndpoints.Hints(node)));
+        Process(KvCommands.AntiEntropy.Name, _ => Show(() => HealingEndpoints.AntiEntropy(node)));
+        Process(KvCommands.Repair.Name, _ =>
+            Change(() => HealingEndpoints.Repair(node), "started: 'kv anti-entropy' shows the progress"));
+        Process(KvCommands.Links.Name, _ => Show(() => Task.FromResult(HealingEndpoints.Links(node))));
+        Process(KvCommands.Buckets.Name, _ =>
+            Show(() => BucketEndpoints.List(node.Ring, new KeyCounting(node.Coordinator, () => node.Ring))));
+        Process(KvCommands.Leave.Name, (_, given) =>
+            Stage(given.ArgumentValues("node").Last(), leaver => new RingChange.Leave(leaver)));
+        Process(KvCommands.Remove.Name, (_, given) =>
+            Stage(given.ArgumentValues("node").Last(), lost => new RingChange.Remove(lost)));
+        Process(KvCommands.Replace.Name, (_, given) => Change(
+            () => Replace(given.ArgumentValues("node").Last(), given.ArgumentValues("by").Last()), Staged));
+        Process(KvCommands.Plan.Name, (_, given) => ShowPlan(given.ArgumentValues("moves").Any()));
+        Process(KvCommands.Commit.Name, (_, given) => Commit(given.ArgumentValues("accept-risk").Any()));
+        Process(KvCommands.Cancel.Name, _ =>
+            Change(() => RingEndpoints.Do(node, RingCommands.Cancel.Instance), "cancelled: partitions stay where they were"));
+        Process(KvCommands.Clear.Name, _ =>
+            Change(() => RingEndpoints.Do(node, RingCommands.Clear.Instance), "nothing is staged here any more"));
+
+        var keys = new TextRequests(Context.System);
+        Process(KvCommands.Get.Name, (_, given) => OnKey(given.ArgumentValues, keys.Get));
+        Process(KvCommands.Put.Name, (_, given) => OnKey(
+            given.ArgumentValues, async (key, bucket) => [await keys.Write(key, given.ArgumentValues("value").Last(), bucket)]));
+        Process(KvCommands.Delete.Name, (_, given) => OnKey(
+            given.ArgumentValues, async (key, bucket) => [await keys.Write(key, value: null, bucket)]));
+    }
+
+    /// <summary>Runs a request on a key and its bucket, and prints its lines.</summary>
+    private void OnKey(Func<string, IEnumerable<string>> given, Func<string, string, Task<string[]>> request) =>
+        request(given("key").Last(), given("bucket").LastOrDefault(BucketName.Default.Value)).PipeTo(
+            Sender, success: ResponseLines.OfValues,
+            failure: problem => new List<CommandResponse> { new ErroredCommandResponse(problem.Message) });
+
+    private void ShowRing(bool withPartitions) =>
+        Show(() => RingEndpoints.Status(_node, withPartitions), withPartitions ? "members" : "owners");
+
+    private void ShowPlan(bool withMoves) => Show(() => RingEndpoints.Plan(_node), withMoves ? "" : "moves");
+
+    private void Commit(bool acceptRisk) => Change(() => RingEndpoints.Do(_node, new RingCommands.Commit(acceptRisk)), Committed);
+
+    private void ShowKey(
+        CommandDefinition command, Func<string, IEnumerable<string>> given, Func<byte[]?, string?, string?, Task<IResult>> ask)
+    {
+        var (key, hex) = (given("key").LastOrDefault(), given("hex").LastOrDefault());
+        if (key is null == hex is null)
+            Sender.Tell(new ErroredCommandResponse($"'kv {command.Name}' needs a key: -k TEXT, or -x DIGITS. Nothing was done."));
+        else Show(() => ask(key is null ? null : Encoding.UTF8.GetBytes(key), hex, given("bucket").LastOrDefault()));
+    }
+
+    private void Stage(string named, Func<NodeId, RingChange> change) => Change(
+        async () => await NodeNames.Find(_node, named) is { } found
+            ? await RingEndpoints.Do(_node, new RingCommands.Stage(change(found)))
+            : NodeNames.Unknown(named),
+        Staged);
+
+    private async Task<IResult> Replace(string lost, string by)
+    {
+        if (await NodeNames.Find(_node, lost) is not { } gone) return NodeNames.Unknown(lost);
+        if (await NodeNames.Find(_node, by) is not { } joiningNode) return NodeNames.Unknown(by);
+        return await RingEndpoints.Do(_node, new RingCommands.StageReplace(gone, joiningNode));
+    }
+
+    /// <param name="ask">Queries the node.</param>
+    /// <param name="except">A field of the response to omit.</param>
+    private void Show(Func<Task<IResult>> ask, string except = "") =>
+        ask().PipeTo(
+            Sender, success: answer => ResponseLines.Of(answer, except),
+            failure: problem => ResponseLines.OfFailure(problem, isRead: true));
+
+    /// <param name="ask">Makes the change.</param>
+    /// <param name="done">The line to print on success.</param>
+    private void Change(Func<Task<IResult>> ask, string done) =>
+        ask().PipeTo(
+            Sender, success: answer => ResponseLines.Of(answer, last: done),
+            failure: problem => ResponseLines.OfFailure(problem, isRead: false));
+}

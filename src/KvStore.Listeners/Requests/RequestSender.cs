@@ -1,0 +1,65 @@
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Transport.Loop;
+using KvStore.Wire;
+
+namespace KvStore.Listeners.Requests;
+
+/// <summary>
+/// Sends the listeners' requests to this node's coordinator, and numbers their commands. Each <see cref="PendingRequest"/> makes
+/// its own attempts. Thread-safe.
+/// </summary>
+/// <param name="coordinator">This node's coordinator.</param>
+/// <param name="grace">The extra wait for a reply, beyond the request's budget.</param>
+internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace)
+{
+    private readonly ulong _session = (ulong)Random.Shared.NextInt64() | 1;
+    private readonly SessionNumbers _numbers = new();
+
+    /// <summary>Whether the commands come from the store itself, and so may write to internal buckets.</summary>
+    public bool IsInternal { get; init; }
+
+    /// <summary>Handles the replies.</summary>
+    public IWorkQueue Queue { get; init; } = ThreadPoolQueue.Instance;
+
+    internal IActorRef Coordinator => coordinator;
+
+    internal TimeSpan Grace => grace;
+
+    internal RequestTimeouts Timeouts { get; } = new();
+
+    /// <summary>
+    /// Returns the request for an encoded command, which must then be sent. It also carries the sequence number up to which all
+    /// commands of this sender have finished, so that their cached replies can be dropped.
+    /// </summary>
+    public ClientProtocol.RunCommand NextCommand(BucketKey key, ReadOnlyMemory<byte> command, TimeSpan budget) =>
+        new(new RequestId(_session, _numbers.Begin()), key, command, budget) { Settled = _numbers.Settled };
+
+    /// <summary>Sends an encoded command under the next request ID. Returns the reply, or null on a timeout.</summary>
+    public Task<IWireMessage?> Run(BucketKey key, ReadOnlyMemory<byte> command, TimeSpan budget, CancellationToken cancelled) =>
+        Send(NextCommand(key, command, budget), cancelled);
+
+    /// <summary>Returns the reply, or null on a timeout.</summary>
+    public Task<IWireMessage?> Send(ClientProtocol.IClientRequest request, CancellationToken cancelled)
+    {
+        var pending = new AwaitedRequest();
+        pending.Start(this, request, cancelled);
+        return pending.Reply.WaitAsync(cancelled);
+    }
+
+    internal void OnEnded(ClientProtocol.IClientRequest request)
+    {
+        if (request is ClientProtocol.RunCommand command && command.Request.Session == _session)
+            _numbers.End(command.Request.Sequence);
+    }
+
+    private sealed class AwaitedRequest : PendingRequest
+    {
+        /// <summary>Continuations run on the thread pool, because those of HTTP handlers may block.</summary>
+        private readonly TaskCompletionSource<IWireMessage?> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<IWireMessage?> Reply => _reply.Task;
+
+        protected override void OnEnded(IWireMessage? reply) => _reply.SetResult(reply);
+    }
+}

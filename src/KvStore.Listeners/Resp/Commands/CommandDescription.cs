@@ -1,0 +1,93 @@
+using KvStore.Commands;
+
+namespace KvStore.Listeners.Resp.Commands;
+
+/// <summary>One command's entry in the replies to COMMAND INFO and COMMAND DOCS, in the format of Redis 7.0.</summary>
+internal static class CommandDescription
+{
+    public static string Name(CommandMetadata command) => command.Name.ToLowerInvariant();
+
+    public static RespReply Info(CommandMetadata command) => new RespReply.Array(
+    [
+        RespReply.OfText(Name(command)),
+        new RespReply.Integer(command.Arity),
+        Statuses(Flags(command)),
+        new RespReply.Integer(command.Keys.First),
+        new RespReply.Integer(command.Keys.Last),
+        new RespReply.Integer(command.Keys.Step),
+        Statuses(Categories(command).Select(category => $"@{category}")),
+        Set(command.Tips.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(RespReply.OfText)),
+        Set(KeySpecifications(command)),
+        Set(Subcommands(command).Select(Info)),
+    ]);
+
+    public static RespReply Docs(CommandMetadata command) => Map(
+        ("summary", RespReply.OfText(command.Summary)),
+        ("group", RespReply.OfText(command.Group)),
+        ("fidelity", RespReply.OfText($"{command.InEventual} ({command.InStrong} in strong buckets)")));
+
+    /// <summary>The ACL categories that follow from the command's flags and group.</summary>
+    public static IEnumerable<string> Categories(CommandMetadata command)
+    {
+        if (command.Has(CommandFlags.Reads)) yield return "read";
+        if (command.IsWrite) yield return "write";
+        var category = command.Group switch
+        {
+            "server" or "cluster" => null,
+            "generic" => "keyspace",
+            "sorted-set" => "sortedset",
+            "transactions" => "transaction",
+            var group => group,
+        };
+        if (category is not null) yield return category;
+        yield return command.Has(CommandFlags.Fast) ? "fast" : "slow";
+    }
+
+    /// <summary>Describes each subcommand as a command, under a name such as "CLIENT|LIST".</summary>
+    public static IEnumerable<CommandMetadata> Subcommands(CommandMetadata command) =>
+        command.Subcommands.Select(subcommand => command with
+        {
+            Name = $"{command.Name}|{subcommand.Name}",
+            Arity = subcommand.Arity,
+            Keys = subcommand.Arity == 2 ? KeyRange.None : command.Keys,
+            Tips = subcommand.Tips,
+            Subcommands = [],
+        });
+
+    private static IEnumerable<string> Flags(CommandMetadata command)
+    {
+        if (command.Has(CommandFlags.Reads)) yield return "readonly";
+        if (command.IsWrite) yield return "write";
+        if (command.Has(CommandFlags.Fast)) yield return "fast";
+        if (command.Has(CommandFlags.BeforeAuthentication)) yield return "no_auth";
+        if (command.HasMovableKeys) yield return "movablekeys";
+    }
+
+    private static IEnumerable<RespReply> KeySpecifications(CommandMetadata command)
+    {
+        var flags = Statuses(command.IsWrite ? ["RW", "access", "update"] : ["RO", "access"]);
+        if (command.Keys is ( > 0 and var first, var last, var step))
+        {
+            yield return Keys(
+                Rule("index", ("index", first)),
+                Rule("range", ("lastkey", last < 0 ? last : last - first), ("keystep", step), ("limit", 0)));
+        }
+        if (command.Has(CommandFlags.CountsKeys))
+            yield return Keys(Rule("index", ("index", 2)), Rule("keynum", ("keynumidx", 0), ("firstkey", 1), ("keystep", 1)));
+        // "unknown" directs a client to COMMAND GETKEYS.
+        else if (command.MovableKeys is not null) yield return Keys(Rule("unknown"), Rule("unknown"));
+
+        RespReply Keys(RespReply begin, RespReply find) => Map(("flags", flags), ("begin_search", begin), ("find_keys", find));
+    }
+
+    private static RespReply.Map Rule(string type, params (string Name, int Value)[] fields) => Map(
+        ("type", RespReply.OfText(type)),
+        ("spec", Map([.. fields.Select(field => (field.Name, RespArguments.Integer(field.Value)))])));
+
+    private static RespReply.Marked Statuses(IEnumerable<string> names) => Set(names.Select(name => new RespReply.Simple(name)));
+
+    private static RespReply.Marked Set(IEnumerable<RespReply> items) => new(ReplyMark.Members, new RespReply.Array([.. items]));
+
+    private static RespReply.Map Map(params (string Name, RespReply Value)[] entries) =>
+        new([.. entries.Select(entry => KeyValuePair.Create(RespReply.OfText(entry.Name), entry.Value))]);
+}

@@ -1,0 +1,66 @@
+using KvStore.Commands;
+using KvStore.Core.Identity;
+using KvStore.Listeners.Keys;
+
+namespace KvStore.Listeners.Resp.Commands;
+
+/// <summary>
+/// Runs Redis commands on their keys: finds the bucket, validates keys and sizes, and converts problems to RESP errors.
+/// </summary>
+internal sealed class KeyAccess(KeySpaces spaces)
+{
+    public KeySpaces Spaces => spaces;
+
+    /// <summary>Returns the commands of <see cref="CommandTable"/> that clients can send.</summary>
+    public IEnumerable<RespCommandInfo> All() =>
+        from definition in CommandTable.All
+        where !definition.Has(CommandFlags.Internal)
+        let command = new RespCommandInfo(definition, Run) { Resolve = AsSent }
+        from offered in command.Name == RestoreCommands.Restore ? RestoreCommands.All(command, this)
+            : definition.Keys == KeyRange.One ? [command with { TryStart = TryStart }]
+            : [command]
+        select offered;
+
+    /// <summary>Returns the command unchanged, for forwarding to the leader.</summary>
+    public static ValueTask<Outcome<Invocation>> AsSent(RespRequest request) =>
+        new(new Invocation(request.Name, request.Arguments));
+
+    /// <summary>Runs the command as it was sent.</summary>
+    public ValueTask<RespResult> Run(RespRequest request) => Run(request, new Invocation(request.Name, request.Arguments));
+
+    /// <summary>Runs a command of <see cref="CommandTable"/> in the request's bucket.</summary>
+    public async ValueTask<RespResult> Run(RespRequest request, Invocation invocation)
+    {
+        if (!CommandTable.TryParse(invocation, out var command, out var wrong)) return Replies.Of(wrong);
+        var run = command is ScatterCommand scatter ? await ScatterGather.Run(this, request, scatter, invocation)
+            : command is not KeyCommand one ? await RunTogether(request, command, invocation)
+            : Find(request, invocation.Arguments[0]).TryGet(out var target, out var unknown)
+                ? await target.Space.Run(target.Key, one, invocation, request.Cancelled)
+                : unknown;
+        return Replies.Of(run);
+    }
+
+    /// <summary>Starts a valid command on one key, without a task. Returns false, having done nothing, for any other.</summary>
+    private bool TryStart(RespRequest request, IKeyCaller caller)
+    {
+        var invocation = new Invocation(request.Name, request.Arguments);
+        if (!CommandTable.TryParse(invocation, out var command, out _) || command is not KeyCommand one
+            || !Find(request, invocation.Arguments[0]).TryGet(out var target, out _))
+            return false;
+        target.Space.Start(target.Key, one, invocation, caller, request.Cancelled);
+        return true;
+    }
+
+    public async Task<Outcome<Reply>> RunTogether(RespRequest request, Command command, Invocation invocation) =>
+        spaces.Bucket(request.Bucket).TryGet(out var bucket, out var problem)
+            ? await spaces.Together.Run(bucket, command, invocation, request.Cancelled)
+            : problem;
+
+    public Outcome<(IKeySpace Space, BucketKey Key)> Find(RespRequest request, ReadOnlyMemory<byte> name)
+    {
+        if (!spaces.Of(request.Bucket).TryGet(out var space, out var problem)) return problem;
+        return RespArguments.Key(request.Bucket, name).TryGet(out var key, out problem) ? (space, key) : problem;
+    }
+
+    public RespReply.Error? TooLarge(long bytes) => RespArguments.TooLarge(bytes, spaces.Gateway.MaxValueBytes);
+}

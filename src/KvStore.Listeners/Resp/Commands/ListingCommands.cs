@@ -1,0 +1,177 @@
+using System.Buffers.Text;
+using KvStore.Commands;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
+using KvStore.Listeners.Keys;
+using static KvStore.Commands.CommandTips;
+
+namespace KvStore.Listeners.Resp.Commands;
+
+/// <summary>Commands on all keys of the connection's bucket, across the cluster.</summary>
+internal static class ListingCommands
+{
+    /// <summary>The maximum number of keys that KEYS returns. The reply is held in memory until it is sent.</summary>
+    public const int MaxKeys = 100_000;
+
+    /// <summary>The maximum number of pages that one SCAN reads before it returns, possibly with no keys.</summary>
+    private const int PagesOfScan = 32;
+
+    private static readonly RespReply.Error TooMany = new("ERR",
+        $"more than {MaxKeys} keys or {RespLimits.MaxReplyBytes} bytes of them match, which is too much for one reply; "
+        + "nothing was changed. Use SCAN with MATCH.");
+
+    public static IEnumerable<RespCommandInfo> All(KeySpaces spaces)
+    {
+        var listing = new KeyListing(spaces);
+        return
+        [
+            Listing(RespCommandGroup.Generic, "KEYS", 2,
+                $"Scans the whole bucket and returns the matching keys, unordered. Fails above {MaxKeys} keys.",
+                request => Keys(listing, request)) with { Tips = $"{AllShards} {OrderVaries}" },
+            Listing(RespCommandGroup.Generic, "SCAN", -2,
+                "Returns one page of keys and the cursor for the next. [MATCH pattern] [COUNT n] [TYPE t]",
+                request => Scan(listing, request)) with { Tips = $"{Varies} {SpecialRequest}" },
+            Listing(RespCommandGroup.Server, "DBSIZE", 1, "Returns the number of keys in the bucket.",
+                request => Count(listing, request)) with { Tips = $"{AllShards} {Sum}" },
+            Listing(RespCommandGroup.Generic, "RANDOMKEY", 1, "Returns a random key. The distribution is not uniform.",
+                request => RandomKey(listing, request)) with { Tips = $"{AllShards} {Varies}" },
+            Flushing("FLUSHALL", "Like FLUSHDB, for all 16 databases at once. Other buckets are not affected.", spaces),
+            Flushing(
+                "FLUSHDB", "Empties the connection's bucket in one ring change. Refused while partitions are moving.", spaces),
+        ];
+    }
+
+    private static RespCommandInfo Listing(
+        RespCommandGroup group, string name, int arity, string summary, Func<RespRequest, ValueTask<RespResult>> execute) =>
+        group.Async(name, arity, CommandFlags.Reads | CommandFlags.TouchesAnyKey, summary, execute)
+            with { InEventual = RedisCompatibility.Eventual, InStrong = RedisCompatibility.Eventual };
+
+    private static RespCommandInfo Flushing(string name, string summary, KeySpaces spaces) =>
+        RespCommandGroup.Server.Async(
+            name, -1, CommandFlags.Removes | CommandFlags.TouchesAnyKey, summary, request => Flush(spaces, request))
+            with { InEventual = RedisCompatibility.Exact, Tips = $"{AllShards} {AllSucceeded}" };
+
+    private static async ValueTask<RespResult> Keys(KeyListing listing, RespRequest request)
+    {
+        var pattern = request.Arguments[0];
+        if (pattern.Length > GlobPattern.MaxBytes) return RespArguments.PatternTooLong;
+        var found = new List<RespReply>();
+        long bytes = 0;
+        bool IsTooMuch() => found.Count > MaxKeys || bytes > RespLimits.MaxReplyBytes;
+        var problem = await listing.Each(request.Bucket, keys =>
+        {
+            var before = found.Count;
+            Add(found, keys, pattern);
+            for (var i = before; i < found.Count; i++) bytes += found[i].Size;
+            return !IsTooMuch();
+        }, request.Cancelled, request.Session.Share());
+        return problem is not null ? RespArguments.Error(problem) : IsTooMuch() ? TooMany : new RespReply.Array(found);
+    }
+
+    private static async ValueTask<RespResult> Count(KeyListing listing, RespRequest request) =>
+        (await listing.Count(request.Bucket, request.Cancelled, request.Session.Share())).TryGet(out var count, out var problem)
+            ? RespArguments.Integer(count)
+            : RespArguments.Error(problem);
+
+    private static async ValueTask<RespResult> RandomKey(KeyListing listing, RespRequest request) =>
+        !(await listing.Some(request.Bucket, request.Cancelled, request.Session.Share())).TryGet(out var keys, out var problem)
+        ? RespArguments.Error(problem)
+        : keys.Count == 0 ? RespReply.Null
+        : new RespReply.Bulk(keys[Random.Shared.Next(keys.Count)].Memory);
+
+    private static async ValueTask<RespResult> Scan(KeyListing listing, RespRequest request)
+    {
+        if (!ScanOptions.Parse(request.Arguments).TryGet(out var options, out var problem)) return RespArguments.Error(problem);
+        var found = new List<RespReply>();
+        var share = request.Session.Share();
+        var next = options.IsOfOtherType ? null : listing.Within(share, options.From);
+        for (var pages = 0; next is { } from && found.Count < options.Count && pages < PagesOfScan; pages++)
+        {
+            if (!(await listing.Page(request.Bucket, from, options.Count, request.Cancelled, options.Only))
+                .TryGet(out var page, out problem))
+                return RespArguments.Error(problem);
+            Add(found, page.Keys, options.Pattern);
+            next = listing.Within(share, page.Next);
+        }
+        return new RespReply.Array([RespReply.OfText((next ?? ScanPosition.Start).ToString()), new RespReply.Array(found)]);
+    }
+
+    private static async ValueTask<RespResult> Flush(KeySpaces spaces, RespRequest request)
+    {
+        var arguments = request.Arguments;
+        if (arguments.Count > 1 || (arguments.Count == 1 && RespArguments.Keyword(arguments[0]) is not ("SYNC" or "ASYNC")))
+            return RespArguments.Syntax;
+        if (request.Session.HasSelected == false)
+        {
+            return new RespReply.Error("ERR",
+                $"this connection has selected a database that does not exist, and {request.Name} would empty database 0; "
+                + "nothing was done, SELECT 0 first if that is intended");
+        }
+        if (spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
+        var change = request.Name == "FLUSHALL" && request.Session.DatabaseCount > 1
+            ? new BucketChange.Empty(request.Session.Bucket) { WithDatabases = true }
+            : new BucketChange.Empty(request.Bucket);
+        return await spaces.Changes.Make(change, request.Cancelled) is { } problem ? RespArguments.Error(problem) : RespReply.Ok;
+    }
+
+    private static void Add(List<RespReply> found, IReadOnlyList<Key> keys, ReadOnlyMemory<byte>? pattern)
+    {
+        foreach (var key in keys)
+        {
+            if (pattern is not { } wanted || GlobPattern.Matches(wanted.Span, key.Span))
+                found.Add(new RespReply.Bulk(key.Memory));
+        }
+    }
+
+    /// <summary>The options of SCAN.</summary>
+    /// <param name="From">The cursor.</param>
+    /// <param name="Count">The approximate number of keys to return.</param>
+    /// <param name="Pattern">The pattern to match; null for all keys.</param>
+    /// <param name="Only">The type to match; null for all types.</param>
+    /// <param name="IsOfOtherType">Whether the requested type is unsupported, so that no key matches.</param>
+    private readonly record struct ScanOptions(
+        ScanPosition From, int Count, ReadOnlyMemory<byte>? Pattern, ObjectType? Only, bool IsOfOtherType)
+    {
+        private const int DefaultCount = 10;
+
+        /// <summary>A larger COUNT is reduced to this.</summary>
+        private const int MaxCount = 10_000;
+
+        public static Outcome<ScanOptions> Parse(IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+        {
+            var cursor = arguments[0].Span;
+            if (!Utf8Parser.TryParse(cursor, out ulong from, out var used) || used != cursor.Length
+                || from > ScanPosition.MaxValue)
+                return Problem.Wrong("invalid cursor");
+            var options = new ScanOptions(new ScanPosition(from), DefaultCount, Pattern: null, Only: null, IsOfOtherType: false);
+            for (var i = 1; i < arguments.Count; i += 2)
+            {
+                if (i + 1 == arguments.Count) return Problem.Wrong(RespArguments.Syntax.Text);
+                switch (RespArguments.Keyword(arguments[i]))
+                {
+                    case "COUNT":
+                        if (!ArgumentParser.TryInteger(arguments[i + 1], out var count))
+                            return Problem.Wrong(RespArguments.NotAnInteger.Text);
+                        if (count < 1) return Problem.Wrong(RespArguments.Syntax.Text);
+                        options = options with { Count = (int)Math.Min(count, MaxCount) };
+                        break;
+                    case "MATCH":
+                        if (arguments[i + 1].Length > GlobPattern.MaxBytes)
+                            return Problem.Wrong(RespArguments.PatternTooLong.Text);
+                        options = options with { Pattern = arguments[i + 1] };
+                        break;
+                    case "TYPE":
+                        var name = RespArguments.Keyword(arguments[i + 1]).ToLowerInvariant();
+                        var only = Enum.GetValues<ObjectType>().Cast<ObjectType?>().FirstOrDefault(type => type?.Name() == name);
+                        options = options with { Only = only, IsOfOtherType = only is null };
+                        break;
+                    default:
+                        return Problem.Wrong(RespArguments.Syntax.Text);
+                }
+            }
+            return options;
+        }
+    }
+}

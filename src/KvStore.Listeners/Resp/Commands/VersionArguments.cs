@@ -1,0 +1,91 @@
+using System.Buffers.Text;
+using System.Text;
+using KvStore.Commands;
+using KvStore.Commands.Expiries;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Registers;
+using KvStore.Listeners.Keys;
+
+namespace KvStore.Listeners.Resp.Commands;
+
+/// <summary>The options that KV.GET, KV.PUT and KV.DEL share; each may be given once, in any order and case.</summary>
+internal static class VersionArguments
+{
+    /// <summary>
+    /// Parses the options, starting at argument <paramref name="from"/>. An unknown or repeated option is an error.
+    /// </summary>
+    public static Outcome<VersionOptions> Parse(RespRequest request, int from, KeySpaces spaces)
+    {
+        var given = new Dictionary<string, ReadOnlyMemory<byte>>();
+        for (var i = from; i < request.Arguments.Count; i++)
+        {
+            var keyword = RespArguments.Keyword(request.Arguments[i]);
+            var takesValue = RequestQuorum.Numbers.Contains(keyword) || Expiry.UnitOf(keyword) is not null
+                || keyword is "BUCKET" or "CONTEXT" or "VERSION";
+            if (!takesValue && keyword is not ("SLOPPY" or "STRICT" or "MONOTONIC"))
+                return Problem.Wrong($"unknown option '{keyword}' of {request.Name}. Nothing was done.");
+            if (takesValue && i + 1 == request.Arguments.Count)
+                return Problem.Wrong($"{keyword} needs a value. Nothing was done.");
+            if (!given.TryAdd(keyword, takesValue ? request.Arguments[++i] : default))
+                return Problem.Wrong($"{keyword} was given twice. Nothing was done.");
+        }
+        return Check(request, given, spaces);
+    }
+
+    private static Outcome<VersionOptions> Check(
+        RespRequest request, Dictionary<string, ReadOnlyMemory<byte>> given, KeySpaces spaces)
+    {
+        var name = request.Bucket;
+        if (given.TryGetValue("BUCKET", out var text) && !BucketName.TryCreate(RespArguments.Text(text), out name, out var wrong))
+            return Problem.Wrong($"{wrong} Nothing was done.");
+        if (!spaces.Bucket(name).TryGet(out var bucket, out var problem)) return problem;
+        if (!ReadQuorum(given, bucket.Quorum).TryGet(out var quorum, out problem)) return problem;
+        if (!ReadContext(given).TryGet(out var context, out problem)) return problem;
+        var units = given.Keys.Where(keyword => Expiry.UnitOf(keyword) is not null).ToList();
+        if (units.Count > 1) return Problem.Wrong($"{units[0]} and {units[1]} exclude each other. Nothing was done.");
+        long expiresAt = 0;
+        if (units.Count == 1)
+        {
+            var (unit, now) = (Expiry.UnitOf(units[0])!.Value, spaces.Gateway.CurrentContext().Now);
+            if (!Expiry.TryReadAt(unit, given[units[0]], request.Name, now, out expiresAt, out var invalid))
+                return Problem.Wrong(invalid.Text);
+        }
+        RegisterExpectation? expected = null;
+        if (given.TryGetValue("VERSION", out var number))
+        {
+            if (!ArgumentParser.TryInteger(number, out var parsed) || parsed < 0)
+                return Problem.Wrong(
+                    "VERSION must be the number from an earlier reply, or 0 for a key that was never written. Nothing was done.");
+            expected = new RegisterExpectation.HasVersion((ulong)parsed);
+        }
+        return new VersionOptions(bucket)
+        {
+            Quorum = given.Keys.Any(IsOfQuorum) ? quorum : null,
+            Context = context,
+            ExpiresAt = expiresAt,
+            Expected = expected,
+            IsMonotonic = given.ContainsKey("MONOTONIC"),
+        };
+    }
+
+    private static bool IsOfQuorum(string keyword) => RequestQuorum.Numbers.Contains(keyword) || keyword is "SLOPPY" or "STRICT";
+
+    private static Outcome<Quorum> ReadQuorum(Dictionary<string, ReadOnlyMemory<byte>> given, Quorum bucket)
+    {
+        if (given.ContainsKey("SLOPPY") && given.ContainsKey("STRICT"))
+            return Problem.Wrong("SLOPPY and STRICT exclude each other. Nothing was done.");
+        var numbers = given.Where(option => RequestQuorum.Numbers.Contains(option.Key))
+            .Select(option => (option.Key, ArgumentParser.TryInteger(option.Value, out var value) ? value : default(long?)));
+        return RequestQuorum.Read(
+            numbers, given.ContainsKey("SLOPPY") || (!given.ContainsKey("STRICT") && bucket.Sloppy), bucket);
+    }
+
+    private static Outcome<ReadOnlyMemory<byte>> ReadContext(Dictionary<string, ReadOnlyMemory<byte>> given)
+    {
+        if (!given.TryGetValue("CONTEXT", out var text)) return ReadOnlyMemory<byte>.Empty;
+        return Base64Url.IsValid(Encoding.Latin1.GetString(text.Span))
+            ? new Outcome<ReadOnlyMemory<byte>>(Base64Url.DecodeFromUtf8(text.Span))
+            : Problem.Wrong("CONTEXT must be the token from an earlier reply, unchanged. Nothing was done.");
+    }
+}

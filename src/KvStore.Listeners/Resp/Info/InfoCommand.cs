@@ -1,0 +1,76 @@
+using System.Globalization;
+using KvStore.Commands;
+using KvStore.Core.Buckets;
+using KvStore.Core.Counting;
+using KvStore.Listeners.Resp.Scripts;
+
+namespace KvStore.Listeners.Resp.Info;
+
+/// <summary>INFO: every section of Redis 7.0, and one for KvStore. Only requested sections are computed. Thread-safe.</summary>
+internal sealed class InfoCommand(
+    RespListener listener, ScriptingCommands scripting, Func<IReadOnlyList<(string Name, string Value)>> facts)
+{
+    /// <summary>Clients request all sections when they connect, and unresponsive nodes must not delay that.</summary>
+    private static readonly TimeSpan InPassing = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan AskedByName = TimeSpan.FromSeconds(2);
+
+    private readonly ProcessSections _process = new();
+
+    public RespCommandInfo Define() => RespCommandGroup.Server.Async(
+        "INFO", -1, CommandFlags.None, "Returns the node's statistics and the estimated number of keys in each database.",
+        Execute) with { Tips = $"{CommandTips.Varies} {CommandTips.AllShards} {CommandTips.SpecialResponse}" };
+
+    private async ValueTask<RespResult> Execute(RespRequest request)
+    {
+        var named = request.Arguments.Select(RespArguments.Keyword).ToHashSet();
+        var (session, connections, text) = (request.Session, listener.Connections, new InfoText());
+        var usage = IsWanted("Memory") ? scripting.Usage(InPassing, request.Cancelled) : Task.FromResult<ScriptUsage>(default);
+        var keyspace =
+            IsWanted("Keyspace") ? await Keyspace(request, named.Contains("KEYSPACE") ? AskedByName : InPassing) : null;
+        var scripts = await usage;
+
+        if (Begin("Server")) _process.Server(text, session);
+        if (Begin("Clients")) TrafficSections.Clients(text, connections);
+        if (Begin("Memory")) _process.Memory(text, scripts);
+        if (Begin("Persistence")) _process.Persistence(text);
+        if (Begin("Stats")) TrafficSections.Stats(text, connections);
+        if (Begin("Replication")) _process.Replication(text);
+        if (Begin("CPU")) ProcessSections.Cpu(text);
+        if (IsWanted("Modules")) text.Section("Modules");
+        if (Begin("Commandstats")) TrafficSections.Commands(text, connections.Statistics);
+        if (Begin("Errorstats")) TrafficSections.Errors(text, connections.Statistics);
+        if (Begin("Latencystats")) TrafficSections.Latencies(text, connections.Statistics);
+        if (Begin("Cluster")) text.Add("cluster_enabled", session.Slots is null ? 0 : 1);
+        if (Begin("KvStore")) text.Add(facts()).Add("connection_bucket", request.Bucket.Value);
+        if (keyspace is not null) text.Section("Keyspace").Add(keyspace);
+        return new RespReply.Verbatim(text.ToString());
+
+        bool IsWanted(string section) =>
+            named.Contains(section.ToUpperInvariant()) || named.Contains("ALL") || named.Contains("EVERYTHING")
+            || ((named.Count == 0 || named.Contains("DEFAULT")) && section is not ("Commandstats" or "Latencystats"));
+
+        bool Begin(string section)
+        {
+            if (!IsWanted(section)) return false;
+            text.Section(section);
+            return true;
+        }
+    }
+
+    /// <summary>Null unless every database was counted in time: a missing line would mean that its database is empty.</summary>
+    private async Task<(string, string)[]?> Keyspace(RespRequest request, TimeSpan timeout)
+    {
+        var (counting, session) = (listener.Spaces.Counting, request.Session);
+        var zero = session.Database == 0 ? request.Bucket : session.Bucket;
+        var (own, others) = session.DatabaseCount > 1
+            ? await counting.WithDatabases(zero, Databases.Names, timeout)
+            : (await counting.Estimate(zero, timeout, session.Share()), []);
+        if (own is null || others.Exists(database => database.Tally is null)) return null;
+        return [.. Line("db0", own), .. others.SelectMany(database => Line(database.Name.Value, database.Tally))];
+    }
+
+    private static (string, string)[] Line(string name, KeyTotals? count) => count is { Keys: > 0 } tally
+        ? [(name, string.Create(CultureInfo.InvariantCulture, $"keys={tally.Keys},expires={tally.Expiring},avg_ttl=0"))]
+        : [];
+}

@@ -1,0 +1,92 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using KvStore.Listeners.Resp.Scripts;
+
+namespace KvStore.Listeners.Resp.Info;
+
+/// <summary>The sections of INFO that describe the node's process. Immutable.</summary>
+internal sealed class ProcessSections
+{
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private readonly long _startTime = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+    private readonly long _startupMemory = Environment.WorkingSet;
+
+    /// <summary>Clients detect a restart by it, and then send their scripts again.</summary>
+    private readonly string _runId = RandomNumberGenerator.GetHexString(40, lowercase: true);
+
+    public static void Cpu(InfoText text)
+    {
+        var cpu = Environment.CpuUsage;
+        text.Seconds("used_cpu_sys", cpu.PrivilegedTime).Seconds("used_cpu_user", cpu.UserTime)
+            .Seconds("used_cpu_sys_children", TimeSpan.Zero).Seconds("used_cpu_user_children", TimeSpan.Zero)
+            .Seconds("used_cpu_sys_main_thread", TimeSpan.Zero).Seconds("used_cpu_user_main_thread", TimeSpan.Zero);
+    }
+
+    public void Server(InfoText text, RespSession session)
+    {
+        var uptime = Stopwatch.GetElapsedTime(_startedAt);
+        var (system, multiplexer) = OperatingSystem.IsLinux() ? ("Linux", "epoll")
+            : OperatingSystem.IsWindows() ? ("Windows", "iocp")
+            : (RuntimeInformation.OSDescription.Split(' ')[0], "kqueue");
+        text.Add("redis_version", RespListener.RedisVersion)
+            .Add("redis_git_sha1", "00000000").Zero("redis_git_dirty redis_build_id")
+            .Add("redis_mode", RespListener.ModeOf(session))
+            .Add("os", $"{system} {Environment.OSVersion.Version} {RuntimeInformation.OSArchitecture}")
+            .Add("arch_bits", 8 * nint.Size).Add("monotonic_clock", ".NET Stopwatch").Add("multiplexing_api", multiplexer)
+            .Add("atomicvar_api", ".NET Interlocked").Add("gcc_version", "0.0.0").Add("process_id", Environment.ProcessId)
+            .Add("process_supervised", "no").Add("run_id", _runId).Add("tcp_port", session.LocalAddress?.Port ?? 0)
+            .Add("server_time_usec", (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond)
+            .Add("uptime_in_seconds", (long)uptime.TotalSeconds).Add("uptime_in_days", uptime.Days)
+            .Zero("hz configured_hz lru_clock").Add("executable", Environment.ProcessPath ?? "").Add("config_file", "")
+            .Zero("io_threads_active").Add("kvstore_version", Release.Version);
+    }
+
+    /// <summary>Used memory is the resident set. The allocator is the managed heap, as of the last garbage collection.</summary>
+    public void Memory(InfoText text, ScriptUsage scripts)
+    {
+        using var process = Process.GetCurrentProcess();
+        var (used, heap) = (Environment.WorkingSet, GC.GetGCMemoryInfo());
+        var (peak, allocated) = (Math.Max(used, process.PeakWorkingSet64), heap.HeapSizeBytes - heap.FragmentedBytes);
+        text.Size("used_memory", used).Size("used_memory_rss", used).Size("used_memory_peak", peak)
+            .Fraction("used_memory_peak_perc", 100.0 * used / peak, "%").Zero("used_memory_overhead")
+            .Add("used_memory_startup", _startupMemory).Zero("used_memory_dataset").Fraction("used_memory_dataset_perc", 0, "%")
+            .Add("allocator_allocated", allocated).Add("allocator_active", heap.HeapSizeBytes)
+            .Add("allocator_resident", heap.TotalCommittedBytes).Size("total_system_memory", heap.TotalAvailableMemoryBytes)
+            .Size("used_memory_lua", 0).Zero("used_memory_vm_eval").Add("used_memory_scripts_eval", scripts.ScriptBytes)
+            .Add("number_of_cached_scripts", scripts.Scripts).Add("number_of_functions", scripts.Functions)
+            .Add("number_of_libraries", scripts.Libraries).Zero("used_memory_vm_functions").Size("used_memory_vm_total", 0)
+            .Add("used_memory_functions", scripts.LibraryBytes)
+            .Size("used_memory_scripts", scripts.ScriptBytes + scripts.LibraryBytes)
+            .Size("maxmemory", 0).Add("maxmemory_policy", "noeviction");
+        Overhead("allocator_frag", heap.HeapSizeBytes, allocated);
+        Overhead("allocator_rss", heap.TotalCommittedBytes, heap.HeapSizeBytes);
+        Overhead("rss_overhead", used, heap.TotalCommittedBytes);
+        Overhead("mem_fragmentation", used, used);
+        text.Zero("mem_not_counted_for_evict mem_replication_backlog mem_total_replication_buffers mem_clients_slaves")
+            .Zero("mem_clients_normal mem_cluster_links mem_aof_buffer").Add("mem_allocator", "dotnet-gc")
+            .Zero("active_defrag_running lazyfree_pending_objects lazyfreed_objects");
+
+        void Overhead(string name, long whole, long part) =>
+            text.Fraction($"{name}_ratio", part == 0 ? 0 : (double)whole / part).Add($"{name}_bytes", whole - part);
+    }
+
+    /// <summary>As in a Redis server that has never written an RDB or AOF file: the storage engine has neither.</summary>
+    public void Persistence(InfoText text) => text
+        .Zero("loading async_loading current_cow_peak current_cow_size current_cow_size_age").Fraction("current_fork_perc", 0)
+        .Zero("current_save_keys_processed current_save_keys_total rdb_changes_since_last_save rdb_bgsave_in_progress")
+        .Add("rdb_last_save_time", _startTime).Add("rdb_last_bgsave_status", "ok")
+        .Add("rdb_last_bgsave_time_sec", -1).Add("rdb_current_bgsave_time_sec", -1)
+        .Zero("rdb_saves rdb_last_cow_size rdb_last_load_keys_expired rdb_last_load_keys_loaded")
+        .Zero("aof_enabled aof_rewrite_in_progress aof_rewrite_scheduled")
+        .Add("aof_last_rewrite_time_sec", -1).Add("aof_current_rewrite_time_sec", -1).Add("aof_last_bgrewrite_status", "ok")
+        .Zero("aof_rewrites aof_rewrites_consecutive_failures").Add("aof_last_write_status", "ok")
+        .Zero("aof_last_cow_size module_fork_in_progress module_fork_last_cow_size");
+
+    /// <summary>As in a Redis master that has never had a replica.</summary>
+    public void Replication(InfoText text) => text
+        .Add("role", "master").Zero("connected_slaves").Add("master_failover_state", "no-failover")
+        .Add("master_replid", _runId).Add("master_replid2", new string('0', 40)).Zero("master_repl_offset")
+        .Add("second_repl_offset", -1)
+        .Zero("repl_backlog_active repl_backlog_size repl_backlog_first_byte_offset repl_backlog_histlen");
+}

@@ -1,0 +1,67 @@
+using System.Globalization;
+using KvStore.Listeners.Resp.Statistics;
+
+namespace KvStore.Listeners.Resp.Info;
+
+/// <summary>The sections of INFO that describe the node's Redis connections and their commands.</summary>
+internal static class TrafficSections
+{
+    public static void Clients(InfoText text, RespConnections connections)
+    {
+        var open = connections.Open.Select(session => session.Activity).ToList();
+        text.Add("connected_clients", connections.Count).Zero("cluster_connections").Add("maxclients", connections.Max)
+            .Add("client_recent_max_input_buffer", open.Select(client => client.UnparsedBytes).DefaultIfEmpty().Max())
+            .Add("client_recent_max_output_buffer", open.Select(client => client.UnsentBytes).DefaultIfEmpty().Max())
+            .Zero("blocked_clients tracking_clients clients_in_timeout_table");
+    }
+
+    public static void Stats(InfoText text, RespConnections connections)
+    {
+        var (counted, now) = (connections.Statistics, Environment.TickCount64);
+        text.Add("total_connections_received", connections.Accepted).Add("total_commands_processed", counted.Replies.Total)
+            .Add("instantaneous_ops_per_sec", counted.Replies.PerSecond(now))
+            .Add("total_net_input_bytes", counted.InputBytes.Total).Add("total_net_output_bytes", counted.OutputBytes.Total)
+            .Zero("total_net_repl_input_bytes total_net_repl_output_bytes")
+            .Fraction("instantaneous_input_kbps", counted.InputBytes.PerSecond(now) / 1024.0)
+            .Fraction("instantaneous_output_kbps", counted.OutputBytes.PerSecond(now) / 1024.0)
+            .Fraction("instantaneous_input_repl_kbps", 0).Fraction("instantaneous_output_repl_kbps", 0)
+            .Add("rejected_connections", connections.Rejected)
+            .Zero("sync_full sync_partial_ok sync_partial_err expired_keys").Fraction("expired_stale_perc", 0)
+            .Zero("expired_time_cap_reached_count expire_cycle_cpu_milliseconds evicted_keys evicted_clients")
+            .Zero("total_eviction_exceeded_time current_eviction_exceeded_time keyspace_hits keyspace_misses")
+            .Zero("pubsub_channels pubsub_patterns pubsubshard_channels latest_fork_usec total_forks migrate_cached_sockets")
+            .Zero("slave_expires_tracked_keys active_defrag_hits active_defrag_misses active_defrag_key_hits")
+            .Zero("active_defrag_key_misses total_active_defrag_time current_active_defrag_time")
+            .Zero("tracking_total_keys tracking_total_items tracking_total_prefixes unexpected_error_replies")
+            .Add("total_error_replies", counted.ErrorReplies).Zero("dump_payload_sanitizations")
+            .Add("total_reads_processed", counted.Reads).Add("total_writes_processed", counted.Writes)
+            .Zero("io_threaded_reads_processed io_threaded_writes_processed reply_buffer_shrinks reply_buffer_expands");
+    }
+
+    public static void Commands(InfoText text, RespStatistics statistics)
+    {
+        foreach (var command in statistics.Commands)
+        {
+            var (calls, time) = (command.Calls, command.Microseconds);
+            if (calls + command.Rejected == 0) continue;
+            text.Add($"cmdstat_{command.Name}", string.Create(CultureInfo.InvariantCulture,
+                $"calls={calls},usec={time},usec_per_call={(double)time / Math.Max(1, calls):F2},"
+                + $"rejected_calls={command.Rejected},failed_calls={command.Failed}"));
+        }
+    }
+
+    public static void Errors(InfoText text, RespStatistics statistics)
+    {
+        foreach (var (code, count) in statistics.Errors())
+            text.Add($"errorstat_{code}", string.Create(CultureInfo.InvariantCulture, $"count={count}"));
+    }
+
+    public static void Latencies(InfoText text, RespStatistics statistics)
+    {
+        foreach (var command in statistics.Commands.Where(command => command.Calls > 0))
+        {
+            text.Add($"latency_percentiles_usec_{command.Name}", string.Create(CultureInfo.InvariantCulture,
+                $"p50={command.Percentile(0.5):F3},p99={command.Percentile(0.99):F3},p99.9={command.Percentile(0.999):F3}"));
+        }
+    }
+}

@@ -1,0 +1,141 @@
+using System.Diagnostics;
+using System.Runtime.ExceptionServices;
+using KvStore.Commands;
+using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp.Statistics;
+
+namespace KvStore.Listeners.Resp;
+
+/// <summary>
+/// A command of a <see cref="RespPipeline"/> that is unfinished, or whose reply has not been written. One thread finishes it;
+/// any thread may then read its result.
+/// </summary>
+internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespVersion version) : IKeyCaller
+{
+    private static readonly TaskCompletionSource Finished = new();
+
+    private TaskCompletionSource? _end;
+    private RespReply? _reply;
+    private ExceptionDispatchInfo? _failure;
+
+    /// <summary>The command's name, or "unknown".</summary>
+    public string Name => name;
+
+    public RespVersion Version { get; set; } = version;
+
+    public long StartedAt { get; } = Stopwatch.GetTimestamp();
+
+    /// <summary>The bytes that the command holds in its connection's budget.</summary>
+    public long ReservedBytes { get; set; }
+
+    /// <summary>The bytes that the command holds in the node's memory.</summary>
+    public long NodeBytes { get; set; }
+
+    public long ArgumentBytes { get; init; }
+
+    /// <summary>The number of its keys; 0 if its reply cannot hold a value.</summary>
+    public int KeyCount { get; init; }
+
+    /// <summary>Null for an unknown command.</summary>
+    public CommandStatistics? Statistics { get; init; }
+
+    /// <summary>Whether it was refused before it ran.</summary>
+    public bool IsRejected { get; init; }
+
+    /// <summary>The connection's next command, once it has arrived.</summary>
+    public PipelinedCommand? Next
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    public TimeSpan Duration { get; private set; }
+
+    public bool IsFinished => Volatile.Read(ref _end) == Finished;
+
+    /// <summary>Completes when the command has finished. The task is created only if another command waits for it.</summary>
+    public Task End
+    {
+        get
+        {
+            var created = new TaskCompletionSource();
+            var end = Interlocked.CompareExchange(ref _end, created, null) ?? created;
+            return end == Finished ? Task.CompletedTask : end.Task;
+        }
+    }
+
+    /// <summary>Runs the command, and returns when it has to wait.</summary>
+    public void Execute(RespCommandInfo info, RespRequest request)
+    {
+        try
+        {
+            if (info.TryStart?.Invoke(request, this) != true) _ = FinishWith(info.Execute(request));
+        }
+        catch (Exception failure)
+        {
+            OnFailure(failure);
+        }
+    }
+
+    /// <summary>Runs the command after earlier ones, unless its client has disconnected by then.</summary>
+    public async Task ExecuteAfter(Task earlier, RespCommandInfo info, RespRequest request)
+    {
+        await earlier;
+        if (request.Cancelled.IsCancellationRequested) OnFailure(new OperationCanceledException(request.Cancelled));
+        else Execute(info, request);
+    }
+
+    public void OnOutcome(Outcome<Reply> outcome)
+    {
+        RespReply reply;
+        try
+        {
+            reply = Replies.Of(outcome);
+        }
+        catch (Exception failure)
+        {
+            OnFailure(failure);
+            return;
+        }
+        Finish(reply);
+    }
+
+    /// <summary>The reply writer rethrows the exception, which ends the connection.</summary>
+    public void OnFailure(Exception failure)
+    {
+        _failure = ExceptionDispatchInfo.Capture(failure);
+        Finish(RespReply.Null);
+    }
+
+    public void Finish(RespReply reply)
+    {
+        (_reply, Duration) = (reply, Stopwatch.GetElapsedTime(StartedAt));
+        pipeline.Charge(this, reply);
+        var end = Interlocked.Exchange(ref _end, Finished);
+        pipeline.OnFinished();
+        end?.SetResult();
+    }
+
+    /// <summary>Returns the reply and releases it, because <see cref="CommandOrder"/> may keep the command for longer.</summary>
+    public RespReply TakeReply()
+    {
+        _failure?.Throw();
+        (var reply, _reply) = (_reply!, null);
+        return reply;
+    }
+
+    private async Task FinishWith(ValueTask<RespResult> execution)
+    {
+        RespReply reply;
+        try
+        {
+            reply = (await execution).Reply;
+        }
+        catch (Exception failure)
+        {
+            OnFailure(failure);
+            return;
+        }
+        Finish(reply);
+    }
+}

@@ -1,0 +1,28 @@
+using KvStore.Commands;
+using KvStore.Listeners.Keys;
+
+namespace KvStore.Listeners.Resp;
+
+/// <summary>An entry in <see cref="RespCommandTable"/>: a command's metadata and its handler.</summary>
+internal sealed record RespCommandInfo : CommandMetadata
+{
+    public RespCommandInfo(CommandMetadata metadata, Func<RespRequest, ValueTask<RespResult>> execute)
+        : base(metadata) => Execute = execute;
+
+    public Func<RespRequest, ValueTask<RespResult>> Execute { get; init; }
+
+    /// <summary>
+    /// Starts the command's common form without a task. If it is null or returns false, <see cref="Execute"/> runs instead.
+    /// </summary>
+    public Func<RespRequest, IKeyCaller, bool>? TryStart { get; init; }
+
+    /// <summary>
+    /// Builds the invocation that is sent to the leader in a transaction; null if the command cannot run there.
+    /// </summary>
+    public Func<RespRequest, ValueTask<Outcome<Invocation>>>? Resolve { get; init; }
+
+    /// <summary>
+    /// Whether, with these arguments, the command must wait for all earlier commands of the connection, whatever their keys.
+    /// </summary>
+    public Func<IReadOnlyList<ReadOnlyMemory<byte>>, bool>? AwaitsEarlier { get; init; }
+}

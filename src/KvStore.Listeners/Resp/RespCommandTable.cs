@@ -1,0 +1,48 @@
+using System.Globalization;
+using System.Text;
+using KvStore.Commands;
+using KvStore.Listeners.Resp.Commands;
+
+namespace KvStore.Listeners.Resp;
+
+/// <summary>
+/// The commands of the Redis listener. An unknown name, a wrong number of arguments or missing authentication returns the same
+/// error as in Redis, and changes nothing.
+/// <para>Immutable and thread-safe.</para>
+/// </summary>
+internal sealed class RespCommandTable(IEnumerable<RespCommandInfo> commands)
+{
+    private readonly Dictionary<string, RespCommandInfo> _commands = commands.ToDictionary(
+        command => command.Name, StringComparer.Ordinal);
+
+    /// <summary>All commands, ordered by name.</summary>
+    public IEnumerable<RespCommandInfo> All => _commands.Values.OrderBy(command => command.Name, StringComparer.Ordinal);
+
+    public RespCommandInfo? Find(string name) => _commands.GetValueOrDefault(name);
+
+    /// <summary>Returns the command to execute, or null with the error to send instead.</summary>
+    public RespCommandInfo? Admit(RespCommand command, RespSession session, out RespReply.Error? refused)
+    {
+        var info = Find(command.Name);
+        refused = info is null ? RefusedCommands.Explain(command.Name) ?? Unknown(command)
+            : !info.Takes(command.Arguments.Count + 1) ? RespArguments.WrongNumber(command.Name)
+            : !session.IsAuthenticated && !info.Has(CommandFlags.BeforeAuthentication) ? NoAuthentication
+            : session.Slots?.Redirect(info, command.Arguments, isInTransaction: session.Transaction is not null);
+        return refused is null ? info : null;
+    }
+
+    private static readonly RespReply.Error NoAuthentication = new("NOAUTH", "Authentication required.");
+
+    private static RespReply.Error Unknown(RespCommand command)
+    {
+        const int maxShown = 128;
+        var shown = new StringBuilder();
+        foreach (var argument in command.Arguments)
+        {
+            if (shown.Length >= maxShown) break;
+            var text = argument.Span[..Math.Min(argument.Length, maxShown - shown.Length)];
+            shown.Append(CultureInfo.InvariantCulture, $"'{Encoding.Latin1.GetString(text)}' ");
+        }
+        return new RespReply.Error("ERR", $"unknown command '{command.NameAsSent}', with args beginning with: {shown}");
+    }
+}

@@ -1,0 +1,171 @@
+using System.Diagnostics;
+using System.IO.Pipelines;
+using System.Net;
+using KvStore.Listeners.Resp.Slots;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+
+namespace KvStore.Listeners.Resp;
+
+/// <summary>
+/// Serves a Redis connection: reads its commands and passes them to a <see cref="RespPipeline"/>.
+/// <para>Owner: Kestrel, which calls <see cref="OnConnectedAsync"/> once per connection. Instances hold no connection
+/// state.</para>
+/// Invariants:
+/// <list type="number">
+/// <item>A client that does not read its replies stalls only its own commands. If it holds memory that others wait for, it is
+/// disconnected (<see cref="RespLimits.StallsWithin"/>).</item>
+/// <item>Invalid RESP gets one error, after all earlier replies; then the connection is closed.</item>
+/// <item>Until it authenticates, a connection has small limits: <see cref="RespLimits.BeforeAuthentication"/>.</item>
+/// <item>When the node stops, no more commands are accepted. Accepted ones get their replies; then the connection is
+/// closed.</item>
+/// </list>
+/// </summary>
+internal sealed class RespConnectionHandler(RespListener listener, RespLimits limits, ListenerMetrics metrics) : ConnectionHandler
+{
+    private static readonly TimeSpan RepliesArriveWithin = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The time that a client has to receive its replies after it has closed its sending side, as socat does.</summary>
+    private static readonly TimeSpan HalfOpenFor = TimeSpan.FromSeconds(1);
+
+    public override async Task OnConnectedAsync(ConnectionContext connection)
+    {
+        var output = connection.Transport.Output;
+        var (peer, local) = (connection.RemoteEndPoint?.ToString() ?? "?", connection.LocalEndPoint as IPEndPoint);
+        var descriptor = connection.Features.Get<IConnectionSocketFeature>()?.Socket.Handle ?? -1;
+        if (listener.Connections.TryEnter(peer, local, descriptor) is not { } session)
+        {
+            await RefuseAsFull(output);
+            return;
+        }
+        if (connection.Features.Get<SlotDirectory>() is { } slots) session.Slots = new SlotClient(slots);
+        using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
+        var input = connection.Transport.Input;
+        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested
+            ?? CancellationToken.None;
+        // On shutdown, cancel the pending read: a client may be idle for hours.
+        using var endsReading = stopping.Register(input.CancelPendingRead);
+        try
+        {
+            await Serve(session, input, output, gone, stopping);
+        }
+        catch (Exception left) when (left is IOException or ObjectDisposedException or OperationCanceledException)
+        {
+            // Disconnecting in the middle of a request is normal and is not reported. A client that does not read is aborted,
+            // because its unsent replies would keep the connection open.
+            if (left is ConnectionAbortedException unread) connection.Abort(unread);
+            // Discards the unsent replies, which Kestrel's TLS layer would otherwise try to send again.
+            await output.CompleteAsync(left);
+        }
+        finally
+        {
+            listener.Connections.Leave(session);
+        }
+    }
+
+    private static async Task RefuseAsFull(PipeWriter output)
+    {
+        RespWriter.Write(
+            output, new RespReply.Error("ERR", "max number of clients reached; nothing was done, try another node"),
+            RespVersion.Resp2);
+        try
+        {
+            await output.FlushAsync();
+        }
+        catch (IOException left)
+        {
+            await output.CompleteAsync(left);
+        }
+    }
+
+    private async Task Serve(
+        RespSession session, PipeReader input, PipeWriter output, CancellationTokenSource gone, CancellationToken stopping)
+    {
+        using var memory = new ConnectionMemory(limits);
+        var pipeline =
+            new RespPipeline(listener.Commands, session, output, limits, memory, metrics, listener.Spaces.Gateway.Queue);
+        var replies = pipeline.WriteReplies(gone.Token);
+        var commands = ReadCommands(session, input, pipeline, memory, gone, stopping);
+        try
+        {
+            // Wait until the client stops sending, the node stops accepting commands, or the client closes the connection.
+            var first = await Task.WhenAny(commands, replies);
+            var unreadable = first.Exception?.InnerException as RespProtocolException;
+            if (unreadable is null) await first;
+            pipeline.Complete();
+            await replies;
+            if (unreadable is not null)
+            {
+                RespWriter.Write(output, new RespReply.Error("ERR", unreadable.Message), session.Version);
+                await output.FlushAsync(gone.Token);
+            }
+            if (commands.IsCompleted && (unreadable is not null || stopping.IsCancellationRequested))
+                await LetRepliesArrive(input, gone.Token);
+        }
+        finally
+        {
+            // The pipes' buffers return to a pool with the connection, so nothing may use them afterwards.
+            await gone.CancelAsync();
+            await Task.WhenAll(commands, replies).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>
+    /// Briefly reads and discards input, so that the last replies are delivered. Closing a socket with unread bytes resets the
+    /// connection, which drops any output that has not left this machine.
+    /// </summary>
+    private static async Task LetRepliesArrive(PipeReader input, CancellationToken gone)
+    {
+        using var enough = CancellationTokenSource.CreateLinkedTokenSource(gone);
+        enough.CancelAfter(RepliesArriveWithin);
+        try
+        {
+            ReadResult read;
+            do
+            {
+                read = await input.ReadAsync(enough.Token);
+                input.AdvanceTo(read.Buffer.End);
+            }
+            while (!read.IsCompleted);
+        }
+        catch (OperationCanceledException) when (!gone.IsCancellationRequested)
+        {
+            // The grace period is over, so a reset is acceptable.
+        }
+    }
+
+    private async Task ReadCommands(
+        RespSession session, PipeReader input, RespPipeline pipeline, ConnectionMemory memory, CancellationTokenSource gone,
+        CancellationToken stopping)
+    {
+        var cancelRead = input.CancelPendingRead;
+        var reader = new RespCommandReader(session.IsAuthenticated ? limits : RespLimits.BeforeAuthentication);
+        var wasAuthenticated = session.IsAuthenticated;
+        while (true)
+        {
+            await pipeline.ReserveInput(reader.PendingBytes, gone.Token);
+            var read = await memory.AwaitInput(input.ReadAsync(gone.Token), cancelRead);
+            var buffer = read.Buffer;
+            session.Activity.LastReadAt = Stopwatch.GetTimestamp();
+            if (buffer.Length > session.Activity.UnparsedBytes)
+                session.Statistics.RecordRead(buffer.Length - session.Activity.UnparsedBytes);
+            try
+            {
+                while (!stopping.IsCancellationRequested && reader.TryRead(ref buffer, out var command))
+                {
+                    if (!await pipeline.Begin(command, gone.Token)) return;
+                    if (session.IsAuthenticated == wasAuthenticated) continue;
+                    wasAuthenticated = session.IsAuthenticated;
+                    reader = new RespCommandReader(wasAuthenticated ? limits : RespLimits.BeforeAuthentication);
+                }
+            }
+            finally
+            {
+                session.Activity.UnparsedBytes = buffer.Length;
+                input.AdvanceTo(buffer.Start, buffer.End);
+            }
+            if (read.IsCompleted) gone.CancelAfter(HalfOpenFor);
+            if (read.IsCompleted || stopping.IsCancellationRequested) return;
+        }
+    }
+}

@@ -1,0 +1,336 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Scripts;
+using KvStore.Listeners.Resp.Commands;
+using KvStore.Transport.Loop;
+using Microsoft.AspNetCore.Connections;
+
+namespace KvStore.Listeners.Resp;
+
+/// <summary>
+/// Schedules one connection's commands. Commands on different keys run concurrently, so a pipelining client waits for the slowest
+/// command rather than for the sum of all. Replies are written in command order.
+/// <para>Owner: one connection. Its reader calls <see cref="Begin"/> sequentially; <see cref="WriteReplies"/> runs
+/// concurrently.</para>
+/// Invariants:
+/// <list type="number">
+/// <item>A command sees the connection's earlier writes: it starts after every earlier command that shares a key with it has
+/// finished (<see cref="CommandOrder"/>).</item>
+/// <item>A command that changes the session runs alone.</item>
+/// <item>At most <see cref="RespLimits.MaxInFlight"/> commands are in flight, and a large command starts after all earlier ones
+/// have finished.</item>
+/// <item>A command starts when its arguments and its largest expected reply fit into <see cref="RespLimits.MaxBytesInFlight"/>
+/// with everything in flight or unsent, or when it is alone. This bounds a connection's memory, even if the client never
+/// reads. It also waits for its share of the node's memory (<see cref="ConnectionMemory"/>).</item>
+/// <item>The pipeline never deadlocks with its client. A client that leaves replies unread while the budget is full is
+/// disconnected (<see cref="RespLimits.ReadsWithin"/>).</item>
+/// <item>A reply is released once it is written, so an idle connection holds none.</item>
+/// </list>
+/// </summary>
+internal sealed class RespPipeline(
+    RespCommandTable commands, RespSession session, PipeWriter output, RespLimits limits, ConnectionMemory memory,
+    ListenerMetrics metrics, IWorkQueue? queue = null)
+{
+    /// <summary>The memory overhead of each argument.</summary>
+    public const int ArgumentSize = 48;
+
+    private const int FlushBytes = 64 * 1024;
+
+    /// <summary>A command with more bytes or keys than these runs alone.</summary>
+    private const int LargeBytes = 64 * 1024, ManyKeys = 256;
+
+    /// <summary>The memory overhead of each unfinished command or unsent reply.</summary>
+    private const int CommandSize = 256;
+
+    private readonly CommandOrder _order = new();
+    private readonly Action _cancelFlush = output.CancelPendingFlush;
+    private readonly ByteBudget _budget = new(queue ?? ThreadPoolQueue.Instance);
+    private readonly WakeSignal _hasReplies = new(queue ?? ThreadPoolQueue.Instance);
+
+    /// <summary>
+    /// The ends of the list of commands in reply order, whose length the byte budget limits. The reader appends to it, and the
+    /// reply writer takes the command after <see cref="_written"/>.
+    /// </summary>
+    private PipelinedCommand? _first, _written, _last;
+
+    private volatile bool _isComplete;
+
+    /// <summary>
+    /// Incremented when a flush starts and when it ends. While it is odd, replies are waiting for the client to read.
+    /// </summary>
+    private long _flushes;
+
+    private PipelinedCommand? NextToWrite => _written is null ? Volatile.Read(ref _first) : _written.Next;
+
+    private long QueuedBytes => session.Transaction?.Bytes ?? 0;
+
+    /// <summary>Reserves the node's memory for a command that is still arriving, waiting if necessary.</summary>
+    /// <exception cref="ConnectionAbortedException">The client does not read its replies.</exception>
+    public ValueTask ReserveInput(long bytes, CancellationToken closed) =>
+        Await(memory.Take(0, bytes + QueuedBytes, closed), closed);
+
+    /// <summary>
+    /// Starts a command, waiting for capacity if necessary. Returns false if the connection must end after this command.
+    /// </summary>
+    /// <param name="command">The next command.</param>
+    /// <param name="closed">Cancels the wait.</param>
+    /// <exception cref="ConnectionAbortedException">The client does not read its replies.</exception>
+    public async ValueTask<bool> Begin(RespCommand command, CancellationToken closed)
+    {
+        var info = commands.Admit(command, session, out var refused);
+        var statistics =
+            (info ?? commands.Find(command.Name)) is { } known ? session.Statistics.Of(known, command.Arguments) : null;
+        session.Activity.LastCommand = statistics?.Name;
+        // Refuse an oversized value first, so that it is not held while waiting for capacity.
+        refused ??= RestoreCommands.TooLarge(command, limits) ?? CheckSizes(info!, command.Arguments);
+        var open = session.Transaction is { IsOpen: true } ? session.Transaction : null;
+        if ((open?.Take(command, info, refused, session.Database) ?? refused) is { } reply)
+        {
+            var size = CommandSize + reply.Size;
+            await ReserveBytes(size, closed);
+            await Await(memory.Take(size, QueuedBytes, closed), closed);
+            Enqueue(new PipelinedCommand(this, info?.Name ?? "unknown", session.Version)
+            {
+                ReservedBytes = size, NodeBytes = size, Statistics = statistics, IsRejected = reply is RespReply.Error,
+            }).Finish(reply);
+            return true;
+        }
+
+        var toExecute = command.Name == "EXEC" ? open : null;
+        if (toExecute is not null) session.Transaction = null;
+        var argumentBytes = toExecute?.Bytes ?? BytesOf(command.Arguments);
+        var replyBytes = toExecute is null ? ReplyReservation(info!, command.Arguments) : ReplyReservation(toExecute);
+        // Each command reserves at least an equal share of the budget, which enforces MaxInFlight.
+        var bytes = Math.Max(limits.MaxBytesInFlight / limits.MaxInFlight, argumentBytes + replyBytes);
+        await ReserveBytes(bytes, closed);
+        var keys = toExecute?.Commands.Count ?? info!.Keys.CountOf(command.Arguments.Count);
+        var nodeBytes = memory.ReservationFor(argumentBytes, keys, replyBytes);
+        await Await(memory.Take(nodeBytes, QueuedBytes, closed), closed);
+        var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed)
+        {
+            Transaction = toExecute,
+        };
+        var next = new PipelinedCommand(this, info!.Name, session.Version)
+        {
+            ReservedBytes = bytes, NodeBytes = nodeBytes, ArgumentBytes = argumentBytes, Statistics = statistics,
+            KeyCount = replyBytes > 0 ? Math.Max(1, keys) : 0,
+        };
+        if (info.Has(CommandFlags.ChangesSession)) return await ChangeSession(next, info, request);
+        if (EarlierOf(Enqueue(next), info, request, argumentBytes) is { } earlier) _ = next.ExecuteAfter(earlier, info, request);
+        else next.Execute(info, request);
+        return true;
+    }
+
+    /// <summary>Signals that no more commands will arrive.</summary>
+    public void Complete()
+    {
+        _isComplete = true;
+        _hasReplies.Set();
+    }
+
+    /// <summary>
+    /// Writes replies in order, and flushes when the next is not ready. Ends after the last one, or when the client closes
+    /// the connection.
+    /// </summary>
+    public async Task WriteReplies(CancellationToken closed)
+    {
+        await using var wakesOnClose = closed.Register(_hasReplies.Set);
+        while (true)
+        {
+            closed.ThrowIfCancellationRequested();
+            var isLast = _isComplete;
+            while (NextToWrite is { IsFinished: true } next)
+            {
+                if (!await Write(next, closed)) return;
+            }
+            if (!await Flush(closed) || (isLast && NextToWrite is null)) return;
+            await _hasReplies.Wait();
+        }
+    }
+
+    /// <summary>Replaces a finished command's reservation with the size of its reply.</summary>
+    internal void Charge(PipelinedCommand command, RespReply reply)
+    {
+        var size = reply.Size;
+        if (size > limits.ValueSizes?.Bytes) ObserveValues(reply);
+        if (command.KeyCount > 0) memory.Observe(Math.Max(size, command.ArgumentBytes) / command.KeyCount);
+        SetReservation(command, CommandSize + size);
+        session.Activity.ChangeUnsent(1, command.ReservedBytes);
+    }
+
+    internal void OnFinished() => _hasReplies.Set();
+
+    private async ValueTask<bool> ChangeSession(PipelinedCommand command, RespCommandInfo info, RespRequest request)
+    {
+        await _order.AddAlone(command);
+        var result = await info.Execute(request);
+        // The reply to HELLO is in the version that it has selected.
+        command.Version = session.Version;
+        Enqueue(command).Finish(result.Reply);
+        return !result.CloseAfter;
+    }
+
+    /// <summary>Writes the first command's reply, releases its budget, and records its statistics.</summary>
+    private async ValueTask<bool> Write(PipelinedCommand command, CancellationToken closed)
+    {
+        var reply = command.TakeReply();
+        if (!await Write(reply, command.Version, closed)) return false;
+        // Otherwise an old command that is still referenced would keep all later ones alive.
+        _written?.Next = null;
+        (_first, _written) = (null, command);
+        var errorCode = (reply as RespReply.Error)?.Code;
+        session.Activity.ChangeUnsent(-1, -command.ReservedBytes);
+        SetReservation(command, 0);
+        metrics.Answered(command.Name, command.StartedAt, errorCode is not null);
+        session.Statistics.RecordReply(command.Statistics, command.IsRejected ? null : command.Duration, errorCode);
+        return true;
+    }
+
+    /// <summary>
+    /// Writes a reply. A long array or string is flushed in parts. Returns false when <see cref="Flush"/> does.
+    /// </summary>
+    private async ValueTask<bool> Write(RespReply reply, RespVersion version, CancellationToken closed)
+    {
+        if (reply is RespReply.Bulk { Bytes.Length: > FlushBytes } large) return await WriteInParts(large, closed);
+        if (reply is not RespReply.Array array)
+        {
+            RespWriter.Write(output, reply, version);
+            return output.UnflushedBytes < FlushBytes || await Flush(closed);
+        }
+        RespWriter.WriteCount(output, array);
+        foreach (var item in array.Items)
+        {
+            if (!await Write(item, version, closed)) return false;
+        }
+        return true;
+    }
+
+    /// <summary>Each flush that completes shows that a slow client is still reading.</summary>
+    private async ValueTask<bool> WriteInParts(RespReply.Bulk bulk, CancellationToken closed)
+    {
+        RespWriter.WriteLength(output, bulk);
+        var rest = bulk.Bytes;
+        for (; rest.Length > FlushBytes; rest = rest[FlushBytes..])
+        {
+            output.Write(rest.Span[..FlushBytes]);
+            if (!await Flush(closed)) return false;
+        }
+        output.Write(rest.Span);
+        RespWriter.WriteEnd(output);
+        return true;
+    }
+
+    private ValueTask ReserveBytes(long bytes, CancellationToken closed)
+    {
+        var most = session.IsAuthenticated ? limits.MaxBytesInFlight : RespLimits.BeforeAuthentication.MaxBytesInFlight;
+        return Await(_budget.Take(bytes, most, closed), closed);
+    }
+
+    private ValueTask Await(ValueTask room, CancellationToken closed) =>
+        room.IsCompletedSuccessfully ? room : new ValueTask(WaitFor(room.AsTask(), closed));
+
+    private async Task WaitFor(Task room, CancellationToken closed)
+    {
+        while (true)
+        {
+            var flushes = Volatile.Read(ref _flushes);
+            try
+            {
+                await room.WaitAsync(limits.ReadsWithin, closed);
+                return;
+            }
+            catch (TimeoutException)
+            {
+                if (flushes % 2 == 1 && flushes == Volatile.Read(ref _flushes))
+                    throw new ConnectionAbortedException("The client sends commands and leaves their replies unread.");
+            }
+        }
+    }
+
+    /// <summary>Returns the end of the earlier commands that a command must wait for, or null if there are none.</summary>
+    private Task? EarlierOf(PipelinedCommand command, RespCommandInfo info, RespRequest request, long argumentBytes)
+    {
+        var (range, arguments) = request.Transaction is { } transaction
+            ? (KeyRange.All, transaction.Keys)
+            : info.LocateKeys(request.Arguments);
+        var keys = range.CountOf(arguments.Count);
+        var awaitsEarlier =
+            request.Transaction?.Commands.Any(queued => queued.Info.AwaitsEarlier?.Invoke(queued.Command.Arguments) == true)
+            ?? info.AwaitsEarlier?.Invoke(arguments) == true;
+        if (awaitsEarlier || info.Has(CommandFlags.TouchesAnyKey) || keys > ManyKeys || argumentBytes > LargeBytes)
+            return _order.AddAlone(command);
+        Span<int> hashes = stackalloc int[keys];
+        var (count, last) = (0, range.LastOf(arguments.Count));
+        for (var i = range.First; i <= last; i += range.Step) hashes[count++] = CommandOrder.HashOf(arguments[i - 1].Span);
+        return _order.Add(command, hashes[..count]);
+    }
+
+    private void ObserveValues(RespReply reply)
+    {
+        if (reply is RespReply.Bulk value) limits.ValueSizes?.Observe(value.Bytes.Length);
+        if (reply is not RespReply.Array array) return;
+        foreach (var item in array.Items) ObserveValues(item);
+    }
+
+    private void SetReservation(PipelinedCommand command, long bytes)
+    {
+        _budget.Change(bytes - command.ReservedBytes);
+        memory.Change(bytes - command.NodeBytes);
+        command.NodeBytes = command.ReservedBytes = bytes;
+    }
+
+    private PipelinedCommand Enqueue(PipelinedCommand command)
+    {
+        if (_last is null) Volatile.Write(ref _first, command);
+        else _last.Next = command;
+        return _last = command;
+    }
+
+    private RespReply.Error? CheckSizes(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+    {
+        // The payload of RESTORE holds many values.
+        if (!info.IsWrite || RestoreCommands.Includes(info.Name)) return null;
+        for (var i = 0; i < arguments.Count; i++)
+        {
+            if (arguments[i].Length > limits.MaxValueBytes && !info.Keys.IsKey(i + 1, arguments.Count))
+                return RespArguments.TooLarge(arguments[i].Length, limits.MaxValueBytes);
+            limits.ValueSizes?.Observe(arguments[i].Length);
+        }
+        return null;
+    }
+
+    /// <summary>Returns the bytes to reserve for a reply of unknown size: normally one value for each key that is read.</summary>
+    private long ReplyReservation(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
+        info.Has(CommandFlags.TouchesAnyKey) ? RespLimits.MaxReplyBytes
+        : info.Has(CommandFlags.CountsKeys) ? ScriptLimits.AnswerBytes
+        : info.Has(CommandFlags.Many) || (info.Has(CommandFlags.ManyIfCounted) && arguments.Count > 1)
+            ? CommandLimits.MaxAtomicBytes
+        : info.Keys == KeyRange.Pairs ? 0 // writes without reading
+        : Math.Min(
+            (long)info.Keys.CountOf(arguments.Count) * (limits.ValueSizes?.Bytes ?? limits.MaxValueBytes),
+            RespLimits.MaxReplyBytes);
+
+    private long ReplyReservation(RespTransaction transaction) => Math.Min(
+        transaction.Commands.Sum(step => CommandSize + ReplyReservation(step.Info, step.Command.Arguments)),
+        RespLimits.MaxReplyBytes);
+
+    /// <summary>Flushes the output. Returns false if the connection is closed.</summary>
+    private async ValueTask<bool> Flush(CancellationToken closed)
+    {
+        if (output.UnflushedBytes == 0) return true;
+        session.Statistics.RecordWrite(output.UnflushedBytes);
+        Volatile.Write(ref _flushes, _flushes + 1);
+        var flushed = await memory.AwaitClient(output.FlushAsync(closed), _cancelFlush);
+        Volatile.Write(ref _flushes, _flushes + 1);
+        return !flushed.IsCompleted;
+    }
+
+    private static long BytesOf(IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+    {
+        var bytes = (long)arguments.Count * ArgumentSize;
+        for (var i = 0; i < arguments.Count; i++) bytes += arguments[i].Length;
+        return bytes;
+    }
+}

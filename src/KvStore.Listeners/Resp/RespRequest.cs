@@ -1,0 +1,17 @@
+using KvStore.Core.Identity;
+
+namespace KvStore.Listeners.Resp;
+
+/// <summary>A command in flight, with the connection's state at the time it started.</summary>
+/// <param name="Session">The connection's state; read-only, except for a command that changes the session.</param>
+/// <param name="Bucket">The bucket of the command's keys.</param>
+/// <param name="Name">The command, in upper case.</param>
+/// <param name="Arguments">The arguments after the name.</param>
+/// <param name="Cancelled">Signals that the client has disconnected.</param>
+internal sealed record RespRequest(
+    RespSession Session, BucketName Bucket, string Name, IReadOnlyList<ReadOnlyMemory<byte>> Arguments,
+    CancellationToken Cancelled)
+{
+    /// <summary>The transaction that an EXEC has taken over from the connection.</summary>
+    internal RespTransaction? Transaction { get; init; }
+}

@@ -1,0 +1,61 @@
+using KvStore.Commands;
+using KvStore.Commands.Scripts;
+
+namespace KvStore.Listeners.Resp.Scripts;
+
+/// <summary>An LRU cache of the scripts that clients have sent to this node, keyed by SHA-1. Thread-safe.</summary>
+internal sealed class ScriptCache
+{
+    private const int MaxScripts = 10_000, MaxBytes = 32 * 1024 * 1024;
+
+    private readonly Lock _lock = new();
+    private readonly LinkedList<(string Digest, byte[] Source)> _byUse = [];
+    private readonly Dictionary<string, LinkedListNode<(string Digest, byte[] Source)>> _byDigest =
+        new(StringComparer.OrdinalIgnoreCase);
+    private long _bytes;
+
+    public (int Scripts, long Bytes) Usage()
+    {
+        lock (_lock) return (_byUse.Count, _bytes);
+    }
+
+    public byte[]? Find(string digest)
+    {
+        lock (_lock)
+        {
+            if (!_byDigest.TryGetValue(digest, out var script)) return null;
+            _byUse.Remove(script);
+            _byUse.AddLast(script);
+            return script.Value.Source;
+        }
+    }
+
+    /// <summary>Caches a script. Returns its compile error, or null.</summary>
+    public Reply.Error? Add(ReadOnlyMemory<byte> source, out string digest)
+    {
+        digest = ScriptSource.DigestOf(source.Span);
+        if (Find(digest) is not null) return null;
+        if (ScriptSource.Check(source) is { } wrong) return wrong;
+        lock (_lock)
+        {
+            if (_byDigest.ContainsKey(digest)) return null;
+            _byDigest.Add(digest, _byUse.AddLast((digest, source.ToArray())));
+            for (_bytes += source.Length; _bytes > MaxBytes || _byUse.Count > MaxScripts; _byUse.RemoveFirst())
+            {
+                _bytes -= _byUse.First!.Value.Source.Length;
+                _byDigest.Remove(_byUse.First.Value.Digest);
+            }
+        }
+        return null;
+    }
+
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            _byUse.Clear();
+            _byDigest.Clear();
+            _bytes = 0;
+        }
+    }
+}

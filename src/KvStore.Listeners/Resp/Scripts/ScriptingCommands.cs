@@ -1,0 +1,108 @@
+using KvStore.Commands;
+using KvStore.Commands.Scripts;
+using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp.Commands;
+using static KvStore.Commands.CommandTips;
+
+namespace KvStore.Listeners.Resp.Scripts;
+
+/// <summary>
+/// EVAL, FCALL and related commands. The listener looks up the source and sends it with the command, so leaders need not know any
+/// script. Thread-safe.
+/// </summary>
+internal sealed class ScriptingCommands(KeyAccess keys)
+{
+    private static readonly Problem NoScript = new("NOSCRIPT", "No matching script. Please use EVAL.");
+
+    private readonly ScriptCache _scripts = new();
+    private readonly StoredFunctions _functions = new(keys.Spaces);
+    private volatile FunctionCatalogue _reported = FunctionCatalogue.Empty;
+
+    public IEnumerable<RespCommandInfo> All() =>
+    [
+        Runs("EVAL", BySource, "Runs a Lua script atomically on the keys that it declares."),
+        Runs("EVAL_RO", BySource, "Like EVAL, for a read-only script."),
+        Runs("EVALSHA", ByDigest,
+            "Like EVAL, for a script that this node has cached under its SHA-1.") with { AwaitsEarlier = IsUnknown },
+        Runs("EVALSHA_RO", ByDigest, "Like EVALSHA, for a read-only script.") with { AwaitsEarlier = IsUnknown },
+        Runs("FCALL", ByName, "Like EVAL, for a function in a loaded library."),
+        Runs("FCALL_RO", ByName, "Like FCALL, for a function with the no-writes flag."),
+        RespCommandGroup.Scripting.Sync("SCRIPT", -2, CommandFlags.TouchesAnyKey,
+            "Manages this node's script cache: LOAD, EXISTS, FLUSH.", request => Script(request.Arguments)) with
+        {
+            Subcommands =
+            [
+                new("EXISTS", -3, $"{AllShards} {LogicalAnd}"), new("FLUSH", -2, $"{AllNodes} {AllSucceeded}"), new("HELP", 2),
+                new("KILL", 2, $"{AllShards} {OneSucceeded}"), new("LOAD", 3, $"{AllNodes} {AllSucceeded}"),
+            ],
+        },
+        new FunctionCommand(_functions, keys.Spaces).Define(),
+    ];
+
+    /// <summary>For INFO. If the libraries cannot be read in time, their figures are those that were last reported.</summary>
+    public async Task<ScriptUsage> Usage(TimeSpan timeout, CancellationToken cancelled)
+    {
+        var read = _functions.Read(cancelled);
+        await ((Task)read).WaitAsync(timeout, cancelled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (read.IsCompletedSuccessfully && (await read).TryGet(out var catalogue, out _)) _reported = catalogue;
+        var ((scripts, bytes), libraries) = (_scripts.Usage(), _reported.Libraries);
+        return new ScriptUsage(
+            scripts, bytes, libraries.Count, libraries.Sum(one => one.Functions.Count), libraries.Sum(one => one.Source.Length));
+    }
+
+    private static bool OnlyReads(string name) => name.EndsWith("_RO", StringComparison.Ordinal);
+
+    private RespCommandInfo Runs(string name, Func<RespRequest, ValueTask<Outcome<Invocation>>> resolve, string summary) =>
+        RespCommandGroup.Scripting.Async(
+            name, -3, CommandFlags.CountsKeys | (OnlyReads(name) ? CommandFlags.Reads : CommandFlags.Stores), summary,
+            async request => (await resolve(request)).TryGet(out var sent, out var problem)
+                ? await keys.Run(request, sent)
+                : RespArguments.Error(problem)) with { Resolve = resolve };
+
+    /// <summary>
+    /// Whether the script is not cached yet. Clients pipeline EVALSHA right after one EVAL, even for other keys.
+    /// </summary>
+    private bool IsUnknown(IReadOnlyList<ReadOnlyMemory<byte>> arguments) => Find(arguments[0]) is null;
+
+    private byte[]? Find(ReadOnlyMemory<byte> digest) => _scripts.Find(RespArguments.Text(digest));
+
+    private ValueTask<Outcome<Invocation>> BySource(RespRequest request) =>
+        _scripts.Add(request.Arguments[0], out _) is { } wrong ? new(Problem.Wrong(wrong.Text)) : KeyAccess.AsSent(request);
+
+    private ValueTask<Outcome<Invocation>> ByDigest(RespRequest request) => Find(request.Arguments[0]) is { } source
+        ? new(new Invocation(OnlyReads(request.Name) ? "EVAL_RO" : "EVAL", [source, .. request.Arguments.Skip(1)]))
+        : new(NoScript);
+
+    private async ValueTask<Outcome<Invocation>> ByName(RespRequest request)
+    {
+        if (!(await _functions.Read(request.Cancelled)).TryGet(out var catalogue, out var problem)) return problem;
+        if (catalogue.Find(RespArguments.Text(request.Arguments[0])) is not var (library, function))
+            return Problem.Wrong("Function not found");
+        if (OnlyReads(request.Name) && !function.NeverWrites) return Problem.Wrong(ScriptCommands.MayWrite.Text);
+        return new Invocation(function.NeverWrites ? "FCALL_RO" : "FCALL", [.. request.Arguments, library.Source]);
+    }
+
+    private RespReply Script(IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+    {
+        var keyword = RespArguments.Keyword(arguments[0]);
+        switch ((keyword, arguments.Count))
+        {
+            case ("LOAD", 2):
+                return _scripts.Add(arguments[1], out var digest) is { } wrong ? Replies.Of(wrong) : RespReply.OfText(digest);
+            case ("EXISTS", > 1):
+                return new RespReply.Array(
+                    [.. arguments.Skip(1).Select(name => Find(name) is null ? RespReply.Zero : RespReply.One)]);
+            case ("FLUSH", _):
+                if (!Subcommands.IsFlush(arguments))
+                    return new RespReply.Error("ERR", "SCRIPT FLUSH only support SYNC|ASYNC option");
+                _scripts.Clear();
+                return RespReply.Ok;
+            case ("DEBUG", _):
+                return new RespReply.Error(
+                    "ERR", "SCRIPT DEBUG is not offered. Nothing was done. Debug the script with redis-server.");
+            default:
+                return Subcommands.Other(
+                    "SCRIPT", arguments, ["LOAD <script>", "EXISTS <sha1> [<sha1> ...]", "FLUSH [ASYNC|SYNC]"]);
+        }
+    }
+}

@@ -1,0 +1,32 @@
+using System.Diagnostics;
+
+namespace KvStore.Listeners.Resp.Statistics;
+
+/// <summary>A connection's activity, for CLIENT LIST. Written by that connection, read by any thread.</summary>
+internal sealed class ConnectionActivity
+{
+    private long _unsentReplies;
+    private long _unsentBytes;
+
+    public ConnectionActivity() => LastReadAt = ConnectedAt = Stopwatch.GetTimestamp();
+
+    public long ConnectedAt { get; }
+
+    public long LastReadAt { get; set; }
+
+    /// <summary>Null before the first command, and after an unknown one.</summary>
+    public string? LastCommand { get; set; }
+
+    /// <summary>Bytes that were received but not yet parsed, as of the end of the last read.</summary>
+    public long UnparsedBytes { get; set; }
+
+    public long UnsentReplies => Volatile.Read(ref _unsentReplies);
+
+    public long UnsentBytes => Volatile.Read(ref _unsentBytes);
+
+    public void ChangeUnsent(int replies, long bytes)
+    {
+        Interlocked.Add(ref _unsentReplies, replies);
+        Interlocked.Add(ref _unsentBytes, bytes);
+    }
+}

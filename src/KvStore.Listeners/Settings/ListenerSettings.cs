@@ -1,0 +1,177 @@
+using System.Globalization;
+using System.Net;
+using KvStore.Core.Identity;
+using KvStore.Node.Settings;
+
+namespace KvStore.Listeners.Settings;
+
+/// <summary>
+/// Section <c>kv-store.listeners</c>: the listeners for clients.
+/// <para>Invariant: a listener that is not on loopback has TLS and authentication, unless the operator has opted out.</para>
+/// </summary>
+/// <param name="Resp">The Redis listener.</param>
+/// <param name="Http">The HTTP listener.</param>
+/// <param name="Console">The console's endpoint; null if the console is disabled.</param>
+internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerSettings Http, IPEndPoint? Console)
+{
+    private const string Section = "kv-store.listeners", ConsoleHost = "petabridge.cmd", Escape = $"{Section}.insecure";
+
+    /// <summary>Whether the Redis ports are opened. Only an embedded node can do without them.</summary>
+    public bool OpensResp { get; init; } = true;
+
+    /// <summary>Whether the HTTP port is opened.</summary>
+    public bool OpensHttp { get; init; } = true;
+
+    /// <summary>Descriptions of the unprotected listeners that the operator has allowed outside loopback.</summary>
+    public IReadOnlyList<string> Exposed { get; private init; } = [];
+
+    /// <summary>Reads the settings and records errors in the reader. The result is valid only if there are none.</summary>
+    public static ListenerSettings Read(SettingsReader reader)
+    {
+        const string respListener = $"{Section}.resp", httpApi = $"{Section}.http";
+        var resp = new RespListenerSettings(
+            Endpoint(reader, respListener), reader.Int($"{respListener}.max-connections", 1, 1_000_000),
+            reader.Text($"{respListener}.password"))
+        {
+            Public = Public(reader, respListener),
+            Bucket = Bucket(reader, $"{respListener}.bucket"),
+        };
+        resp = WithClusterPort(reader, resp);
+        var http = new HttpListenerSettings(Endpoint(reader, httpApi), reader.Text($"{httpApi}.password"))
+        {
+            Public = Public(reader, httpApi),
+        };
+        var isInsecure = reader.Flag(Escape);
+        var exposed = new List<string>();
+        foreach (var (section, endpoint, password) in ((string, IPEndPoint, string)[])
+                 [(respListener, resp.Endpoint, resp.Password), (httpApi, http.Endpoint, http.Password)])
+        {
+            if (IPAddress.IsLoopback(endpoint.Address) || Missing(reader, section, password) is not { Length: > 0 } missing)
+                continue;
+            if (isInsecure) exposed.Add($"{section} ({endpoint}): {missing}");
+            else
+                reader.Mistake($"{section}.host",
+                    $"{endpoint.Address} is not loopback, and this port has {missing}. Set that, or use 127.0.0.1 or ::1. "
+                    + $"If a firewall or a private network keeps others out, you can set {Escape} = on");
+        }
+        // The console's endpoint is in the section that every console host reads.
+        var console = reader.Flag($"{Section}.console.enabled") ? Endpoint(reader, ConsoleHost) : null;
+        if (console is not null && !IPAddress.IsLoopback(console.Address))
+        {
+            if (isInsecure) exposed.Add($"{ConsoleHost} ({console}): no TLS. The console does not support it");
+            else
+                reader.Mistake($"{ConsoleHost}.host",
+                    $"{console.Address} is not loopback, and the console has no TLS. "
+                    + "Use 127.0.0.1 or ::1, and connect with ssh or from inside the container. "
+                    + $"If a firewall or a private network keeps others out, you can set {Escape} = on");
+        }
+        List<(string, IPEndPoint)> ports = [($"{respListener}.port", resp.Endpoint), ($"{httpApi}.port", http.Endpoint)];
+        if (resp.Cluster is { } cluster) ports.Add(($"{respListener}.cluster.port", cluster));
+        CheckPorts(reader, ports);
+        return new ListenerSettings(resp, http, console) { Exposed = exposed };
+    }
+
+    /// <summary>
+    /// Adds the cluster port, which shares the Redis port's host, password and TLS, and so needs no security check.
+    /// </summary>
+    private static RespListenerSettings WithClusterPort(SettingsReader reader, RespListenerSettings resp)
+    {
+        const string section = $"{Section}.resp.cluster";
+        var (port, outside) = (reader.Int($"{section}.port", 0, IPEndPoint.MaxPort), Public(reader, section));
+        return reader.Flag($"{section}.enabled")
+            ? resp with
+            {
+                Cluster = new IPEndPoint(resp.Endpoint.Address, port),
+                ClusterPublic = outside with { Host = outside.Host ?? resp.Public.Host },
+            }
+            : resp;
+    }
+
+    /// <summary>Rejects conflicting endpoints. The console is not checked: after a conflict, the node runs without it.</summary>
+    private static void CheckPorts(SettingsReader reader, List<(string Path, IPEndPoint At)> listeners)
+    {
+        const string remoting = "akka.remote.dot-netty.tcp";
+        foreach (var (place, (path, listener)) in listeners.Index())
+        {
+            foreach (var other in listeners.Take(place)
+                .Where(other => reader.AreGood(other.Path, path) && Meet(other.At, listener)))
+                reader.Mistake(path, $"{listener.Port} is also {other.Path}. Give each its own port");
+        }
+        if (!ushort.TryParse(
+            reader.OfTheRuntime($"{remoting}.port"), NumberStyles.None, CultureInfo.InvariantCulture, out var port))
+            return;
+        // Other host names are resolved only when remoting starts.
+        var host = reader.OfTheRuntime($"{remoting}.hostname") is { Length: > 0 } given ? given : "0.0.0.0";
+        if (!IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address)) return;
+        var nodes = new IPEndPoint(address, port);
+        foreach (var (path, listener) in listeners)
+            if (reader.AreGood(path) && Meet(listener, nodes))
+                reader.Mistake(path, $"{port} is also {remoting}.port. Give each its own port");
+    }
+
+    private static bool Meet(IPEndPoint one, IPEndPoint other) =>
+        one.Port != 0 && one.Port == other.Port
+        && (one.Address.Equals(other.Address) || IsEvery(one.Address) || IsEvery(other.Address));
+
+    private static bool IsEvery(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+
+    /// <summary>
+    /// Describes the protection that a listener lacks for use outside loopback, and the settings for it; empty if none.
+    /// </summary>
+    private static string Missing(SettingsReader reader, string section, string password)
+    {
+        var missing = new List<string>();
+        if (!TlsSettings.IsWanted(reader)) missing.Add("no TLS (kv-store.tls.certificate, key and ca)");
+        if (password.Length == 0 && !TlsSettings.AsksClientsIn(reader))
+            missing.Add($"no authentication ({section}.password, or kv-store.tls.client-certificates = required)");
+        return string.Join(" and ", missing);
+    }
+
+    private static BucketName Bucket(SettingsReader reader, string path)
+    {
+        if (BucketName.TryCreate(reader.Text(path), out var bucket, out var wrong)) return bucket;
+        if (reader.AreGood(path)) reader.Mistake(path, wrong.TrimEnd('.'));
+        return BucketName.Default;
+    }
+
+    private static PublicAddress Public(SettingsReader reader, string section)
+    {
+        var text = reader.Text($"{section}.public-address");
+        if (PublicAddress.TryParse(text, out var address)) return address;
+        reader.Mistake(
+            $"{section}.public-address",
+            $"'{text}' is not of the form HOST or HOST:PORT, as clients reach this port from outside");
+        return PublicAddress.None;
+    }
+
+    private static IPEndPoint Endpoint(SettingsReader reader, string section)
+    {
+        var host = reader.Text($"{section}.host");
+        var port = reader.Int($"{section}.port", 0, IPEndPoint.MaxPort);
+        if (!IPAddress.TryParse(host, out var address)) reader.Mistake($"{section}.host", $"'{host}' is not an IP address");
+        return new IPEndPoint(address ?? IPAddress.Loopback, port);
+    }
+}
+
+/// <summary>Section <c>kv-store.listeners.resp</c>.</summary>
+internal sealed record RespListenerSettings(IPEndPoint Endpoint, int MaxConnections, string Password)
+{
+    /// <summary>The endpoint for Redis Cluster clients; null if the cluster port is disabled.</summary>
+    public IPEndPoint? Cluster { get; init; }
+
+    /// <summary>The cluster port's external address.</summary>
+    public PublicAddress ClusterPublic { get; init; } = PublicAddress.None;
+
+    /// <summary>The initial bucket of each connection.</summary>
+    public BucketName Bucket { get; init; } = BucketName.Default;
+
+    /// <summary>The Redis port's external address.</summary>
+    public PublicAddress Public { get; init; } = PublicAddress.None;
+}
+
+/// <summary>Section <c>kv-store.listeners.http</c>.</summary>
+internal sealed record HttpListenerSettings(IPEndPoint Endpoint, string Password)
+{
+    /// <summary>The HTTP port's external address.</summary>
+    public PublicAddress Public { get; init; } = PublicAddress.None;
+}

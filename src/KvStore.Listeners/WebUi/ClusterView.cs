@@ -1,0 +1,113 @@
+using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node;
+using KvStore.Node.Health;
+using KvStore.Listeners.WebUi.Playing;
+using Microsoft.AspNetCore.Http;
+using static KvStore.Wire.ReportProtocol;
+
+namespace KvStore.Listeners.WebUi;
+
+/// <summary>This node's view of the whole cluster in one response, which the web UI polls every second. Thread-safe.</summary>
+internal sealed class ClusterView
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    private readonly KvNode _node;
+    private readonly Playground? _playground;
+    private readonly ReportCache _reports;
+
+    public ClusterView(KvNode node, Playground? playground) =>
+        (_node, _playground, _reports) = (node, playground, new ReportCache(Ask, TimeProvider.System));
+
+    /// <param name="epoch">The cluster and epoch of the ring that the web UI has. An unchanged ring is not sent again.</param>
+    /// <param name="focus">The node whose heartbeats are shown. Those of all members would grow quadratically.</param>
+    public async Task<IResult> Show(string? epoch, string? focus)
+    {
+        var looked = NodeId.TryParse(focus ?? "", out var id) ? id : _node.Settings.Id;
+        await _reports.Refresh(_node.Ring.Members.Select(member => member.Id), looked);
+        var ring = _node.Ring;
+        return WebUiResponses.Of(new
+        {
+            self = _node.Settings.Id,
+            version = Release.Version,
+            ring = epoch == $"{ring.Cluster}/{ring.Epoch}" ? null : Shown(ring),
+            nodes = ring.Members.Select(member => Shown(member.Id, member.Id == looked)),
+            playground = _playground?.Show(member => _node.IsReachable(member) && !_reports.Of(member).IsSilent),
+        });
+    }
+
+    public async Task<IResult> OwnReport() => WebUiResponses.Of(await ReportOf(_node.Supervisor));
+
+    private object Shown(NodeId member, bool withHeartbeats)
+    {
+        var (report, silent) = _reports.Of(member);
+        return new
+        {
+            reachable = _node.IsReachable(member),
+            silent,
+            slow = _node.ReportedSlowReasonOf(member)?.Describe() ?? "",
+            http = _node.DescriptionOf(member)?.Http ?? "",
+            report = report is Report whole && !withHeartbeats ? whole with { Heartbeats = [] } : report,
+        };
+    }
+
+    private static object Shown(Ring ring)
+    {
+        var places = ring.Members.Index().ToDictionary(member => member.Item.Id, member => member.Index);
+        var lists = ring.Partitions.Select(partition => ring.PreferenceList(partition, ring.Replicas)).ToList();
+        var quorum = ring.InForce(ring.Buckets.Find(BucketName.Default)!.Quorum);
+        return new
+        {
+            cluster = ring.Cluster.ToString(),
+            epoch = ring.Epoch,
+            replicas = ring.Replicas,
+            changing = ring.IsChanging,
+            quorum = new { quorum.N, quorum.R, quorum.W },
+            members = ring.Members.Select(
+                member => new { member.Id, member.Address, member.Rack, status = member.Status.ToString().ToLowerInvariant() }),
+            buckets = ring.Buckets.Definitions.Select(
+                bucket => new { name = bucket.Name.Value, strong = bucket.IsStrong, spare = SpareCopies(ring, bucket) }),
+            databases = Databases.Names.Except(ring.Buckets.Definitions.Select(bucket => bucket.Name))
+                .Where(name => ring.Buckets.Find(name) is not null).Select(name => name.Value),
+            owners = lists.Select(list => list.Primaries.Select(primary => places[primary])),
+            moves = lists.Where(list => list.IsMoving || ring.PhaseOf(list.Partition) == MovePhase.Waiting).Select(list => new
+            {
+                partition = list.Partition.Value,
+                begun = list.IsMoving,
+                from = list.OldPrimaries.Select(primary => places[primary]),
+                to = ring.NextPrimaries(list.Partition).Select(primary => places[primary]),
+            }),
+            moved = ring.Phases.Count(phase => phase == MovePhase.Done),
+        };
+    }
+
+    /// <summary>Returns the number of a key's primaries that can be down while reads and writes still succeed.</summary>
+    private static int SpareCopies(Ring ring, BucketDefinition bucket)
+    {
+        var quorum = ring.InForce(bucket.IsStrong ? Quorum.OfMajorities(ring.CopiesOf(bucket)) : bucket.Quorum);
+        return bucket.IsStrong ? (quorum.N - 1) / 2 : quorum.N - Math.Max(quorum.R, quorum.W);
+    }
+
+    private async Task<object?> Ask(NodeId member)
+    {
+        try
+        {
+            if (member == _node.Settings.Id) return await ReportOf(_node.Supervisor);
+            if (!_node.IsReachable(member))
+                return _playground is null ? null : await _playground.ReportAcrossNetworkPartition(member);
+            return _node.DescriptionOf(member) is null ? null : await ReportOf(_node.ReplicasOf(member));
+        }
+        catch (AskTimeoutException silence)
+        {
+            throw new TimeoutException(silence.Message, silence);
+        }
+    }
+
+    /// <summary>Requests a report. Returns null for any other reply, such as that of an overloaded link.</summary>
+    private async Task<Report?> ReportOf(IActorRef asked) =>
+        asked.IsNobody() ? null : (await asked.Ask<object>(new AskReport(_node.Settings.Id), Timeout) as Reported)?.Report;
+}

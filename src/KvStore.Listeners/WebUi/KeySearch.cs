@@ -1,0 +1,51 @@
+using System.Diagnostics;
+using System.Globalization;
+using KvStore.Commands;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Listeners.Http;
+using KvStore.Listeners.Keys;
+using Microsoft.AspNetCore.Http;
+
+namespace KvStore.Listeners.WebUi;
+
+/// <summary>
+/// Searches a bucket for keys that match a pattern. Returns some of them in hexadecimal, with a cursor. One request searches for
+/// at most a second.
+/// </summary>
+internal static class KeySearch
+{
+    private const int Enough = 50, MaxPattern = 256;
+    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
+
+    public static async Task<IResult> Find(KeySpaces spaces, HttpRequest request)
+    {
+        var pattern = QueryBytes.Find(request.QueryString, "match") ?? [];
+        if (pattern.Length > MaxPattern) return Wrong($"A pattern has at most {MaxPattern} bytes.");
+        if (!BucketName.TryCreate(request.Query["bucket"].ToString(), out var bucket, out var wrong)) return Wrong(wrong);
+        if (!ulong.TryParse(request.Query["from"], NumberStyles.None, CultureInfo.InvariantCulture, out var from)
+            || from > ScanPosition.MaxValue)
+            return Wrong("The parameter from must be 0, or the 'next' value of the previous response.");
+
+        var (listing, keys, began) = (new KeyListing(spaces), new List<string>(), Stopwatch.GetTimestamp());
+        ScanPosition? next = new ScanPosition(from);
+        while (next is { } position && keys.Count < Enough && Stopwatch.GetElapsedTime(began) < Longest)
+        {
+            var listed = await listing.Page(
+                bucket, position, pattern.Length == 0 ? Enough : 10 * Enough, request.HttpContext.RequestAborted);
+            if (!listed.TryGet(out var page, out var problem)) return ValueResponses.Of(problem);
+            keys.AddRange(page.Keys.Where(key => pattern.Length == 0 || GlobPattern.Matches(pattern, key.Span))
+                .Select(key => Convert.ToHexStringLower(key.Span)));
+            next = page.Next;
+        }
+        return WebUiResponses.Of(new
+        {
+            keys,
+            next = next?.ToString(),
+            searched = (double)(next?.Value ?? ScanPosition.MaxValue) / ScanPosition.MaxValue,
+        });
+    }
+
+    private static IResult Wrong(string why) =>
+        WebUiResponses.Refused(StatusCodes.Status400BadRequest, $"{why} Nothing was done.");
+}

@@ -1,0 +1,151 @@
+using System.Diagnostics;
+using System.Text.Json;
+using KvStore.Core.Identity;
+using KvStore.Node;
+using Microsoft.AspNetCore.Http;
+
+namespace KvStore.Listeners.WebUi.Playing;
+
+/// <summary>
+/// Injects faults into a cluster started by kv up. Thread-safe.
+/// <para>Invariants: (1) every request first checks that this process is in cluster.json; (2) this process sends no signals: it
+/// runs <c>kv play</c> with an action from a fixed list and a node number from that file; (3) it never stops, freezes or stalls
+/// itself, because its web UI must be able to undo that.</para>
+/// </summary>
+internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, string password) : IDisposable
+{
+    private readonly PartitionEnforcer _partitionEnforcer = new(node, folder);
+    private readonly Lazy<PlaygroundEndpoints> _endpoints = new(
+        () => new PlaygroundEndpoints(hasTls ? Path.Combine(folder.Location, "tls", "ca.pem") : null, password));
+    private int _isActing;
+
+    public static IResult Absent => WebUiResponses.Refused(
+        StatusCodes.Status403Forbidden,
+        "This node has no playground. Nothing was changed. Use kv up to start a cluster with a playground.");
+
+    private IReadOnlyList<PlayNode>? Nodes => folder.NodesAround(node.Settings.Id);
+
+    /// <param name="answers">Whether a node is known to be running, which saves a query to the kernel.</param>
+    public object? Show(Func<NodeId, bool> answers)
+    {
+        var apart = folder.ReadNetworkPartition();
+        return Nodes?.Select(other => new
+        {
+            id = other.Id,
+            number = other.Index,
+            process = answers(other.Member()) ? PlayNode.Running : StateOf(other),
+            apart = apart.Contains(other.Index),
+            stalls = folder.IsStalling(other.Member()),
+            slowDisk = folder.HasSlowDisk(other.Member()),
+        });
+    }
+
+    public async Task<object?> ReportAcrossNetworkPartition(NodeId member) =>
+        _partitionEnforcer.IsAcross(member) && Nodes?.FirstOrDefault(other => other.Member() == member) is { } across
+        && StateOf(across) == PlayNode.Running
+            ? await _endpoints.Value.Ask(across, HttpMethod.Get, "page/api/report")
+            : null;
+
+    /// <summary>Reads, writes or explains a key through another node.</summary>
+    public async Task<IResult> Pass(HttpRequest request)
+    {
+        if (Nodes is not { } nodes) return Absent;
+        if (Find(nodes, request.RouteValues["node"] as string) is not { } other) return NoSuchNode();
+        if (request.RouteValues["path"] is not string path || path is not ("v1/keys" or "v1/explain")) return Results.NotFound();
+        return StateOf(other) == PlayNode.Running
+            ? await _endpoints.Value.Pass(other, path, request)
+            : NotNow($"Node {other.Index} is not running. Nothing was changed. Choose another node.");
+    }
+
+    public async Task<IResult> Do(HttpRequest request)
+    {
+        if (Nodes is not { } nodes) return Absent;
+        var action = request.RouteValues["action"] as string;
+        if (action == "look")
+        {
+            _partitionEnforcer.Look();
+            return WebUiResponses.Done("");
+        }
+        var named = request.Query["node"].Select(number => Find(nodes, number)).ToList();
+        if (Interlocked.Exchange(ref _isActing, 1) == 1)
+            return NotNow("The playground is busy with the last step. Nothing was changed. Try again.");
+        try
+        {
+            return action switch
+            {
+                "heal" => await Split(nodes, []),
+                "split" => named.Count == 0 || named.Contains(null)
+                    ? NoSuchNode()
+                    : await Split(nodes, [.. named.Select(other => other!.Index).Distinct()]),
+                "stop" or "start" or "freeze" or "thaw" or "slow" or "slow-disk" or "speed-up" or "join" =>
+                    named is [{ } other] ? await Play(action, other) : NoSuchNode(),
+                _ => Results.NotFound(),
+            };
+        }
+        catch (Exception problem)
+            when (problem is IOException or UnauthorizedAccessException or JsonException or System.ComponentModel.Win32Exception)
+        {
+            return WebUiResponses.Unknown(
+                $"The step failed: {problem.Message} It may be partly applied. kv down and kv up start the cluster afresh.");
+        }
+        finally
+        {
+            Volatile.Write(ref _isActing, 0);
+        }
+    }
+
+    public void Dispose()
+    {
+        _partitionEnforcer.Dispose();
+        if (_endpoints.IsValueCreated) _endpoints.Value.Dispose();
+    }
+
+    private async Task<IResult> Split(IReadOnlyList<PlayNode> nodes, int[] apart)
+    {
+        if (apart.Length == nodes.Count)
+            return NotNow("A network partition needs nodes on both sides. Nothing was changed. Leave one node out.");
+        if (apart.Length == 0) folder.HealNetworkPartition();
+        else folder.WriteNetworkPartition(apart);
+        _partitionEnforcer.Look();
+        await Task.WhenAll(
+            nodes.Where(other => other.Pid != Environment.ProcessId && StateOf(other) == PlayNode.Running).Select(HaveLook));
+        return WebUiResponses.Done(
+            apart.Length == 0 ? "The network partition is healed. The nodes are reconnecting." : "The network is partitioned.");
+    }
+
+    private Task HaveLook(PlayNode other) => _endpoints.Value.Ask(other, HttpMethod.Post, "page/api/playground/look");
+
+    private async Task<IResult> Play(string action, PlayNode other)
+    {
+        if (action is "stop" or "freeze" or "slow" && other.Pid == Environment.ProcessId)
+            return NotNow($"Node {other.Index} serves this page. Nothing was changed. Do it on the page of another node.");
+        var start = new ProcessStartInfo(
+            Environment.ProcessPath!, [folder.Kv, "play", action, $"{other.Index}", "--data", folder.Location, "--json"])
+        {
+            RedirectStandardOutput = true,
+            Environment = { ["KV_PASSWORD"] = password },
+        };
+        // Requests run on the socket event threads, which a fork would block.
+        using var kv = await Task.Run(() => Process.Start(start)!);
+        var said = JsonSerializer.Deserialize<JsonElement>(await kv.StandardOutput.ReadToEndAsync()).GetProperty("message")
+            .GetString()!;
+        await kv.WaitForExitAsync();
+        if (kv.ExitCode == 0 && action == "thaw") await HaveLook(other);
+        var sentence = $"{char.ToUpperInvariant(said[0])}{said[1..].TrimEnd('.')}.";
+        return kv.ExitCode == 0 ? WebUiResponses.Done(sentence) : NotNow(sentence);
+    }
+
+    /// <summary>A node that keeps stalling counts as running, even at a moment when it is suspended.</summary>
+    private string StateOf(PlayNode other) =>
+        other.State() is var state && state == PlayNode.Frozen && folder.IsStalling(other.Member()) ? PlayNode.Running : state;
+
+    private static PlayNode? Find(IReadOnlyList<PlayNode> nodes, string? number) =>
+        nodes.FirstOrDefault(other => $"{other.Index}" == number);
+
+    private static IResult NoSuchNode() =>
+        WebUiResponses.Refused(
+            StatusCodes.Status400BadRequest,
+            "This cluster has no such node. Nothing was changed. Use a node number from kv status.");
+
+    private static IResult NotNow(string why) => WebUiResponses.Refused(StatusCodes.Status409Conflict, why);
+}
