@@ -1,0 +1,18 @@
+using Akka.Configuration;
+
+namespace KvStore.Persistence;
+
+/// <summary>The configuration of KvStore's journal, snapshot store and read journal.</summary>
+public static class KvPersistence
+{
+    /// <summary>The journal's plugin id.</summary>
+    public const string JournalId = "akka.persistence.journal.kvstore";
+
+    /// <summary>The snapshot store's plugin id.</summary>
+    public const string SnapshotStoreId = "akka.persistence.snapshot-store.kvstore";
+
+    private static readonly Config Defaults = ConfigurationFactory.FromResource("persistence.conf", typeof(KvPersistence).Assembly);
+
+    /// <summary>Returns the fallback configuration, which also makes these the actor system's default plugins.</summary>
+    public static Config DefaultConfig() => Defaults;
+}

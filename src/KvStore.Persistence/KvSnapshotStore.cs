@@ -1,0 +1,135 @@
+using System.Collections.Concurrent;
+using Akka.Configuration;
+using Akka.Persistence;
+using Akka.Persistence.Snapshot;
+using KvStore.Client;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using KvStore.Core.SortedRows;
+using KvStore.Persistence.Storage;
+using KvStore.Transport;
+
+namespace KvStore.Persistence;
+
+/// <summary>
+/// The snapshot store plugin. Akka.Persistence creates it from its configuration. The operations on one persistence id run in the
+/// order of their arrival.
+/// </summary>
+internal sealed class KvSnapshotStore(Config config) : SnapshotStore
+{
+    private readonly JournalStore _store = JournalStore.Of(Context.System, config.GetString("write-plugin"));
+    private readonly ConcurrentDictionary<string, Task> _lastOperations = [];
+    private readonly ConcurrentDictionary<SnapshotMetadata, bool> _failedSaves = [];
+
+    protected override Task<SelectedSnapshot?> LoadAsync(
+        string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
+        InOrder(persistenceId, async (journal, id) =>
+        {
+            while (FindSnapshot.ReadReply(await journal.Send(new FindSnapshot(journal.SliceOf(id), id, Of(criteria)))) is var (header, first))
+            {
+                // A missing part means that another system has just deleted or replaced the snapshot.
+                if (await ReadParts(journal, id, header, first) is not { } bytes) continue;
+                var metadata = new SnapshotMetadata(
+                    persistenceId, header.SequenceNr, new DateTime(header.Timestamp, DateTimeKind.Utc));
+                return new SelectedSnapshot(metadata, _store.Serializer.ToSnapshot(bytes));
+            }
+            return null;
+        });
+
+    protected override async Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // Serialized at once, because the actor may go on to change its state.
+            var bytes = _store.Serializer.OfSnapshot(snapshot);
+            await InOrder(metadata.PersistenceId, (journal, id) => Upload(journal, id, metadata, bytes)).ConfigureAwait(false);
+        }
+        catch
+        {
+            _failedSaves[metadata] = true;
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Akka.Persistence also calls this after a failed save. That must not delete an earlier snapshot with the same sequence number,
+    /// whose events may be gone.
+    /// </summary>
+    protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
+    {
+        var (number, time) = (Math.Max(0, metadata.SequenceNr), metadata.Timestamp.Ticks);
+        return Delete(
+            metadata.PersistenceId,
+            _failedSaves.TryRemove(metadata, out _)
+                ? new SnapshotCriteria(number, number, time, time)
+                : new SnapshotCriteria(number, number, 0, time == 0 ? DateTime.MaxValue.Ticks : time));
+    }
+
+    protected override Task DeleteAsync(
+        string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
+        Delete(persistenceId, Of(criteria));
+
+    /// <summary>A negative upper bound selects nothing.</summary>
+    private static SnapshotCriteria Of(SnapshotSelectionCriteria criteria) => criteria.MaxSequenceNr < 0
+        ? new SnapshotCriteria(MinSequenceNr: 1, MaxSequenceNr: 0, 0, 0)
+        : new SnapshotCriteria(
+            Math.Max(0, criteria.MinSequenceNr), criteria.MaxSequenceNr, criteria.MinTimestamp?.Ticks ?? 0,
+            criteria.MaxTimeStamp.Ticks);
+
+    private Task<bool> Delete(string persistenceId, SnapshotCriteria criteria) => InOrder(persistenceId, async (journal, id) =>
+    {
+        while (RemoveSnapshots.ReadReply(await journal.Send(new RemoveSnapshots(journal.SliceOf(id), id, criteria))))
+        {
+        }
+        return true;
+    });
+
+    private async Task<bool> Upload(OpenJournal journal, Key id, SnapshotMetadata metadata, ReadOnlyMemory<byte> bytes)
+    {
+        const int size = SnapshotHeader.PartBytes;
+        var header = new SnapshotHeader(metadata.SequenceNr, metadata.Timestamp.Ticks, _store.NextId(), (bytes.Length - 1) / size + 1);
+        ArgumentOutOfRangeException.ThrowIfNegative(metadata.SequenceNr);
+        if (header.Parts > SnapshotHeader.MaxParts)
+            throw new ArgumentException(
+                $"The snapshot has {bytes.Length} bytes, and the limit is {SnapshotHeader.MaxParts} MiB. Nothing was stored.");
+        for (var part = 0; part < header.Parts; part++)
+        {
+            var request = new PutSnapshotPart(journal.SliceOf(id), id, header, part, bytes.Slice(part * size, Math.Min(size, bytes.Length - part * size)));
+            if (!PutSnapshotPart.ReadReply(await journal.Send(request)))
+                throw new KvException(
+                    $"Another actor is saving or deleting a snapshot of {id}. This one was not stored. "
+                    + "Check that only one actor has this id.");
+        }
+        return true;
+    }
+
+    private static async Task<ReadOnlyMemory<byte>?> ReadParts(OpenJournal journal, Key id, SnapshotHeader header, ReadOnlyMemory<byte> first)
+    {
+        if (header.Parts == 1) return first;
+        var (bytes, length) = (new byte[header.Parts * SnapshotHeader.PartBytes], first.Length);
+        first.CopyTo(bytes);
+        for (var part = 1; part < header.Parts; part++)
+        {
+            var request = new GetRows(journal.SliceOf(id), [JournalKeys.SnapshotPart(id, header.Upload, part)]);
+            if (GetRows.ReadReply(await journal.Send(request))[0] is not { } next) return null;
+            next.CopyTo(bytes, length);
+            length += next.Length;
+        }
+        return bytes.AsMemory(0, length);
+    }
+
+    /// <summary>Called only on the actor's thread.</summary>
+    private Task<T> InOrder<T>(string persistenceId, Func<OpenJournal, Key, Task<T>> operation)
+    {
+        var previous = _lastOperations.GetValueOrDefault(persistenceId, Task.CompletedTask);
+        var task = CallerContext.Without(async () =>
+        {
+            await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var id = JournalStore.NameOf(persistenceId, "persistence id");
+            return await operation(await _store.Open(), id);
+        });
+        _lastOperations[persistenceId] = task;
+        _ = task.ContinueWith(done => _lastOperations.TryRemove(KeyValuePair.Create(persistenceId, (Task)done)), TaskScheduler.Default);
+        return task;
+    }
+}

@@ -1,0 +1,109 @@
+using Akka.Persistence.Query;
+using KvStore.Client;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using KvStore.Core.SortedRows;
+using KvStore.Persistence.Storage;
+
+namespace KvStore.Persistence.Query;
+
+/// <summary>Reads an index in the order of its offsets, and fetches its events from their slices.</summary>
+internal sealed class IndexCursor(OpenJournal journal, Key index, Offset? start, bool isLive) : ICursor
+{
+    private const int PageChunks = 512, PageEvents = 2048, PageBytes = 4 << 20;
+
+    private static readonly byte[] AfterChunks = [JournalKeys.ChunkArea + 1];
+
+    private readonly BucketKey _index = new(journal.Store.Bucket, index);
+    private readonly Queue<(int Slice, IndexEntry Entry)> _unfetched = new();
+
+    /// <summary>The offset up to which the index has been read; null before the first read.</summary>
+    private long? _position;
+
+    /// <summary>The last offset of a current query.</summary>
+    private long _end = long.MaxValue;
+
+    public bool IsAtEnd => _position >= _end && _unfetched.Count == 0;
+
+    public async Task<List<FoundEvent>> Next()
+    {
+        _position ??= await Begin();
+        if (_unfetched.Count == 0) await ReadIndex(_position.Value);
+        var (page, bytes) = (new List<(int Slice, IndexEntry Entry)>(), 0L);
+        while (page.Count < PageEvents && bytes < PageBytes && _unfetched.TryDequeue(out var next))
+        {
+            page.Add(next);
+            bytes += next.Entry.Bytes;
+        }
+        if (index == JournalKeys.PersistenceIds)
+            return page.ConvertAll(listed => new FoundEvent(listed.Entry.Offset, listed.Entry.Id, default));
+        var fetched = await Task.WhenAll(
+            page.GroupBy(listed => listed.Slice, listed => listed.Entry).Select(entries => Fetch(entries.Key, [.. entries])));
+        return [.. fetched.SelectMany(events => events).OrderBy(found => found.Offset)];
+    }
+
+    private static List<(int Slice, IndexEntry Entry)> EntriesOf(Core.Rows.Row row)
+    {
+        var chunk = IndexChunk.Decode(row.Value, JournalKeys.NumberOf(row.Key));
+        return chunk.Entries.ConvertAll(entry => (chunk.Slice, entry));
+    }
+
+    /// <summary>Returns the offset after which the query begins.</summary>
+    private async Task<long> Begin()
+    {
+        if (index == JournalKeys.AllEvents && !journal.Layout.IndexesAll)
+            throw new KvException(
+                $"The journal in bucket '{_index.Bucket}' was created with all-events = off, so it has no such query. Query by tag.");
+        // A write is confirmed without its index entries if the index is slow.
+        if (!isLive || start is FromEnd)
+            await Task.WhenAll(
+                Enumerable.Range(0, journal.Layout.Slices).Select(slice => journal.Send(new AwaitOutbox(journal.Slice(slice), index))));
+        return start is FromEnd last ? await Before(last.Count) : Math.Clamp((start as Sequence)?.Value ?? 0, 0, long.MaxValue - 1);
+    }
+
+    /// <summary>Returns the offset that a number of entries follow. Deleted events have left holes, so it has to count.</summary>
+    private async Task<long> Before(int count)
+    {
+        var request = new ReadRange(_index, JournalKeys.Chunk(0), AfterChunks, Descending: true, Math.Min(count, PageChunks));
+        while (true)
+        {
+            var page = ReadRange.ReadReply(await journal.Send(request));
+            foreach (var entries in page.Rows.Select(EntriesOf))
+            {
+                if (count <= entries.Count) return entries[^count].Entry.Offset - 1;
+                count -= entries.Count;
+            }
+            if (!page.HasMore) return 0;
+            request = request with { To = page.Rows[^1].Key };
+        }
+    }
+
+    private async Task ReadIndex(long after)
+    {
+        var readAt = journal.Client.Now;
+        var page = ReadRange.ReadReply(await journal.Send(
+            new ReadRange(_index, JournalKeys.Chunk(after + 1), AfterChunks, Descending: false, PageChunks)
+            {
+                Counter = JournalKeys.Counter,
+                Waits = isLive,
+            }));
+        var lastOffset = JournalKeys.ReadCounter(page.Counter);
+        if (!isLive) _end = Math.Min(_end, lastOffset);
+        foreach (var listed in page.Rows.SelectMany(EntriesOf))
+        {
+            if (listed.Entry.Offset > after && listed.Entry.Offset <= _end) _unfetched.Enqueue(listed);
+        }
+        _position = Math.Max(after, page.HasMore ? JournalKeys.NumberOf(page.Rows[^1].Key) : lastOffset);
+        if (isLive && _position == after) await ICursor.Rest(journal.Client, readAt);
+    }
+
+    /// <summary>An entry without an event belongs to one that has just been deleted.</summary>
+    private async Task<IEnumerable<FoundEvent>> Fetch(int slice, IndexEntry[] entries)
+    {
+        var request = new GetRows(journal.Slice(slice), Array.ConvertAll(entries, entry => JournalKeys.Event(entry.Id, entry.SequenceNr)));
+        return entries.Zip(GetRows.ReadReply(await journal.Send(request)))
+            .Where(pair => pair.Second is not null)
+            .Select(pair => new FoundEvent(
+                pair.First.Offset, pair.First.Id, JournalEvent.Decode(pair.First.SequenceNr, pair.Second, out _)));
+    }
+}

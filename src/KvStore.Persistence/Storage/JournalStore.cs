@@ -1,0 +1,159 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Akka.Actor;
+using Akka.Configuration;
+using KvStore.Client;
+using KvStore.Client.Connection;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using KvStore.Core.Placement;
+using KvStore.Core.SortedRows;
+using KvStore.Transport;
+
+namespace KvStore.Persistence.Storage;
+
+/// <summary>
+/// An actor system's connection to one journal, which its three plugins share. It creates the journal at the first use.
+/// Thread-safe.
+/// </summary>
+internal sealed class JournalStore
+{
+    public static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    private readonly JournalLayout _wanted;
+    private readonly Lock _gate = new();
+    private readonly ulong _source;
+    private Task<OpenJournal>? _opening;
+    private ulong _ids;
+
+    private JournalStore(ActorSystem system, string pluginId)
+    {
+        var config = (system.Settings.Config.GetConfig(pluginId) ?? throw new ConfigurationException(
+                $"There is no journal {pluginId}. Add KvPersistence.DefaultConfig() as a fallback to the configuration."))
+            .WithFallback(KvPersistence.DefaultConfig().GetConfig(KvPersistence.JournalId));
+        _wanted = new JournalLayout(config.GetInt("slices"), config.GetBoolean("all-events"));
+        Timeout = config.GetTimeSpan("timeout");
+        if (!JournalLayout.IsSliceCount(_wanted.Slices) || Timeout <= TimeSpan.Zero)
+            throw new ConfigurationException(
+                $"{pluginId}: slices must be a power of two up to {JournalLayout.Shards}, and timeout must be above zero.");
+        Bucket = BucketName.TryCreate(config.GetString("bucket"), out var bucket, out var problem)
+            ? bucket
+            : throw new ConfigurationException($"{pluginId}.bucket: {problem}");
+        Client = SharedClients.Of(system).For(config);
+        Serializer = new PayloadSerializer(system, config.GetString("serializer") is { Length: > 0 } name ? name : null);
+        _source = Client.NextRandom();
+    }
+
+    public KvClient Client { get; }
+
+    public BucketName Bucket { get; }
+
+    public TimeSpan Timeout { get; }
+
+    public PayloadSerializer Serializer { get; }
+
+    /// <exception cref="ConfigurationException">The plugin's settings are invalid.</exception>
+    public static JournalStore Of(ActorSystem system, string pluginId) => system.WithExtension<Stores, Provider>().ById
+        .GetOrAdd(pluginId, _ => new Lazy<JournalStore>(() => new JournalStore(system, pluginId))).Value;
+
+    /// <summary>Returns the stored form of a persistence id or a tag.</summary>
+    /// <exception cref="ArgumentException">It is empty, too long, or not valid Unicode.</exception>
+    public static Key NameOf(string? text, string what) =>
+        StrictUtf8.GetBytes(text ?? "") is { Length: > 0 and <= JournalKeys.MaxNameBytes } bytes
+            ? Key.Create(bytes)
+            : throw new ArgumentException(
+                $"A {what} has 1 to {JournalKeys.MaxNameBytes} bytes in UTF-8, and this one has "
+                + $"{StrictUtf8.GetByteCount(text ?? "")}. Nothing was done.");
+
+    public UniqueId NextId() => new(_source, Interlocked.Increment(ref _ids));
+
+    /// <exception cref="KvException">The journal could not be opened. The next call tries again.</exception>
+    public Task<OpenJournal> Open()
+    {
+        lock (_gate)
+        {
+            if (_opening is null or { IsFaulted: true } or { IsCanceled: true })
+                _opening = CallerContext.Without(() => Repeat(TryOpen));
+            return _opening;
+        }
+    }
+
+    /// <summary>Returns why the cluster cannot serve the journal now, or null if it can.</summary>
+    public async Task<string?> FindProblem(CancellationToken cancelled)
+    {
+        try
+        {
+            var journal = await Open().WaitAsync(Client.Options.RequestTimeout, cancelled);
+            var reads = Enumerable.Range(0, journal.Layout.Slices)
+                .Select(slice => Client.Send(new GetRows(journal.Slice(slice), []), cancelled));
+            var failed = Array.FindAll(await Task.WhenAll(reads), outcome => outcome.Status != WriteStatus.Done);
+            return failed.Length == 0 ? null : $"{failed.Length} of {journal.Layout.Slices} slices are unavailable: {failed[0].Problem}";
+        }
+        catch (Exception problem) when (problem is KvException or TimeoutException)
+        {
+            return problem is KvException ? problem.Message : "The journal has not been opened yet: the cluster does not answer.";
+        }
+    }
+
+    /// <summary>Makes the next use read the layout again, because the bucket may have been dropped or emptied.</summary>
+    public void Forget(OpenJournal journal)
+    {
+        lock (_gate)
+        {
+            if (_opening is { IsCompletedSuccessfully: true } opened && opened.Result == journal) _opening = null;
+        }
+    }
+
+    private async Task<OpenJournal> Repeat(Func<Task<OpenJournal>> attempt)
+    {
+        for (var deadline = Client.Now + Timeout; ; await Client.Pause(RetryAfter, CancellationToken.None))
+        {
+            try
+            {
+                return await attempt();
+            }
+            catch (KvException problem) when (problem.Status is WriteStatus.NotDone or WriteStatus.Unknown && Client.Now < deadline)
+            {
+                // The cluster may still be forming.
+            }
+        }
+    }
+
+    private async Task<OpenJournal> TryOpen()
+    {
+        if ((await Client.RequireRing(isFresh: true, CancellationToken.None)).Level < ClusterVersion.V4)
+            throw new KvException(
+                $"The journal needs cluster version {ClusterVersion.V4}. Nothing was done. Finish the upgrade of all nodes.");
+        await Client.EnsureBucketAsync(Bucket.Value, BucketPolicy.Strong);
+        var definition = await Client.FindBucket(Bucket, CancellationToken.None);
+        var keys = Client.Strong(Bucket);
+        var marker = (await keys.GetAsync(JournalLayout.MarkerKey)).EnsureDone();
+        if (marker.Data is null)
+            marker = await keys.CompareAndSetAsync(JournalLayout.MarkerKey, marker.Version, _wanted.Encode());
+        if (marker.Status != StrongStatus.Mismatch) marker.EnsureDone();
+        return JournalLayout.Parse(marker.Data.GetValueOrDefault().Span) switch
+        {
+            null => throw ResultExtensions.Failure(
+                WriteStatus.WrongType,
+                $"The key {JournalLayout.MarkerKey} in bucket '{Bucket}' does not describe a journal of this release: "
+                + $"'{marker.Text}'. Nothing was done. Use another bucket, or the release that wrote it."),
+            { Restoring: var (_, backup) } => throw new KvException(
+                $"The journal in bucket '{Bucket}' is being restored from backup {backup}. Nothing was done. "
+                + "Wait for kv restore, or run it again if it was interrupted."),
+            var layout => new OpenJournal(this, layout, definition?.CreatedAt ?? RingEpoch.None),
+        };
+    }
+
+    internal sealed class Stores : IExtension
+    {
+        public ConcurrentDictionary<string, Lazy<JournalStore>> ById { get; } = [];
+    }
+
+    internal sealed class Provider : ExtensionIdProvider<Stores>
+    {
+        public override Stores CreateExtension(ExtendedActorSystem system) => new();
+    }
+}

@@ -1,0 +1,103 @@
+using KvStore.Client;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using KvStore.Core.SortedRows;
+
+namespace KvStore.Persistence.Storage;
+
+/// <summary>A journal whose layout is known, and the operations on the events of its persistence ids. Thread-safe.</summary>
+internal sealed class OpenJournal
+{
+    private readonly RingEpoch _bucketEpoch;
+    private readonly BucketKey[] _slices;
+    private readonly SliceQueue[] _queues;
+
+    public OpenJournal(JournalStore store, JournalLayout layout, RingEpoch bucketEpoch)
+    {
+        (Store, Layout, _bucketEpoch) = (store, layout, bucketEpoch);
+        _slices = [.. Enumerable.Range(0, layout.Slices).Select(slice => new BucketKey(store.Bucket, JournalKeys.Slice(slice)))];
+        _queues = Array.ConvertAll(_slices, slice => new SliceQueue(this, slice));
+    }
+
+    public JournalStore Store { get; }
+
+    public KvClient Client => Store.Client;
+
+    public JournalLayout Layout { get; }
+
+    public BucketKey Slice(int number) => _slices[number];
+
+    public BucketKey SliceOf(Key id) => _slices[Layout.SliceOf(id.Span)];
+
+    /// <summary>Returns the reply to a request, which is repeated while the cluster does not answer.</summary>
+    /// <exception cref="KvException">There was none by the deadline, which is by default the timeout from now.</exception>
+    public async Task<ReadOnlyMemory<byte>> Send(SortedRequest request, TimeSpan? deadline = null)
+    {
+        var (until, mayBeApplied) = (deadline ?? Client.Now + Store.Timeout, false);
+        request = request with { BucketEpoch = _bucketEpoch };
+        while (true)
+        {
+            var outcome = await Client.Send(request, CancellationToken.None);
+            if (outcome.Status == WriteStatus.Done) return outcome.Raw;
+            mayBeApplied |= outcome.Status == WriteStatus.Unknown;
+            if (outcome.IsRefused) Store.Forget(this);
+            if (outcome.IsRefused || Client.Now >= until)
+                throw ResultExtensions.Failure(
+                    mayBeApplied ? WriteStatus.Unknown : WriteStatus.NotDone,
+                    $"A request to the journal in bucket '{Store.Bucket}' failed{(mayBeApplied ? ", but may have been applied" : "")}. "
+                    + $"Its last attempt ended with: {outcome.Problem}");
+            await Client.Pause(JournalStore.RetryAfter, CancellationToken.None);
+        }
+    }
+
+    /// <summary>Runs an append or a claim, after all earlier ones for its slice. Returns the highest sequence number.</summary>
+    /// <exception cref="KvException">It failed, or its outcome is unknown.</exception>
+    public async Task<long> Run(JournalWrite write)
+    {
+        var (outcome, highest) = await _queues[Layout.SliceOf(write.Id.Span)].Submit(write);
+        if (outcome == AppendOutcome.Done) return highest;
+        // An earlier attempt without a reply may have been stored before the outcome changed.
+        throw ResultExtensions.Failure(WriteStatus.Unknown, outcome == AppendOutcome.IndexBehind
+            ? IndexBehind
+            : $"Another actor has recovered or written persistence id {write.Id}, which is at sequence number {highest}. "
+            + "This actor is stale, and must recover again. Check that only one actor has this id.");
+    }
+
+    /// <summary>Reads a page of the events between two sequence numbers, and the id's highest number.</summary>
+    /// <param name="id">The persistence id.</param>
+    /// <param name="from">The first sequence number.</param>
+    /// <param name="to">The last one.</param>
+    /// <param name="limit">The maximum number of events.</param>
+    /// <param name="waits">Whether to wait a short time for an event if there is none.</param>
+    public async Task<(List<JournalEvent> Events, bool HasMore, long Highest)> Read(
+        Key id, long from, long to, long limit, bool waits = false)
+    {
+        var request = new ReadRange(
+            SliceOf(id), JournalKeys.Event(id, Math.Max(from, 0)), JournalKeys.AfterEvent(id, Math.Max(to, 0)), Descending: false,
+            (int)Math.Min(limit, int.MaxValue))
+        {
+            Counter = JournalKeys.Head(id),
+            Waits = waits,
+        };
+        var page = ReadRange.ReadReply(await Send(request));
+        return (
+            page.Rows.ConvertAll(row => JournalEvent.Decode(JournalKeys.NumberOf(row.Key), row.Value, out _)), page.HasMore,
+            JournalHead.Decode(page.Counter).Highest);
+    }
+
+    /// <summary>Deletes the events up to a sequence number, oldest first.</summary>
+    public async Task Delete(Key id, long to)
+    {
+        var highest = (await Read(id, from: 1, to: 0, limit: 0)).Highest;
+        var request = new DeleteEvents(SliceOf(id), Layout.IndexesAll, id, Math.Clamp(to, 0, highest));
+        for (var outcome = DeleteOutcome.Partial; outcome != DeleteOutcome.Complete;)
+        {
+            outcome = DeleteEvents.ReadReply(await Send(request));
+            if (outcome == DeleteOutcome.IndexBehind) throw ResultExtensions.Failure(WriteStatus.Unknown, IndexBehind);
+        }
+    }
+
+    private string IndexBehind =>
+        $"The journal in bucket '{Store.Bucket}' takes no more changes until its indexes have caught up. "
+        + "Too many nodes of an index are down or slow: kv status lists them.";
+}

@@ -1,0 +1,67 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using KvStore.Core.SortedRows;
+
+namespace KvStore.Persistence.Storage;
+
+/// <summary>
+/// Sends the appends and claims for one slice, with one request in flight. Those that arrive meanwhile share the next request, and
+/// so one round of the log. Thread-safe.
+/// <para>Invariant: writes run in the order of their submission, which is also the order of their ids.</para>
+/// </summary>
+internal sealed class SliceQueue(OpenJournal journal, BucketKey slice)
+{
+    /// <summary>A request takes no further write once it has this cost.</summary>
+    private const int RequestCost = 1 << 20;
+
+    private readonly Queue<Pending> _waiting = new();
+    private bool _isSending;
+
+    public Task<(AppendOutcome Outcome, long Highest)> Submit(JournalWrite write)
+    {
+        var result = new TaskCompletionSource<(AppendOutcome, long)>();
+        lock (_waiting)
+        {
+            var store = journal.Store;
+            _waiting.Enqueue(new Pending(write with { WriteId = store.NextId() }, store.Client.Now + store.Timeout, result));
+            if (_isSending) return result.Task;
+            _isSending = true;
+        }
+        _ = SendAll();
+        return result.Task;
+    }
+
+    private async Task SendAll()
+    {
+        while (Take() is { Count: > 0 } batch)
+        {
+            try
+            {
+                var request = new AppendEvents(slice, journal.Layout.IndexesAll, batch.ConvertAll(pending => pending.Write));
+                var outcomes = AppendEvents.ReadReply(await journal.Send(request, batch[0].Deadline));
+                for (var i = 0; i < batch.Count; i++) batch[i].Result.SetResult(outcomes[i]);
+            }
+            catch (Exception problem)
+            {
+                foreach (var pending in batch) pending.Result.TrySetException(problem);
+            }
+        }
+    }
+
+    private List<Pending> Take()
+    {
+        var (batch, cost) = (new List<Pending>(), 0L);
+        lock (_waiting)
+        {
+            while (cost < RequestCost && batch.Count < SortedRequest.MaxRows && _waiting.TryDequeue(out var next))
+            {
+                batch.Add(next);
+                cost += next.Write.Cost;
+            }
+            _isSending = batch.Count > 0;
+        }
+        return batch;
+    }
+
+    private sealed record Pending(JournalWrite Write, TimeSpan Deadline, TaskCompletionSource<(AppendOutcome, long)> Result);
+}
