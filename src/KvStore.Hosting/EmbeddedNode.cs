@@ -1,0 +1,141 @@
+using Akka;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.DependencyInjection;
+using Akka.Event;
+using Akka.Hosting;
+using KvStore.Client;
+using KvStore.Listeners;
+using KvStore.Listeners.Palettes;
+using KvStore.Listeners.Security;
+using KvStore.Listeners.Settings;
+using KvStore.Node;
+using KvStore.Node.Settings;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace KvStore.Hosting;
+
+/// <summary>
+/// Runs a node and its ports in a hosted actor system, and reports their health. Invalid settings, a port that is taken and data that
+/// cannot be opened fail the host's start. Later failures are logged, and make the health check fail.
+/// </summary>
+internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
+{
+    private Task<KvNode>? _ready;
+
+    public AkkaConfigurationBuilder AddTo(AkkaConfigurationBuilder builder)
+    {
+        builder
+            .AddHocon(Kv.DefaultConfig(), HoconAddMode.Append)
+            .AddHocon(ConfigurationFiles.Reference.GetConfig("petabridge").MoveTo("petabridge"), HoconAddMode.Append)
+            .AddSettings("kv-store", Settings())
+            .AddSetup(new KvClientSetup(options.Client) { LoggerFactoryOf = LoggerFactoryOf })
+            .WithHealthCheck(new AkkaHealthCheckRegistration("kvstore-node", this, HealthStatus.Unhealthy, ["akka", "kvstore", "ready"]))
+            .StartActors((ActorSystem system, IActorRegistry _) => Start(system));
+        return options.ConsolePort is null
+            ? builder
+            : builder.AddSettings("petabridge.cmd", [("port", options.ConsolePort), ("password", options.Password)]);
+    }
+
+    public Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(_ready switch
+        {
+            { IsCompletedSuccessfully: true, Result: var node } =>
+                (node.Stopped.IsCompleted ? node.Stopped.Result : node.WhyNotServing ?? node.Readiness.DescribeFault()) is { } fault
+                    ? HealthCheckResult.Unhealthy(fault)
+                    : HealthCheckResult.Healthy($"Node {node.Settings.Id} is a member of ring {node.Ring.Epoch}."),
+            { Exception.InnerException: { } problem } => HealthCheckResult.Unhealthy(problem.Message, problem),
+            // Degraded still counts as ready, which the discovery of the first nodes may depend on.
+            _ => HealthCheckResult.Degraded("The node is waiting to form or to join its cluster. The log has the details."),
+        });
+
+    private static ILoggerFactory? LoggerFactoryOf(ActorSystem system) =>
+        DependencyResolver.For(system).Resolver.GetService<ILoggerFactory>();
+
+    private static async Task<KvNode> Open(ActorSystem system, ListenerSettings listeners, TlsSettings? tls)
+    {
+        try
+        {
+            var node = await Kv.Get(system).Started;
+            if (listeners is { OpensHttp: false, OpensResp: false, Console: null }) return node;
+            var app = await new ListenerHost(node, listeners, tls) { Configure = builder => Configure(builder, system) }.Start();
+            var closing = new Lazy<Task<Done>>(() => Close(app));
+            _ = Task.WhenAny(node.Stopped, system.WhenTerminated).ContinueWith(_ => closing.Value, TaskScheduler.Default);
+            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceStop, "kv-listeners-stop", () => closing.Value);
+            return node;
+        }
+        catch (Exception problem) when (!system.WhenTerminated.IsCompleted)
+        {
+            Logging.GetLogger(system, typeof(Kv)).Error(problem, "The KvStore node has failed to start: {0}", problem.Message);
+            throw;
+        }
+    }
+
+    private static async Task<Done> Close(WebApplication app)
+    {
+        await using (app) await app.StopAsync();
+        return Done.Instance;
+    }
+
+    /// <summary>The application's host handles signals, and receives the log.</summary>
+    private static void Configure(WebApplicationBuilder builder, ActorSystem system)
+    {
+        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+        if (LoggerFactoryOf(system) is { } loggers) builder.Logging.AddProvider(new HostLog(loggers));
+    }
+
+    private async Task Start(ActorSystem system)
+    {
+        var reader = new SettingsReader(system.Settings.Config);
+        var listeners = ListenerSettings.Read(reader) with { OpensHttp = options.HttpPort is not null, OpensResp = options.RedisPort is not null };
+        var tls = TlsSettings.Read(reader, Directory.GetCurrentDirectory());
+        reader.ThrowIfAny();
+        ListenerPorts.EnsureFree(listeners);
+        if (listeners.Console is not null) ConsoleListener.Prepare(system);
+        if (Kv.Get(system).Started is { IsFaulted: true } failed) await failed;
+        _ready = Open(system, listeners, tls);
+    }
+
+    private IEnumerable<(string Path, object? Value)> Settings()
+    {
+        // An unused port gets 0, so that it cannot conflict with another.
+        (string Section, int? Port)[] ports = [("listeners.http", options.HttpPort), ("listeners.resp", options.RedisPort)];
+        return
+        [
+            ("storage.directory", options.DataDirectory), ("storage.in-memory", options.InMemory ? true : null),
+            ("cluster.initial-nodes", options.InitialNodes > 0 ? options.InitialNodes : throw new ArgumentException(
+                "KvStoreOptions.InitialNodes must be at least 1.")),
+            ("cluster.join-automatically", options.JoinAutomatically), ("cluster.replaces", options.Replaces),
+            ("cluster.insecure", options.Insecure ? true : null), ("listeners.insecure", options.Insecure ? true : null),
+            ("node.rack", options.Rack), ("limits.memory-bytes", options.MemoryBytes),
+            ("listeners.console.enabled", options.ConsolePort is not null),
+            ("tls.certificate", options.Tls?.Certificate), ("tls.key", options.Tls?.Key), ("tls.ca", options.Tls?.Authority),
+            .. ports.SelectMany(listener => ((string, object?)[])
+            [
+                ($"{listener.Section}.port", listener.Port ?? 0), ($"{listener.Section}.password", options.Password),
+                ($"{listener.Section}.host", listener.Port is null ? null : options.ListenAddress),
+            ]),
+        ];
+    }
+
+    private sealed class NoSignals : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private sealed class HostLog(ILoggerFactory loggers) : ILoggerProvider
+    {
+        public ILogger CreateLogger(string categoryName) => loggers.CreateLogger(categoryName);
+
+        public void Dispose()
+        {
+            // The factory belongs to the application.
+        }
+    }
+}

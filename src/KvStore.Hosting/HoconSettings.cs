@@ -1,0 +1,27 @@
+using System.Globalization;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Akka.Configuration;
+using Akka.Hosting;
+
+namespace KvStore.Hosting;
+
+/// <summary>Turns options into HOCON.</summary>
+internal static class HoconSettings
+{
+    private static readonly JsonSerializerOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    /// <summary>Adds the settings that are not null, above the existing ones.</summary>
+    public static AkkaConfigurationBuilder AddSettings(
+        this AkkaConfigurationBuilder builder, string section, IEnumerable<(string Path, object? Value)> settings)
+    {
+        var lines = settings.Where(setting => setting.Value is not null)
+            .Select(setting => $"{section}.{setting.Path} = {TextOf(setting.Value!)}");
+        return builder.AddHocon(ConfigurationFactory.ParseString(string.Join('\n', lines)), HoconAddMode.Prepend);
+    }
+
+    /// <summary>JSON values are valid in HOCON.</summary>
+    private static string TextOf(object value) => value is TimeSpan time
+        ? string.Create(CultureInfo.InvariantCulture, $"{(long)time.TotalMilliseconds}ms")
+        : JsonSerializer.Serialize(value, Json);
+}

@@ -1,0 +1,78 @@
+using System.Security.Cryptography;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using KvStore.Core.Identity;
+using KvStore.Node;
+using KvStore.Node.Settings;
+using KvStore.Storage.Vfs;
+using KvStore.Transport;
+
+namespace KvStore.Testing;
+
+/// <summary>One node of a <see cref="KvTestCluster"/>, through its restarts. It has no Akka.NET cluster. Not thread-safe.</summary>
+internal sealed class TestNode
+{
+    private readonly MemoryFileSystem _files = new();
+    private readonly int _port;
+    private ActorSystem? _system;
+    private bool _hasData;
+
+    /// <summary>Binds a free port, which the member list needs before any node starts.</summary>
+    public TestNode()
+    {
+        _system = NewSystem();
+        _port = ((ExtendedActorSystem)_system).Provider.DefaultAddress.Port!.Value;
+    }
+
+    public NodeId Id { get; } = NodeId.Read(RandomNumberGenerator.GetBytes(NodeId.Size));
+
+    public string ContactPoint => $"127.0.0.1:{_port}";
+
+    public NetworkGate Gate { get; private set; } = null!;
+
+    /// <summary>Null while it is stopped.</summary>
+    public KvNode? Node { get; private set; }
+
+    public async Task Start(IEnumerable<TestNode> members)
+    {
+        _system ??= NewSystem();
+        var settings = NodeSettings.Read(ConfigurationFactory.ParseString($$"""
+            kv-store {
+              node.id = "{{Id}}"
+              cluster.members = [{{string.Join(", ", members.Select(member => $"\"{member.Id}@{member.ContactPoint}\""))}}]
+              cluster.partitions = 64
+              storage { directory = "/data", memtable-bytes = 4 MiB, cache-bytes = 8 MiB, reserve-bytes = 0 b }
+              timeouts.gossip-interval = 250ms
+              links.handshake-interval = 250ms
+            }
+            """).WithFallback(_system.Settings.Config));
+        Node = await KvNode.Start(
+            _system, settings, new NodeStartup(Id) { Init = !_hasData, FileSystem = _files, JoinsByItself = false });
+        _hasData = true;
+    }
+
+    public async Task Kill()
+    {
+        if (_system is not { } system) return;
+        (_system, Node) = (null, null);
+        Gate.Break();
+        await system.Terminate();
+    }
+
+    private ActorSystem NewSystem()
+    {
+        Gate = new NetworkGate();
+        var config = ConfigurationFactory.ParseString($$"""
+            akka {
+              loglevel = OFF
+              stdout-loglevel = OFF
+              actor.provider = remote
+              remote { dot-netty.tcp.port = {{_port}}, flush-wait-on-shutdown = 10ms }
+              coordinated-shutdown { run-by-actor-system-terminate = off, run-by-clr-shutdown-hook = off }
+            }
+            """).WithFallback(Kv.DefaultConfig());
+        return ActorSystem.Create(
+            "kv", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new StreamFilterSetup(Gate.Wrap)));
+    }
+}
