@@ -6,6 +6,7 @@ using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 
 namespace KvStore.Cli.Commands;
 
@@ -65,6 +66,12 @@ internal sealed class ExportCommand
                 HttpVerb.Remark($"resuming after {ProgressLine.Count(output.Start.Keys, "key")}");
             using var progress = new ProgressLine();
             var cluster = new ClusterReader(client, new RetryPolicy(bulk.Timeout, context.Cancelled), context.Cancelled);
+            foreach (var bucket in buckets.Where(bucket => bucket.IsStrong))
+            {
+                if ((await client.Strong(bucket.Name).GetAsync(JournalLayout.MarkerKey, context.Cancelled)).Data is not null)
+                    HttpVerb.Remark(
+                        $"warning: bucket {bucket.Name} has an event journal, which an export does not include. Use kv backup for it.");
+            }
             var empty = buckets.Exists(ring.Buckets.Implicit.Contains) ? await EmptyDatabases(context) : [];
             end = await new Export(cluster, buckets, output, progress) { PassedOver = empty }
                 .Run(bulk.Filter, bulk.Rate, context.Cancelled);

@@ -18,7 +18,6 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
 {
     private const int PageKeys = 16 * 1024;
     private const int PageMembers = 1000;
-    private const int PartitionsAhead = 8;
 
     /// <summary>
     /// Starts short, to detect a dead node quickly. Doubles when a page times out, because partitions may be large.
@@ -33,22 +32,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     /// </summary>
     public async IAsyncEnumerable<Key> Keys(BucketName bucket, ScanPosition from)
     {
-        var ring = await client.GetRingAsync();
-        var starts = new Queue<ScanPosition>(
-            ring.Partitions.Select(partition => ScanPosition.Of(partition, ring.PartitionCount)).Where(start => start > from)
-                .Prepend(from));
-        var ahead = new Queue<(PartitionId Partition, Task<ListResult> FirstPage)>();
-        while (starts.Count + ahead.Count > 0)
-        {
-            while (ahead.Count < PartitionsAhead && starts.TryDequeue(out var start))
-                ahead.Enqueue((ring.PartitionOf(start.First), Page(bucket, start)));
-            for (var (partition, next) = ahead.Dequeue(); next is not null;)
-            {
-                var page = (await next).Page!;
-                next = page.Next is { } position && ring.PartitionOf(position.First) == partition ? Page(bucket, position) : null;
-                foreach (var listed in page.Keys) yield return listed.Key;
-            }
-        }
+        await foreach (var key in KeyPages.Read(await client.GetRingAsync(), from, start => Page(bucket, start))) yield return key;
     }
 
     /// <summary>

@@ -26,6 +26,9 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     /// <summary>A description of the data that cannot be restored, or null if there is none.</summary>
     public string? Loss => _lost.Count > 0 ? $"{_lost.Count} partitions have no complete, readable copy" : _oversized;
 
+    /// <summary>The event journals, by bucket.</summary>
+    public Dictionary<BucketName, SavedJournal> Journals { get; } = [];
+
     public (long Keys, long Bytes) SizeOf(BucketName bucket) => _sizes.GetValueOrDefault(bucket);
 
     public IEnumerable<string> Warnings()
@@ -46,6 +49,11 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
             {
                 var (merge, keys) = backup.Read(part);
                 Count(part.Bucket.Name, keys, cancelled);
+                foreach (var (partitionKey, row) in backup.SortedRows(part))
+                {
+                    cancelled.ThrowIfCancellationRequested();
+                    JournalOf(part.Bucket.Name).Survey(partitionKey, row);
+                }
                 if (merge.CompletePrimaries == 0) _lost.Add(part.Partition);
                 else if (isDamaged && !merge.OverlapsEveryWrite) _doubtful.Add(part.Partition);
                 return;
@@ -58,6 +66,9 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         }
     }
 
+    private SavedJournal JournalOf(BucketName bucket) =>
+        Journals.TryGetValue(bucket, out var journal) ? journal : Journals[bucket] = new SavedJournal(bucket);
+
     private void Count(BucketName bucket, IEnumerable<RestoredKey> keys, CancellationToken cancelled)
     {
         var size = SizeOf(bucket);
@@ -65,6 +76,11 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         {
             cancelled.ThrowIfCancellationRequested();
             _missing.Remove(key.Key);
+            if (SavedJournal.LayoutIn(key) is { } layout)
+            {
+                if (selection.TakesEveryKey) JournalOf(bucket).Layout = layout;
+                continue;
+            }
             if (RestoreBatch.HasRoomFor(key))
                 size = (size.Keys + (key.Part is { IsFirst: false } ? 0 : 1), size.Bytes + key.Bytes);
             else

@@ -43,7 +43,7 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, boo
     {
         foreach (var part in parts)
         {
-            foreach (var batch in Batches(backup.Read(part).Keys, replaces))
+            foreach (var batch in Batches(backup.Read(part).Keys.Where(key => SavedJournal.LayoutIn(key) is null), replaces))
             {
                 if (_sent.Count == InFlight) await reached(await EndOldest());
                 _sent.Enqueue((part, Write(part.Bucket.Name, batch with { RunId = _run }, cancelled)));

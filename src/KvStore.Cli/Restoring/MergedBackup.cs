@@ -1,6 +1,8 @@
 using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
+using KvStore.Core.Rows;
 using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Restoring;
@@ -22,17 +24,38 @@ internal sealed class MergedBackup(
     /// <exception cref="DamagedCopyException">A copy is corrupt. Also thrown during enumeration.</exception>
     public (CopyMerge Merge, IEnumerable<RestoredKey> Keys) Read(BackupPart part)
     {
-        var copies = Array.FindAll(_copies, copy => !_passedOver.Contains((copy, part)));
+        var copies = CopiesOf(part);
         var described = Array.ConvertAll(copies, copy => copy.Describe(part.Partition));
         var merge = new CopyMerge(part.Bucket, PlanOf(part, part.Bucket.Quorum.N), described, wallMilliseconds);
         if (part.Bucket.IsStrong) return ReadStrong(part, copies, described, merge);
         return (merge, InStep(copies.Select(copy => copy.States(part, selection.Takes)), (key, held) => merge.Merge(key, held)));
     }
 
+    /// <summary>Returns the sorted rows of a part. They belong to the bucket as a whole, and to no selected key.</summary>
+    /// <exception cref="DamagedCopyException">A copy is corrupt. Also thrown during enumeration.</exception>
+    public IEnumerable<(Key PartitionKey, Row Row)> SortedRows(BackupPart part)
+    {
+        if (!part.Bucket.IsStrong || !selection.TakesEveryKey) return [];
+        var copies = CopiesOf(part);
+        return LogOf(part, copies, Array.ConvertAll(copies, copy => copy.LogStateOf(part.Partition))) is var (source, log)
+            ? source.Guarded(log.SortedRows())
+            : [];
+    }
+
     public void Dispose()
     {
         foreach (var copy in _copies) copy.Dispose();
     }
+
+    private static (CopyReader Source, LogCopies Log)? LogOf(BackupPart part, CopyReader[] copies, LogState?[] states)
+    {
+        var (best, open) = LogCopies.Choose(states);
+        if (best < 0) return null;
+        var batch = open < 0 ? null : copies[open].BatchOf(part.Partition, states[open]!.Applied.Slot + 1);
+        return (copies[best], copies[best].RowsOf(part, batch));
+    }
+
+    private CopyReader[] CopiesOf(BackupPart part) => Array.FindAll(_copies, copy => !_passedOver.Contains((copy, part)));
 
     private PreferenceList PlanOf(BackupPart part, int copies) => manifest.Ring.PreferenceList(part.Partition, copies);
 
@@ -54,15 +77,12 @@ internal sealed class MergedBackup(
                 ? copy with { Meta = copy.Meta with { IsWhole = false } }
                 : copy)],
             wallMilliseconds);
-        var (best, open) = LogCopies.Choose(states);
         // Registers may be on fewer nodes than the log.
         var whileImporting =
             manifest.Ring.IsMigratingBucket(part.Bucket) && registers.CompletePrimaries < merge.CompletePrimaries
                 ? registers
                 : merge;
-        if (best < 0) return (whileImporting, Registers(_ => true));
-        var source = copies[best];
-        var log = source.RowsOf(part, open < 0 ? null : copies[open].BatchOf(part.Partition, states[open]!.Applied.Slot + 1));
+        if (LogOf(part, copies, states) is not var (source, log)) return (whileImporting, Registers(_ => true));
         var rows = source.Guarded(log.Keys(selection.Takes, wallMilliseconds));
         return log.HasImportedAll
             ? (merge, rows)

@@ -30,6 +30,10 @@ internal sealed class RestoreReport(BackupManifest manifest, RestorePlan plan, B
                 bucket.Name.Value, plan.ActionOn(bucket), $"{survey.SizeOf(bucket.Name).Keys}",
                 $"{survey.SizeOf(bucket.Name).Bytes}");
         table.Write(output);
+        foreach (var (bucket, journal) in survey.Journals.Where(journal => journal.Value.Layout is not null))
+            output.WriteLine(journal.IsKept
+                ? $"bucket {bucket} has an event journal, which is kept. To restore the one in the backup, empty the bucket first"
+                : $"bucket {bucket} also gets an event journal of {journal.Rows} rows");
         if (request.Selection.IsWhole) return;
         output.WriteLine(request.Replaces
             ? "existing values are replaced with those in the backup"
@@ -83,6 +87,9 @@ internal sealed class RestoreReport(BackupManifest manifest, RestorePlan plan, B
             restored = outcomes.GetValueOrDefault(bucket.Name).Restored,
             replaced = outcomes.GetValueOrDefault(bucket.Name).Replaced,
             kept = outcomes.GetValueOrDefault(bucket.Name).Kept,
+            journal_rows = survey.Journals.GetValueOrDefault(bucket.Name) is { IsKept: false, Layout: not null } journal
+                ? journal.Rows
+                : 0,
         }),
         warnings = Warnings,
     });

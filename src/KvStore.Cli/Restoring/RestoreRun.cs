@@ -34,9 +34,12 @@ internal sealed class RestoreRun(
         Read(parts, survey);
         plan = RestorePlan.Of(manifest, Selection, state, target.SyncsEveryWrite, survey);
         parts.RemoveAll(part => !plan.Buckets.Contains(part.Bucket));
+        // A resumed run that has restored keys has finished its journals.
+        if (plan.From > 0) survey.Journals.Clear();
         var report = new RestoreReport(manifest, plan, survey, context.WantsJson);
         report.Warn();
         Check(survey, state);
+        foreach (var journal in survey.Journals.Values) await journal.Plan(target, manifest.Name, request, context.Cancelled);
         report.ShowPlan(state.Ring.Cluster, request);
         if (request.IsDryRun) return report.Planned();
         if (!Selection.IsWhole && !request.IsConfirmed) await Confirm();
@@ -49,7 +52,7 @@ internal sealed class RestoreRun(
         var began = Stopwatch.GetTimestamp();
         try
         {
-            return report.Done(await Write(plan, parts, backup, survey.Keys), Stopwatch.GetElapsedTime(began));
+            return report.Done(await Write(plan, parts, backup, survey), Stopwatch.GetElapsedTime(began));
         }
         catch (Exception problem) when (problem is CliException or DamagedCopyException or OperationCanceledException)
         {
@@ -99,11 +102,11 @@ internal sealed class RestoreRun(
                 ExitCode.Failed,
                 $"the backup has a value of {survey.LargestValue} bytes, and the cluster's limit is {state.MaxValueBytes}; "
                 + "nothing was changed. Finish the upgrade of all nodes, or raise kv-store.limits.value-bytes on all of them.");
-        if (survey.NeedsLogs && state.Ring.Level < ClusterVersion.V4)
+        if ((survey.NeedsLogs || survey.Journals.Count > 0) && state.Ring.Level < ClusterVersion.V4)
             throw new CliException(
                 ExitCode.Failed,
-                $"the backup has a large collection in a strong bucket, which needs cluster version {ClusterVersion.V4}; "
-                + "nothing was changed. Finish the upgrade of all nodes.");
+                $"the backup has {(survey.NeedsLogs ? "a large collection in a strong bucket" : "an event journal")}, "
+                + $"which needs cluster version {ClusterVersion.V4}; nothing was changed. Finish the upgrade of all nodes.");
         if (survey.Keys == 0 && !Selection.TakesEveryKey)
             throw new CliException(
                 ExitCode.Absent,
@@ -119,18 +122,26 @@ internal sealed class RestoreRun(
     }
 
     private async Task<Dictionary<BucketName, OutcomeCounts>> Write(
-        RestorePlan plan, List<BackupPart> parts, MergedBackup backup, long keys)
+        RestorePlan plan, List<BackupPart> parts, MergedBackup backup, BackupSurvey survey)
     {
         foreach (var change in plan.Changes) await target.Change(change, context.Cancelled);
         var ring = (await target.Describe(whole: false, context.Cancelled)).Ring;
         var note = new RestoreMarker($"{manifest.Ring.Cluster}", manifest.Name, $"{ring.Epoch}", plan.From);
         await Save(note);
         using var progress = new ProgressLine();
+        foreach (var (bucket, journal) in survey.Journals)
+        {
+            var rows = parts.Where(part => part.Bucket.Name == bucket).SelectMany(backup.SortedRows);
+            await journal.Write(target, manifest.Name, rows, written =>
+            {
+                if (progress.IsDue) progress.Show($"restoring the journal in bucket {bucket}: {written} of {journal.Rows} rows");
+            }, context.Cancelled);
+        }
         var sender = new BatchSender(backup, target, request.Replaces);
         await sender.Send(parts, async reached =>
         {
             if (reached.Value > note.Next) await Save(note = note with { Next = reached.Value });
-            if (progress.IsDue) progress.Show($"restoring: {sender.Done.Values.Sum(outcomes => outcomes.All)} of {keys} keys");
+            if (progress.IsDue) progress.Show($"restoring: {sender.Done.Values.Sum(outcomes => outcomes.All)} of {survey.Keys} keys");
         }, context.Cancelled);
         await Save(note with { Next = manifest.Ring.PartitionCount });
         return sender.Done;

@@ -6,6 +6,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
+using KvStore.Core.SortedRows;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Restoring;
@@ -58,6 +59,20 @@ internal sealed class TargetCluster : IDisposable
             endpoint => Post(endpoint, $"/v1/restore/keys?bucket={Uri.EscapeDataString(bucket.Value)}", body, cancelled),
             cancelled);
         return new OutcomeCounts(said.Number("restored"), said.Number("replaced"), said.Number("kept"));
+    }
+
+    public Task Write(WriteRows rows, CancellationToken cancelled)
+    {
+        var body = rows.Encode().ToArray();
+        return Insist(endpoint => Post(endpoint, "/v1/restore/rows", body, cancelled), cancelled);
+    }
+
+    /// <summary>Returns the value of a bucket's <see cref="Core.Journals.JournalLayout.MarkerKey"/>; empty if there is none.</summary>
+    public async Task<byte[]> JournalMarkerOf(BucketName bucket, CancellationToken cancelled)
+    {
+        var path = $"/v1/restore/journal?bucket={Uri.EscapeDataString(bucket.Value)}";
+        return (await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled))
+            .GetProperty("marker").GetBytesFromBase64();
     }
 
     public void Dispose()
