@@ -40,7 +40,7 @@ internal static class Programs
     /// <summary>Returns the path of a precompiled program, which ./kv also runs.</summary>
     private static string InApp(string project) => Path.GetFullPath($"{AppContext.BaseDirectory}/../../../app/{project}.dll");
 
-    private static string Beside(string project) => Path.GetFullPath(Path.Combine(
+    public static string Beside(string project) => Path.GetFullPath(Path.Combine(
         AppContext.BaseDirectory, "..", "..", project, Path.GetFileName(AppContext.BaseDirectory.TrimEnd('/')),
         $"{project}.dll"));
 

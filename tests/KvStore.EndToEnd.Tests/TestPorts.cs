@@ -25,7 +25,7 @@ internal static class TestPorts
         nameof(RestartSpec), nameof(ForeignServerSpec), nameof(TerminalSpec), nameof(SilentUnderLoadSpec), nameof(PageSpec),
         nameof(LocksAndCountersSpec), nameof(BackupSpec), nameof(RestoreSpec), nameof(ExportAndImportSpec),
         nameof(RollingUpgradeSpec), nameof(TypeProgramsSpec), nameof(SecuredBackupSpec), nameof(InterruptedJoinSpec),
-        nameof(MemoryBudgetSpec), nameof(StrongTransactionsSpec), nameof(StrongMigrationSpec),
+        nameof(MemoryBudgetSpec), nameof(StrongTransactionsSpec), nameof(StrongMigrationSpec), nameof(BankSpec),
     ];
 
     /// <param name="spec">The class whose tests use the block, one at a time.</param>
