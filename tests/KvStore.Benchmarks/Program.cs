@@ -28,6 +28,9 @@ internal static class Program
         new(
             "capacity", "space, memory, rate and restart with a million keys and with ten million, in 512 MiB for each node",
             Capacity.CapacityBenchmark.Run),
+        new(
+            "journal", "the Akka.Persistence plugins beside Akka.Persistence.Sql on PostgreSQL: writes, recovery, live queries",
+            Journals.JournalBenchmark.Run),
         new("tables", "one SSTable: build, point reads, scans", Engine.TablesCommand.Run),
         new(
             "core", "the protocols by themselves: cost of exchanges, gossip of up to 1,000 nodes, the codec",
@@ -44,6 +47,8 @@ internal static class Program
             return Requests.RequestsBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Capacity.CapacityBenchmark.ChildCommand, _, ..])
             return Capacity.CapacityBenchmark.RunChild(arguments[1], arguments[2..]);
+        if (arguments is [Journals.JournalWorker.Command, _, _])
+            return Journals.JournalWorker.Run(arguments[1..]);
         var chosen = Benchmarks.FirstOrDefault(benchmark => benchmark.Name == arguments.FirstOrDefault());
         if (chosen is not null)
             return chosen.Run(arguments[1..]);

@@ -4,8 +4,8 @@ using System.Reflection;
 using Akka.Remote;
 using KvStore.Node;
 using KvStore.Node.Settings;
-using KvStore.Server.Security;
-using KvStore.Server.Settings;
+using KvStore.Listeners.Security;
+using KvStore.Listeners.Settings;
 using KvStore.Storage;
 
 namespace KvStore.Server.Tests;

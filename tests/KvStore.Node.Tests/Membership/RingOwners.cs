@@ -123,7 +123,7 @@ internal sealed class RingOwners : IDisposable
                 // test counts.
                 Highest = ClusterVersion.First,
                 IsFounder = !all._lost.Contains(self.Id),
-                Seeds = first is null ? [PlaceOf(Id(1))] : [],
+                Seeds = () => first is null ? [PlaceOf(Id(1))] : [],
                 TickInterval = TimeSpan.FromMilliseconds(30),
                 ProposalTimeout = TimeSpan.FromSeconds(1),
                 Rounds = new RegisterOptions { RoundTimeout = TimeSpan.FromMilliseconds(100) },

@@ -23,7 +23,7 @@ public sealed class SeedsSpec(ITestOutputHelper output) : TestKit(ConfigurationF
         Sys.ActorOf(RingOwnerActor.Props(new RingOwnerContext(
             RingMember.Of(new NodeId(1, 1), "joiner:4053"), Start: 1, asked, new CurrentRing(), new CurrentReachability())
         {
-            Seeds = ["first:4053", "second:4053"],
+            Seeds = () => ["first:4053", "second:4053"],
             TickInterval = TimeSpan.FromMilliseconds(5),
         }));
 

@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Server.Http;
+using KvStore.Listeners.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Server.Tests.Http;

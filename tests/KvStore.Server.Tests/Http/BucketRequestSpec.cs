@@ -2,7 +2,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Server.Http;
+using KvStore.Listeners.Http;
 
 namespace KvStore.Server.Tests.Http;
 

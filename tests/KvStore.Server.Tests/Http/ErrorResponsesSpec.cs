@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using KvStore.Server.Http;
+using KvStore.Listeners.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Server.Tests.Http;

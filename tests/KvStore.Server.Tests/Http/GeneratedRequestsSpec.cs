@@ -3,7 +3,7 @@ using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Parsers;
-using KvStore.Server.Http;
+using KvStore.Listeners.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Server.Tests.Http;

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Akka.Actor;
-using KvStore.Server.Http;
-using KvStore.Server.Resp;
+using KvStore.Listeners.Http;
+using KvStore.Listeners.Resp;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

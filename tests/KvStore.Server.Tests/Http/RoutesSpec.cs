@@ -1,8 +1,8 @@
 using Akka.Actor;
 using KvStore.Node;
 using KvStore.Node.Tests;
-using KvStore.Server.Http;
-using KvStore.Server.Resp;
+using KvStore.Listeners.Http;
+using KvStore.Listeners.Resp;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -1,4 +1,4 @@
-using KvStore.Server.Http;
+using KvStore.Listeners.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Server.Tests.Http;

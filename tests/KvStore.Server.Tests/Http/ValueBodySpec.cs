@@ -1,5 +1,5 @@
 using KvStore.Node.Memory;
-using KvStore.Server.Http;
+using KvStore.Listeners.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Server.Tests.Http;

@@ -1,5 +1,5 @@
-using KvStore.Server.Http;
-using KvStore.Server.Keys;
+using KvStore.Listeners.Http;
+using KvStore.Listeners.Keys;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -6,8 +6,8 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Settings;
-using KvStore.Server.Keys;
-using KvStore.Server.Resp;
+using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp;
 using KvStore.Wire;
 
 namespace KvStore.Server.Tests.Keys;

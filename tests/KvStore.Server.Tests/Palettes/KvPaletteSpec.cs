@@ -2,7 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.Tests;
-using KvStore.Server.Palettes;
+using KvStore.Listeners.Palettes;
 using Microsoft.AspNetCore.Http;
 using Petabridge.Cmd;
 

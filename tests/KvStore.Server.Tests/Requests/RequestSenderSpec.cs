@@ -5,7 +5,7 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Server.Requests;
+using KvStore.Listeners.Requests;
 using KvStore.Wire;
 
 namespace KvStore.Server.Tests.Requests;

@@ -1,4 +1,4 @@
-using KvStore.Server.Requests;
+using KvStore.Listeners.Requests;
 
 namespace KvStore.Server.Tests.Requests;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using KvStore.Commands;
 using KvStore.Parsers;
-using KvStore.Server.Resp;
+using KvStore.Listeners.Resp;
 
 namespace KvStore.Server.Tests.Resp;
 

@@ -3,8 +3,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Commands;
 using KvStore.Node.Settings;
-using KvStore.Server.Keys;
-using KvStore.Server.Resp;
+using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp;
 
 namespace KvStore.Server.Tests.Resp;
 

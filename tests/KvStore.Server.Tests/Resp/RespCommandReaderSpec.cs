@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using KvStore.Server.Resp;
+using KvStore.Listeners.Resp;
 
 namespace KvStore.Server.Tests.Resp;
 

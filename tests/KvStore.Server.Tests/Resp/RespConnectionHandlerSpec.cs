@@ -5,8 +5,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Node.Memory;
 using KvStore.Node.Settings;
-using KvStore.Server.Keys;
-using KvStore.Server.Resp;
+using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 

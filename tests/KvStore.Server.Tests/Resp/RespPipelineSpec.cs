@@ -2,7 +2,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Commands;
-using KvStore.Server.Resp;
+using KvStore.Listeners.Resp;
 using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Server.Tests.Resp;

@@ -1,5 +1,5 @@
-using KvStore.Server.Resp;
-using KvStore.Server.Resp.Statistics;
+using KvStore.Listeners.Resp;
+using KvStore.Listeners.Resp.Statistics;
 
 namespace KvStore.Server.Tests.Resp;
 

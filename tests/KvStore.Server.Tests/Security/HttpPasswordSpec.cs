@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Server.Security;
+using KvStore.Listeners.Security;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Server.Tests.Security;

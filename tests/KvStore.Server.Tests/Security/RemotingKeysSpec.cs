@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using KvStore.Node.Settings;
-using KvStore.Server.Security;
-using KvStore.Server.Settings;
+using KvStore.Listeners.Security;
+using KvStore.Listeners.Settings;
 
 namespace KvStore.Server.Tests.Security;
 

@@ -6,8 +6,8 @@ using Akka.TestKit;
 using Akka.TestKit.Configs;
 using Akka.TestKit.Xunit2;
 using KvStore.Node.Settings;
-using KvStore.Server.Security;
-using KvStore.Server.Settings;
+using KvStore.Listeners.Security;
+using KvStore.Listeners.Settings;
 
 namespace KvStore.Server.Tests.Security;
 

@@ -1,6 +1,6 @@
 using Akka.Configuration;
 using KvStore.Node.Settings;
-using KvStore.Server.Settings;
+using KvStore.Listeners.Settings;
 
 namespace KvStore.Server.Tests.Security;
 

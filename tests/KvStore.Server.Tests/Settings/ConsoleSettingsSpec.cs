@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using KvStore.Node.Settings;
-using KvStore.Server.Palettes;
-using KvStore.Server.Settings;
+using KvStore.Listeners.Palettes;
+using KvStore.Listeners.Settings;
 
 namespace KvStore.Server.Tests.Settings;
 

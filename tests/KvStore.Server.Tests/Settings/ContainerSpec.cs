@@ -3,7 +3,7 @@ using System.Net;
 using System.Text.RegularExpressions;
 using KvStore.Core.Identity;
 using KvStore.Node.Settings;
-using KvStore.Server.Settings;
+using KvStore.Listeners.Settings;
 
 namespace KvStore.Server.Tests.Settings;
 

@@ -1,5 +1,5 @@
 using KvStore.Node.Settings;
-using KvStore.Server.Settings;
+using KvStore.Listeners.Settings;
 
 namespace KvStore.Server.Tests.Settings;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using KvStore.Node.Settings;
-using KvStore.Server.Settings;
+using KvStore.Listeners.Settings;
 
 namespace KvStore.Server.Tests.Settings;
 

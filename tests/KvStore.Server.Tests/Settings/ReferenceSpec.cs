@@ -2,8 +2,8 @@ using Akka.Configuration;
 using KvStore.Core.Links;
 using KvStore.Core.Replication;
 using KvStore.Node.Settings;
-using KvStore.Server.Resp;
-using KvStore.Server.Settings;
+using KvStore.Listeners.Resp;
+using KvStore.Listeners.Settings;
 using KvStore.Storage;
 using KvStore.Wire;
 

@@ -1,5 +1,5 @@
 using KvStore.Core.Identity;
-using KvStore.Server.WebUi;
+using KvStore.Listeners.WebUi;
 using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Server.Tests.WebUi;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using KvStore.Core.Identity;
-using KvStore.Server.WebUi.Playing;
+using KvStore.Listeners.WebUi.Playing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Server.Tests.WebUi;

@@ -4,9 +4,9 @@ using Akka.Configuration;
 using KvStore.Core.Identity;
 using KvStore.Node;
 using KvStore.Node.Settings;
-using KvStore.Server.Keys;
-using KvStore.Server.Resp;
-using KvStore.Server.Resp.Slots;
+using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp;
+using KvStore.Listeners.Resp.Slots;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

@@ -6,8 +6,8 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Node.Tests;
-using KvStore.Server.Keys;
-using KvStore.Server.Resp;
+using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

@@ -4,9 +4,9 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.EndToEnd;
-using KvStore.Server.Resp;
-using KvStore.Server.Resp.Commands;
-using KvStore.Server.Resp.Slots;
+using KvStore.Listeners.Resp;
+using KvStore.Listeners.Resp.Commands;
+using KvStore.Listeners.Resp.Slots;
 
 namespace KvStore.Server.Tests.Resp.Slots;
 

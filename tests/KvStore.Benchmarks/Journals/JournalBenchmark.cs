@@ -1,0 +1,136 @@
+using KvStore.Benchmarks.Faults;
+using KvStore.Benchmarks.Requests;
+
+namespace KvStore.Benchmarks.Journals;
+
+/// <summary>
+/// `./kv bench journal`: the Akka.Persistence plugins beside Akka.Persistence.Sql on PostgreSQL. The subjects run one after another,
+/// each in new processes.
+/// </summary>
+internal sealed class JournalBenchmark(Options options, string directory)
+{
+    private const int Nodes = 3;
+
+    private static readonly Options.Option[] Known =
+    [
+        new("subjects", "LIST", "sql,client,leader,balanced",
+            "sql: PostgreSQL; client: a separate cluster; leader, balanced: embedded nodes, with either shard allocation"),
+        new("warmup", "SECONDS", "15", "each load before the first round"),
+        new("seconds", "SECONDS", "5", "the length of a round"),
+        new("rounds", "N", "5", "the number of rounds, whose median counts"),
+        new("writes-only", null, "", "leaves out the queries and the recovery"),
+        new("slices", "N", "16", "the slices of KvStore's journal"),
+        new("port-offset", "N", "700", "added to the default ports"),
+        new("app", "DIR", "", "the built programs of the separate cluster. Empty: artifacts/app of this checkout"),
+    ];
+
+    private int PortOffset => options.Number("port-offset", 0, 50_000);
+
+    private string Slices => $"akka.persistence.journal.kvstore.slices = {options.Number("slices", 1, 128)}";
+
+    public static int Run(string[] arguments) => Options.Run("journal", Known, arguments, options =>
+    {
+        var directory = Directory.CreateTempSubdirectory("kv-bench-");
+        try
+        {
+            new JournalBenchmark(options, directory.FullName).RunAll();
+            return 0;
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    });
+
+    private static string Beside(double rate, double first) => $"{rate:N0} ({rate / first:F2})";
+
+    private void RunAll()
+    {
+        Console.WriteLine(MachineFacts.Collect().ToJsonString());
+        Report.Row(
+            "journal", "untagged events/s", "tagged events/s", "recovered events/s", "to a live query at 1,000 events/s: p50, p99 (ms)",
+            "the same at full load", "events/s with that query");
+        Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|");
+        Result? first = null;
+        foreach (var subject in options.Text("subjects").Split(','))
+        {
+            var result = subject switch
+            {
+                "sql" => OnPostgres(),
+                "client" => OnSeparateCluster(),
+                "leader" or "balanced" => OnEmbeddedNodes(subject),
+                _ => throw new UsageException($"There is no subject '{subject}'."),
+            };
+            first ??= result;
+            Report.Row(
+                result.Name, Beside(result.Untagged, first.Untagged), Beside(result.Tagged, first.Tagged),
+                Beside(result.Recovery, first.Recovery), $"{result.Paced[1]:F0}, {result.Paced[2]:F0}",
+                $"{result.Loaded[1]:F0}, {result.Loaded[2]:F0}", $"{result.Loaded[0]:N0}");
+        }
+    }
+
+    private Result OnPostgres()
+    {
+        using var server = new PostgresServer(5432 + PortOffset);
+        var database = $$"""{ connection-string = "{{server.ConnectionString}}", provider-name = "PostgreSQL.15" }""";
+        using var worker = new WorkerProcess("sql", $$"""
+            akka.persistence.journal { plugin = "akka.persistence.journal.sql", sql {{database}} }
+            akka.persistence.snapshot-store { plugin = "akka.persistence.snapshot-store.sql", sql {{database}} }
+            akka.persistence.query.journal.sql {{database}}
+            """);
+        worker.Read();
+        return Measure(PostgresServer.Version, worker);
+    }
+
+    private Result OnSeparateCluster()
+    {
+        var setup = new NodeSetup(RequestsPlan.AppOf(options)) { KeepsRuntimeDefaults = true };
+        using var cluster = new BenchCluster(setup, Nodes, directory, PortOffset);
+        cluster.StartNodes();
+        var contact = cluster.Nodes[0].Member.Split('@')[1];
+        using var worker = new WorkerProcess("client", $"akka.persistence.journal.kvstore.contact-points = [\"{contact}\"]\n{Slices}");
+        worker.Read();
+        return Measure("KvStore, separate cluster", worker);
+    }
+
+    private Result OnEmbeddedNodes(string allocation)
+    {
+        var firstPort = 4053 + PortOffset;
+        List<WorkerProcess> workers = [.. Enumerable.Range(0, Nodes).Select(node => new WorkerProcess(allocation, $$"""
+            akka.remote.dot-netty.tcp.port = {{firstPort + node}}
+            akka.cluster.seed-nodes = ["akka.tcp://app@127.0.0.1:{{firstPort}}"]
+            kv-store { cluster.initial-nodes = {{Nodes}}, storage.directory = "{{directory}}/{{allocation}}-{{node}}" }
+            {{Slices}}
+            """))];
+        try
+        {
+            workers.ForEach(worker => worker.Read());
+            return Measure($"KvStore, embedded, {(allocation == "leader" ? "entities at the leader" : "default allocation")}", workers[0]);
+        }
+        finally
+        {
+            workers.ForEach(worker => worker.Dispose());
+        }
+    }
+
+    private Result Measure(string name, WorkerProcess worker)
+    {
+        var seconds = options.Number("seconds", 1, 100);
+        foreach (var kind in (string[])["tagged", "untagged"]) worker.Ask($"{kind} {options.Number("warmup", 1, 150)}");
+        var (untagged, tagged) = (Median(() => worker.Ask($"untagged {seconds}")[0]), Median(() => worker.Ask($"tagged {seconds}")[0]));
+        if (options.Flag("writes-only")) return new Result(name, untagged, tagged, Recovery: 0, new double[3], new double[3]);
+        // The first query also warms up its code.
+        var loaded = (worker.Ask($"follow {seconds} 0"), worker.Ask($"follow {seconds} 0")).Item2;
+        var paced = worker.Ask($"follow {2 * seconds} 90");
+        worker.Ask("fill");
+        return new Result(name, untagged, tagged, Median(() => worker.Ask("recover")[0]), paced, loaded);
+    }
+
+    private double Median(Func<double> round)
+    {
+        var results = Enumerable.Range(0, options.Number("rounds", 1, 99)).Select(_ => round()).Order().ToList();
+        return results[results.Count / 2];
+    }
+
+    private sealed record Result(string Name, double Untagged, double Tagged, double Recovery, double[] Paced, double[] Loaded);
+}
