@@ -14,9 +14,17 @@ public sealed partial class LayeringSpec
         ["KvStore.Wire"] = ["KvStore.Core"],
         ["KvStore.Transport"] = [],
         ["KvStore.Node"] =
-            ["KvStore.Commands", "KvStore.Core", "KvStore.Storage", "KvStore.Data", "KvStore.Transport", "KvStore.Wire"],
+        [
+            "KvStore.Client", "KvStore.Commands", "KvStore.Core", "KvStore.Storage", "KvStore.Data", "KvStore.Transport",
+            "KvStore.Wire",
+        ],
         ["KvStore.Client"] = ["KvStore.Commands", "KvStore.Transport", "KvStore.Wire"],
-        ["KvStore.Server"] = ["KvStore.Commands", "KvStore.Node"],
+        ["KvStore.Listeners"] = ["KvStore.Commands", "KvStore.Node"],
+        ["KvStore.Server"] = ["KvStore.Listeners"],
+        ["KvStore.Persistence"] = ["KvStore.Client"],
+        ["KvStore.Coordination"] = ["KvStore.Client"],
+        ["KvStore.Hosting"] = ["KvStore.Coordination", "KvStore.Listeners", "KvStore.Persistence"],
+        ["KvStore.Testing"] = ["KvStore.Node"],
         ["KvStore.Cli"] = ["KvStore.Client", "KvStore.Commands", "KvStore.Storage", "KvStore.Data"],
         ["KvStore.Console"] = [],
     };
