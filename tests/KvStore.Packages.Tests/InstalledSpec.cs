@@ -41,6 +41,36 @@ public sealed class InstalledSpec(PackedPackages packages)
     }
 
     [Fact]
+    public async Task A_persistent_actor_recovers_from_a_separate_cluster_and_a_lease_there_has_one_holder()
+    {
+        var folder = _freshUser.NewFolder("plugins");
+        await _freshUser.Does(folder, "dotnet tool install KvStore.Tool --tool-path tools");
+        try
+        {
+            await _freshUser.Does(folder, $"tools/kv up --detach --port-offset {Readme.PortOffset}");
+            Assert.Contains("event 1", await RunsTenLines(folder, "KvStore.Persistence"));
+            Assert.Contains("event 2", await RunsTenLines(folder, "KvStore.Persistence"));
+            Assert.Contains("anna: True, ben: False", await RunsTenLines(_freshUser.NewFolder("lease"), "KvStore.Coordination"));
+        }
+        finally
+        {
+            await _freshUser.Does(folder, "tools/kv down || true");
+        }
+    }
+
+    [Fact]
+    public async Task A_hosted_node_forms_its_cluster_and_finds_its_data_after_a_restart()
+    {
+        var folder = _freshUser.NewFolder("hosting");
+        Assert.Contains("start 1", await RunsTenLines(folder, "KvStore.Hosting"));
+        Assert.Contains("start 2", await RunsTenLines(folder, "KvStore.Hosting"));
+    }
+
+    [Fact]
+    public async Task A_test_cluster_serves_a_read_after_one_node_has_stopped() =>
+        Assert.Contains("apple", await RunsTenLines(_freshUser.NewFolder("testing"), "KvStore.Testing"));
+
+    [Fact]
     public async Task The_command_leaves_its_own_folder_as_it_is_and_works_as_a_tool_of_one_project_too()
     {
         var folder = _freshUser.NewFolder("a project");
@@ -66,6 +96,17 @@ public sealed class InstalledSpec(PackedPackages packages)
     {
         await File.WriteAllTextAsync(Path.Combine(folder, "program.cs"), Readme.Program(package));
         return await _freshUser.Does(folder, "dotnet run program.cs");
+    }
+
+    /// <summary>
+    /// Runs a readme's program of at most ten lines of C#, and returns the lines of its output, which include Akka.NET's log.
+    /// Blank lines do not count, nor do the "#:" directives, which take the place of a project file.
+    /// </summary>
+    private async Task<string[]> RunsTenLines(string folder, string package)
+    {
+        var code = Readme.Program(package).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.InRange(code.Count(line => !line.StartsWith("#:", StringComparison.Ordinal)), 1, 10);
+        return (await Runs(folder, package)).Split('\n');
     }
 
     private static List<string> FilesOf(string folder) =>
