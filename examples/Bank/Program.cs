@@ -47,7 +47,9 @@ builder.Services.AddAkka("bank", akka =>
 var app = builder.Build();
 app.MapHealthChecks("/health");
 app.MapPut("/accounts/{account}/deposits/{id}", (string account, string id, long amount, IRequiredActor<Account> accounts) =>
-    amount > 0 ? Ask(accounts, new Deposit(account, id, amount)) : Task.FromResult(Results.BadRequest("The amount must be positive.")));
+    amount > 0
+        ? Ask(accounts, new Deposit(account, id, amount))
+        : Task.FromResult(Results.BadRequest("The amount must be positive.")));
 app.MapGet("/accounts/{account}", (string account, IRequiredActor<Account> accounts) => Ask(accounts, new GetBalance(account)));
 app.MapGet("/accounts/{account}/deposits", (string account, ActorSystem system) => PersistenceQuery.Get(system)
     .ReadJournalFor<KvReadJournal>(KvReadJournal.Identifier)

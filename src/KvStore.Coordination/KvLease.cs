@@ -10,8 +10,8 @@ using KvStore.Transport;
 namespace KvStore.Coordination;
 
 /// <summary>
-/// An Akka.Coordination lease in a strong bucket. It renews itself, and depends on no wall clock. No two live processes may use the
-/// same owner name. Thread-safe: acquisitions and releases run in the order of their calls.
+/// An Akka.Coordination lease in a strong bucket. It renews itself, and depends on no wall clock. No two live processes may use
+/// the same owner name. Thread-safe: acquisitions and releases run in the order of their calls.
 /// </summary>
 public sealed class KvLease : Lease
 {
@@ -29,8 +29,8 @@ public sealed class KvLease : Lease
     private CancellationTokenRegistration _onLost;
 
     /// <summary>Called by <see cref="LeaseProvider"/>.</summary>
-    /// <exception cref="ConfigurationException">A setting is invalid, or this is the split-brain resolver's lease and its store is
-    /// in the same cluster.</exception>
+    /// <exception cref="ConfigurationException">A setting is invalid, or this is the split-brain resolver's lease and its store
+    /// is in the same cluster.</exception>
     public KvLease(LeaseSettings settings, ExtendedActorSystem system) : base(settings)
     {
         var (config, times) = (settings.LeaseConfig.WithFallback(Defaults.GetConfig(ConfigPath)), settings.TimeoutSettings);
@@ -38,8 +38,10 @@ public sealed class KvLease : Lease
             || !Key.TryCreate(System.Text.Encoding.UTF8.GetBytes(settings.LeaseName), out var key, out problem))
             throw new ConfigurationException($"The lease '{settings.LeaseName}' cannot be used: {problem}");
         if (times.HeartbeatTimeout > TimeSpan.FromDays(1) || times.HeartbeatInterval <= TimeSpan.Zero)
-            throw new ConfigurationException("A lease's heartbeat-timeout is at most 1 day, and its heartbeat-interval above zero.");
-        _guard = new ResolverGuard(system, settings.LeaseName, hasContactPoints: config.GetStringList("contact-points").Count > 0);
+            throw new ConfigurationException(
+                "A lease's heartbeat-timeout is at most 1 day, and its heartbeat-interval above zero.");
+        _guard = new ResolverGuard(
+            system, settings.LeaseName, hasContactPoints: config.GetStringList("contact-points").Count > 0);
         _client = SharedClients.Of(system).For(config);
         _terms = new LockTerms(new BucketKey(bucket, key), settings.OwnerName, times.HeartbeatTimeout, times.HeartbeatInterval);
     }
@@ -69,7 +71,8 @@ public sealed class KvLease : Lease
         if (_held is not { } held) return false;
         if (leaseLostCallback is not null)
             _onLost = held.Lost.Register(() => leaseLostCallback(new LeaseException(
-                $"The lease '{Settings.LeaseName}' could not be renewed in time, or has a new owner. Stop the work that it protects.")));
+                $"The lease '{Settings.LeaseName}' could not be renewed in time, or has a new owner. "
+                + "Stop the work that it protects.")));
         return true;
     });
 

@@ -6,8 +6,9 @@ using KvStore.Client;
 namespace KvStore.Coordination;
 
 /// <summary>
-/// Keeps the split-brain resolver's lease out of the cluster that it arbitrates. There, a network partition would give the lease to
-/// whichever side has a majority of that one key's replicas, even a small one, and the loss of two nodes would down all others.
+/// Keeps the split-brain resolver's lease out of the cluster that it arbitrates. There, a network partition would give the lease
+/// to whichever side has a majority of that one key's replicas, even a small one, and the loss of two nodes would down all
+/// others.
 /// </summary>
 internal sealed class ResolverGuard
 {
@@ -27,7 +28,8 @@ internal sealed class ResolverGuard
         var name = config.GetString($"{Section}.lease-majority.lease-name") is { } given && !string.IsNullOrWhiteSpace(given)
             ? given.Trim()
             : $"{system.Name}-akka-sbr";
-        if (!system.Settings.HasCluster || config.GetString($"{Section}.active-strategy") != "lease-majority" || name != leaseName)
+        if (!system.Settings.HasCluster || config.GetString($"{Section}.active-strategy") != "lease-majority"
+            || name != leaseName)
             return;
         _system = hasContactPoints ? system : throw new ConfigurationException(Refusal);
     }

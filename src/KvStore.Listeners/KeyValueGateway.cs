@@ -6,10 +6,10 @@ using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
 using KvStore.Core.SortedRows;
+using KvStore.Listeners.Requests;
 using KvStore.Node.Clocks;
 using KvStore.Node.Memory;
 using KvStore.Node.Settings;
-using KvStore.Listeners.Requests;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 

@@ -11,8 +11,8 @@ namespace KvStore.Persistence;
 
 /// <summary>
 /// The journal plugin. Akka.Persistence creates it from its configuration.
-/// <para>Invariants: (1) it rejects only an event that it has not sent, so every unknown outcome is a failure; (2) a recovery claims
-/// its persistence id, after this system's earlier writes.</para>
+/// <para>Invariants: (1) it rejects only an event that it has not sent, so every unknown outcome is a failure; (2) a recovery
+/// claims its persistence id, after this system's earlier writes.</para>
 /// </summary>
 internal sealed class KvJournal : AsyncWriteJournal
 {

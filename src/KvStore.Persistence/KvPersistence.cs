@@ -11,7 +11,8 @@ public static class KvPersistence
     /// <summary>The snapshot store's plugin id.</summary>
     public const string SnapshotStoreId = "akka.persistence.snapshot-store.kvstore";
 
-    private static readonly Config Defaults = ConfigurationFactory.FromResource("persistence.conf", typeof(KvPersistence).Assembly);
+    private static readonly Config Defaults = ConfigurationFactory.FromResource(
+        "persistence.conf", typeof(KvPersistence).Assembly);
 
     /// <summary>Returns the fallback configuration, which also makes these the actor system's default plugins.</summary>
     public static Config DefaultConfig() => Defaults;

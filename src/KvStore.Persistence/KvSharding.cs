@@ -24,15 +24,17 @@ public static class KvSharding
         new ByPersistenceId(entityIdOf, persistenceIdOf);
 
     /// <summary>
-    /// Returns a strategy that allocates each shard to the leader of its events, and moves it when the ring changes. If no node of
-    /// the store hosts the region, it balances the shards as Akka.NET does by default.
+    /// Returns a strategy that allocates each shard to the leader of its events, and moves it when the ring changes. If no
+    /// node of the store hosts the region, it balances the shards as Akka.NET does by default.
     /// </summary>
     /// <param name="system">The actor system.</param>
     /// <param name="journalPluginId">The entities' journal.</param>
-    public static IShardAllocationStrategy AllocationStrategy(ActorSystem system, string journalPluginId = KvPersistence.JournalId) =>
+    public static IShardAllocationStrategy AllocationStrategy(
+        ActorSystem system, string journalPluginId = KvPersistence.JournalId) =>
         new LeaderAllocation(JournalStore.Of(system, journalPluginId));
 
-    private sealed class ByPersistenceId(Func<object, string?> entityIdOf, Func<string, string> persistenceIdOf) : IMessageExtractor
+    private sealed class ByPersistenceId(Func<object, string?> entityIdOf, Func<string, string> persistenceIdOf)
+        : IMessageExtractor
     {
         public string? EntityId(object message) => entityIdOf(message);
 

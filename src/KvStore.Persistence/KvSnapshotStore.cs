@@ -25,7 +25,8 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
         InOrder(persistenceId, async (journal, id) =>
         {
-            while (FindSnapshot.ReadReply(await journal.Send(new FindSnapshot(journal.SliceOf(id), id, Of(criteria)))) is var (header, first))
+            while (FindSnapshot.ReadReply(
+                await journal.Send(new FindSnapshot(journal.SliceOf(id), id, Of(criteria)))) is var (header, first))
             {
                 // A missing part means that another system has just deleted or replaced the snapshot.
                 if (await ReadParts(journal, id, header, first) is not { } bytes) continue;
@@ -52,8 +53,8 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
     }
 
     /// <summary>
-    /// Akka.Persistence also calls this after a failed save. That must not delete an earlier snapshot with the same sequence number,
-    /// whose events may be gone.
+    /// Akka.Persistence also calls this after a failed save. That must not delete an earlier snapshot with the same sequence
+    /// number, whose events may be gone.
     /// </summary>
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
     {
@@ -87,14 +88,16 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
     private async Task<bool> Upload(OpenJournal journal, Key id, SnapshotMetadata metadata, ReadOnlyMemory<byte> bytes)
     {
         const int size = SnapshotHeader.PartBytes;
-        var header = new SnapshotHeader(metadata.SequenceNr, metadata.Timestamp.Ticks, _store.NextId(), (bytes.Length - 1) / size + 1);
+        var header = new SnapshotHeader(
+            metadata.SequenceNr, metadata.Timestamp.Ticks, _store.NextId(), (bytes.Length - 1) / size + 1);
         ArgumentOutOfRangeException.ThrowIfNegative(metadata.SequenceNr);
         if (header.Parts > SnapshotHeader.MaxParts)
             throw new ArgumentException(
                 $"The snapshot has {bytes.Length} bytes, and the limit is {SnapshotHeader.MaxParts} MiB. Nothing was stored.");
         for (var part = 0; part < header.Parts; part++)
         {
-            var request = new PutSnapshotPart(journal.SliceOf(id), id, header, part, bytes.Slice(part * size, Math.Min(size, bytes.Length - part * size)));
+            var request = new PutSnapshotPart(
+                journal.SliceOf(id), id, header, part, bytes.Slice(part * size, Math.Min(size, bytes.Length - part * size)));
             if (!PutSnapshotPart.ReadReply(await journal.Send(request)))
                 throw new KvException(
                     $"Another actor is saving or deleting a snapshot of {id}. This one was not stored. "
@@ -103,7 +106,8 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
         return true;
     }
 
-    private static async Task<ReadOnlyMemory<byte>?> ReadParts(OpenJournal journal, Key id, SnapshotHeader header, ReadOnlyMemory<byte> first)
+    private static async Task<ReadOnlyMemory<byte>?> ReadParts(
+        OpenJournal journal, Key id, SnapshotHeader header, ReadOnlyMemory<byte> first)
     {
         if (header.Parts == 1) return first;
         var (bytes, length) = (new byte[header.Parts * SnapshotHeader.PartBytes], first.Length);
@@ -129,7 +133,8 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
             return await operation(await _store.Open(), id);
         });
         _lastOperations[persistenceId] = task;
-        _ = task.ContinueWith(done => _lastOperations.TryRemove(KeyValuePair.Create(persistenceId, (Task)done)), TaskScheduler.Default);
+        _ = task.ContinueWith(
+            done => _lastOperations.TryRemove(KeyValuePair.Create(persistenceId, (Task)done)), TaskScheduler.Default);
         return task;
     }
 }

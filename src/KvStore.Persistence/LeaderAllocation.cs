@@ -40,6 +40,7 @@ internal sealed class LeaderAllocation(JournalStore store) : IActorSystemDepende
         IImmutableDictionary<IActorRef, IImmutableList<string>> currentShardAllocations,
         IImmutableSet<string> rebalanceInProgress) => CallerContext.Without(async () =>
     {
+        if (currentShardAllocations.Values.All(allocated => allocated.Count == 0)) return [];
         // A handover needs every region, so it would stall until the unreachable member is back or removed.
         if (!_cluster.State.Unreachable.IsEmpty || await Leaders(currentShardAllocations.Keys) is not { } leaderOf) return [];
         var shards = (

@@ -1,13 +1,13 @@
 using System.Collections;
 using System.Security.Cryptography;
 using KvStore.Core.Identity;
-using KvStore.Node;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
+using KvStore.Listeners.WebUi.Playing;
+using KvStore.Node;
+using KvStore.Node.Settings;
 using KvStore.Server.Settings;
 using KvStore.Server.Timing;
-using KvStore.Listeners.WebUi.Playing;
 using KvStore.Transport.Loop;
 
 namespace KvStore.Server;

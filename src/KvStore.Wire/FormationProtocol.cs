@@ -4,7 +4,9 @@ using KvStore.Core.Placement;
 
 namespace KvStore.Wire;
 
-/// <summary>The messages by which embedded nodes find or found their cluster (<see cref="Formation"/>), over Akka.Remote.</summary>
+/// <summary>
+/// The messages by which embedded nodes find or found their cluster (<see cref="Formation"/>), over Akka.Remote.
+/// </summary>
 internal static class FormationProtocol
 {
     /// <summary>Asks for a node's state. The reply is <see cref="Answer"/>.</summary>

@@ -82,7 +82,8 @@ internal sealed class BankCluster : IDisposable
     public async Task<JsonElement> Get(int node, string path)
     {
         JsonElement? reply = null;
-        await Waiting.Until(async () => (reply = await Ask(HttpMethod.Get, node, path)) is not null, $"node {node} answers {path}");
+        await Waiting.Until(
+            async () => (reply = await Ask(HttpMethod.Get, node, path)) is not null, $"node {node} answers {path}");
         return reply!.Value;
     }
 

@@ -9,7 +9,8 @@ internal sealed class BankLoad : IAsyncDisposable
 
     private readonly BankCluster _bank;
     private readonly CancellationTokenSource _end = new();
-    private readonly ConcurrentQueue<string>[] _confirmed = [.. Enumerable.Range(0, Accounts).Select(_ => new ConcurrentQueue<string>())];
+    private readonly ConcurrentQueue<string>[] _confirmed =
+        [.. Enumerable.Range(0, Accounts).Select(_ => new ConcurrentQueue<string>())];
     private readonly Task _running;
 
     public BankLoad(BankCluster bank)
@@ -22,8 +23,8 @@ internal sealed class BankLoad : IAsyncDisposable
     public string[][] Confirmed => Array.ConvertAll(_confirmed, deposits => deposits.ToArray());
 
     /// <summary>
-    /// Checks that the journal has each confirmed deposit once, and that the accounts and the projection agree with it. Returns the
-    /// number of events.
+    /// Checks that the journal has each confirmed deposit once, and that the accounts and the projection agree with it. Returns
+    /// the number of events.
     /// </summary>
     public static async Task<long> Verify(BankCluster bank, int node, string[][] confirmed)
     {
@@ -40,7 +41,8 @@ internal sealed class BankLoad : IAsyncDisposable
             (deposits, amount) = (deposits + ids.Count, amount + sum);
         }
         await Waiting.Until(
-            async () => (await bank.Get(node, "totals")).GetProperty("deposits").GetInt64() >= deposits, "the projection catches up");
+            async () => (await bank.Get(node, "totals")).GetProperty("deposits").GetInt64() >= deposits,
+            "the projection catches up");
         var totals = await bank.Get(node, "totals");
         Assert.Equal((deposits, amount), (totals.GetProperty("deposits").GetInt64(), AmountOf(totals)));
         return deposits;

@@ -46,7 +46,8 @@ public sealed class JournalSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
         var (events, _) = await Replay("Grüße/{1}");
         Assert.Equal([new Note("n v2"), "x pair-1", "y", new WithActor(TestActor), "t"], events.Select(one => one.Payload));
         Assert.Equal([1, 2, 2, 3, 4], events.Select(one => one.SequenceNr));
-        Assert.All(events, one => Assert.Equal(("Grüße/{1}", "writer", false), (one.PersistenceId, one.WriterGuid, one.IsDeleted)));
+        Assert.All(
+            events, one => Assert.Equal(("Grüße/{1}", "writer", false), (one.PersistenceId, one.WriterGuid, one.IsDeleted)));
         Assert.All(events, one => Assert.InRange(one.Timestamp, before, DateTime.UtcNow.Ticks));
         Assert.Equal("pair-1", events[1].Manifest);
     }
@@ -76,9 +77,11 @@ public sealed class JournalSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
         ];
         foreach (var (i, payload) in refused.Index())
         {
-            var replies = await Send(Sys, Atomic($"a{i}", 1, "kept"), Atomic($"a{i}", 2, "lost", payload), Atomic($"a{i}", 4, "kept"));
+            var replies = await Send(
+                Sys, Atomic($"a{i}", 1, "kept"), Atomic($"a{i}", 2, "lost", payload), Atomic($"a{i}", 4, "kept"));
             Assert.Equal(
-                [typeof(WriteMessageSuccess), typeof(WriteMessageRejected), typeof(WriteMessageRejected), typeof(WriteMessageSuccess)],
+                [typeof(WriteMessageSuccess), typeof(WriteMessageRejected), typeof(WriteMessageRejected),
+                    typeof(WriteMessageSuccess)],
                 replies.Select(reply => reply.GetType()));
             Assert.Equal([1, 4], (await Replay($"a{i}")).Events.Select(replayed => replayed.SequenceNr));
         }
@@ -87,7 +90,8 @@ public sealed class JournalSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
     [Fact]
     public async Task Writes_that_together_exceed_one_request_are_all_stored()
     {
-        var replies = await Send(Sys, [.. Enumerable.Range(1, 3).Select(i => Atomic("a", i, new byte[KvJournal.MaxAtomicBytes - 4096]))]);
+        var replies = await Send(
+            Sys, [.. Enumerable.Range(1, 3).Select(i => Atomic("a", i, new byte[KvJournal.MaxAtomicBytes - 4096]))]);
         Assert.All(replies, reply => Assert.IsType<WriteMessageSuccess>(reply));
         Assert.Equal(3, (await Replay("a")).Events.Count);
     }
@@ -146,5 +150,13 @@ public sealed class JournalSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
         var impatient = OtherSystem($"{KvPersistence.JournalId}.timeout = 1s");
         var problem = await Assert.ThrowsAsync<KvException>(() => Replay("a", system: impatient));
         Assert.Contains(message, problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_health_check_does_not_create_the_journal()
+    {
+        var health = await PluginsOf(Sys).CheckJournalHealthAsync(KvPersistence.JournalId);
+        Assert.Equal(PersistenceHealthStatus.Healthy, health.Status);
+        Assert.DoesNotContain((await Cluster.Client.GetRingAsync()).Buckets.Definitions, bucket => bucket.Name.Value == Bucket);
     }
 }

@@ -36,12 +36,14 @@ public sealed class LeaseSpec(SharedCluster own) : TestKit("akka.test.single-exp
     [Fact]
     public async Task A_renewed_lease_stays_and_an_abandoned_one_is_taken_only_after_its_holder_has_given_it_up()
     {
-        var (holder, ben) = (NewSystem("heartbeat-timeout = 4s, heartbeat-interval = 200ms"), LeaseOf(NewSystem(), "crash", "ben"));
+        var (holder, ben) =
+            (NewSystem("heartbeat-timeout = 4s, heartbeat-interval = 200ms"), LeaseOf(NewSystem(), "crash", "ben"));
         var anna = LeaseOf(holder, "crash", "anna");
         Assert.True(await anna.Acquire());
         var stored = own.Nodes.Client.Strong(Core.Identity.BucketName.Create("leases"));
         await AwaitConditionAsync(
-            async () => await ben.Acquire() || (await stored.GetAsync("crash")).Version > anna.FencingToken + 25, RemainingOrDefault, Poll);
+            async () => await ben.Acquire() || (await stored.GetAsync("crash")).Version > anna.FencingToken + 25,
+            RemainingOrDefault, Poll);
         Assert.False(ben.CheckLease());
 
         await holder.Terminate();
@@ -75,7 +77,8 @@ public sealed class LeaseSpec(SharedCluster own) : TestKit("akka.test.single-exp
         Assert.False(LeaseOf(embedded, "a-singleton", "anna").CheckLease());
 
         var samePlace = $"\nakka.remote.dot-netty.tcp.public-port = {own.Nodes.ContactPoints[0].Split(':')[1]}";
-        await Assert.ThrowsAsync<ConfigurationException>(LeaseOf(NewSystem(other: Resolver + samePlace), "app-akka-sbr", "ben").Acquire);
+        await Assert.ThrowsAsync<ConfigurationException>(
+            LeaseOf(NewSystem(other: Resolver + samePlace), "app-akka-sbr", "ben").Acquire);
     }
 
     private static KvLease LeaseOf(ActorSystem system, string name, string owner) =>
@@ -84,7 +87,8 @@ public sealed class LeaseSpec(SharedCluster own) : TestKit("akka.test.single-exp
     private ActorSystem NewSystem(string lease = "", string other = "")
     {
         var system = ActorSystem.Create("app", ConfigurationFactory.ParseString($"{KvLease.ConfigPath} {{ {lease} }}\n{other}")
-            .WithFallback($"akka.loglevel = OFF\n{KvLease.ConfigPath}.contact-points = [\"{string.Join("\", \"", own.Nodes.ContactPoints)}\"]")
+            .WithFallback($"{KvLease.ConfigPath}.contact-points = [\"{string.Join("\", \"", own.Nodes.ContactPoints)}\"]")
+            .WithFallback("akka.loglevel = OFF")
             .WithFallback(KvLease.DefaultConfig()));
         Sys.RegisterOnTermination(() => system.Terminate());
         return system;

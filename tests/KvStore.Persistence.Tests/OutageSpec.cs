@@ -15,13 +15,15 @@ public sealed class OutageSpec(SharedCluster own) : PluginSpec(own.Nodes), IClas
         const int writers = 12;
         Func<Task>[] faults =
         [
-            () => Task.CompletedTask, () => Cluster.StopAsync(0), () => Cluster.RestartAsync(0), () => Do(() => Cluster.Freeze(1)),
-            Cluster.HealAsync, () => Do(() => Cluster.CutOff(2)), Cluster.HealAsync,
+            () => Task.CompletedTask, () => Cluster.StopAsync(0), () => Cluster.RestartAsync(0),
+            () => Do(() => Cluster.Freeze(1)), Cluster.HealAsync, () => Do(() => Cluster.CutOff(2)), Cluster.HealAsync,
         ];
-        var found = Queries.EventsByTag("t", null).Take(writers * faults.Length).RunWith(Sink.Seq<EventEnvelope>(), Sys.Materializer());
+        var found = Queries.EventsByTag("t", null).Take(writers * faults.Length)
+            .RunWith(Sink.Seq<EventEnvelope>(), Sys.Materializer());
         foreach (var (round, fault) in faults.Index())
         {
-            var writes = Enumerable.Range(0, writers).Select(id => Write($"id{id}", round + 1, new Tagged(round, ["t"]))).ToList();
+            var writes = Enumerable.Range(0, writers).Select(id => Write($"id{id}", round + 1, new Tagged(round, ["t"])))
+                .ToList();
             await fault();
             await Task.WhenAll(writes);
         }

@@ -11,7 +11,9 @@ using KvStore.Testing;
 
 namespace KvStore.Persistence.Tests;
 
-/// <summary>An application with the plugins and a new journal. Tests speak Akka.Persistence's protocol, as an actor does.</summary>
+/// <summary>
+/// An application with the plugins and a new journal. Tests speak Akka.Persistence's protocol, as an actor does.
+/// </summary>
 public abstract class PluginSpec(KvTestCluster cluster, string settings = "") : TestKit(ConfigOf(cluster, settings))
 {
     private static int _buckets;

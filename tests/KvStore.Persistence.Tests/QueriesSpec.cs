@@ -23,14 +23,15 @@ public sealed class QueriesSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
         Assert.Empty(await Lines(Queries.CurrentEventsByTag("green", Offset.Sequence(long.MaxValue))));
         Assert.Empty(await Lines(Queries.CurrentEventsByTag("gree", null)));
         Assert.Equal(["a", "b", "c"], await All(Queries.CurrentPersistenceIds()));
-        Assert.Throws<ArgumentException>(() => Queries.AllEvents(new TimeBasedUuid(Guid.Parse("e1a2b3c4-0000-1000-8000-000000000001"))));
+        Assert.Throws<ArgumentException>(
+            () => Queries.AllEvents(new TimeBasedUuid(Guid.Parse("e1a2b3c4-0000-1000-8000-000000000001"))));
     }
 
     [Fact]
     public async Task An_envelope_has_the_tags_and_the_time_and_its_event_is_adapted()
     {
         await Write("a", 1, new Tagged("x", ["red", "green"]), new Pair("p", "q"));
-        foreach (var query in (Source<EventEnvelope, NotUsed>[])[Queries.CurrentAllEvents(null), Queries.CurrentEventsByPersistenceId("a", 0, 9)])
+        foreach (var query in new[] { Queries.CurrentAllEvents(null), Queries.CurrentEventsByPersistenceId("a", 0, 9) })
         {
             var found = await All(query);
             Assert.Equal([(1, "x"), (2, "p pair-1"), (2, "q")], found.Select(one => (one.SequenceNr, (string)one.Event)));
@@ -89,7 +90,8 @@ public sealed class QueriesSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
     public async Task Live_queries_deliver_old_and_new_events_once()
     {
         await Write("a", 1, new Tagged(1, ["t"]));
-        var (byTag, all, ids) = (Probe(Queries.EventsByTag("t", null)), Probe(Queries.AllEvents(Offset.Sequence(1))), Probe(Queries.PersistenceIds()));
+        var (byTag, all, ids) = (Probe(Queries.EventsByTag("t", null)), Probe(Queries.AllEvents(Offset.Sequence(1))),
+            Probe(Queries.PersistenceIds()));
         var byId = Probe(Queries.EventsByPersistenceId("b", 0, 2));
         Assert.Equal("a", await ids.Request(9).ExpectNextAsync());
         Assert.Equal(1, (await byTag.Request(9).ExpectNextAsync()).Event);
@@ -119,7 +121,8 @@ public sealed class QueriesSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
         await Send(OtherSystem($"{KvPersistence.JournalId}.all-events = off"), Atomic("a", 1, new Tagged(1, ["t"])));
         Assert.Single(await All(Queries.CurrentEventsByTag("t", null)));
         var problem = await Assert.ThrowsAnyAsync<Exception>(() => All(Queries.AllEvents(null)));
-        Assert.Contains("all-events = off", Assert.IsType<KvException>(problem.GetBaseException()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "all-events = off", Assert.IsType<KvException>(problem.GetBaseException()).Message, StringComparison.Ordinal);
     }
 
     private async Task WriteSamples()

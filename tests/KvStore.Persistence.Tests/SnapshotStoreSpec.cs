@@ -17,7 +17,8 @@ public sealed class SnapshotStoreSpec(SharedCluster shared) : PluginSpec(shared.
         await SaveFive();
         (SnapshotSelectionCriteria Criteria, long To, long? Expected)[] cases =
         [
-            (SnapshotSelectionCriteria.Latest, long.MaxValue, 5), (SnapshotSelectionCriteria.Latest, 3, 3), (new(3), long.MaxValue, 3),
+            (SnapshotSelectionCriteria.Latest, long.MaxValue, 5), (SnapshotSelectionCriteria.Latest, 3, 3),
+            (new(3), long.MaxValue, 3),
             (new(4, At(2)), 9, 2), (new(9, At(2).AddTicks(-1)), 9, 1), (new(2, At(9), minSequenceNr: 3), 9, null),
             (new(2, At(9), 0, minTimestamp: At(3)), 9, null), (new(0), 9, null), (new(-1), 9, null),
             (SnapshotSelectionCriteria.None, 9, null),
@@ -31,7 +32,8 @@ public sealed class SnapshotStoreSpec(SharedCluster shared) : PluginSpec(shared.
     public async Task One_snapshot_is_deleted_unless_it_is_newer_than_the_given_time()
     {
         await SaveFive();
-        SnapshotMetadata[] deleted = [new("a", 5, DateTime.MinValue), Of(4), new("a", 3, At(3).AddTicks(-1)), new("a", 2, At(9)), Of(7)];
+        SnapshotMetadata[] deleted =
+            [new("a", 5, DateTime.MinValue), Of(4), new("a", 3, At(3).AddTicks(-1)), new("a", 2, At(9)), Of(7)];
         foreach (var metadata in deleted) await Ask<DeleteSnapshotSuccess>(new DeleteSnapshot(metadata));
         Assert.Equal([3, 1], await Stored());
     }
@@ -58,8 +60,10 @@ public sealed class SnapshotStoreSpec(SharedCluster shared) : PluginSpec(shared.
         var large = new byte[30 << 20];
         new Random(1).NextBytes(large);
         await Save(Of(1), large);
-        Assert.True(large.AsSpan().SequenceEqual((byte[])(await Load(SnapshotSelectionCriteria.Latest))!.Snapshot));
-        foreach (var (saved, loaded) in ((object, object)[])[(new Note("n"), new Note("n v2")), (new WithActor(TestActor), new WithActor(TestActor))])
+        var whole = (byte[])(await Load(SnapshotSelectionCriteria.Latest))!.Snapshot;
+        Assert.True(large.AsSpan().SequenceEqual(whole));
+        (object, object)[] cases = [(new Note("n"), new Note("n v2")), (new WithActor(TestActor), new WithActor(TestActor))];
+        foreach (var (saved, loaded) in cases)
         {
             await Save(Of(2), saved);
             Assert.Equal(loaded, (await Load(SnapshotSelectionCriteria.Latest))!.Snapshot);

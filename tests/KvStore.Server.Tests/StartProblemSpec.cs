@@ -2,10 +2,10 @@ using System.Net;
 using System.Net.Sockets;
 using System.Reflection;
 using Akka.Remote;
-using KvStore.Node;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
+using KvStore.Node;
+using KvStore.Node.Settings;
 using KvStore.Storage;
 
 namespace KvStore.Server.Tests;

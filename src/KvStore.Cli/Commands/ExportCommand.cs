@@ -70,7 +70,8 @@ internal sealed class ExportCommand
             {
                 if ((await client.Strong(bucket.Name).GetAsync(JournalLayout.MarkerKey, context.Cancelled)).Data is not null)
                     HttpVerb.Remark(
-                        $"warning: bucket {bucket.Name} has an event journal, which an export does not include. Use kv backup for it.");
+                        $"warning: bucket {bucket.Name} has an event journal, which an export does not include. "
+                        + "Use kv backup for it.");
             }
             var empty = buckets.Exists(ring.Buckets.Implicit.Contains) ? await EmptyDatabases(context) : [];
             end = await new Export(cluster, buckets, output, progress) { PassedOver = empty }

@@ -7,6 +7,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Wire;
@@ -32,7 +33,8 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     /// </summary>
     public async IAsyncEnumerable<Key> Keys(BucketName bucket, ScanPosition from)
     {
-        await foreach (var key in KeyPages.Read(await client.GetRingAsync(), from, start => Page(bucket, start))) yield return key;
+        var ring = await client.GetRingAsync();
+        await foreach (var key in KeyPages.Read(ring, from, start => Page(bucket, start))) yield return key;
     }
 
     /// <summary>
@@ -82,6 +84,8 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     /// <summary>Returns the key's string values, or null if it holds an object.</summary>
     private async Task<Row[]?> Strings(BucketDefinition bucket, Key key)
     {
+        // Without its rows, a journal's marker would be imported as an empty journal.
+        if (bucket.IsStrong && key == JournalLayout.MarkerKey) return [];
         if (bucket.IsStrong) return await StrongRows(new BucketKey(bucket.Name, key));
         if (await State(bucket, key) is not { Status: not ReadStatus.WrongType } found) return null;
         var shown = SiblingView.Shown(found.State!, bucket.Conflicts, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());

@@ -141,7 +141,8 @@ internal sealed class RestoreRun(
         await sender.Send(parts, async reached =>
         {
             if (reached.Value > note.Next) await Save(note = note with { Next = reached.Value });
-            if (progress.IsDue) progress.Show($"restoring: {sender.Done.Values.Sum(outcomes => outcomes.All)} of {survey.Keys} keys");
+            if (progress.IsDue)
+                progress.Show($"restoring: {sender.Done.Values.Sum(outcomes => outcomes.All)} of {survey.Keys} keys");
         }, context.Cancelled);
         await Save(note with { Next = manifest.Ring.PartitionCount });
         return sender.Done;

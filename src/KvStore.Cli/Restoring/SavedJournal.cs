@@ -66,7 +66,7 @@ internal sealed class SavedJournal(BucketName bucket)
         var kept = rows.Where(one => _repair.Keep(one.PartitionKey, one.Row, layout))
             .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));
         var (sent, written) = (new Queue<Task>(), 0L);
-        foreach (var batch in Batches(kept.Concat(_repair.IndexRows(_since))))
+        foreach (var batch in Batches(kept.Concat(_repair.IndexRows(layout, _since))))
         {
             if (sent.Count == InFlight) await sent.Dequeue();
             sent.Enqueue(target.Write(batch, cancelled));
@@ -76,7 +76,8 @@ internal sealed class SavedJournal(BucketName bucket)
         await Mark(target, layout, cancelled);
     }
 
-    private static CliException Refusal(string why, string advice) => new(ExitCode.Failed, $"{why}; nothing was changed. {advice}");
+    private static CliException Refusal(string why, string advice) =>
+        new(ExitCode.Failed, $"{why}; nothing was changed. {advice}");
 
     private Task<OutcomeCounts> Mark(TargetCluster target, JournalLayout layout, CancellationToken cancelled) => target.Write(
         bucket,

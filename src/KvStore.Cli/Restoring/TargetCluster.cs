@@ -67,7 +67,9 @@ internal sealed class TargetCluster : IDisposable
         return Insist(endpoint => Post(endpoint, "/v1/restore/rows", body, cancelled), cancelled);
     }
 
-    /// <summary>Returns the value of a bucket's <see cref="Core.Journals.JournalLayout.MarkerKey"/>; empty if there is none.</summary>
+    /// <summary>
+    /// Returns the value of a bucket's <see cref="Core.Journals.JournalLayout.MarkerKey"/>; empty if there is none.
+    /// </summary>
     public async Task<byte[]> JournalMarkerOf(BucketName bucket, CancellationToken cancelled)
     {
         var path = $"/v1/restore/journal?bucket={Uri.EscapeDataString(bucket.Value)}";

@@ -9,8 +9,9 @@ namespace KvStore.Core.Journals;
 /// <summary>
 /// Runs the appends and claims of several persistence ids in a slice. Each is atomic and has its own outcome. Running the request
 /// again changes nothing, because each head remembers its last write.
-/// <para>Invariants: (1) the sequence numbers of an id only increase; (2) after a claim, no append of another source and no earlier
-/// append of the same source is stored; (3) an event and its index entries are committed in one batch.</para>
+/// <para>Invariants: (1) the sequence numbers of an id only increase; (2) after a claim of an id that has a head, no append of
+/// another source and no earlier append of the same source is stored. Without a head, the first append wins; (3) an event and its
+/// index entries are committed in one batch.</para>
 /// </summary>
 /// <param name="PartitionKey">The slice.</param>
 /// <param name="IndexesAll">The journal's <see cref="JournalLayout.IndexesAll"/>.</param>

@@ -45,7 +45,8 @@ internal sealed record DeleteEvents(BucketKey PartitionKey, bool IndexesAll, Key
 
         var updates = new IndexUpdates(JournalKeys.SliceNumberOf(slice)!.Value, IndexesAll);
         var range = new RowRange(
-            bucket.Sorted(slice, JournalKeys.AfterEvent(Id, head.DeletedTo)), bucket.Sorted(slice, JournalKeys.AfterEvent(Id, to)));
+            bucket.Sorted(slice, JournalKeys.AfterEvent(Id, head.DeletedTo)),
+            bucket.Sorted(slice, JournalKeys.AfterEvent(Id, to)));
         var (keys, cost, reached) = (new List<byte[]>(), 0L, to);
         foreach (var row in batch.Rows.Scan(range))
         {

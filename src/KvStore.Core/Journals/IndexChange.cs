@@ -11,13 +11,14 @@ namespace KvStore.Core.Journals;
 /// <param name="Prefix">The common prefix of the index's row keys.</param>
 /// <param name="Chunks">The entries, without offsets.</param>
 /// <param name="Removes">Whether they are removed.</param>
-internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chunks, bool Removes) : DeferredChange
+/// <param name="Floor">The slice's <see cref="JournalKeys.OffsetFloor"/>.</param>
+internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chunks, bool Removes, long Floor) : DeferredChange
 {
     public static IndexChange Read(ref FieldReader reader, bool removes)
     {
-        var (prefix, chunks) = (reader.Bytes().ToArray(), new IndexChunk[reader.Items()]);
+        var (prefix, floor, chunks) = (reader.Bytes().ToArray(), reader.Count(long.MaxValue), new IndexChunk[reader.Items()]);
         for (var i = 0; i < chunks.Length; i++) chunks[i] = IndexChunk.Read(ref reader, lastOffset: 0);
-        return new IndexChange(prefix, chunks, removes);
+        return new IndexChange(prefix, chunks, removes, floor);
     }
 
     public override void Apply(RowDraft rows)
@@ -28,7 +29,7 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
             return;
         }
         var counterKey = KeyOf(JournalKeys.Counter);
-        var offset = JournalKeys.ReadCounter(rows.TryGet(counterKey, out var counter) ? counter : default);
+        var offset = Math.Max(Floor, JournalKeys.ReadCounter(rows.TryGet(counterKey, out var counter) ? counter : default));
         foreach (var chunk in Chunks)
         {
             var placed = chunk with { Entries = chunk.Entries.ConvertAll(entry => entry with { Offset = ++offset }) };
@@ -42,6 +43,7 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
     {
         fields.Count((int)(Removes ? Kind.UnindexEvents : Kind.IndexEvents));
         fields.Bytes(Prefix);
+        fields.Count(Floor);
         fields.Count(Chunks.Count);
         foreach (var chunk in Chunks) chunk.Write(fields, lastOffset: 0);
     }

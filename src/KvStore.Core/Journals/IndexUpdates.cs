@@ -35,9 +35,11 @@ internal sealed class IndexUpdates(int slice, bool indexesAll)
     public ReplyHold? Send(BatchContext batch, BucketRows bucket, bool removes)
     {
         var marks = new List<OutboxMark>();
+        var floorKey = bucket.Sorted(JournalKeys.Slice(slice), JournalKeys.OffsetFloor);
+        var floor = _indexes.Count > 0 && batch.Rows.TryGet(floorKey, out var stored) ? JournalKeys.ReadCounter(stored) : 0;
         foreach (var (index, chunks) in _indexes)
         {
-            var change = new IndexChange(bucket.Sorted(index, []), chunks, removes);
+            var change = new IndexChange(bucket.Sorted(index, []), chunks, removes, floor);
             var destination = batch.Ring.PartitionOf(bucket.Bucket.TokenOf(index));
             if (destination == batch.Partition) change.Apply(batch.Rows);
             else marks.Add(batch.Outbox.Add(destination, change));

@@ -22,6 +22,9 @@ internal static class JournalKeys
     /// <summary>In a slice, the number of its last chunk. In an index, its last offset.</summary>
     public static readonly byte[] Counter = [(byte)'c'];
 
+    /// <summary>In a slice of a restored journal, the offset above which every index continues.</summary>
+    public static readonly byte[] OffsetFloor = [(byte)'f'];
+
     private static ReadOnlySpan<byte> SlicePrefix => "slice/"u8;
 
     public static Key Slice(int number) => Key.Of(string.Create(CultureInfo.InvariantCulture, $"slice/{number}"));

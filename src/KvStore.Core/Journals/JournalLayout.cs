@@ -19,7 +19,9 @@ internal sealed partial record JournalLayout(int Slices, bool IndexesAll)
 
     public static readonly Key MarkerKey = Key.Of("akka-persistence-journal");
 
-    /// <summary>While a restore fills the journal: its start, in milliseconds since 1970, and the backup. Otherwise null.</summary>
+    /// <summary>
+    /// While a restore fills the journal: its start, in milliseconds since 1970, and the backup. Otherwise null.
+    /// </summary>
     public (long Since, string Backup)? Restoring { get; init; }
 
     public static bool IsSliceCount(int count) => count <= Shards && int.IsPow2(count);

@@ -53,20 +53,25 @@ internal sealed class JournalRepair
             foreach (var index in IndexUpdates.IndexesOf(stored, layout.IndexesAll))
                 Require(index, slice, chunk, new IndexEntry(JournalKeys.IdOf(row.Key), stored.SequenceNr, row.Value.Length));
         }
-        return true;
+        return !row.Key.AsSpan().SequenceEqual(JournalKeys.OffsetFloor);
     }
 
     /// <summary>
-    /// Returns the counter of each index, and the chunks that it lacked. The offsets continue far above those of the backup,
-    /// because the original journal went on, and a reader that has saved one of its later offsets must not skip new events.
+    /// Returns the counter of each index, the chunks that it lacked, and each slice's floor for the indexes that do not exist
+    /// yet. The offsets continue far above those of the backup, because the original journal went on, and a reader that has saved
+    /// one of its later offsets must not skip new events.
     /// </summary>
+    /// <param name="layout">The journal's layout.</param>
     /// <param name="restoredAt">The start of the restore, in milliseconds since 1970.</param>
-    public IEnumerable<(Key Index, SortedRow Row)> IndexRows(long restoredAt)
+    public IEnumerable<(Key PartitionKey, SortedRow Row)> IndexRows(JournalLayout layout, long restoredAt)
     {
+        var floor = restoredAt * 1000;
+        for (var slice = 0; slice < layout.Slices; slice++)
+            yield return (JournalKeys.Slice(slice), new SortedRow(JournalKeys.OffsetFloor, JournalKeys.EncodeCounter(floor)));
         var missing = _missing.ToLookup(one => one.Index);
         foreach (var index in _lastOffsets.Keys.Union(missing.Select(group => group.Key)))
         {
-            var offset = Math.Max(_lastOffsets.GetValueOrDefault(index), restoredAt * 1000);
+            var offset = Math.Max(_lastOffsets.GetValueOrDefault(index), floor);
             var chunks = missing[index].GroupBy(one => (one.Slice, one.Chunk), one => one.Entry).OrderBy(chunk => chunk.Key);
             foreach (var entries in chunks)
             {

@@ -10,7 +10,8 @@ namespace KvStore.Core.Journals;
 /// Stores one part of a snapshot. The parts are sent in order, and the first abandons any other upload of the id. The reply tells
 /// whether the part is stored; it is not if this upload has been abandoned.
 /// </summary>
-internal sealed record PutSnapshotPart(BucketKey PartitionKey, Key Id, SnapshotHeader Header, int Part, ReadOnlyMemory<byte> Bytes)
+internal sealed record PutSnapshotPart(
+    BucketKey PartitionKey, Key Id, SnapshotHeader Header, int Part, ReadOnlyMemory<byte> Bytes)
     : SortedRequest(PartitionKey)
 {
     public override bool IsRead => false;
@@ -91,7 +92,9 @@ internal sealed record FindSnapshot(BucketKey PartitionKey, Key Id, SnapshotCrit
     }
 }
 
-/// <summary>Deletes a page of the snapshots that match, and an upload that does. The reply tells whether there may be more.</summary>
+/// <summary>
+/// Deletes a page of the snapshots that match, and an upload that does. The reply tells whether there may be more.
+/// </summary>
 internal sealed record RemoveSnapshots(BucketKey PartitionKey, Key Id, SnapshotCriteria Criteria) : SortedRequest(PartitionKey)
 {
     private const int PageParts = 1024;
@@ -110,7 +113,8 @@ internal sealed record RemoveSnapshots(BucketKey PartitionKey, Key Id, SnapshotC
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
         var (rows, parts) = (new SnapshotRows(batch, bucket, PartitionKey.Key, Id), 0);
-        foreach (var header in rows.Matching(Criteria).TakeWhile(header => (parts += header.Parts) - header.Parts < PageParts).ToList())
+        foreach (var header in rows.Matching(Criteria).TakeWhile(header => (parts += header.Parts) - header.Parts < PageParts)
+            .ToList())
             rows.Delete(header);
         if (rows.Upload is { } upload && Criteria.Matches(upload)) rows.Abandon(upload);
         return Reply(new[] { (byte)(parts >= PageParts ? 1 : 0) }) with { Version = 1 };

@@ -58,7 +58,8 @@ internal sealed class SnapshotRows(BatchContext batch, BucketRows bucket, Key sl
 
     private void DeleteParts(SnapshotHeader header)
     {
-        for (var part = 0; part < header.Parts; part++) batch.Rows.Delete(KeyOf(JournalKeys.SnapshotPart(id, header.Upload, part)));
+        for (var part = 0; part < header.Parts; part++)
+            batch.Rows.Delete(KeyOf(JournalKeys.SnapshotPart(id, header.Upload, part)));
     }
 
     private SnapshotHeader? Read(byte[] key) => batch.Rows.TryGet(key, out var value) ? SnapshotHeader.Decode(value) : null;
@@ -75,7 +76,8 @@ internal sealed record SnapshotHeader(long SequenceNr, long Timestamp, UniqueId 
     public const int PartBytes = 1 << 20, MaxParts = 1024;
 
     public static SnapshotHeader Read(ref FieldReader reader) => new(
-        reader.Count(long.MaxValue), reader.Count(DateTime.MaxValue.Ticks), UniqueId.Read(ref reader), (int)reader.Count(MaxParts));
+        reader.Count(long.MaxValue), reader.Count(DateTime.MaxValue.Ticks), UniqueId.Read(ref reader),
+        (int)reader.Count(MaxParts));
 
     public static SnapshotHeader Decode(ReadOnlyMemory<byte> value)
     {

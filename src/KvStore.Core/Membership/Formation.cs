@@ -6,8 +6,8 @@ namespace KvStore.Core.Membership;
 /// Chooses the founders of a cluster among the members of an application's Akka.NET cluster, so that no member list is needed. A
 /// node without a cluster queries all members in rounds. The oldest such node <em>claims</em> the others, and founds the cluster
 /// once all have granted that. The rest then learn of the cluster from it. Owned by an actor; not thread-safe.
-/// <para>Invariants: (1) a node grants itself to one claimant at a time, so no node is a founder of two clusters; (2) no cluster is
-/// founded while a member is silent, because that member may belong to one.</para>
+/// <para>Invariants: (1) a node grants itself to one claimant at a time, so no node is a founder of two clusters; (2) no cluster
+/// is founded while a member is silent, because that member may belong to one.</para>
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="initialNodes">The least number of founders.</param>

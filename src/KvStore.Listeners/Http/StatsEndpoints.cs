@@ -1,5 +1,5 @@
-using KvStore.Node;
 using KvStore.Listeners.Resp;
+using KvStore.Node;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

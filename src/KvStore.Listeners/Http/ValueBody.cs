@@ -1,5 +1,5 @@
-using KvStore.Node.Memory;
 using KvStore.Listeners.Keys;
+using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Http;

@@ -1,6 +1,6 @@
 using System.Globalization;
-using KvStore.Node.Memory;
 using KvStore.Listeners.Keys;
+using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
-using KvStore.Node;
 using KvStore.Listeners.Settings;
+using KvStore.Node;
 using Petabridge.Cmd.Cluster;
 using Petabridge.Cmd.Cluster.Sharding;
 using Petabridge.Cmd.Host;

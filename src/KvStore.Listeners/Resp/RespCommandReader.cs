@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Resp.Commands;
+using KvStore.Node.Settings;
 
 namespace KvStore.Listeners.Resp;
 

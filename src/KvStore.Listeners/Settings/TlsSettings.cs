@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Security;
+using KvStore.Node.Settings;
 
 namespace KvStore.Listeners.Settings;
 

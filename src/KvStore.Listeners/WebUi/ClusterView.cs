@@ -3,9 +3,9 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Listeners.WebUi.Playing;
 using KvStore.Node;
 using KvStore.Node.Health;
-using KvStore.Listeners.WebUi.Playing;
 using Microsoft.AspNetCore.Http;
 using static KvStore.Wire.ReportProtocol;
 

@@ -1,7 +1,7 @@
-using KvStore.Node;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.WebUi.Playing;
+using KvStore.Node;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

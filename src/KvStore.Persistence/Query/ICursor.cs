@@ -17,7 +17,8 @@ internal interface ICursor
     /// Delays the next read of a live query that has found nothing. A leader waits for a change only for a limited number of
     /// queries, and answers the others at once.
     /// </summary>
-    static Task Rest(KvClient client, TimeSpan readAt) => readAt + TimeSpan.FromMilliseconds(500) - client.Now is { Ticks: > 0 } rest
+    static Task Rest(KvClient client, TimeSpan readAt) =>
+        readAt + TimeSpan.FromMilliseconds(500) - client.Now is { Ticks: > 0 } rest
         ? client.Delay(rest, CancellationToken.None)
         : Task.CompletedTask;
 }

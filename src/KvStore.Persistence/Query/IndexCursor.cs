@@ -53,12 +53,16 @@ internal sealed class IndexCursor(OpenJournal journal, Key index, Offset? start,
     {
         if (index == JournalKeys.AllEvents && !journal.Layout.IndexesAll)
             throw new KvException(
-                $"The journal in bucket '{_index.Bucket}' was created with all-events = off, so it has no such query. Query by tag.");
+                $"The journal in bucket '{_index.Bucket}' was created with all-events = off, so it has no such query. "
+                + "Query by tag.");
         // A write is confirmed without its index entries if the index is slow.
         if (!isLive || start is FromEnd)
             await Task.WhenAll(
-                Enumerable.Range(0, journal.Layout.Slices).Select(slice => journal.Send(new AwaitOutbox(journal.Slice(slice), index))));
-        return start is FromEnd last ? await Before(last.Count) : Math.Clamp((start as Sequence)?.Value ?? 0, 0, long.MaxValue - 1);
+                Enumerable.Range(0, journal.Layout.Slices)
+                    .Select(slice => journal.Send(new AwaitOutbox(journal.Slice(slice), index))));
+        return start is FromEnd last
+            ? await Before(last.Count)
+            : Math.Clamp((start as Sequence)?.Value ?? 0, 0, long.MaxValue - 1);
     }
 
     /// <summary>Returns the offset that a number of entries follow. Deleted events have left holes, so it has to count.</summary>
@@ -100,7 +104,8 @@ internal sealed class IndexCursor(OpenJournal journal, Key index, Offset? start,
     /// <summary>An entry without an event belongs to one that has just been deleted.</summary>
     private async Task<IEnumerable<FoundEvent>> Fetch(int slice, IndexEntry[] entries)
     {
-        var request = new GetRows(journal.Slice(slice), Array.ConvertAll(entries, entry => JournalKeys.Event(entry.Id, entry.SequenceNr)));
+        var request = new GetRows(
+            journal.Slice(slice), Array.ConvertAll(entries, entry => JournalKeys.Event(entry.Id, entry.SequenceNr)));
         return entries.Zip(GetRows.ReadReply(await journal.Send(request)))
             .Where(pair => pair.Second is not null)
             .Select(pair => new FoundEvent(

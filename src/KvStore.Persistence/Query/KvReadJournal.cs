@@ -13,10 +13,11 @@ using KvStore.Transport;
 namespace KvStore.Persistence.Query;
 
 /// <summary>
-/// The queries on KvStore's journal: <c>PersistenceQuery.Get(system).ReadJournalFor&lt;KvReadJournal&gt;(KvReadJournal.Identifier)</c>.
-/// <para>Offsets are <see cref="Sequence"/> numbers, and exclusive. Each tag counts its own from 1, as does the query of all events.
-/// A current query returns every event that was confirmed before it started. A stream fails if the cluster does not answer within
-/// the journal's timeout, and can be resumed from its last offset. Thread-safe.</para>
+/// The queries on KvStore's journal:
+/// <c>PersistenceQuery.Get(system).ReadJournalFor&lt;KvReadJournal&gt;(KvReadJournal.Identifier)</c>.
+/// <para>Offsets are <see cref="Sequence"/> numbers, and exclusive. Each tag counts its own from 1, as does the query of all
+/// events. A current query returns every event that was confirmed before it started. A stream fails if the cluster does not
+/// answer within the journal's timeout, and can be resumed from its last offset. Thread-safe.</para>
 /// </summary>
 public sealed class KvReadJournal :
     IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery,
@@ -80,21 +81,26 @@ public sealed class KvReadJournal :
             : throw new ArgumentException(
                 $"The offset must be NoOffset, Sequence or FromEnd, and is {offset.GetType().Name}.", nameof(offset));
 
-    /// <summary>Each materialization gets its own cursor. The stream completes with its last element, without more demand.</summary>
+    /// <summary>
+    /// Each materialization gets its own cursor. The stream completes with its last element, without more demand.
+    /// </summary>
     private Source<FoundEvent, NotUsed> Stream(Func<OpenJournal, ICursor> open) => Source
         .UnfoldAsync(default(ICursor), previous => CallerContext.Without(async () =>
         {
             var cursor = previous ?? open(await _store.Open());
-            return Option<(ICursor?, (List<FoundEvent> Events, bool IsLast))>.Create((cursor, (await cursor.Next(), cursor.IsAtEnd)));
+            return Option<(ICursor?, (List<FoundEvent> Events, bool IsLast))>.Create(
+                (cursor, (await cursor.Next(), cursor.IsAtEnd)));
         }))
         .TakeWhile(page => !page.IsLast, inclusive: true)
         .SelectMany(page => page.Events);
 
     private IEnumerable<EventEnvelope> EnvelopesOf(FoundEvent found)
     {
-        var (stored, tags) = (_store.Serializer.ToEvent(TextOf(found.Id), found.Event), Array.ConvertAll(found.Event.Tags, TextOf));
+        var (stored, tags) =
+            (_store.Serializer.ToEvent(TextOf(found.Id), found.Event), Array.ConvertAll(found.Event.Tags, TextOf));
         return _adapters.Get(stored.Payload.GetType()).FromJournal(stored.Payload, stored.Manifest).Events.Select(adapted =>
-            new EventEnvelope(new Sequence(found.Offset), stored.PersistenceId, stored.SequenceNr, adapted, stored.Timestamp, tags));
+            new EventEnvelope(
+                new Sequence(found.Offset), stored.PersistenceId, stored.SequenceNr, adapted, stored.Timestamp, tags));
     }
 }
 

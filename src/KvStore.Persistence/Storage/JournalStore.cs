@@ -81,16 +81,22 @@ internal sealed class JournalStore
         }
     }
 
-    /// <summary>Returns why the cluster cannot serve the journal now, or null if it can.</summary>
+    /// <summary>
+    /// Returns why the cluster cannot serve the journal now, or null if it can. It does not create the journal, so that a new
+    /// cluster stays empty for a restore.
+    /// </summary>
     public async Task<string?> FindProblem(CancellationToken cancelled)
     {
         try
         {
+            if (!await Exists(cancelled)) return null;
             var journal = await Open().WaitAsync(Client.Options.RequestTimeout, cancelled);
             var reads = Enumerable.Range(0, journal.Layout.Slices)
                 .Select(slice => Client.Send(new GetRows(journal.Slice(slice), []), cancelled));
             var failed = Array.FindAll(await Task.WhenAll(reads), outcome => outcome.Status != WriteStatus.Done);
-            return failed.Length == 0 ? null : $"{failed.Length} of {journal.Layout.Slices} slices are unavailable: {failed[0].Problem}";
+            return failed.Length == 0
+                ? null
+                : $"{failed.Length} of {journal.Layout.Slices} slices are unavailable: {failed[0].Problem}";
         }
         catch (Exception problem) when (problem is KvException or TimeoutException)
         {
@@ -107,6 +113,10 @@ internal sealed class JournalStore
         }
     }
 
+    private async Task<bool> Exists(CancellationToken cancelled) => _opening is { IsCompletedSuccessfully: true }
+        || (await Client.FindBucket(Bucket, cancelled) is { IsStrong: true }
+            && (await Client.Strong(Bucket).GetAsync(JournalLayout.MarkerKey, cancelled)).EnsureDone().Data is not null);
+
     private async Task<OpenJournal> Repeat(Func<Task<OpenJournal>> attempt)
     {
         for (var deadline = Client.Now + Timeout; ; await Client.Pause(RetryAfter, CancellationToken.None))
@@ -115,7 +125,8 @@ internal sealed class JournalStore
             {
                 return await attempt();
             }
-            catch (KvException problem) when (problem.Status is WriteStatus.NotDone or WriteStatus.Unknown && Client.Now < deadline)
+            catch (KvException problem) when (problem.Status is WriteStatus.NotDone or WriteStatus.Unknown
+                && Client.Now < deadline)
             {
                 // The cluster may still be forming.
             }

@@ -44,8 +44,9 @@ internal sealed class OpenJournal
             if (outcome.IsRefused || Client.Now >= until)
                 throw ResultExtensions.Failure(
                     mayBeApplied ? WriteStatus.Unknown : WriteStatus.NotDone,
-                    $"A request to the journal in bucket '{Store.Bucket}' failed{(mayBeApplied ? ", but may have been applied" : "")}. "
-                    + $"Its last attempt ended with: {outcome.Problem}");
+                    $"A request to the journal in bucket '{Store.Bucket}' failed"
+                    + (mayBeApplied ? ", but may have been applied" : "")
+                    + $". Its last attempt ended with: {outcome.Problem}");
             await Client.Pause(JournalStore.RetryAfter, CancellationToken.None);
         }
     }

@@ -4,8 +4,8 @@ using KvStore.Benchmarks.Requests;
 namespace KvStore.Benchmarks.Journals;
 
 /// <summary>
-/// `./kv bench journal`: the Akka.Persistence plugins beside Akka.Persistence.Sql on PostgreSQL. The subjects run one after another,
-/// each in new processes.
+/// `./kv bench journal`: the Akka.Persistence plugins beside Akka.Persistence.Sql on PostgreSQL. The subjects run one after
+/// another, each in new processes.
 /// </summary>
 internal sealed class JournalBenchmark(Options options, string directory)
 {
@@ -48,7 +48,8 @@ internal sealed class JournalBenchmark(Options options, string directory)
     {
         Console.WriteLine(MachineFacts.Collect().ToJsonString());
         Report.Row(
-            "journal", "untagged events/s", "tagged events/s", "recovered events/s", "to a live query at 1,000 events/s: p50, p99 (ms)",
+            "journal", "untagged events/s", "tagged events/s", "recovered events/s",
+            "to a live query at 1,000 events/s: p50, p99 (ms)",
             "the same at full load", "events/s with that query");
         Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|");
         Result? first = null;
@@ -88,7 +89,8 @@ internal sealed class JournalBenchmark(Options options, string directory)
         using var cluster = new BenchCluster(setup, Nodes, directory, PortOffset);
         cluster.StartNodes();
         var contact = cluster.Nodes[0].Member.Split('@')[1];
-        using var worker = new WorkerProcess("client", $"akka.persistence.journal.kvstore.contact-points = [\"{contact}\"]\n{Slices}");
+        using var worker = new WorkerProcess(
+            "client", $"akka.persistence.journal.kvstore.contact-points = [\"{contact}\"]\n{Slices}");
         worker.Read();
         return Measure("KvStore, separate cluster", worker);
     }
@@ -105,7 +107,8 @@ internal sealed class JournalBenchmark(Options options, string directory)
         try
         {
             workers.ForEach(worker => worker.Read());
-            return Measure($"KvStore, embedded, {(allocation == "leader" ? "entities at the leader" : "default allocation")}", workers[0]);
+            return Measure(
+                $"KvStore, embedded, {(allocation == "leader" ? "entities at the leader" : "default allocation")}", workers[0]);
         }
         finally
         {
@@ -117,7 +120,8 @@ internal sealed class JournalBenchmark(Options options, string directory)
     {
         var seconds = options.Number("seconds", 1, 100);
         foreach (var kind in (string[])["tagged", "untagged"]) worker.Ask($"{kind} {options.Number("warmup", 1, 150)}");
-        var (untagged, tagged) = (Median(() => worker.Ask($"untagged {seconds}")[0]), Median(() => worker.Ask($"tagged {seconds}")[0]));
+        var (untagged, tagged) =
+            (Median(() => worker.Ask($"untagged {seconds}")[0]), Median(() => worker.Ask($"tagged {seconds}")[0]));
         if (options.Flag("writes-only")) return new Result(name, untagged, tagged, Recovery: 0, new double[3], new double[3]);
         // The first query also warms up its code.
         var loaded = (worker.Ask($"follow {seconds} 0"), worker.Ask($"follow {seconds} 0")).Item2;

@@ -28,14 +28,16 @@ internal sealed class JournalWorker(ActorSystem system, string readJournal, Func
         var worker = arguments[0] switch
         {
             "sql" => Alone(
-                config.WithFallback(Akka.Persistence.Sql.SqlPersistence.DefaultConfiguration), "akka.persistence.query.journal.sql"),
+                config.WithFallback(Akka.Persistence.Sql.SqlPersistence.DefaultConfiguration),
+                "akka.persistence.query.journal.sql"),
             "client" => Alone(config.WithFallback(KvPersistence.DefaultConfig()), KvReadJournal.Identifier),
             _ => Sharded(config.WithFallback(KvPersistence.DefaultConfig()), atLeader: arguments[0] == "leader"),
         };
         Console.WriteLine("= 0");
         while (Console.ReadLine()?.Split(' ') is [var step, .. var numbers])
         {
-            var results = worker.Measure(step, Array.ConvertAll(numbers, number => int.Parse(number, CultureInfo.InvariantCulture)));
+            var results = worker.Measure(
+                step, Array.ConvertAll(numbers, number => int.Parse(number, CultureInfo.InvariantCulture)));
             Console.WriteLine($"= {string.Join(' ', results.Result)}");
         }
         return 0;
@@ -88,14 +90,17 @@ internal sealed class JournalWorker(ActorSystem system, string readJournal, Func
     /// <summary>Returns the events per second, and the p50 and p99 of their way to a live query, in milliseconds.</summary>
     private async Task<double[]> Follow(int seconds, int pause)
     {
-        var type = readJournal == KvReadJournal.Identifier ? typeof(KvReadJournal) : typeof(Akka.Persistence.Sql.Query.SqlReadJournal);
+        var type = readJournal == KvReadJournal.Identifier
+            ? typeof(KvReadJournal)
+            : typeof(Akka.Persistence.Sql.Query.SqlReadJournal);
         var queries = PersistenceQuery.Get(system).ReadJournalFor(type, readJournal);
         var last = await ((ICurrentEventsByTagQuery)queries).CurrentEventsByTag(EventWriter.Tag, Offset.FromEnd(1))
             .RunWith(Sink.Last<EventEnvelope>(), system);
         var ages = new List<double>();
         var (stop, ended) = ((IEventsByTagQuery)queries).EventsByTag(EventWriter.Tag, last.Offset)
             .ViaMaterialized(KillSwitches.Single<EventEnvelope>(), Keep.Right)
-            .ToMaterialized(Sink.ForEach<EventEnvelope>(found => ages.Add(EventWriter.AgeOf(found.Event).TotalMilliseconds)), Keep.Both)
+            .ToMaterialized(
+                Sink.ForEach<EventEnvelope>(found => ages.Add(EventWriter.AgeOf(found.Event).TotalMilliseconds)), Keep.Both)
             .Run(system);
         var rate = await Load(new EventWriter.Load(seconds, pause, IsTagged: true));
         for (var seen = -1; seen != ages.Count; await Task.Delay(TimeSpan.FromSeconds(2))) seen = ages.Count;

@@ -28,7 +28,8 @@ public sealed class JournalModelSpec
         history.Rows.DeliverAll();
         Assert.Equal(
             [JournalKeys.PersistenceIds],
-            JournalRows.SortedRowsOf(history.Rows.Disks.Values).Where(one => one.Row.Key[0] is not ((byte)'c' or JournalKeys.HeadArea))
+            JournalRows.SortedRowsOf(history.Rows.Disks.Values)
+                .Where(one => one.Row.Key[0] is not ((byte)'c' or JournalKeys.HeadArea))
                 .Select(one => one.PartitionKey).Distinct());
     });
 
@@ -43,17 +44,19 @@ public sealed class JournalModelSpec
             foreach (var (key, row) in JournalRows.SortedRowsOf(backup)) repair.Survey(key, row);
             var rows = JournalRows.SortedRowsOf(backup).Where(one => repair.Keep(one.PartitionKey, one.Row, JournalRows.Layout))
                 .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));
-            foreach (var (key, row) in rows.Concat(repair.IndexRows(LogWorld.Epoch)))
+            foreach (var (key, row) in rows.Concat(repair.IndexRows(JournalRows.Layout, LogWorld.Epoch)))
                 restored.Ask(new WriteRows(JournalRows.KeyOf(key), [], [row]));
             AssertIndexesAreExact(restored);
 
+            var late = Key.Of("first used after the backup");
             foreach (var id in Ids)
             {
                 var next = restored.Write(JournalWrite.Claim(id, new UniqueId(9, 1))).Highest + 1;
-                restored.Write(new JournalWrite(id, new UniqueId(9, 2), next, next, [new JournalEvent(next, Tags, default)]));
+                restored.Write(new JournalWrite(id, new UniqueId(9, 2), next, next, [new(next, [.. Tags, late], default)]));
             }
             restored.DeliverAll();
             AssertIndexesAreExact(restored);
+            Assert.Equal(LogWorld.Epoch * 1000 + 1, restored.Index(JournalKeys.Tag(late))[0].Offset);
             Assert.Equal(Ids.Order(), restored.Index(JournalKeys.PersistenceIds).Select(entry => entry.Id).Order());
         });
 
@@ -119,7 +122,9 @@ public sealed class JournalModelSpec
         /// <summary>Some appends span two chunks, and some of their numbers belong to rejected events.</summary>
         private void Append(Key id)
         {
-            var (first, count) = (Highest.GetValueOrDefault(id) + 1, random.Next(40) == 0 ? IndexChunk.MaxEvents + 9 : random.Next(1, 4));
+            var (first, count) = (Highest.GetValueOrDefault(id) + 1, random.Next(40) == 0
+                ? IndexChunk.MaxEvents + 9
+                : random.Next(1, 4));
             JournalEvent[] events =
             [
                 .. Enumerable.Range(0, count).Where(_ => random.Next(8) > 0)

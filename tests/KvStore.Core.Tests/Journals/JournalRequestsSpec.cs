@@ -44,7 +44,8 @@ public sealed class JournalRequestsSpec
     public void A_long_delete_proceeds_in_pages_and_keeps_the_highest_number()
     {
         for (var number = 1; number <= 5; number++) Append(new(1, (ulong)number), number, bytes: 1 << 20);
-        var outcomes = Enumerable.Range(0, 3).Select(_ => DeleteEvents.ReadReply(_rows.Ask(new DeleteEvents(Slice, true, Id, 5))));
+        var outcomes = Enumerable.Range(0, 3)
+            .Select(_ => DeleteEvents.ReadReply(_rows.Ask(new DeleteEvents(Slice, true, Id, 5))));
         Assert.Equal([DeleteOutcome.Partial, DeleteOutcome.Partial, DeleteOutcome.Complete], outcomes);
         Assert.Empty(_rows.Events());
         Assert.Equal((AppendOutcome.Done, 5), _rows.Write(JournalWrite.Claim(Id, new(2, 1))));
@@ -55,7 +56,8 @@ public sealed class JournalRequestsSpec
     {
         JournalWrite Of(string id, long number) => new(Key.Of(id), default, number, number, [new(number, [], new byte[1000])]);
         var combined = JournalWrite.Combine([Of("a", 1), Of("a", 2), Of("a", 3), Of("b", 4), Of("b", 4)], 2 * Of("a", 1).Cost);
-        Assert.Equal([(1, 2, 2), (3, 3, 1), (4, 4, 1), (4, 4, 1)], combined.Select(one => (one.First, one.Last, one.Events.Count)));
+        Assert.Equal(
+            [(1, 2, 2), (3, 3, 1), (4, 4, 1), (4, 4, 1)], combined.Select(one => (one.First, one.Last, one.Events.Count)));
     }
 
     [Fact]
@@ -94,7 +96,7 @@ public sealed class JournalRequestsSpec
 
     [Fact]
     public void The_shard_of_a_persistence_id_never_changes() =>
-        Assert.Equal([0, 0, 0], ((string[])["a", "account-1", "ü"]).Select(id => JournalLayout.ShardOf(Key.Of(id).Span)));
+        Assert.Equal([91, 27, 61], ((string[])["a", "account-1", "ü"]).Select(id => JournalLayout.ShardOf(Key.Of(id).Span)));
 
     [Fact]
     public void A_damaged_request_is_refused_or_runs_without_an_exception()
@@ -111,7 +113,8 @@ public sealed class JournalRequestsSpec
         {
             var bytes = requests[i % requests.Length].Encode().ToArray();
             bytes[random.Next(2, bytes.Length)] = (byte)(random.Next(2) == 0 ? random.Next(4) : random.Next(256));
-            if (RowRequest.Decode(bytes) is not SortedRequest { BucketEpoch: null } request || request.PartitionKey != Slice) continue;
+            if (RowRequest.Decode(bytes) is not SortedRequest { BucketEpoch: null } request || request.PartitionKey != Slice)
+                continue;
             _rows.Ask(request);
             accepted++;
         }

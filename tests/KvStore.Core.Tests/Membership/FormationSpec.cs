@@ -20,7 +20,8 @@ public sealed class FormationSpec
             {
                 // A node that is still starting looks like a member without a node.
                 var host = nodes[random.Next(nodes.Length)];
-                host.Round(nodes, _ => random.Next(8) switch { 0 => FormationState.Silent, < 3 => FormationState.NoNode, _ => null });
+                host.Round(
+                    nodes, _ => random.Next(8) switch { 0 => FormationState.Silent, < 3 => FormationState.NoNode, _ => null });
                 contested += nodes.Count(node => node.Formation.Claims) > 1 ? 1 : 0;
             }
             for (var round = 0; round < 4; round++) Array.ForEach(nodes, host => host.Round(nodes, _ => null));
@@ -72,7 +73,8 @@ public sealed class FormationSpec
             Founders = Formation.OnRound(Array.ConvertAll(members, other => new FormationAnswer(
                 other.Member.Address,
                 other == this ? FormationState.NoNode
-                : seen(other) ?? (other.Founders is null ? other.Formation.OnQuery(Member.Address, claims) : FormationState.Member),
+                : seen(other)
+                    ?? (other.Founders is null ? other.Formation.OnQuery(Member.Address, claims) : FormationState.Member),
                 other.Member)));
         }
     }

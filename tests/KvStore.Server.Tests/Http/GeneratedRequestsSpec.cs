@@ -2,8 +2,8 @@ using System.Net;
 using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Parsers;
 using KvStore.Listeners.Http;
+using KvStore.Parsers;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Server.Tests.Http;

@@ -1,9 +1,9 @@
 using System.Net;
 using Akka.Actor;
-using KvStore.Node.Tests;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Settings;
+using KvStore.Node.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,8 +1,8 @@
 using Akka.Actor;
-using KvStore.Node;
-using KvStore.Node.Tests;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Resp;
+using KvStore.Node;
+using KvStore.Node.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -1,5 +1,5 @@
-using KvStore.Node.Memory;
 using KvStore.Listeners.Http;
+using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Server.Tests.Http;

@@ -5,9 +5,9 @@ using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
+using KvStore.Node.Settings;
 using KvStore.Wire;
 
 namespace KvStore.Server.Tests.Keys;

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using KvStore.Core.Placement;
+using KvStore.Listeners.Palettes;
 using KvStore.Node;
 using KvStore.Node.Tests;
-using KvStore.Listeners.Palettes;
 using Microsoft.AspNetCore.Http;
 using Petabridge.Cmd;
 
@@ -48,6 +48,17 @@ public sealed class KvPaletteSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.Conf
         Assert.Equal("'kv locate' needs a key: -k TEXT, or -x DIGITS. Nothing was done.", Failed("locate"));
         Assert.Contains("no bucket 'nowhere'", Failed("locate", ("-k", "fruit"), ("-b", "nowhere")), StringComparison.Ordinal);
         Assert.Contains("not found", string.Join('\n', Ask("explain", ("-k", "fruit")).Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_value_is_put_read_as_text_and_deleted()
+    {
+        Assert.False(Ask("put", ("-k", "fruit"), ("-v", "pear")).HasFailed);
+        Assert.False(Ask("put", ("-k", "fruit"), ("-v", "\e[2Jplum")).HasFailed);
+        Assert.Equal(["\\x1b[2Jplum", ""], Ask("get", ("-k", "fruit")).Lines);
+        Assert.False(Ask("delete", ("-k", "fruit")).HasFailed);
+        Assert.Equal("The key has no value.", Failed("get", ("-k", "fruit")));
+        Assert.Contains("'nowhere'", Failed("put", ("-k", "a"), ("-v", "b"), ("-b", "nowhere")), StringComparison.Ordinal);
     }
 
     [Fact]

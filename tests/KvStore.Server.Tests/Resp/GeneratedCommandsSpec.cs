@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands;
-using KvStore.Parsers;
 using KvStore.Listeners.Resp;
+using KvStore.Parsers;
 
 namespace KvStore.Server.Tests.Resp;
 

@@ -2,9 +2,9 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Commands;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
+using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Resp;
 

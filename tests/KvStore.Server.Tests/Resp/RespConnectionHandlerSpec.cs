@@ -3,10 +3,10 @@ using System.IO.Pipelines;
 using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
-using KvStore.Node.Memory;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
+using KvStore.Node.Memory;
+using KvStore.Node.Settings;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 

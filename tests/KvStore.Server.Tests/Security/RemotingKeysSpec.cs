@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
+using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Security;
 

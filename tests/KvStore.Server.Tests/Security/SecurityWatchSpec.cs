@@ -5,9 +5,9 @@ using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Configs;
 using Akka.TestKit.Xunit2;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
+using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Security;
 

@@ -1,6 +1,6 @@
 using Akka.Configuration;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Settings;
+using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Security;
 

@@ -1,7 +1,7 @@
 using Akka.Configuration;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Palettes;
 using KvStore.Listeners.Settings;
+using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Settings;
 

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 using KvStore.Core.Identity;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Settings;
+using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Settings;
 

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
+using KvStore.Node.Settings;
 using KvStore.Server.Tests.Security;
 
 namespace KvStore.Server.Tests.Settings;

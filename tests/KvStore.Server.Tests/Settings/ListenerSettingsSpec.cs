@@ -1,5 +1,5 @@
-using KvStore.Node.Settings;
 using KvStore.Listeners.Settings;
+using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Settings;
 

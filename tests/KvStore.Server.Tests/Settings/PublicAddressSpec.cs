@@ -1,6 +1,6 @@
 using System.Net;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Settings;
+using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Settings;
 

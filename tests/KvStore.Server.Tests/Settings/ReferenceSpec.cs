@@ -1,9 +1,9 @@
 using Akka.Configuration;
 using KvStore.Core.Links;
 using KvStore.Core.Replication;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Settings;
+using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Wire;
 

@@ -1,7 +1,7 @@
 using KvStore.Commands;
 using KvStore.Commands.Calls;
-using KvStore.Node.Memory;
 using KvStore.Listeners.Keys;
+using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;

@@ -2,11 +2,11 @@ using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Core.Identity;
-using KvStore.Node;
-using KvStore.Node.Settings;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Resp.Slots;
+using KvStore.Node;
+using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

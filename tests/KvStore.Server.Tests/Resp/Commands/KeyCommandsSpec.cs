@@ -5,9 +5,9 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Node.Tests;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
+using KvStore.Node.Tests;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 
