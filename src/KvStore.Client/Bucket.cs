@@ -19,7 +19,8 @@ public sealed class Bucket<T> : IBucket<T>
     internal Bucket(KvClient client, BucketName name, BucketOptions<T> options)
     {
         if (options.TimeToLive <= TimeSpan.Zero || options.ConflictTimeout < TimeSpan.Zero)
-            throw new ArgumentException("TimeToLive must be above zero, and ConflictTimeout must not be negative.", nameof(options));
+            throw new ArgumentException(
+                "TimeToLive must be above zero, and ConflictTimeout must not be negative.", nameof(options));
         (_client, _keys, _conflictTimeout) = (client, new TypedKeys<T>(client, name, options), options.ConflictTimeout);
     }
 

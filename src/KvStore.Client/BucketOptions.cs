@@ -4,12 +4,14 @@ namespace KvStore.Client;
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed record BucketOptions<T>
 {
-    /// <summary>The serializer. By default, strings are stored as UTF-8, byte arrays as they are, and other types as JSON.</summary>
+    /// <summary>
+    /// The serializer. By default, strings are stored as UTF-8, byte arrays as they are, and other types as JSON.
+    /// </summary>
     public IValueSerializer<T>? Serializer { get; init; }
 
     /// <summary>
-    /// Combines two concurrent values of a key, which only a bucket with the policy <c>siblings</c> keeps. It receives the earlier
-    /// one first. By default, the later one wins.
+    /// Combines two concurrent values of a key, which only a bucket with the policy <c>siblings</c> keeps. It receives the
+    /// earlier one first. By default, the later one wins.
     /// </summary>
     public Func<T, T, T>? Merge { get; init; }
 

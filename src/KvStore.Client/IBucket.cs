@@ -10,7 +10,9 @@ public interface IBucket<T>
     /// <summary>The bucket's name.</summary>
     string Name { get; }
 
-    /// <summary>Returns a key's value with its siblings merged, or the default of <typeparamref name="T"/> if it has none.</summary>
+    /// <summary>
+    /// Returns a key's value with its siblings merged, or the default of <typeparamref name="T"/> if it has none.
+    /// </summary>
     Task<T?> GetAsync(string key, CancellationToken cancellationToken = default);
 
     /// <summary>Like <see cref="GetAsync"/>, and also tells whether the key has a value.</summary>
@@ -24,12 +26,12 @@ public interface IBucket<T>
 
     /// <summary>Replaces a key's value with a function of it, atomically. Returns the new value.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="update">Receives the result of <see cref="GetAsync"/>. It runs again if the key has changed meanwhile.</param>
+    /// <param name="update">Receives the result of <see cref="GetAsync"/>. It runs again if the key changes.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<T> UpdateAsync(string key, Func<T?, T> update, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Reads and writes several keys atomically. They must share a hash tag, as <c>{bank}anna</c> and <c>{bank}ben</c> do.
+    /// Reads and writes up to 4,096 keys atomically. They must share a hash tag, as <c>{bank}anna</c> and <c>{bank}ben</c> do.
     /// </summary>
     /// <param name="body">Runs again if a key that it has read has changed meanwhile. If it throws, nothing is written.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

@@ -28,7 +28,10 @@ public interface IKvClient
     /// <exception cref="KvException">The cluster did not answer.</exception>
     Task<IKvLock> AcquireLockAsync(string name, LockOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Like <see cref="AcquireLockAsync"/>, but returns null if the lock is still held after a time.</summary>
+    /// <summary>
+    /// Like <see cref="AcquireLockAsync"/>, but returns null if the lock is still held after a time. The lock of a holder that
+    /// has died is taken only once this client has seen it unrenewed for its duration, in one call or across several.
+    /// </summary>
     /// <param name="name">The lock's name.</param>
     /// <param name="wait">The time to wait; zero tries once.</param>
     /// <param name="options">The lock's options; null for the defaults.</param>

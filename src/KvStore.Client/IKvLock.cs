@@ -7,8 +7,8 @@ public interface IKvLock : IAsyncDisposable
     string Name { get; }
 
     /// <summary>
-    /// A number that is higher for each new holder. A paused process can lose a lock without noticing, so pass it to the protected
-    /// resource, which should refuse a token below the highest that it has seen.
+    /// A number that is higher for each new holder. A paused process can lose a lock without noticing, so pass it to the
+    /// protected resource, which should refuse a token below the highest that it has seen.
     /// </summary>
     ulong FencingToken { get; }
 

@@ -23,7 +23,9 @@ public sealed partial class KvClient
 
     internal Task<WriteResult> Send(WriteCall call, CancellationToken cancelled) => Ask<WriteResult>(call, cancelled);
 
-    /// <summary>Runs a request on sorted rows, which must be safe to repeat. Its reply is in <see cref="CommandOutcome.Raw"/>.</summary>
+    /// <summary>
+    /// Runs a request on sorted rows, which must be safe to repeat. Its reply is in <see cref="CommandOutcome.Raw"/>.
+    /// </summary>
     internal Task<CommandOutcome> Send(SortedRequest request, CancellationToken cancelled) => Ask<CommandOutcome>(
         new CommandCall(request.PartitionKey, request.Encode(), _options.RequestTimeout)
         {

@@ -30,7 +30,12 @@ public sealed partial class KvClient : IKvClient
         string name, BucketPolicy policy = BucketPolicy.Siblings, CancellationToken cancellationToken = default)
     {
         var bucket = BucketName.Create(name);
-        return CallerContext.Without(() => EnsureBucket(bucket, policy, cancellationToken));
+        return CallerContext.Without(async () =>
+        {
+            // The known ring may still list a bucket that has been dropped.
+            await RequireRing(isFresh: true, cancellationToken);
+            await EnsureBucket(bucket, policy, cancellationToken);
+        });
     }
 
     /// <inheritdoc/>
@@ -68,11 +73,11 @@ public sealed partial class KvClient : IKvClient
     /// <exception cref="ObjectDisposedException">The client has ended.</exception>
     internal async Task Delay(TimeSpan time, CancellationToken cancelled)
     {
-        var elapsed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var elapsed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         ICancelable timer;
         try
         {
-            timer = _system.Scheduler.Advanced.ScheduleOnceCancelable(time, () => elapsed.TrySetResult());
+            timer = _system.Scheduler.Advanced.ScheduleOnceCancelable(time, () => elapsed.TrySetResult(true));
         }
         catch (SchedulerException)
         {
@@ -81,8 +86,7 @@ public sealed partial class KvClient : IKvClient
         using var canceling = cancelled.Register(() => elapsed.TrySetCanceled(cancelled));
         try
         {
-            await Task.WhenAny(elapsed.Task, _stopped).Unwrap();
-            ObjectDisposedException.ThrowIf(!elapsed.Task.IsCompleted, this);
+            await Await(elapsed.Task, cancelled);
         }
         finally
         {
@@ -113,7 +117,7 @@ public sealed partial class KvClient : IKvClient
         ?? (await RequireRing(isFresh: true, cancelled)).Buckets.Find(name);
 
     /// <summary>A creation is refused while another change of the ring is being decided, so it is repeated.</summary>
-    private async Task EnsureBucket(BucketName name, BucketPolicy policy, CancellationToken cancelled)
+    internal async Task EnsureBucket(BucketName name, BucketPolicy policy, CancellationToken cancelled)
     {
         var (deadline, result) = (Now + ChangeTimeout, default(BucketResult));
         BucketDefinition? bucket;

@@ -52,8 +52,10 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     private readonly ClientTelemetry _telemetry;
     private readonly StrongBox<Ring?> _ring = new();
     private readonly Func<string> _notConnected;
-    private readonly Task _stopped;
     private readonly ulong _seed;
+
+    /// <summary>Canceled when the actor has stopped, after it has replied to every call that it received.</summary>
+    private readonly CancellationToken _stopped;
 
     /// <summary>Whether the client belongs to its actor system, and so outlives <see cref="Dispose"/>.</summary>
     private readonly bool _isShared;
@@ -70,7 +72,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         _telemetry = new ClientTelemetry(options.Logger, system.Scheduler);
         _notConnected = () => NotConnectedYet.Text(contacts, local);
         _actor = system.ActorOf(ClientActor.Props(options, contacts, local, _ring));
-        _stopped = _actor.WatchAsync();
+        _stopped = WhenStopped(_actor);
     }
 
     internal KvClientOptions Options => _options;
@@ -234,8 +236,8 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Closes the client, and terminates its actor system if it created one. Pending requests end immediately, with an unknown
-    /// outcome. Later requests fail with <see cref="ObjectDisposedException"/>. The client of an embedded node is shared, and ends
-    /// only with its actor system.
+    /// outcome. Later requests fail with <see cref="ObjectDisposedException"/>. The client of an embedded node is shared, and
+    /// ends only with its actor system.
     /// </summary>
     public ValueTask DisposeAsync() => new(CallerContext.Without(End));
 
@@ -265,6 +267,13 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         SpinWait.SpinUntil(() => Volatile.Read(ref _entering) == 0);
         if (!_system.WhenTerminated.IsCompleted) await _actor.GracefulStop(EndsWithin, ClientActor.End.Instance);
         if (_ownsSystem) await _system.Terminate();
+    }
+
+    private static CancellationToken WhenStopped(IActorRef actor)
+    {
+        var stopped = new CancellationTokenSource();
+        _ = actor.WatchAsync().ContinueWith(_ => stopped.Cancel(), TaskScheduler.Default);
+        return stopped.Token;
     }
 
     private static string ProtocolOf(ActorSystem system) =>
@@ -336,8 +345,8 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         {
             return _isEnded || _system.WhenTerminated.IsCompleted
                 ? Task.FromException<T>(new ObjectDisposedException(nameof(KvClient)))
-                : cancelled.CanBeCanceled
-                    ? CallerContext.Without(() => Named(_actor.Ask<T>(message, maxWait, cancelled), cancelled))
+                : cancelled.CanBeCanceled || !_ownsSystem
+                    ? CallerContext.Without(() => Await(_actor.Ask<T>(message, maxWait, cancelled), cancelled))
                 : _actor.Ask<T>(message, maxWait, cancelled);
         }
         finally
@@ -348,12 +357,14 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Rethrows a cancellation with the caller's token. Akka.NET omits the token, and callers use it to recognize their own
-    /// cancellation.
+    /// cancellation. Also ends a request that never reached the actor, because the caller's actor system was terminating.
     /// </summary>
-    private static async Task<T> Named<T>(Task<T> question, CancellationToken cancelled)
+    private async Task<T> Await<T>(Task<T> question, CancellationToken cancelled)
     {
         try
         {
+            await Task.WhenAny(question.WaitAsync(_stopped));
+            ObjectDisposedException.ThrowIf(!question.IsCompleted, this);
             return await question;
         }
         catch (OperationCanceledException) when (cancelled.IsCancellationRequested)

@@ -4,7 +4,9 @@ using Microsoft.Extensions.Logging;
 
 namespace KvStore.Client;
 
-/// <summary>The options of the client of an actor system's own node. Add it to the system's <see cref="ActorSystemSetup"/>.</summary>
+/// <summary>
+/// The options of the client of an actor system's own node. Add it to the system's <see cref="ActorSystemSetup"/>.
+/// </summary>
 /// <param name="options">The options. The cluster's name and the certificate are those of the actor system.</param>
 public sealed class KvClientSetup(KvClientOptions options) : Setup
 {

@@ -1,6 +1,8 @@
 namespace KvStore.Client;
 
-/// <summary>A request of the typed API has failed. The message says what happened, whether anything changed, and what to do.</summary>
+/// <summary>
+/// A request of the typed API has failed. The message says what happened, whether anything changed, and what to do.
+/// </summary>
 public sealed class KvException : Exception
 {
     /// <summary>Creates an exception without a message.</summary>

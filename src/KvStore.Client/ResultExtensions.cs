@@ -1,6 +1,8 @@
 namespace KvStore.Client;
 
-/// <summary>Turns a result that reports a failure into an exception: <c>(await client.OverwriteAsync(k, v)).EnsureDone()</c>.</summary>
+/// <summary>
+/// Turns a result that reports a failure into an exception: <c>(await client.OverwriteAsync(k, v)).EnsureDone()</c>.
+/// </summary>
 public static class ResultExtensions
 {
     /// <summary>Returns the result if the write is done.</summary>

@@ -67,6 +67,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private ulong _commands;
     private ulong _settled;
     private CoordinatorRefs? _routes;
+
+    /// <summary>The node that last sent a ring. It gets bucket changes, because other members may not be running.</summary>
+    private NodeId _ringSource;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private ulong _sequence;
     private ulong _round;
@@ -202,7 +205,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             // A bucket change is not safe to repeat and may take long, so it gets one attempt on one node. A listing may also
             // take long.
             var all = _routes.Ring.Members.Select(member => member.Id).ToArray();
-            var first = call is ListCall list ? list.Rotation % all.Length : 0;
+            var first = call is ListCall list ? list.Rotation % all.Length : Math.Max(0, Array.IndexOf(all, _ringSource));
             var members = all[first..].Concat(all[..first]).OrderBy(_isSlow).ToList();
             return new RequestRun(members, limits, _budget, _isSlow, _random.NextDouble());
         }
@@ -410,6 +413,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (_routes is { } known && ring.Cluster != known.Ring.Cluster) return;
         if (SendingNode is { } node) _slow.OnRing(node, Now);
         if (_routes is null || ring.Epoch > _routes.Ring.Epoch) Follow(ring);
+        _ringSource = SendingNode ?? _ringSource;
         foreach (var waiting in _askRing) waiting.Tell(new RingKnown(_routes!.Ring));
         _askRing.Clear();
     }

@@ -35,10 +35,7 @@ internal sealed class ClientRoutes(IActorContext context, IReadOnlyList<Address>
         }
         foreach (var address in addresses)
         {
-            if (!_contacts.TryGetValue(address, out var contact))
-                _contacts[address] = contact = address == local?.Address
-                    ? ToLocalNode(node: null)
-                    : To(address, ClientHandshake.ForRing, local is null ? AskReceptionists : RemotingTo(address, ClusterId.None));
+            if (!_contacts.TryGetValue(address, out var contact)) _contacts[address] = contact = ToContact(address);
             contact.Tell(ask, context.Self);
         }
     }
@@ -80,6 +77,10 @@ internal sealed class ClientRoutes(IActorContext context, IReadOnlyList<Address>
         var remote = ((ExtendedActorSystem)context.System).Provider.ResolveActorRef(address + Coordinator);
         return message => remote.Tell(AddressedTo(cluster, message), context.Self);
     }
+
+    private NodeRoute ToContact(Address address) => address == local?.Address
+        ? ToLocalNode(node: null)
+        : To(address, ClientHandshake.ForRing, local is null ? AskReceptionists : RemotingTo(address, ClusterId.None));
 
     private NodeRoute To(Address address, string call, Action<IWireMessage> byRemoting) =>
         To(address, call, SocketTransport.Of(context.System)?.Connections, (message, _) => byRemoting(message));

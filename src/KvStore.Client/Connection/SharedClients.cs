@@ -5,8 +5,8 @@ using Akka.Configuration;
 namespace KvStore.Client.Connection;
 
 /// <summary>
-/// The clients that an actor system's plugins share: one for its own node, and one for each separate cluster. They live as long as
-/// the system. Thread-safe.
+/// The clients that an actor system's plugins share: one for its own node, and one for each separate cluster. They live as long
+/// as the system. Thread-safe.
 /// </summary>
 internal sealed class SharedClients(ActorSystem system) : IExtension
 {
@@ -17,7 +17,9 @@ internal sealed class SharedClients(ActorSystem system) : IExtension
 
     public static SharedClients Of(ActorSystem system) => system.WithExtension<SharedClients, Provider>();
 
-    /// <summary>Returns the client for a plugin's <c>contact-points</c>, <c>cluster-name</c> and <c>certificate-file</c>.</summary>
+    /// <summary>
+    /// Returns the client for a plugin's <c>contact-points</c>, <c>cluster-name</c> and <c>certificate-file</c>.
+    /// </summary>
     /// <exception cref="ConfigurationException">A setting is invalid.</exception>
     public KvClient For(Config section)
     {

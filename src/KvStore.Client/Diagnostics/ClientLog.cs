@@ -16,5 +16,6 @@ internal static partial class ClientLog
     public static partial void NodeSlow(this ILogger logger, NodeId node);
 
     [LoggerMessage(4, LogLevel.Warning, "{Operation} in bucket {Bucket} ended as {Status}: {Problem}")]
-    public static partial void RequestFailed(this ILogger logger, string operation, string bucket, WriteStatus status, string problem);
+    public static partial void RequestFailed(
+        this ILogger logger, string operation, string bucket, WriteStatus status, string problem);
 }

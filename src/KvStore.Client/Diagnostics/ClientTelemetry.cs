@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace KvStore.Client.Diagnostics;
 
 /// <summary>
-/// Reports a client's requests as traces, metrics and log entries, following OpenTelemetry's conventions for database clients. Keys
-/// and values are never reported. Thread-safe.
+/// Reports a client's requests as traces, metrics and log entries, following OpenTelemetry's conventions for database clients.
+/// Keys and values are never reported. Thread-safe.
 /// </summary>
 internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock)
 {
@@ -29,9 +29,12 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock)
     public async Task<T> Observe<T>(ClientCall call, Func<Task<T>> run)
     {
         var (operation, bucket) = Describe(call);
-        var tags = new TagList { { "db.system.name", "kvstore" }, { "db.namespace", bucket }, { "db.operation.name", operation } };
+        var tags = new TagList
+        {
+            { "db.system.name", "kvstore" }, { "db.namespace", bucket }, { "db.operation.name", operation },
+        };
         using var activity = Source.StartActivity($"{operation} {bucket}", ActivityKind.Client, parentContext: default, tags);
-        var (began, error) = (clock.MonotonicClock, default(string));
+        var (began, error) = (clock.HighResMonotonicClock, default(string));
         try
         {
             var result = await run();
@@ -55,7 +58,7 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock)
                 tags.Add("error.type", error);
                 activity?.SetTag("error.type", error);
             }
-            Duration.Record((clock.MonotonicClock - began).TotalSeconds, tags);
+            Duration.Record((clock.HighResMonotonicClock - began).TotalSeconds, tags);
         }
     }
 

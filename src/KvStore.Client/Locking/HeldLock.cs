@@ -9,13 +9,16 @@ namespace KvStore.Client.Locking;
 /// <para>Invariants: (1) its validity counts from when the last confirmed renewal was sent, which precedes every rival's sighting
 /// of that version; (2) a lock that was lost is never held again.</para>
 /// </summary>
-[SuppressMessage("Design", "CA2213", Justification = "Lost stays usable after disposal, and the source has no timer.")]
+[SuppressMessage("Design", "CA2213", Justification = "Lost stays usable after disposal, and the sources have no timers.")]
 internal sealed class HeldLock : IKvLock
 {
     private readonly KvClient _client;
     private readonly LockTerms _terms;
     private readonly StrongBucket _bucket;
     private readonly CancellationTokenSource _lost = new();
+
+    /// <summary>Ends the waits. Unlike <see cref="Lost"/>, it has no callbacks of the application, which could block.</summary>
+    private readonly CancellationTokenSource _ended = new();
     private readonly Lock _gate = new();
     private readonly Lazy<Task<bool>> _release;
     private Task _renewing = Task.CompletedTask;
@@ -96,7 +99,7 @@ internal sealed class HeldLock : IKvLock
     {
         try
         {
-            await _client.Delay(time, Lost);
+            await _client.Delay(time, _ended.Token);
             return true;
         }
         catch (Exception ended) when (ended is OperationCanceledException or ObjectDisposedException)
@@ -110,6 +113,7 @@ internal sealed class HeldLock : IKvLock
         lock (_gate) _heldUntil = TimeSpan.Zero;
         // The callbacks are the application's code, and must not delay or fail the release.
         _ = _lost.CancelAsync();
+        _ended.Cancel();
     }
 
     private async Task<bool> Delete()

@@ -5,8 +5,8 @@ using KvStore.Core.Registers;
 namespace KvStore.Client.Locking;
 
 /// <summary>
-/// Takes a client's locks. A held lock is taken only after this client has seen one version of it for the holder's duration, on its
-/// own monotonic clock, so no wall clock affects safety. Thread-safe.
+/// Takes a client's locks. A held lock is taken only after this client has seen one version of it for the holder's duration, on
+/// its own monotonic clock, so no wall clock affects safety. Thread-safe.
 /// </summary>
 internal sealed class LockTaker(KvClient client)
 {
@@ -17,12 +17,12 @@ internal sealed class LockTaker(KvClient client)
 
     private readonly Dictionary<BucketKey, (ulong Version, TimeSpan Since)> _sightings = [];
 
-    /// <summary>Returns null if another owner holds the lock. An attempt without a reply is settled before that is said.</summary>
+    /// <summary>Returns null if another owner holds the lock. An attempt without a reply is resolved first.</summary>
     /// <exception cref="KvException">The lock's holder could not be determined by the deadline.</exception>
     public async Task<HeldLock?> TryTake(LockTerms terms, TimeSpan deadline, CancellationToken cancelled)
     {
         var ((bucket, key), mayHold) = (terms.Key, false);
-        await client.EnsureBucketAsync(bucket.Value, BucketPolicy.Strong, cancelled);
+        await client.EnsureBucket(bucket, BucketPolicy.Strong, cancelled);
         while (true)
         {
             var result = await client.Do(bucket, key, new RegisterCommand.Get(), cancelled);
@@ -32,7 +32,11 @@ internal sealed class LockTaker(KvClient client)
                 var sentAt = client.Now;
                 // Not canceled: the lock would be taken without a holder that releases it.
                 result = await client.Strong(bucket).CompareAndSetAsync(key, result.Version, terms.Value, CancellationToken.None);
-                if (result.IsDone) return HeldLock.Start(client, terms, result.Version, sentAt);
+                if (result.IsDone)
+                {
+                    if (client.Now < sentAt + terms.HeldFor) return HeldLock.Start(client, terms, result.Version, sentAt);
+                    result = new StrongResult { Status = StrongStatus.Unknown, Problem = "It expired before the reply arrived." };
+                }
                 mayHold |= result.Status == StrongStatus.Unknown;
                 if (result.Status == StrongStatus.Mismatch) continue;
             }

@@ -11,8 +11,8 @@ namespace KvStore.Client.Locking;
 /// <param name="RenewEvery">The interval between renewals.</param>
 internal sealed record LockTerms(BucketKey Key, string Owner, TimeSpan Duration, TimeSpan RenewEvery)
 {
-    public byte[] Value { get; } =
-        Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(Duration.TotalMilliseconds)} {Owner}"));
+    public byte[] Value { get; } = Encoding.UTF8.GetBytes(
+        string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(Duration.TotalMilliseconds)} {Owner}"));
 
     /// <summary>The holder gives up earlier than a rival takes over, because their clocks may run at different rates.</summary>
     public TimeSpan HeldFor => Duration * 0.9;

@@ -30,7 +30,8 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
     /// <summary>The reply, if it is a list.</summary>
     public IReadOnlyList<Reply> Items => (Answer as Reply.List)?.Items ?? [];
 
-    public static CommandOutcome Of(ReplyVerdict? last, bool mayBeApplied, int attempts, bool isRaw = false) => last?.Answer switch
+    public static CommandOutcome Of(
+        ReplyVerdict? last, bool mayBeApplied, int attempts, bool isRaw = false) => last?.Answer switch
     {
         ClientProtocol.CommandDone { Result: RequestResult.Done } done when isRaw =>
             new(WriteStatus.Done, "", attempts) { Raw = done.Answer },

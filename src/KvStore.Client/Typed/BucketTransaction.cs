@@ -6,7 +6,9 @@ using KvStore.Transport;
 
 namespace KvStore.Client.Typed;
 
-/// <summary>One optimistic run of a transaction. It commits as WATCH, MULTI and EXEC do, in one command. Not thread-safe.</summary>
+/// <summary>
+/// One optimistic run of a transaction. It commits as WATCH, MULTI and EXEC do, in one command. Not thread-safe.
+/// </summary>
 internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, CancellationToken cancelled) : IBucketTransaction<T>
 {
     private readonly Dictionary<Key, Task<(T? Value, WatchedKey State)>> _reads = [];

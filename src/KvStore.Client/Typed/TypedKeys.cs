@@ -15,7 +15,7 @@ namespace KvStore.Client.Typed;
 /// <summary>The requests of a <see cref="Bucket{T}"/>, for either kind of bucket. Each failure throws. Thread-safe.</summary>
 internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOptions<T> options)
 {
-    private const int PageKeys = 4096;
+    public const int PageKeys = 4096;
 
     private readonly IValueSerializer<T> _serializer =
         options.Serializer ?? new PlainSerializer() as IValueSerializer<T> ?? new JsonValueSerializer<T>();
@@ -40,7 +40,8 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
                 strong.Data is { } data ? Deserialize(key, data) : default,
                 new WatchedKey(key.Memory, strong.Version, strong.Data is not null));
         }
-        var call = new ReadCall(new BucketKey(bucket, key), new GetOptions { Monotonic = repairs }, client.Options.RequestTimeout);
+        var call = new ReadCall(
+            new BucketKey(bucket, key), new GetOptions { Monotonic = repairs }, client.Options.RequestTimeout);
         var state = (await client.Send(call with { WantsState = true }, cancelled)).EnsureKnown().State!;
         var values = SiblingView.Shown(state, definition.Conflicts, client.WallMilliseconds)
             .OrderBy(sibling => (sibling.Timestamp.Value, sibling.Dot))
