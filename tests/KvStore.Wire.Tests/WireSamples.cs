@@ -55,7 +55,7 @@ internal static class WireSamples
     public static IEnumerable<(string Name, IWireMessage Message)> All =>
     [
         .. Replica(), .. Client(), .. Registers(), .. Exchanges(), .. Nodes(), .. RingLogs(), .. Transfers(), .. Leaders(),
-        .. LogSamples.All,
+        .. LogSamples.All, .. Formations(),
     ];
 
     /// <summary>A ring with a change in progress and a removed node.</summary>
@@ -395,4 +395,12 @@ internal static class WireSamples
             ("refused-stale-term", new ReplicaProtocol.ReplicaRefused(A, Refusal.StaleTerm, Epoch)),
         ];
     }
+
+    private static IEnumerable<(string Name, IWireMessage Message)> Formations() =>
+    [
+        ("formation-query", new FormationProtocol.Query("a:4053", Claims: true)),
+        ("formation-granted", new FormationProtocol.Answer(Settled.Members[0], FormationState.Granted, First: null)),
+        ("formation-member", new FormationProtocol.Answer(Settled.Members[1], FormationState.Member, Settled)),
+        ("formation-admit", new FormationProtocol.Admit(A, "b:4053")),
+    ];
 }
