@@ -10,8 +10,9 @@ using KvStore.Transport;
 namespace KvStore.Coordination;
 
 /// <summary>
-/// An Akka.Coordination lease in a strong bucket. It renews itself, and depends on no wall clock. No two live processes may use
-/// the same owner name. Thread-safe: acquisitions and releases run in the order of their calls.
+/// An Akka.Coordination lease in a strong bucket. It renews itself, and depends on no wall clock unless it is the split-brain
+/// resolver's. No two live processes may use the same owner name. Thread-safe: acquisitions and releases run in the order of
+/// their calls.
 /// </summary>
 public sealed class KvLease : Lease
 {
@@ -43,7 +44,11 @@ public sealed class KvLease : Lease
         _guard = new ResolverGuard(
             system, settings.LeaseName, hasContactPoints: config.GetStringList("contact-points").Count > 0);
         _client = SharedClients.Of(system).For(config);
-        _terms = new LockTerms(new BucketKey(bucket, key), settings.OwnerName, times.HeartbeatTimeout, times.HeartbeatInterval);
+        _terms = new LockTerms(new BucketKey(bucket, key), settings.OwnerName, times.HeartbeatTimeout, times.HeartbeatInterval)
+        {
+            // The resolver asks only once, and so would never see an abandoned lease unchanged for the timeout.
+            ExpiresAfter = _guard.IsResolvers ? 3 * times.HeartbeatTimeout : null,
+        };
     }
 
     /// <summary>A number that is higher for each new holder; null unless the lease is held.</summary>

@@ -34,6 +34,8 @@ internal sealed class ResolverGuard
         _system = hasContactPoints ? system : throw new ConfigurationException(Refusal);
     }
 
+    public bool IsResolvers => _system is not null;
+
     /// <exception cref="ConfigurationException">A node of the store is a member of the actor system's cluster.</exception>
     public async Task Check(KvClient client)
     {

@@ -81,6 +81,18 @@ public sealed class LeaseSpec(SharedCluster own) : TestKit("akka.test.single-exp
             LeaseOf(NewSystem(other: Resolver + samePlace), "app-akka-sbr", "ben").Acquire);
     }
 
+    [Fact]
+    public async Task An_abandoned_lease_of_the_resolver_is_acquired_at_the_first_attempt()
+    {
+        var holder = NewSystem("bucket = abandoned, heartbeat-timeout = 1s, heartbeat-interval = 100ms", Resolver);
+        Assert.True(await LeaseOf(holder, "app-akka-sbr", "anna").Acquire());
+        await holder.Terminate();
+        var stored = own.Nodes.Client.Strong(Core.Identity.BucketName.Create("abandoned"));
+        await AwaitConditionAsync(
+            async () => await stored.GetAsync("app-akka-sbr") is { IsDone: true, Data: null }, RemainingOrDefault, Poll);
+        Assert.True(await LeaseOf(NewSystem("bucket = abandoned", Resolver), "app-akka-sbr", "ben").Acquire());
+    }
+
     private static KvLease LeaseOf(ActorSystem system, string name, string owner) =>
         (KvLease)LeaseProvider.Get(system).GetLease(name, KvLease.ConfigPath, owner);
 

@@ -68,7 +68,7 @@ internal sealed class HeldLock : IKvLock
             for (var pause = _terms.RenewEvery; await Wait(pause) && IsHeld;)
             {
                 var sentAt = _client.Now;
-                var result = await _bucket.CompareAndSetAsync(_terms.Key.Key, _version, _terms.Value);
+                var result = await _terms.Write(_client, _version);
                 if (result.Status == StrongStatus.Mismatch && !_terms.IsOwn(result)) break;
                 // A mismatch with the own value means that an earlier renewal without a reply has been applied.
                 if (result.Status is StrongStatus.Done or StrongStatus.Mismatch) _version = result.Version;

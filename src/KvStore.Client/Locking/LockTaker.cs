@@ -30,8 +30,7 @@ internal sealed class LockTaker(KvClient client)
             {
                 if (!IsFree(terms, result)) return null;
                 var sentAt = client.Now;
-                // Not canceled: the lock would be taken without a holder that releases it.
-                result = await client.Strong(bucket).CompareAndSetAsync(key, result.Version, terms.Value, CancellationToken.None);
+                result = await terms.Write(client, result.Version);
                 if (result.IsDone)
                 {
                     if (client.Now < sentAt + terms.HeldFor) return HeldLock.Start(client, terms, result.Version, sentAt);

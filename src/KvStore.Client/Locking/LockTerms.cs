@@ -17,6 +17,13 @@ internal sealed record LockTerms(BucketKey Key, string Owner, TimeSpan Duration,
     /// <summary>The holder gives up earlier than a rival takes over, because their clocks may run at different rates.</summary>
     public TimeSpan HeldFor => Duration * 0.9;
 
+    /// <summary>The time after its last renewal at which the key expires, by wall clocks. Null: never.</summary>
+    public TimeSpan? ExpiresAfter { get; init; }
+
+    /// <summary>Takes or renews the lock, if its key has a version. Not cancelable, or no holder would release it.</summary>
+    public Task<StrongResult> Write(KvClient client, ulong version) => client.Strong(Key.Bucket).WriteAsync(
+        Key.Key, Value, new StrongPutOptions { ExpectedVersion = version, ExpiresAt = DateTimeOffset.UtcNow + ExpiresAfter });
+
     public bool IsOwn(StrongResult found) => found.Data is { } value && value.Span.SequenceEqual(Value);
 
     /// <summary>Returns the duration in a holder's value, or null if the value is not a lock.</summary>
