@@ -53,17 +53,15 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
     }
 
     /// <summary>
-    /// Akka.Persistence also calls this after a failed save. That must not delete an earlier snapshot with the same sequence
-    /// number, whose events may be gone.
+    /// Akka.Persistence also calls this after a failed save. That must delete nothing: the snapshot with this sequence number
+    /// is complete, whether it is an earlier one or this one, and its events may be gone.
     /// </summary>
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
     {
+        if (_failedSaves.TryRemove(metadata, out _)) return Task.CompletedTask;
         var (number, time) = (Math.Max(0, metadata.SequenceNr), metadata.Timestamp.Ticks);
         return Delete(
-            metadata.PersistenceId,
-            _failedSaves.TryRemove(metadata, out _)
-                ? new SnapshotCriteria(number, number, time, time)
-                : new SnapshotCriteria(number, number, 0, time == 0 ? DateTime.MaxValue.Ticks : time));
+            metadata.PersistenceId, new SnapshotCriteria(number, number, 0, time == 0 ? DateTime.MaxValue.Ticks : time));
     }
 
     protected override Task DeleteAsync(

@@ -81,6 +81,7 @@ public sealed class BankSpec(ITestOutputHelper output)
     private static async Task Inspect(BankCluster bank)
     {
         Assert.Equal(4, (await Succeeds(Programs.Kv("status", "--node", bank.StoreOf(1)))).Split('\n').Length);
+        bank.Network.AdmitsClients = true;
         var export = await Programs.Kv("export", "-", "--bucket", "journal", "--node", bank.StoreOf(1));
         Assert.Contains("has an event journal, which an export does not include", export.Errors, StringComparison.Ordinal);
         var totals = await Succeeds(

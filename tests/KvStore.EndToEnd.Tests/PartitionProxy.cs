@@ -18,6 +18,9 @@ internal sealed class PartitionProxy : IDisposable
     private (int From, int To, TimeSpan By)? _late;
     private bool _isLateOver = true;
 
+    /// <summary>Whether a process that is not a node may connect. It is never cut off.</summary>
+    public bool AdmitsClients { get; set; }
+
     /// <param name="ports">For each node, the port that the other nodes connect to and the port that it listens on.</param>
     public static PartitionProxy Open(IReadOnlyList<(int From, int To)> ports)
     {
@@ -162,7 +165,7 @@ internal sealed class PartitionProxy : IDisposable
         {
             if (Directory.EnumerateFiles($"/proc/{pid}/fd").Any(file => TargetOf(file) == socket)) return node;
         }
-        throw new IOException($"no node holds the connection from port {peer.Port}");
+        return AdmitsClients ? 0 : throw new IOException($"no node holds the connection from port {peer.Port}");
     }
 
     /// <summary>A descriptor may be closed after the directory was listed.</summary>

@@ -70,11 +70,14 @@ public sealed class SnapshotStoreSpec(SharedCluster shared) : PluginSpec(shared.
         }
     }
 
-    [Fact]
-    public async Task A_failed_save_does_not_delete_the_snapshot_that_it_would_have_replaced()
+    /// <summary>The same time stands for a save that was stored, but whose reply was lost.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_failed_save_does_not_delete_the_snapshot_with_its_sequence_number(int time)
     {
         await Save(Of(1), "kept");
-        await Ask<SaveSnapshotFailure>(new SaveSnapshot(new SnapshotMetadata("a", 1, At(2)), new Note("bad")));
+        await Ask<SaveSnapshotFailure>(new SaveSnapshot(new SnapshotMetadata("a", 1, At(time)), new Note("bad")));
         Assert.Equal([1], await Stored());
     }
 
