@@ -34,6 +34,15 @@ public sealed class CallersSpec(SmallCluster cluster) : IClassFixture<SmallClust
             Waits("GetRingAsync", client.GetRingAsync());
             Waits("GetBucketsAsync", client.GetBucketsAsync());
             Waits("CreateBucketAsync", client.CreateBucketAsync(BucketName.Create("blocked")));
+            var texts = client.Bucket<string>();
+            Waits("EnsureBucketAsync", client.EnsureBucketAsync("blocked"));
+            Waits("typed SetAsync", texts.SetAsync("blocked", "v"));
+            Waits("typed GetAsync", texts.GetAsync("blocked"));
+            Waits("UpdateAsync", texts.UpdateAsync("blocked", text => text + "v"));
+            Waits("ListKeysAsync", texts.ListKeysAsync().GetAsyncEnumerator().MoveNextAsync().AsTask());
+            var locking = client.AcquireLockAsync("blocked");
+            Waits("AcquireLockAsync", locking);
+            if (locking.IsCompleted) Waits("releasing a lock", locking.Result.DisposeAsync().AsTask());
             Waits("DisposeAsync", client.DisposeAsync().AsTask());
         });
         thread.Start();

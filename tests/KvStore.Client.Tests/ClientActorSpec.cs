@@ -264,11 +264,12 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         Assert.Equal(WriteStatus.Done, (await Write(client)).Status);
         Fail(client);
 
-        var early = await Write(client);
+        var early = await Write(client, TimeSpan.FromMilliseconds(100));
         Assert.Equal(WriteStatus.NotDone, early.Status);
         Assert.Contains("not connected", early.Problem, StringComparison.Ordinal);
+        var waiting = Write(client);
         client.Tell(new ClientProtocol.RingReply(ring));
-        Assert.Equal(WriteStatus.Done, (await Write(client)).Status);
+        Assert.Equal(WriteStatus.Done, (await waiting).Status);
 
         var asked = _nodes.SelectMany(node => node.Asked).ToList();
         Assert.Equal(2, asked.Distinct().Count());
@@ -345,7 +346,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
 
     private (Ring Ring, IActorRef Client) Connected(KvClientOptions? options = null)
     {
-        var contact = ActorPath.Parse("akka.tcp://kv@127.0.0.1:1/user/x").Address;
+        var contact = Address.Parse($"akka.tcp://kv@{_nodes[0].HostAndPort}"); // It has no receptionist.
         var client = Sys.ActorOf(ClientActor.Props(options ?? Options, [contact]));
         var ring = Rings.Of(3, [.. _nodes.Select(node => node.HostAndPort)]);
         client.Tell(new ClientProtocol.RingReply(ring));

@@ -31,9 +31,45 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     {
         string[] nodes = [cluster.ContactPoint(0)];
         var builder = new { Services = new ServiceCollection() };
-        builder.Services.AddSingleton(_ => KvClient.Connect(nodes));
+        builder.Services.AddSingleton<IKvClient>(_ => KvClient.Create(nodes));
         await using var provider = builder.Services.BuildServiceProvider();
-        Assert.True((await provider.GetRequiredService<KvClient>().OverwriteAsync("service", "yes")).IsDone);
+        Assert.Null(await provider.GetRequiredService<IKvClient>().Bucket<string>().GetAsync("service"));
+    }
+
+    [Fact]
+    public async Task A_typed_bucket_is_updated_and_listed()
+    {
+        await using var client = await Connect();
+        await client.EnsureBucketAsync("carts");                    // creates the bucket unless it exists
+        var carts = client.Bucket("carts", new BucketOptions<string[]> { Merge = (one, other) => [.. one.Union(other)] });
+        await carts.SetAsync("anna", ["milk"]);
+        var items = await carts.UpdateAsync("anna", old => [.. old ?? [], "tea"]);
+        Console.WriteLine(string.Join(", ", items));                // milk, tea
+        await foreach (var key in carts.ListKeysAsync()) Console.WriteLine(key);
+        Printed("milk, tea", "anna");
+    }
+
+    [Fact]
+    public async Task A_transaction_transfers_an_amount()
+    {
+        await using var client = await Connect();
+        await client.EnsureBucketAsync("accounts", BucketPolicy.Strong);
+        await client.Bucket<long>("accounts").TransactAsync(async accounts =>
+        {
+            accounts.Put("{bank}anna", await accounts.GetAsync("{bank}anna") - 10);
+            accounts.Put("{bank}ben", await accounts.GetAsync("{bank}ben") + 10);
+        });
+        var balances = client.Bucket<long>("accounts");
+        Assert.Equal((-10, 10), (await balances.GetAsync("{bank}anna"), await balances.GetAsync("{bank}ben")));
+    }
+
+    [Fact]
+    public async Task A_lock_has_a_fencing_token()
+    {
+        await using var client = await Connect();
+        await using var report = await client.AcquireLockAsync("report");
+        Console.WriteLine($"token {report.FencingToken}");          // do the work here, and stop when report.Lost is canceled
+        Printed("token 1");
     }
 
     [Fact]

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
@@ -214,10 +216,13 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     [Fact]
     public async Task Connecting_where_no_node_listens_fails_and_says_what_to_do()
     {
-        var problem = await Assert.ThrowsAsync<KvConnectException>(() =>
-            KvClient.ConnectAsync(["127.0.0.1:1"], new KvClientOptions { ConnectTimeout = TimeSpan.FromMilliseconds(500) }));
+        // A port that is bound, but has no listener, refuses connections.
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var problem = await Assert.ThrowsAsync<KvConnectException>(() => KvClient.ConnectAsync(
+            [$"{closed.LocalEndPoint}"], new KvClientOptions { ConnectTimeout = TimeSpan.FromMilliseconds(500) }));
 
-        Assert.Contains("akka.tcp://kv@127.0.0.1:1", problem.Message, StringComparison.Ordinal);
+        Assert.Contains($"akka.tcp://kv@{closed.LocalEndPoint}", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -55,7 +55,8 @@ public sealed class StoppedEmbeddedNodeSpec() : TestKit(Setup(), "kv")
               cluster { members = ["{{id}}@127.0.0.1:{{port}}"], partitions = 64 }
               storage { directory = "/data", memtable-bytes = 1 MiB, cache-bytes = 4 MiB, reserve-bytes = 0 b }
             }
-            akka { loglevel = OFF, remote.dot-netty.tcp.port = {{port}}, coordinated-shutdown.run-by-actor-system-terminate = off }
+            akka { loglevel = OFF, remote.dot-netty.tcp.port = {{port}} }
+            akka.coordinated-shutdown.run-by-actor-system-terminate = off
             """).WithFallback(Kv.DefaultConfig());
         var startup = new NodeStartup(id) { Init = true, JoinsByItself = false, FileSystem = new MemoryFileSystem() };
         return ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new KvSetup { Startup = startup });
