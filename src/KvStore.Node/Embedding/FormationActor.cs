@@ -10,8 +10,8 @@ namespace KvStore.Node.Embedding;
 
 /// <summary>
 /// /system/kv-formation: finds or founds the cluster of a node that has neither a member list nor seeds, by running a
-/// <see cref="Formation"/> among the members of the application's Akka.NET cluster. Once its node has started, it only answers the
-/// others, and admits those that ask for it.
+/// <see cref="Formation"/> among the members of the application's Akka.NET cluster. Once its node has started, it only
+/// answers the others, and admits those that ask for it.
 /// <para>Invariant: it answers nothing until its node's data is open, so the others do not take it for an empty node.</para>
 /// </summary>
 internal sealed class FormationActor : ReceiveActor, IWithTimers
@@ -38,7 +38,7 @@ internal sealed class FormationActor : ReceiveActor, IWithTimers
         Receive<RoundEnded>(round => OnRound(round.Answers));
         Receive<NodeStarted>(started => _admission = new JoinAdmission(started.Node, _log));
         Receive<FormationProtocol.Query>(OnQuery);
-        Receive<FormationProtocol.Admit>(request => _admission?.OnRequest(request));
+        Receive<FormationProtocol.Admit>(request => _admission?.OnRequest(request, Context.System.Scheduler.MonotonicClock));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -112,7 +112,12 @@ internal sealed class FormationActor : ReceiveActor, IWithTimers
             Array.ConvertAll(answers, answer => new FormationAnswer(NameOf(answer.Address), answer.State, answer.Reply?.Node)));
         if (founders is null && members.Length == 0)
         {
-            if (++_rounds % RoundsPerReport == 0) Report(answers);
+            if (++_rounds % RoundsPerReport != 0) return;
+            if (answers.Length > 0) Report(answers);
+            else
+                _log.Info(
+                    "This node waits, because its actor system has not joined an Akka.NET cluster. "
+                    + "That needs seed nodes or Akka.Management");
             return;
         }
         _formation = null;

@@ -18,15 +18,20 @@ internal sealed class JoinAdmission(KvNode node, ILoggingAdapter log)
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<NodeId, string> _requests = [];
+    /// <summary>A node that has stopped asking may be gone, and a ring change that includes it would not complete.</summary>
+    private static readonly TimeSpan RequestLifetime = TimeSpan.FromSeconds(10);
+
+    private readonly Dictionary<NodeId, (string Replaces, TimeSpan At)> _requests = [];
     private Task _running = Task.CompletedTask;
     private string? _logged;
 
-    public void OnRequest(FormationProtocol.Admit request)
+    public void OnRequest(FormationProtocol.Admit request, TimeSpan now)
     {
-        _requests[request.From] = request.Replaces;
+        _requests[request.From] = (request.Replaces, now);
+        foreach (var (joiner, _) in _requests.Where(known => now - known.Value.At > RequestLifetime).ToList())
+            _requests.Remove(joiner);
         if (_running.IsCompleted && !node.Ring.IsChanging && !node.Ring.Contains(request.From))
-            _running = Admit(request.From, new Dictionary<NodeId, string>(_requests));
+            _running = Admit(request.From, _requests.ToDictionary(known => known.Key, known => known.Value.Replaces));
     }
 
     private async Task Admit(NodeId joiner, Dictionary<NodeId, string> requests)

@@ -21,7 +21,10 @@ internal static class PartitionSharding
             TypeName,
             id =>
                 PartitionTimer.Props(new PartitionId(int.Parse(id, CultureInfo.InvariantCulture)), partitions, tasks, interval),
-            ClusterShardingSettings.Create(system).WithPassivateIdleAfter(TimeSpan.Zero),
+            // With an application's state-store-mode = persistence, the coordinator would write to the application's journal.
+            ClusterShardingSettings.Create(system).WithPassivateIdleAfter(TimeSpan.Zero)
+                .WithJournalPluginId("akka.persistence.journal.inmem")
+                .WithSnapshotPluginId("akka.persistence.snapshot-store.inmem"),
             new OneShardEach(),
             allocation,
             PoisonPill.Instance);
