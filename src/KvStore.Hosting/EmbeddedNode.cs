@@ -20,8 +20,8 @@ using Microsoft.Extensions.Logging;
 namespace KvStore.Hosting;
 
 /// <summary>
-/// Runs a node and its ports in a hosted actor system, and reports their health. Invalid settings, a port that is taken and data that
-/// cannot be opened fail the host's start. Later failures are logged, and make the health check fail.
+/// Runs a node and its ports in a hosted actor system, and reports their health. Invalid settings, a taken HTTP or Redis
+/// port and data that cannot be opened fail the host's start. Later failures are logged, and make the health check fail.
 /// </summary>
 internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
 {
@@ -34,18 +34,20 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             .AddHocon(ConfigurationFiles.Reference.GetConfig("petabridge").MoveTo("petabridge"), HoconAddMode.Append)
             .AddSettings("kv-store", Settings())
             .AddSetup(new KvClientSetup(options.Client) { LoggerFactoryOf = LoggerFactoryOf })
-            .WithHealthCheck(new AkkaHealthCheckRegistration("kvstore-node", this, HealthStatus.Unhealthy, ["akka", "kvstore", "ready"]))
+            .WithHealthCheck(
+                new AkkaHealthCheckRegistration("kvstore-node", this, HealthStatus.Unhealthy, ["akka", "kvstore", "ready"]))
             .StartActors((ActorSystem system, IActorRegistry _) => Start(system));
         return options.ConsolePort is null
             ? builder
             : builder.AddSettings("petabridge.cmd", [("port", options.ConsolePort), ("password", options.Password)]);
     }
 
-    public Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default) =>
+    public Task<HealthCheckResult> CheckHealthAsync(
+        AkkaHealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(_ready switch
         {
             { IsCompletedSuccessfully: true, Result: var node } =>
-                (node.Stopped.IsCompleted ? node.Stopped.Result : node.WhyNotServing ?? node.Readiness.DescribeFault()) is { } fault
+                FaultOf(node) is { } fault
                     ? HealthCheckResult.Unhealthy(fault)
                     : HealthCheckResult.Healthy($"Node {node.Settings.Id} is a member of ring {node.Ring.Epoch}."),
             { Exception.InnerException: { } problem } => HealthCheckResult.Unhealthy(problem.Message, problem),
@@ -53,11 +55,15 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             _ => HealthCheckResult.Degraded("The node is waiting to form or to join its cluster. The log has the details."),
         });
 
+    private static string? FaultOf(KvNode node) =>
+        node.Stopped.IsCompleted ? node.Stopped.Result : node.WhyNotServing ?? node.Readiness.DescribeFault();
+
     private static ILoggerFactory? LoggerFactoryOf(ActorSystem system) =>
         DependencyResolver.For(system).Resolver.GetService<ILoggerFactory>();
 
     private static async Task<KvNode> Open(ActorSystem system, ListenerSettings listeners, TlsSettings? tls)
     {
+        var shutdown = CoordinatedShutdown.Get(system);
         try
         {
             var node = await Kv.Get(system).Started;
@@ -65,10 +71,10 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             var app = await new ListenerHost(node, listeners, tls) { Configure = builder => Configure(builder, system) }.Start();
             var closing = new Lazy<Task<Done>>(() => Close(app));
             _ = Task.WhenAny(node.Stopped, system.WhenTerminated).ContinueWith(_ => closing.Value, TaskScheduler.Default);
-            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceStop, "kv-listeners-stop", () => closing.Value);
+            shutdown.AddTask(CoordinatedShutdown.PhaseServiceStop, "kv-listeners-stop", () => closing.Value);
             return node;
         }
-        catch (Exception problem) when (!system.WhenTerminated.IsCompleted)
+        catch (Exception problem) when (shutdown.ShutdownReason is null && !system.WhenTerminated.IsCompleted)
         {
             Logging.GetLogger(system, typeof(Kv)).Error(problem, "The KvStore node has failed to start: {0}", problem.Message);
             throw;
@@ -91,7 +97,11 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
     private async Task Start(ActorSystem system)
     {
         var reader = new SettingsReader(system.Settings.Config);
-        var listeners = ListenerSettings.Read(reader) with { OpensHttp = options.HttpPort is not null, OpensResp = options.RedisPort is not null };
+        var listeners = ListenerSettings.Read(reader) with
+        {
+            OpensHttp = options.HttpPort is not null,
+            OpensResp = options.RedisPort is not null,
+        };
         var tls = TlsSettings.Read(reader, Directory.GetCurrentDirectory());
         reader.ThrowIfAny();
         ListenerPorts.EnsureFree(listeners);

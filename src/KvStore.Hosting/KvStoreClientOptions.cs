@@ -5,7 +5,7 @@ namespace KvStore.Hosting;
 /// <summary>The options of <see cref="KvStoreServiceExtensions.AddKvStoreClient"/>. They can be bound to configuration.</summary>
 public sealed class KvStoreClientOptions
 {
-    /// <summary>The HOST:PORT of some nodes, with the remoting port. Empty for the node of the application's actor system.</summary>
+    /// <summary>The HOST:PORT of some nodes, with the remoting port. Empty for the application's own node.</summary>
     public IReadOnlyList<string> ContactPoints { get; set; } = [];
 
     /// <summary>The options for a separate cluster. Those for the own node are <see cref="KvStoreOptions.Client"/>.</summary>

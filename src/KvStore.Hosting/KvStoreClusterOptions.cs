@@ -14,6 +14,7 @@ public sealed class KvStoreClusterOptions
 
     /// <summary>Returns these options as the settings of a plugin.</summary>
     internal IEnumerable<(string Path, object? Value)> Settings => ContactPoints.Count == 0
-        ? throw new ArgumentException("A separate cluster needs at least one contact point. For the embedded node, leave it null.")
+        ? throw new ArgumentException(
+            "A separate cluster needs at least one contact point. For the embedded node, leave Cluster null.")
         : [("contact-points", ContactPoints), ("cluster-name", Name), ("certificate-file", CertificateFile)];
 }

@@ -6,6 +6,7 @@ using Akka.DependencyInjection;
 using Akka.Hosting;
 using Akka.Persistence.Hosting;
 using KvStore.Persistence;
+using KvStore.Persistence.Storage;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace KvStore.Hosting;
@@ -43,6 +44,8 @@ public static class KvStoreHostingExtensions
                 .. options.Cluster?.Settings ?? [], ("bucket", options.Bucket), ("slices", options.Slices),
                 ("all-events", options.IndexAllEvents), ("timeout", options.Timeout),
             ]);
+        // Invalid options fail the host's start, instead of the first persistent actor.
+        builder.StartActors((ActorSystem system, IActorRegistry _) => { JournalStore.Of(system, KvPersistence.JournalId); });
         return builder.WithJournal(new JournalName(), journal =>
         {
             journal.WithHealthCheck(HealthStatus.Unhealthy, "kvstore-journal", ["akka", "kvstore", "persistence", "ready"]);
@@ -74,6 +77,8 @@ public static class KvStoreHostingExtensions
         .AddHocon(Node.Settings.ConfigurationFiles.WithAkkaExtensions(Config.Empty), HoconAddMode.Append)
         .StartActors(async (ActorSystem system, IActorRegistry registry, IDependencyResolver resolver) =>
         {
+            if (!system.Settings.Config.HasPath(KvPersistence.JournalId))
+                throw new ConfigurationException($"Shard region '{typeName}' needs the journal. Call WithKvStorePersistence.");
             var sharding = ClusterSharding.Get(system);
             var config = ConfigurationFactory.ParseString((options ?? new ShardOptions()).ToString())
                 .WithFallback(system.Settings.Config.GetConfig("akka.cluster.sharding"));

@@ -2,6 +2,7 @@ using Akka.Actor.Setup;
 using Akka.Hosting;
 using Akka.Hosting.Coordination;
 using KvStore.Coordination;
+using KvStore.Core.Identity;
 
 namespace KvStore.Hosting;
 
@@ -30,12 +31,20 @@ public sealed class KvStoreLeaseOptions : LeaseOptionBase
     public override Type Class => typeof(KvLease);
 
     /// <inheritdoc/>
-    public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null) => builder
-        .AddHocon(KvLease.DefaultConfig(), HoconAddMode.Append)
-        .AddSettings(
+    public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
+    {
+        // Akka.NET creates a lease only at its first use, and a singleton would then fail long after the start.
+        if (!BucketName.TryCreate(Bucket, out _, out var problem))
+            throw new ArgumentException($"KvStoreLeaseOptions.Bucket is invalid: {problem}");
+        if (HeartbeatInterval <= TimeSpan.Zero || HeartbeatInterval >= HeartbeatTimeout / 2 || HeartbeatTimeout.TotalDays > 1)
+            throw new ArgumentException(
+                "KvStoreLeaseOptions.HeartbeatInterval must be above zero and less than half of HeartbeatTimeout, "
+                + "which is at most 1 day.");
+        builder.AddHocon(KvLease.DefaultConfig(), HoconAddMode.Append).AddSettings(
             ConfigPath,
             [
                 .. Cluster?.Settings ?? [], ("bucket", Bucket), ("heartbeat-timeout", HeartbeatTimeout),
                 ("heartbeat-interval", HeartbeatInterval),
             ]);
+    }
 }

@@ -15,8 +15,9 @@ public sealed class KvStoreOptions
     public int InitialNodes { get; set; } = 3;
 
     /// <summary>
-    /// Whether a node that finds an existing cluster joins it at once. Otherwise it waits for <c>kv plan</c> and <c>kv commit</c>,
-    /// and its application uses the other nodes meanwhile. A node that has joined stays a member until an operator removes it.
+    /// Whether a node that finds an existing cluster joins it at once. Otherwise it waits for <c>kv plan</c> and
+    /// <c>kv commit</c>, and its application uses the other nodes meanwhile. A node that has joined stays a member until an
+    /// operator removes it.
     /// </summary>
     public bool JoinAutomatically { get; set; }
 
@@ -48,8 +49,8 @@ public sealed class KvStoreOptions
     public KvStoreTlsOptions? Tls { get; set; }
 
     /// <summary>
-    /// Whether remoting and the ports may be open outside loopback without TLS and authentication. Anyone who reaches them can then
-    /// read and write everything, so a firewall or a private network must protect them.
+    /// Whether remoting and the ports may be open outside loopback without TLS and authentication. Anyone who reaches them
+    /// can then read and write everything, so a firewall or a private network must protect them.
     /// </summary>
     public bool Insecure { get; set; }
 

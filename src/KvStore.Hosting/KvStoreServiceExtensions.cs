@@ -17,8 +17,8 @@ public static class KvStoreServiceExtensions
     /// Resolving it does not wait for the cluster.
     /// </summary>
     /// <param name="services">The services.</param>
-    /// <param name="contactPoints">The HOST:PORT of some nodes. Without any, those of the options are used, or else the node of the
-    /// application's actor system.</param>
+    /// <param name="contactPoints">The HOST:PORT of some nodes. Without any, those of the options are used, or else the
+    /// node of the application's actor system.</param>
     /// <returns>The builder with which to configure the options, or to bind them to configuration.</returns>
     public static OptionsBuilder<KvStoreClientOptions> AddKvStoreClient(
         this IServiceCollection services, params string[] contactPoints)

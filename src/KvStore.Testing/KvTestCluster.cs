@@ -24,6 +24,7 @@ public sealed class KvTestCluster : IAsyncDisposable
 
     private readonly TestNode[] _nodes;
     private readonly HashSet<int> _cutOff = [];
+    private bool _isDisposed;
 
     private KvTestCluster(TestNode[] nodes) => _nodes = nodes;
 
@@ -34,7 +35,7 @@ public sealed class KvTestCluster : IAsyncDisposable
     public IReadOnlyList<string> ContactPoints => Array.ConvertAll(_nodes, node => node.ContactPoint);
 
     /// <summary>Starts a cluster, and completes when all its nodes have reached each other.</summary>
-    /// <param name="nodes">The number of nodes: 1 to <see cref="MaxNodes"/>. From 3 on, the cluster tolerates the loss of one.</param>
+    /// <param name="nodes">The number of nodes: 1 to <see cref="MaxNodes"/>. From 3 on, one node may fail.</param>
     /// <param name="options">The options of <see cref="Client"/>; null for the defaults.</param>
     public static Task<KvTestCluster> StartAsync(int nodes = 1, KvClientOptions? options = null)
     {
@@ -76,7 +77,13 @@ public sealed class KvTestCluster : IAsyncDisposable
     /// <summary>
     /// Makes a node stop reading and writing all its connections, which stay open. To the others it looks like a paused process.
     /// </summary>
-    public void Freeze(int node) => NodeAt(node).Gate.Close();
+    /// <exception cref="InvalidOperationException">The node is stopped.</exception>
+    public void Freeze(int node)
+    {
+        if (NodeAt(node).Node is null)
+            throw new InvalidOperationException($"Node {node} is stopped. Nothing was changed. Restart it first.");
+        _nodes[node].Gate.Close();
+    }
 
     /// <summary>Separates nodes from the other nodes, as a network partition does. Clients still reach them.</summary>
     /// <param name="nodes">The nodes, which still reach each other and those that were cut off before.</param>
@@ -87,7 +94,9 @@ public sealed class KvTestCluster : IAsyncDisposable
         ApplyPartition();
     }
 
-    /// <summary>Ends every freeze and the network partition, and completes when the running nodes have reached each other.</summary>
+    /// <summary>
+    /// Ends every freeze and the network partition, and completes when the running nodes have reached each other.
+    /// </summary>
     public Task HealAsync()
     {
         foreach (var node in _nodes) node.Gate.Open();
@@ -99,13 +108,18 @@ public sealed class KvTestCluster : IAsyncDisposable
     /// <summary>Stops the client and the nodes, and discards their data.</summary>
     public ValueTask DisposeAsync() => new(CallerContext.Without(async () =>
     {
+        _isDisposed = true;
         if (Client is not null) await Client.DisposeAsync();
         await Task.WhenAll(_nodes.Select(node => node.Kill()));
     }));
 
-    internal TestNode NodeAt(int node) => node >= 0 && node < _nodes.Length
-        ? _nodes[node]
-        : throw new ArgumentOutOfRangeException(nameof(node), node, $"The nodes are numbered 0 to {_nodes.Length - 1}.");
+    internal TestNode NodeAt(int node)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        return node >= 0 && node < _nodes.Length
+            ? _nodes[node]
+            : throw new ArgumentOutOfRangeException(nameof(node), node, $"The nodes are numbered 0 to {_nodes.Length - 1}.");
+    }
 
     private bool AreApart(int one, int other) => _cutOff.Contains(one) != _cutOff.Contains(other);
 

@@ -11,7 +11,8 @@ internal sealed class NetworkGate
 
     public bool IsOpen => Volatile.Read(ref _closed) is null;
 
-    public void Close() => Interlocked.CompareExchange(ref _closed, new(TaskCreationOptions.RunContinuationsAsynchronously), null);
+    public void Close() =>
+        Interlocked.CompareExchange(ref _closed, new(TaskCreationOptions.RunContinuationsAsynchronously), null);
 
     public void Open() => Interlocked.Exchange(ref _closed, null)?.SetResult();
 

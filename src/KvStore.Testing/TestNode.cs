@@ -10,7 +10,9 @@ using KvStore.Transport;
 
 namespace KvStore.Testing;
 
-/// <summary>One node of a <see cref="KvTestCluster"/>, through its restarts. It has no Akka.NET cluster. Not thread-safe.</summary>
+/// <summary>
+/// One node of a <see cref="KvTestCluster"/>, through its restarts. It has no Akka.NET cluster. Not thread-safe.
+/// </summary>
 internal sealed class TestNode
 {
     private readonly MemoryFileSystem _files = new();

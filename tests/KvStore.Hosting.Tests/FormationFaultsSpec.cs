@@ -1,0 +1,42 @@
+using Akka.Cluster;
+using KvStore.Client;
+using KvStore.Storage;
+
+namespace KvStore.Hosting.Tests;
+
+public sealed class FormationFaultsSpec
+{
+    [Fact]
+    public async Task A_founder_that_crashed_before_it_journaled_its_ring_starts_with_that_ring()
+    {
+        await using var group = new HostGroup(1);
+        await group.Start();
+        var cluster = (await group[0].Node()).Ring.Cluster;
+        await group.Stop();
+        // The area of the ring's journal: docs/formats/node-data.md.
+        using (var store = LsmStore.Open(group[0].Options!.DataDirectory!, new EngineOptions()))
+            store.Write(new WriteBatch().DeleteRange([0x00, 0x20], [0x00, 0x21])).ThrowIfRefused();
+
+        await group.Start();
+        Assert.Equal(cluster, (await group[0].Node()).Ring.Cluster);
+        await group[0].Client.Bucket<string>().SetAsync("fruit", "apple");
+        Assert.Equal("apple", await group[0].Client.Bucket<string>().GetAsync("fruit"));
+    }
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public async Task The_hosts_of_two_stores_cannot_join_one_Akka_cluster()
+    {
+        await using var group = new HostGroup(1);
+        await group.Start();
+        await group.Stop();
+        var fresh = group.Add();
+        (fresh.Options!.InitialNodes, group.Seeds) = (1, [fresh.Address]);
+        await fresh.Start();
+        await fresh.Node();
+
+        await group[0].Start();
+        await group.UntilLogged($"Closed the connection to tcp://shop@{group[0].Address}: it is node");
+        Assert.Single(Cluster.Get(fresh.System).State.Members);
+    }
+}

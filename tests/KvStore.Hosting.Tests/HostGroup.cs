@@ -1,0 +1,76 @@
+using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace KvStore.Hosting.Tests;
+
+/// <summary>The hosts of one application, in this process. A wait that fails shows their log.</summary>
+public sealed class HostGroup : IAsyncDisposable
+{
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+
+    private readonly List<TestHost> _hosts = [];
+
+    /// <param name="seeds">The number of initial hosts, which are the seed nodes and found the store.</param>
+    public HostGroup(int seeds)
+    {
+        for (var i = 0; i < seeds; i++) Add().Options!.InitialNodes = seeds;
+        Seeds = [.. _hosts.Select(host => host.Address)];
+    }
+
+    public string Folder { get; } = Directory.CreateTempSubdirectory("kv-test-hosting-").FullName;
+
+    public CapturedLog Log { get; } = new();
+
+    public IReadOnlyList<TestHost> Hosts => _hosts;
+
+    public IReadOnlyList<string> Seeds { get; set; }
+
+    /// <summary>The argument of AddKvStoreClient.</summary>
+    public string[] ContactPoints { get; init; } = [];
+
+    public Action<AkkaConfigurationBuilder, TestHost> Application { get; set; } = (_, _) => { };
+
+    public TestHost this[int index] => _hosts[index];
+
+    public TestHost Add(int? port = null)
+    {
+        _hosts.Add(new TestHost(this, port ?? FreePorts.Next()));
+        return _hosts[^1];
+    }
+
+    /// <summary>Starts all hosts, and waits for their nodes.</summary>
+    public async Task Start()
+    {
+        await Task.WhenAll(_hosts.Select(host => host.Start()));
+        foreach (var host in _hosts.Where(host => host.Options is not null))
+            await host.UntilHealth("kvstore-node", HealthStatus.Healthy);
+    }
+
+    public Task Stop() => Task.WhenAll(_hosts.Select(host => host.Stop()));
+
+    public async Task Until(Func<Task<bool>> holds, string what)
+    {
+        using var tooLong = new CancellationTokenSource(Patience);
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        while (!await holds())
+        {
+            if (tooLong.IsCancellationRequested) Assert.Fail($"Not within {Patience.TotalSeconds} s: {what}.\n{Log}");
+            await pace.WaitForNextTickAsync();
+        }
+    }
+
+    public Task UntilLogged(string text) => Until(() => Task.FromResult(Log.Has(text)), $"the log has '{text}'");
+
+    public async Task<T> Within<T>(Task<T> task, string what)
+    {
+        await ((Task)task).WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!task.IsCompleted) Assert.Fail($"Not within {Patience.TotalSeconds} s: {what}.\n{Log}");
+        return await task;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Stop();
+        Directory.Delete(Folder, recursive: true);
+    }
+}

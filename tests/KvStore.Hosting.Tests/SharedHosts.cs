@@ -1,0 +1,51 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Persistence.Journal;
+
+namespace KvStore.Hosting.Tests;
+
+/// <summary>Three hosts with every feature, for the tests that stop none.</summary>
+[CollectionDefinition(nameof(SharedHosts))]
+public sealed class SharedHosts : IAsyncLifetime, ICollectionFixture<SharedHosts>
+{
+    public HostGroup Group { get; } = new(3);
+
+    /// <summary>The hosts on which the singleton has started.</summary>
+    public ConcurrentQueue<TestHost> Singletons { get; } = [];
+
+    public Task InitializeAsync()
+    {
+        foreach (var options in Group.Hosts.Select(host => host.Options!))
+            (options.HttpPort, options.ConsolePort) = (FreePorts.Next(), FreePorts.Next());
+        (Group[0].Options!.RedisPort, Group[0].Options!.Rack) = (FreePorts.Next(), "east");
+        Group.Application = (akka, host) =>
+        {
+            var lease = new KvStoreLeaseOptions { Bucket = "our-leases" };
+            var persistence = new KvStorePersistenceOptions
+            {
+                Bucket = "events",
+                ConfigureJournal = journal => journal.AddWriteEventAdapter<Tagger>("tagger", [typeof(string)]),
+            };
+            Counter.AddRegion(akka.WithKvStorePersistence(persistence).WithKvStoreLease(lease)).WithSingleton<SharedHosts>(
+                "one", Props.Create(() => new Singleton(Singletons, host)),
+                new ClusterSingletonOptions { LeaseImplementation = lease, LeaseRetryInterval = TimeSpan.FromMilliseconds(500) },
+                createProxyToo: false);
+        };
+        return Group.Start();
+    }
+
+    public async Task DisposeAsync() => await Group.DisposeAsync();
+
+    private sealed class Singleton : ReceiveActor
+    {
+        public Singleton(ConcurrentQueue<TestHost> started, TestHost host) => started.Enqueue(host);
+    }
+
+    private sealed class Tagger : IWriteEventAdapter
+    {
+        public string Manifest(object evt) => "";
+
+        public object ToJournal(object evt) => new Tagged(evt, ["counted"]);
+    }
+}
