@@ -50,6 +50,7 @@ internal static class DataKeys
     private static readonly byte[] CleanStopKey = [NodeSpace, 0x03];
     private static readonly byte[] GenerationKey = [NodeSpace, 0x05];
     private static readonly byte[] TurnedAwayKey = [NodeSpace, 0x06];
+    private static readonly byte[] FirstRingKey = [NodeSpace, 0x07];
 
     /// <summary>The identity of the data set: an <see cref="IdentityRecord"/>.</summary>
     public static ReadOnlySpan<byte> Identity => IdentityKey;
@@ -67,6 +68,9 @@ internal static class DataKeys
 
     /// <summary>Present if another node has permanently rejected this one. The value is the reason, in UTF-8.</summary>
     public static ReadOnlySpan<byte> Rejected => TurnedAwayKey;
+
+    /// <summary>The first ring of a cluster that this node has founded without a member list.</summary>
+    public static ReadOnlySpan<byte> FirstRing => FirstRingKey;
 
     /// <summary>All <see cref="PeerStart"/> keys.</summary>
     public static byte[] PeerStarts() => [NodeSpace, PeerArea];

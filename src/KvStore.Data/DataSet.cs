@@ -36,6 +36,9 @@ public sealed class DataSet : IDisposable
     /// <summary>Whether the last stop was clean, so that no write of the previous start can be missing.</summary>
     public bool IsUnbroken { get; }
 
+    /// <summary>The encoded first ring of a cluster that this node has founded without a member list; otherwise null.</summary>
+    internal byte[]? FirstRing => Store.Get(DataKeys.FirstRing);
+
     /// <summary>Opens a node's data, or creates it if the directory has none.</summary>
     /// <param name="directory">The engine's directory.</param>
     /// <param name="options">The engine's options.</param>
@@ -85,7 +88,11 @@ public sealed class DataSet : IDisposable
     /// Binds the data set to its cluster. The first call also writes each replica's initial metadata. Durable when it returns.
     /// </summary>
     /// <exception cref="DataSetException">The data set belongs to another cluster.</exception>
-    public void Join(ClusterId cluster, IEnumerable<(PartitionId Partition, ReplicaMeta Meta)> beginnings)
+    public void Join(ClusterId cluster, IEnumerable<(PartitionId Partition, ReplicaMeta Meta)> beginnings) =>
+        Join(cluster, beginnings, firstRing: null);
+
+    /// <summary>Also stores a <see cref="FirstRing"/> atomically, which no setting could supply after a crash.</summary>
+    internal void Join(ClusterId cluster, IEnumerable<(PartitionId Partition, ReplicaMeta Meta)> beginnings, byte[]? firstRing)
     {
         if (Identity.Cluster == cluster)
             return;
@@ -95,6 +102,8 @@ public sealed class DataSet : IDisposable
                 + "Nothing was changed. Give this node its own data directory, or correct kv-store.cluster.members.");
         var joined = Identity with { Cluster = cluster };
         var batch = new WriteBatch().Put(DataKeys.Identity, joined.ToBytes());
+        if (firstRing is not null)
+            batch.Put(DataKeys.FirstRing, firstRing);
         foreach (var (partition, meta) in beginnings)
             batch.Put(DataKeys.Meta(partition), ReplicaMetaCodec.Write(meta));
         Store.Write(batch, Synced).ThrowIfRefused();

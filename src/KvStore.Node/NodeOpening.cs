@@ -9,6 +9,7 @@ using KvStore.Node.Embedding;
 using KvStore.Node.Links;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
+using KvStore.Wire;
 
 namespace KvStore.Node;
 
@@ -34,10 +35,14 @@ internal static class NodeOpening
         var first = settings.Cluster.Members.Count > 0 ? StaticRing.Of(settings, startup, data.Identity.Cluster) : null;
         if (formation is not null)
         {
+            if (data.FirstRing is { } stored) formation.Decide(WireCodec.DecodeRing(stored));
             first = await formation.Run(JoiningMember(own, settings), hasCluster: !data.Identity.Cluster.IsNone, startup);
             startup = startup with { Init = first is not null };
         }
-        if (first is not null) data.Join(first.Cluster, InitialMetaOf(settings, first, startup.Init));
+        if (first is not null)
+            data.Join(
+                first.Cluster, InitialMetaOf(settings, first, startup.Init),
+                formation is null ? null : WireCodec.EncodeRing(first));
 
         network.Introduce(data.Identity.Cluster, settings.Id, startup.JoinsByItself);
         var self = first?.Member(settings.Id) ?? JoiningMember(own, settings);

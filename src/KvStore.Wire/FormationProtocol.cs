@@ -16,7 +16,7 @@ internal static class FormationProtocol
 
     /// <param name="Node">The node that answers.</param>
     /// <param name="State">Its state.</param>
-    /// <param name="First">The cluster's first ring, if the node has been running since it became a founder.</param>
+    /// <param name="First">The cluster's first ring, if the node is a founder.</param>
     public sealed record Answer(RingMember Node, FormationState State, Ring? First) : IWireMessage;
 
     /// <summary>Asks a member to commit the sender's staged join. There is no reply, and the sender repeats it.</summary>

@@ -31,15 +31,15 @@ internal sealed class HostFormation
         set => _members = value;
     }
 
-    /// <summary>The first ring, if this node has become a founder since the process started.</summary>
+    /// <summary>The first ring, if this node is a founder.</summary>
     public Ring? First => _first.Task.IsCompleted ? _first.Task.Result : null;
 
-    /// <summary>Returns the first ring if this node is a founder, and null if it has a cluster or is to join one.</summary>
+    /// <summary>Returns the first ring if this node is a founder, and null if it has joined or is to join.</summary>
     /// <exception cref="NodeStoppedException">The actor system has terminated.</exception>
     public async Task<Ring?> Run(RingMember self, bool hasCluster, NodeStartup startup)
     {
         _actor.Tell(new FormationActor.Begin(self, hasCluster, founders => StaticRing.Of(_settings, startup, founders)));
-        if (hasCluster) return null;
+        if (hasCluster) return First;
         await Task.WhenAny(_first.Task, _system.WhenTerminated);
         return _first.Task.IsCompleted
             ? First

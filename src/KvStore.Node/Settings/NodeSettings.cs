@@ -150,6 +150,9 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
             reader.Mistake(path, "applies only to embedded nodes. Use kv-store.cluster.members or seeds");
         else if (count > 0 && hasAddresses)
             reader.Mistake(path, "takes the place of kv-store.cluster.members and seeds. Leave those empty");
+        // A founder that has lost its data would be taken for a new one, whose empty replicas are complete.
+        else if (count > 0 && reader.Text("kv-store.node.id").Length > 0)
+            reader.Mistake(path, "makes each node generate its id. Leave kv-store.node.id empty");
         return count;
     }
 
