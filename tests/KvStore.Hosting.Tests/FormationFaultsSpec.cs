@@ -25,7 +25,7 @@ public sealed class FormationFaultsSpec
 
     [Fact]
     [Trait("Run", "Release")]
-    public async Task The_hosts_of_two_stores_cannot_join_one_Akka_cluster()
+    public async Task The_hosts_of_two_stores_cannot_share_an_Akka_cluster()
     {
         await using var group = new HostGroup(1);
         await group.Start();
@@ -37,6 +37,10 @@ public sealed class FormationFaultsSpec
 
         await group[0].Start();
         await group.UntilLogged($"Closed the connection to tcp://shop@{group[0].Address}: it is node");
-        Assert.Single(Cluster.Get(fresh.System).State.Members);
+        // The join may have arrived before the node had opened its data.
+        await group.Until(
+            () => Task.FromResult(
+                Cluster.Get(fresh.System).State is var state && state.Members.Except(state.Unreachable).Count == 1),
+            "the other host is no reachable member");
     }
 }

@@ -21,8 +21,12 @@ internal sealed record LockTerms(BucketKey Key, string Owner, TimeSpan Duration,
     public TimeSpan? ExpiresAfter { get; init; }
 
     /// <summary>Takes or renews the lock, if its key has a version. Not cancelable, or no holder would release it.</summary>
-    public Task<StrongResult> Write(KvClient client, ulong version) => client.Strong(Key.Bucket).WriteAsync(
-        Key.Key, Value, new StrongPutOptions { ExpectedVersion = version, ExpiresAt = DateTimeOffset.UtcNow + ExpiresAfter });
+    public Task<StrongResult> Write(KvClient client, ulong version)
+    {
+        var expiresAt = DateTimeOffset.FromUnixTimeMilliseconds(client.WallMilliseconds) + ExpiresAfter;
+        return client.Strong(Key.Bucket).WriteAsync(
+            Key.Key, Value, new StrongPutOptions { ExpectedVersion = version, ExpiresAt = expiresAt });
+    }
 
     public bool IsOwn(StrongResult found) => found.Data is { } value && value.Span.SequenceEqual(Value);
 

@@ -40,10 +40,11 @@ internal sealed class RestoredKeys(KeySpaces spaces)
     }
 
     /// <summary>Writes sorted rows. After a problem, they may be written, and can be sent again.</summary>
-    public async Task<Problem?> Write(WriteRows rows, CancellationToken cancelled) =>
-        await spaces.Gateway.Restore(rows, cancelled) is var reply and not ClientProtocol.CommandDone { Result: RequestResult.Done }
-            ? ProblemOf(reply)
-            : null;
+    public async Task<Problem?> Write(WriteRows rows, CancellationToken cancelled)
+    {
+        var reply = await spaces.Gateway.Restore(rows, cancelled);
+        return reply is ClientProtocol.CommandDone { Result: RequestResult.Done } ? null : ProblemOf(reply);
+    }
 
     private async Task<Problem?> Send(
         BucketDefinition bucket, RestoreBatch part, ConcurrentQueue<RestoreOutcome> outcomes, CancellationToken cancelled)

@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Actor;
+using KvStore.Listeners;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Settings;

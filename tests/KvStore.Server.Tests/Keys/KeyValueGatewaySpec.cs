@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.TestKit.Xunit2;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Listeners;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 

@@ -5,6 +5,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Listeners;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
 using KvStore.Node.Settings;

@@ -6,6 +6,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Restoring;
 using KvStore.EndToEnd;
+using KvStore.Listeners;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;

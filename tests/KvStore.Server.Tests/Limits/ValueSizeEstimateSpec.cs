@@ -1,3 +1,4 @@
+using KvStore.Listeners;
 namespace KvStore.Server.Tests.Limits;
 
 /// <summary>Tests the memory that the Redis listener reserves for a value that it has not read yet.</summary>

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Commands;
+using KvStore.Listeners;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
 using KvStore.Node.Settings;

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
+using KvStore.Listeners;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
 using KvStore.Node.Memory;

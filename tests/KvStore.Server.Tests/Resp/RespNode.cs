@@ -3,6 +3,7 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Listeners;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
 using KvStore.Node.Tests;

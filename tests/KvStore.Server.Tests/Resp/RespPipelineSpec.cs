@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Commands;
+using KvStore.Listeners;
 using KvStore.Listeners.Resp;
 using Microsoft.AspNetCore.Connections;
 

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Server.Settings;
 
 namespace KvStore.Server.Tests.Security;
 

@@ -4,6 +4,7 @@ using KvStore.Core.Replication;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Server.Settings;
 using KvStore.Storage;
 using KvStore.Wire;
 

@@ -8,6 +8,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Listeners;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
