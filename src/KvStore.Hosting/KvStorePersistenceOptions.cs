@@ -14,7 +14,7 @@ public sealed class KvStorePersistenceOptions
     /// <summary>
     /// The number of slices, each of which has one leader: a power of two, at most 128. Used only when the journal is created.
     /// </summary>
-    public int Slices { get; set; } = 16;
+    public int Slices { get; set; } = 8;
 
     /// <summary>Whether there is an index for the queries of all events. Used only when the journal is created.</summary>
     public bool IndexAllEvents { get; set; } = true;

@@ -15,18 +15,22 @@ internal sealed class JournalBenchmark(Options options, string directory)
     [
         new("subjects", "LIST", "sql,client,leader,balanced",
             "sql: PostgreSQL; client: a separate cluster; leader, balanced: embedded nodes, with either shard allocation"),
-        new("warmup", "SECONDS", "15", "each load before the first round"),
-        new("seconds", "SECONDS", "5", "the length of a round"),
+        new("warmup", "SECONDS", "25", "each load before the first round"),
+        new("seconds", "SECONDS", "4", "the length of a round"),
         new("rounds", "N", "5", "the number of rounds, whose median counts"),
         new("writes-only", null, "", "leaves out the queries and the recovery"),
-        new("slices", "N", "16", "the slices of KvStore's journal"),
+        new("slices", "N", "8", "the slices of KvStore's journal"),
+        new("no-all-events", null, "", "creates KvStore's journal without the index of all events"),
         new("port-offset", "N", "700", "added to the default ports"),
         new("app", "DIR", "", "the built programs of the separate cluster. Empty: artifacts/app of this checkout"),
     ];
 
     private int PortOffset => options.Number("port-offset", 0, 50_000);
 
-    private string Slices => $"akka.persistence.journal.kvstore.slices = {options.Number("slices", 1, 128)}";
+    private string Layout => $"""
+        akka.persistence.journal.kvstore.slices = {options.Number("slices", 1, 128)}
+        akka.persistence.journal.kvstore.all-events = {(options.Flag("no-all-events") ? "off" : "on")}
+        """;
 
     public static int Run(string[] arguments) => Options.Run("journal", Known, arguments, options =>
     {
@@ -90,7 +94,7 @@ internal sealed class JournalBenchmark(Options options, string directory)
         cluster.StartNodes();
         var contact = cluster.Nodes[0].Member.Split('@')[1];
         using var worker = new WorkerProcess(
-            "client", $"akka.persistence.journal.kvstore.contact-points = [\"{contact}\"]\n{Slices}");
+            "client", $"akka.persistence.journal.kvstore.contact-points = [\"{contact}\"]\n{Layout}");
         worker.Read();
         return Measure("KvStore, separate cluster", worker);
     }
@@ -102,7 +106,7 @@ internal sealed class JournalBenchmark(Options options, string directory)
             akka.remote.dot-netty.tcp.port = {{firstPort + node}}
             akka.cluster.seed-nodes = ["akka.tcp://app@127.0.0.1:{{firstPort}}"]
             kv-store { cluster.initial-nodes = {{Nodes}}, storage.directory = "{{directory}}/{{allocation}}-{{node}}" }
-            {{Slices}}
+            {{Layout}}
             """))];
         try
         {
@@ -125,7 +129,8 @@ internal sealed class JournalBenchmark(Options options, string directory)
         if (options.Flag("writes-only")) return new Result(name, untagged, tagged, Recovery: 0, new double[3], new double[3]);
         // The first query also warms up its code.
         var loaded = (worker.Ask($"follow {seconds} 0"), worker.Ask($"follow {seconds} 0")).Item2;
-        var paced = worker.Ask($"follow {2 * seconds} 90");
+        var paced = Enumerable.Range(0, 3).Select(_ => worker.Ask($"follow {2 * seconds} 90")).OrderBy(round => round[2])
+            .ElementAt(1);
         worker.Ask("fill");
         return new Result(name, untagged, tagged, Median(() => worker.Ask("recover")[0]), paced, loaded);
     }
