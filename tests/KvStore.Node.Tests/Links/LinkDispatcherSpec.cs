@@ -35,6 +35,7 @@ public sealed class LinkDispatcherSpec(ITestOutputHelper output) : TestKit(TestN
         typeof(LeaderProtocol.TermPromised), typeof(ClientConnectionProtocol.Ping), typeof(ClientConnectionProtocol.Pong),
         typeof(ClientConnectionProtocol.Timed), typeof(ClientConnectionProtocol.Expired),
         typeof(LogProtocol.KeyInspected), typeof(LogProtocol.RegistersExported),
+        typeof(FormationProtocol.Query), typeof(FormationProtocol.Answer), typeof(FormationProtocol.Admit),
     ];
 
     [Fact]
