@@ -107,7 +107,8 @@ internal sealed class JournalWorker(ActorSystem system, string readJournal, Func
         stop.Shutdown();
         await ended;
         ages.Sort();
-        return [rate, ages[ages.Count / 2], ages[(int)(ages.Count * 0.99)]];
+        // A polling journal may be further behind than the load lasts.
+        return ages.Count == 0 ? [rate, double.NaN, double.NaN] : [rate, ages[ages.Count / 2], ages[(int)(ages.Count * 0.99)]];
     }
 
     private async Task<double> Fill()
