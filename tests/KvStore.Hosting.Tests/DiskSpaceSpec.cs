@@ -25,7 +25,7 @@ public sealed class DiskSpaceSpec
         await writer.Ask<DeleteMessagesSuccess>("delete events", HostGroup.Patience);
         await writer.Ask<DeleteSnapshotsSuccess>("delete snapshots", HostGroup.Patience);
         // A confirmed batch reaches the rows on disk a little later. The index entries alone would exceed this size.
-        await group.Until(async () => await CompactedBytes(group) < Events * 3, "the space is freed");
+        await group.Until(async () => await CompactedBytes(group) < Events * 2, "the space is freed");
     }
 
     private static async Task<long> CompactedBytes(HostGroup group)
