@@ -12,6 +12,20 @@ public sealed class TransferCheckerSpec
         [First, Call(1, [5, 0, -5], 0, null) with { Result = RequestResult.Unknown }, Call(2, null, 2, [6, 2, -8])]));
 
     [Fact]
+    public void Only_across_partitions_may_one_part_of_an_unknown_transfer_be_repeated_and_only_once()
+    {
+        TransferCall[] once =
+        [
+            First, Call(1, [5, 0, -5], 0, null) with { Result = RequestResult.Unknown }, Call(2, null, 2, [6, 2, -8]),
+            Call(3, null, 2, [11, 2, -8]),
+        ];
+        Assert.Empty(TransferChecker.Check(once, spansPartitions: true));
+        Assert.NotEmpty(TransferChecker.Check(once));
+        Assert.NotEmpty(TransferChecker.Check([.. once, Call(4, null, 2, [16, 2, -8])], spansPartitions: true));
+        Assert.NotEmpty(TransferChecker.Check([First, Call(1, null, 1, [2, 2, -3])], spansPartitions: true));
+    }
+
+    [Fact]
     public void Each_kind_of_violation_is_found()
     {
         AssertFinds("torn", Call(1, null, serial: 1, [1, 2, 0]));

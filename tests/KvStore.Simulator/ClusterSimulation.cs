@@ -82,11 +82,11 @@ internal static class ClusterSimulation
                 violations.AddRange(await CountCheck.Check(world, cluster, [.. clients.AllKeys], scenario.Heals));
                 if (!cluster.HasLostVotes) violations.AddRange(await LogCheck.Check(world, cluster));
                 violations.AddRange(NameIndexCheck.Check(cluster));
-                if (scenario.SpansPartitions) violations.AddRange(ReservationsLeft.In(cluster));
+                if (scenario.SpansPartitions) violations.AddRange(await ReservationsLeft.Check(world, cluster));
             }));
         violations.AddRange(HistoryChecker.Check(clients.History, scenario.IsSloppy ? healed : TimeSpan.Zero));
         violations.AddRange(RegisterChecker.Check(strong?.History ?? []));
-        violations.AddRange(TransferChecker.Check(transfers?.History ?? []));
+        violations.AddRange(TransferChecker.Check(transfers?.History ?? [], scenario.SpansPartitions));
         if (transfers?.History.TrueForAll(call => call.Balances is null) == true) violations.Add("no transfer was answered");
         if (strong?.History.TrueForAll(call => call.Value is null) == true)
             violations.Add("no operation on a strong key was answered");

@@ -23,20 +23,29 @@ internal sealed record TransferCall(
 /// </summary>
 internal static class TransferChecker
 {
-    public static IEnumerable<string> Check(IEnumerable<TransferCall> history) =>
-        history.GroupBy(call => call.Bank).SelectMany(calls => CheckBank([.. calls]).Select(text => $"bank {calls.Key}: {text}"));
+    /// <param name="history">The calls of all clients.</param>
+    /// <param name="spansPartitions">Whether the accounts are in different partitions. A commit that reaches only one primary,
+    /// which then fails, is run again by recovery, and both changes merge later (docs/concepts/transactions.md). That is rare,
+    /// so a bank may have one surplus amount of a transfer whose outcome is unknown.</param>
+    public static IEnumerable<string> Check(IEnumerable<TransferCall> history, bool spansPartitions = false) =>
+        history.GroupBy(call => call.Bank).SelectMany(
+            calls => CheckBank([.. calls], spansPartitions).Select(text => $"bank {calls.Key}: {text}"));
 
-    private static IEnumerable<string> CheckBank(TransferCall[] calls)
+    private static IEnumerable<string> CheckBank(TransferCall[] calls, bool mayRepeatPart)
     {
         var answered = calls.Where(call => call.Balances is not null).OrderBy(call => (call.Serial, call.Amounts is null))
             .ToList();
         var unknown = calls.Where(call => call is { Result: RequestResult.Unknown, Amounts: not null }).ToList();
-        var (serial, balances, unexplained) = (0L, new long[3], 0L);
+        var (serial, balances, unexplained, surplus) = (0L, new long[3], 0L, 0L);
         foreach (var call in answered)
         {
             var gap = call.Serial - serial - (call.Amounts is null ? 0 : 1);
-            var expected = balances.Zip(call.Amounts ?? new long[3], static (a, b) => a + b);
-            if (call.Balances!.Sum() != 0) yield return $"a transfer is torn: {call}";
+            long[] expected = [.. balances.Zip(call.Amounts ?? new long[3], static (a, b) => a + b)];
+            var sum = call.Balances!.Sum();
+            if (mayRepeatPart && surplus == 0 && sum != 0
+                && unknown.Find(other => other.Sent <= call.Done && other.Amounts!.Contains(sum)) is { } repeated)
+                expected[Array.IndexOf(repeated.Amounts!, sum)] += surplus = sum;
+            if (sum != surplus) yield return $"a transfer is torn: {call}";
             if (gap < 0) yield return $"two transfers have one serial number: {call}";
             if (gap == 0 && !expected.SequenceEqual(call.Balances!))
                 yield return $"it does not follow from the state before: {call}";
