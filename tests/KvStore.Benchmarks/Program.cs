@@ -10,8 +10,8 @@ internal static class Program
         new("engine", "the storage engine by itself; tests/KvStore.Benchmarks/compare-rocksdb puts RocksDB beside it",
             arguments => Engine.EngineBenchOptions.NewCommand(Engine.EngineCommand.Run).Parse(arguments).Invoke()),
         new("cluster",
-            "a running cluster under load, through its Redis doors or the .NET client: "
-            + "YCSB's mixes, fixed rates, processor time an operation",
+            "a running cluster under load, through its Redis ports or the .NET client: "
+            + "YCSB's mixes, fixed rates, CPU time per operation",
             Load.ClusterBenchmark.Run),
         new(
             "start", "the start of three nodes, and their rate until the JIT compiler is done; compares builds",
