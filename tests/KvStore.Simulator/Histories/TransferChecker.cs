@@ -24,28 +24,39 @@ internal sealed record TransferCall(
 internal static class TransferChecker
 {
     /// <param name="history">The calls of all clients.</param>
-    /// <param name="spansPartitions">Whether the accounts are in different partitions. A commit that reaches only one primary,
-    /// which then fails, is run again by recovery, and both changes merge later (docs/concepts/transactions.md). That is rare,
-    /// so a bank may have one surplus amount of a transfer whose outcome is unknown.</param>
+    /// <param name="spansPartitions">Whether the accounts are in different partitions.</param>
     public static IEnumerable<string> Check(IEnumerable<TransferCall> history, bool spansPartitions = false) =>
-        history.GroupBy(call => call.Bank).SelectMany(
-            calls => CheckBank([.. calls], spansPartitions).Select(text => $"bank {calls.Key}: {text}"));
+        history.GroupBy(call => call.Bank).SelectMany(calls =>
+            CheckBank(spansPartitions ? ExcuseOnePart([.. calls]) : [.. calls]).Select(text => $"bank {calls.Key}: {text}"));
 
-    private static IEnumerable<string> CheckBank(TransferCall[] calls, bool mayRepeatPart)
+    /// <summary>
+    /// A part whose commit reaches only one primary, which then fails, can be missing until that primary returns, or be applied
+    /// twice (docs/concepts/transactions.md). That is rare, so the balances are corrected for only one part of one transfer
+    /// whose outcome is unknown.
+    /// </summary>
+    private static TransferCall[] ExcuseOnePart(TransferCall[] calls)
+    {
+        if (calls.Where(call => call.Balances?.Sum() is not (null or 0)).MinBy(call => call.Done) is not { } first) return calls;
+        var excess = first.Balances!.Sum();
+        var account = calls.Where(call => call is { Result: RequestResult.Unknown, Amounts: not null } && call.Sent <= first.Done)
+            .Select(call => Array.FindIndex(call.Amounts!, amount => Math.Abs(amount) == Math.Abs(excess)))
+            .FirstOrDefault(index => index >= 0, -1);
+        return Array.ConvertAll(calls, call => call.Balances?.Sum() == excess
+            ? call with { Balances = [.. call.Balances!.Select((balance, i) => i == account ? balance - excess : balance)] }
+            : call);
+    }
+
+    private static IEnumerable<string> CheckBank(TransferCall[] calls)
     {
         var answered = calls.Where(call => call.Balances is not null).OrderBy(call => (call.Serial, call.Amounts is null))
             .ToList();
         var unknown = calls.Where(call => call is { Result: RequestResult.Unknown, Amounts: not null }).ToList();
-        var (serial, balances, unexplained, surplus) = (0L, new long[3], 0L, 0L);
+        var (serial, balances, unexplained) = (0L, new long[3], 0L);
         foreach (var call in answered)
         {
             var gap = call.Serial - serial - (call.Amounts is null ? 0 : 1);
-            long[] expected = [.. balances.Zip(call.Amounts ?? new long[3], static (a, b) => a + b)];
-            var sum = call.Balances!.Sum();
-            if (mayRepeatPart && surplus == 0 && sum != 0
-                && unknown.Find(other => other.Sent <= call.Done && other.Amounts!.Contains(sum)) is { } repeated)
-                expected[Array.IndexOf(repeated.Amounts!, sum)] += surplus = sum;
-            if (sum != surplus) yield return $"a transfer is torn: {call}";
+            var expected = balances.Zip(call.Amounts ?? new long[3], static (a, b) => a + b);
+            if (call.Balances!.Sum() != 0) yield return $"a transfer is torn: {call}";
             if (gap < 0) yield return $"two transfers have one serial number: {call}";
             if (gap == 0 && !expected.SequenceEqual(call.Balances!))
                 yield return $"it does not follow from the state before: {call}";
