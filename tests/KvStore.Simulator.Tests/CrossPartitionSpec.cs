@@ -58,6 +58,37 @@ public sealed class CrossPartitionSpec : IDisposable
         Assert.Equal([0, 1], applied.Order());
     });
 
+    [Theory]
+    [InlineData(B, C, 0.1)]
+    [InlineData(C, B, 0.1)]
+    [InlineData(B, C, 5)]
+    [InlineData(C, B, 5)]
+    public void A_commit_that_reaches_one_primary_before_its_leader_crashes_is_applied_once(
+        int reached, int missed, double downtime) => Run(async () =>
+        {
+            var (ring, leader) = (_cluster.Ring(A)!, _cluster.Node(A)!.Settings.Id);
+            string[] keys =
+                [.. KeysApart(ring, "key", 20).Where(key => ring.PreferenceList(KeyOf(key), 3).Primaries[0] == leader).Take(2)];
+            foreach (var key in keys) (await _client.Run(A, KeyOf(key), "INCR")).Done();
+            _world.Network.CutOneWay(_cluster.Machine(A), [_cluster.Machine(missed)]);
+            _ = _session.Send(A, [.. keys.Select(key => (string[])["INCR", key])]);
+            while (!HasReservation(reached)) await Wait(0.00001);
+            while (HasReservation(reached)) await Wait(0.00001);
+            _cluster.Crash(A, CrashKind.Silent);
+            await Wait(downtime);
+            _cluster.HealAll();
+            await _cluster.Start(A);
+            Assert.True(HasReservation(A));
+
+            while (HasReservation(A)) await Wait(0.1);
+            _cluster.Isolate(reached);
+            await Wait(1);
+            foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(A, KeyOf(key))).Done());
+            _cluster.HealAll();
+            Assert.Empty(await Convergence.Check(_world, _cluster, keys.Select(KeyOf)));
+            foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(A, KeyOf(key))).Done());
+        });
+
     [Fact]
     public void A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit() => Run(async () =>
     {
@@ -259,6 +290,9 @@ public sealed class CrossPartitionSpec : IDisposable
             await test();
         });
     }
+
+    private bool HasReservation(int node) =>
+        ReservationsLeft.In(_cluster).Any(found => found.StartsWith($"n{node + 1} ", StringComparison.Ordinal));
 
     private Task Wait(double seconds) => _world.Delay(TimeSpan.FromSeconds(seconds));
 

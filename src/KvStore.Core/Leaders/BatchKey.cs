@@ -43,6 +43,9 @@ internal sealed class BatchKey(BucketKey name)
 
     internal bool IsChanged { get; set; }
 
+    /// <summary>Whether it is replicated even if it is unchanged.</summary>
+    internal bool NeedsRepair { get; set; }
+
     /// <summary>The stored fields, elements or members (cells) of the key's collection.</summary>
     internal CellMap Cells { get; set; } = CellMap.None;
 

@@ -55,6 +55,9 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         ? []
         : [.. calls.Where(call => call.IsRepeat && !call.Function.OnlyReads).Select(call => call.Request)];
 
+    /// <inheritdoc cref="IKeyFunction.ReadsAllPrimaries"/>
+    public bool ReadsAllPrimaries => Calls.Any(static call => call.Function.ReadsAllPrimaries);
+
     /// <summary>The replies that are replicated with the change.</summary>
     public ImmutableArray<CachedReply> Answers => ImmutableCollectionsMarshal.AsImmutableArray(_replies);
 
@@ -125,7 +128,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     private void Discard()
     {
         (_replies, HasCachedReplies) = ([], false);
-        foreach (var key in Keys) key.IsChanged = false;
+        foreach (var key in Keys) (key.IsChanged, key.NeedsRepair) = (false, false);
         foreach (var call in Calls) Postpone(call, [], []);
     }
 
@@ -143,7 +146,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         var states = ImmutableArray.CreateBuilder<KeyState>(Keys.Length);
         for (var i = 0; i < Keys.Length; i++)
         {
-            if (Keys[i].IsChanged || HasCachedReplies) states.Add(new KeyState(Keys[i].Name, stored[i]));
+            if (Keys[i].IsChanged || Keys[i].NeedsRepair || HasCachedReplies) states.Add(new KeyState(Keys[i].Name, stored[i]));
         }
         States = states.DrainToImmutable();
     }
@@ -169,8 +172,9 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         if (!TryReserveBytes(call)) return false;
         for (var i = 0; i < indexes.Length; i++)
         {
-            if (_after[i] is not { } changed) continue;
             var key = Keys[indexes[i]];
+            key.NeedsRepair |= call.Function.ReplicatesUnchangedKeys;
+            if (_after[i] is not { } changed) continue;
             var expiresAt = !changed.Exists ? 0
                 : changed.Restored is null && !key.IsRecord ? Bucket.ExpiryOf(changed.ExpiresAt, time.WallMilliseconds)
                 : changed.ExpiresAt;

@@ -73,6 +73,14 @@ internal interface IKeyFunction
     bool OnlyReads => false;
 
     /// <summary>
+    /// Whether its keys are read from every healthy primary, so that it also sees a change that no quorum has acknowledged.
+    /// </summary>
+    bool ReadsAllPrimaries => false;
+
+    /// <summary>Whether the last run also needs the keys that it has not changed to be replicated.</summary>
+    bool ReplicatesUnchangedKeys => false;
+
+    /// <summary>
     /// The keys that the last run used but was not given. That run is void. The next one gets them after the present keys.
     /// </summary>
     ImmutableArray<BucketKey> MissingKeys => [];

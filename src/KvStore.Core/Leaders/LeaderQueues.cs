@@ -255,7 +255,7 @@ internal sealed class LeaderQueues
 
     private CommandBatch Begin(BucketDefinition bucket, List<BatchCall> calls, long generation, TimeSpan now)
     {
-        var hasRepeats = calls.Exists(static call => call.IsRepeat);
+        var mustRead = calls.Exists(static call => call.IsRepeat || call.Function.ReadsAllPrimaries);
         var keys = ImmutableArray.CreateBuilder<BatchKey>(_batchKeys.Count);
         foreach (var key in _batchKeys)
         {
@@ -263,7 +263,7 @@ internal sealed class LeaderQueues
             (key.IsInBatch, key.Generation, key.BatchIndex) = (true, generation, null);
             if (!isFresh) key.FreshUntil = TimeSpan.Zero;
             key.Waiting.First?.Value.ResetScan();
-            keys.Add(new BatchKey(key.Key) { NeedsQuorumRead = !isFresh || hasRepeats });
+            keys.Add(new BatchKey(key.Key) { NeedsQuorumRead = !isFresh || mustRead });
         }
         _batchKeys.Clear();
         return new CommandBatch(keys.MoveToImmutable(), bucket, calls);

@@ -45,6 +45,11 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
 
     public bool OnlyReads => step.Kind is StepKind.AwaitRead or StepKind.AwaitWrite;
 
+    /// <summary>Recovery must not repeat a commit, or contradict a decision, that has reached only one primary.</summary>
+    public bool ReadsAllPrimaries => step.Kind is StepKind.Inspect or StepKind.Resolve;
+
+    public bool ReplicatesUnchangedKeys { get; private set; }
+
     public ImmutableArray<BucketKey> MissingKeys { get; private set; } = [];
 
     public ReservationRole Role => step.Kind switch
@@ -58,7 +63,7 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
 
     public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)
     {
-        (MissingKeys, HasAppliedPart) = ([], false);
+        (MissingKeys, HasAppliedPart, ReplicatesUnchangedKeys) = ([], false, false);
         switch (step.Kind)
         {
             case StepKind.Reserve or StepKind.TryReserve:
@@ -115,8 +120,7 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
         var held = Reservation.In(found[0], bucket);
         if (held.Find(other => other.Transaction == step.Transaction) is not { } reservation)
         {
-            // Writing the record again brings it to a replica that has missed the end of the reservation.
-            if (step.Kind == StepKind.Inspect) changes[0] = Reservation.ContentOf(held);
+            if (step.Kind == StepKind.Inspect) RepairEnded(held, changes);
             return StepResult.Encode(StepOutcome.Released);
         }
 
@@ -133,6 +137,16 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
 
         HasAppliedPart = true;
         return StepResult.Encode(StepOutcome.Committed, RunPart(found, changes, time));
+    }
+
+    /// <summary>
+    /// Brings the end of a reservation to the replicas that have missed it, together with the part's first key, whose change they
+    /// have missed too. That key is read only now, so that it cannot keep a reservation from ending.
+    /// </summary>
+    private void RepairEnded(List<Reservation> held, Span<KeyContent?> changes)
+    {
+        if (changes.Length == 1) MissingKeys = [routedBy];
+        else (changes[0], ReplicatesUnchangedKeys) = (Reservation.ContentOf(held), true);
     }
 
     private ReadOnlyMemory<byte> RunPart(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)

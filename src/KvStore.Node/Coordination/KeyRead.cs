@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
@@ -15,14 +16,18 @@ namespace KvStore.Node.Coordination;
 /// by a <see cref="BatchRead"/>.
 /// <para>
 /// After a failover, R replies may not settle whether a repeated command has run (<see cref="EarlierAttempts"/>). The read then
-/// waits briefly for the other healthy primaries.
+/// waits briefly for the other healthy primaries, as it does for <see cref="CommandBatch.ReadsAllPrimaries"/>.
 /// </para>
 /// </summary>
 internal sealed class KeyRead(
     RequestContext context, PreferenceList plan, Quorum quorum, CommandBatch batch, BatchKey key, TimeSpan timeout)
     : ReadDriver(context, plan, key.Name, timeout)
 {
+    private readonly bool _needsAll = batch.ReadsAllPrimaries;
     private List<Witness>? _witnesses;
+
+    /// <summary>The states that the outcome may lack: late ones, and those of incomplete primaries.</summary>
+    private List<SiblingSet>? _furtherStates;
     private Alarm? _lateReplies;
     private bool _isSloppy;
 
@@ -35,16 +40,20 @@ internal sealed class KeyRead(
 
     protected override Mandate? Mandate => batch.Mandate;
 
+    private bool AsksAll => _needsAll || !Repeats.IsEmpty;
+
     public void Start(IActorRef self) =>
-        StartRead(self, _isSloppy ? quorum : quorum.Strict, Repeats.IsEmpty ? quorum.R : int.MaxValue, monotonic: false);
+        StartRead(self, _isSloppy ? quorum : quorum.Strict, AsksAll ? int.MaxValue : quorum.R, monotonic: false);
 
     public override bool OnMessage(object message)
     {
-        if (message is ReplicaProtocol.ReplicaRead read && !Repeats.IsEmpty)
+        if (message is ReplicaProtocol.ReplicaRead read && AsksAll)
         {
             key.PeerReplies.AddRange(read.Answers);
             (_witnesses ??= []).Add(new Witness(read.Node, read.IntactFor));
-            if (_lateReplies is not null && !read.Answers.IsEmpty) key.PeerStates = key.PeerStates.Add(read.Answer.Set);
+            if ((_lateReplies is not null && !read.Answers.IsEmpty)
+                || (_needsAll && read.Answer.Kind == ReadReplyKind.Found && Plan.IsPrimary(read.Node)))
+                (_furtherStates ??= []).Add(read.Answer.Set);
         }
         if (_lateReplies is null) return base.OnMessage(message);
         if (TrySettleRepeats() || message == _lateReplies) Finish(GetResult.Done);
@@ -88,12 +97,21 @@ internal sealed class KeyRead(
         [
             .. unknown.Where(call => call.EarlierAttempts!.IsCoveredBy(witnesses, Plan, now)).Select(static call => call.Request),
         ];
-        return key.NeverApplied.Length == unknown.Count || Plan.Primaries.All(
+        return (!_needsAll && key.NeverApplied.Length == unknown.Count) || Plan.Primaries.All(
             node => witnesses.Exists(witness => witness.Node == node) || !Node.IsReachable(node) || Node.IsSlow(node));
+    }
+
+    private void AddStates(List<SiblingSet> states)
+    {
+        foreach (var state in states)
+        {
+            if (!key.PeerStates.Any(known => known.Dominates(state))) key.PeerStates = key.PeerStates.Add(state);
+        }
     }
 
     private void Finish(GetResult result)
     {
+        if (_furtherStates is not null) AddStates(_furtherStates);
         Outcome = result;
         Stop();
     }
