@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Xunit.Abstractions;
 
 namespace KvStore.EndToEnd;
 
@@ -13,10 +14,13 @@ internal sealed class BankCluster : IDisposable
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(30) };
     private readonly Dictionary<int, Process> _processes = [];
     private readonly int _offset;
+    private readonly ITestOutputHelper _output;
 
-    public BankCluster(int portOffset)
+    /// <param name="portOffset">The offset of its ports.</param>
+    /// <param name="output">Receives the end of each node's log when the cluster is disposed.</param>
+    public BankCluster(int portOffset, ITestOutputHelper output)
     {
-        _offset = portOffset;
+        (_offset, _output) = (portOffset, output);
         Network = PartitionProxy.Open(
             [.. Enumerable.Range(1, MaxNodes).Select(node => (RemotingPort(node) + ProxyDistance, RemotingPort(node)))]);
     }
@@ -37,6 +41,10 @@ internal sealed class BankCluster : IDisposable
     public bool HasExited(int node) => _processes[node].HasExited;
 
     public string Log(int node) => File.ReadAllText($"{_folder}/{node}.log");
+
+    /// <summary>Whether another member has removed this one from the Akka cluster as unreachable.</summary>
+    public bool HasRemoved(int node) => _processes.Keys.Any(
+        other => Log(other).Contains($"removing unreachable node [akka.tcp://bank@{AddressOf(node)}]", StringComparison.Ordinal));
 
     public void Start(int node, params string[] options)
     {
@@ -89,8 +97,10 @@ internal sealed class BankCluster : IDisposable
 
     public void Dispose()
     {
-        foreach (var process in _processes.Values)
+        foreach (var (node, process) in _processes)
         {
+            var lines = string.Join('\n', Log(node).Split('\n').TakeLast(100));
+            _output.WriteLine($"Node {node} {(process.HasExited ? "has exited" : "is running")}:\n{lines}");
             process.Kill();
             process.WaitForExit();
             process.Dispose();

@@ -14,7 +14,7 @@ public sealed class BankSpec(ITestOutputHelper output)
     [Fact]
     public async Task No_confirmed_event_is_lost_and_the_projection_is_exact_after_a_kill_a_freeze_and_a_network_partition()
     {
-        using var bank = new BankCluster(Ports);
+        using var bank = new BankCluster(Ports, output);
         await Start(bank);
         await using var load = new BankLoad(bank);
         await load.UntilAllProgress();
@@ -26,6 +26,8 @@ public sealed class BankSpec(ITestOutputHelper output)
 
         await bank.Signal(2, "STOP");
         await load.UntilAllProgress();
+        // Deposits need not wait for the resolver, because the frozen node may host no account yet.
+        await Waiting.Until(() => Task.FromResult(bank.HasRemoved(2)), "the resolver removes the frozen node");
         await bank.Signal(2, "CONT");
         await Restart(bank, 2, "frozen");
 
@@ -48,7 +50,7 @@ public sealed class BankSpec(ITestOutputHelper output)
     {
         var backup = Directory.CreateTempSubdirectory("kv-test-bank-backup-");
         string[][] confirmed;
-        using (var bank = new BankCluster(Ports))
+        using (var bank = new BankCluster(Ports, output))
         {
             await Start(bank);
             await using var load = new BankLoad(bank);
@@ -57,7 +59,7 @@ public sealed class BankSpec(ITestOutputHelper output)
             await Succeeds(Programs.Kv("backup", backup.FullName, "--node", bank.StoreOf(2)));
             await Inspect(bank);
         }
-        using (var bank = new BankCluster(Ports))
+        using (var bank = new BankCluster(Ports, output))
         {
             await Start(bank, "--store-only=true");
             // The projection is left out, and so is computed again.

@@ -110,16 +110,15 @@ public sealed class RealDataSpec(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(_records.Count, DataDumps.AssertAlike(dumps, primaries));
     }
 
-    /// <summary>Corrupts one record in whichever file holds it. The dump must stop there and name the file.</summary>
+    /// <summary>Corrupts one record, and one byte of each SSTable. The dump must stop and name the file.</summary>
     private async Task OneChangedByteIsNoticed()
     {
         var bytes = Encoding.Latin1.GetBytes(_records[1].Value);
         var files = new DirectoryInfo(_cluster.DataOf(2)).GetFiles();
         var places = files.Select(file => (File: file, Offset: File.ReadAllBytes(file.FullName).AsSpan().IndexOf(bytes)))
             .Where(place => place.Offset >= 0).ToList();
-        // Once the record is in a compressed table, any data block stands in for it.
-        if (places.Count == 0 && files.Where(file => file.Extension == ".sst").MaxBy(file => file.Length) is { } table)
-            places.Add((table, (int)(table.Length / 2)));
+        // After a flush the record is compressed, and its plain bytes are at most old data in a recycled log segment.
+        places.AddRange(files.Where(file => file.Extension == ".sst").Select(table => (table, (int)(table.Length / 2))));
         Assert.NotEmpty(places);
         places.ForEach(ChangeOneByte);
         var damaged = await Programs.Kv("dump", _cluster.DataOf(2));

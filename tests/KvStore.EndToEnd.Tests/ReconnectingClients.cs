@@ -2,7 +2,10 @@ using System.Net.Sockets;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>Clients that repeat a step, and connect to the next node when they lose their connection. Used by one test.</summary>
+/// <summary>
+/// Clients that repeat a step. Each reconnects to its own node, so that they cannot all end up at one that is then paused. Used
+/// by one test.
+/// </summary>
 internal sealed class ReconnectingClients : IAsyncDisposable
 {
     private readonly Task[] _clients;
@@ -41,11 +44,11 @@ internal sealed class ReconnectingClients : IAsyncDisposable
     {
         // Limits the rate of attempts at a node that refuses at once.
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        for (var node = client; !_isStopped; node++)
+        while (!_isStopped)
         {
             try
             {
-                using var connection = await RespClient.Connect(ports[node % ports.Length]);
+                using var connection = await RespClient.Connect(ports[client % ports.Length]);
                 while (!_isStopped)
                 {
                     if (await step(connection, client)) Interlocked.Increment(ref _completed);
