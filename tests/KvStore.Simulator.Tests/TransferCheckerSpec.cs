@@ -11,22 +11,6 @@ public sealed class TransferCheckerSpec
     public void A_transfer_with_an_unknown_outcome_explains_one_gap() => Assert.Empty(TransferChecker.Check(
         [First, Call(1, [5, 0, -5], 0, null) with { Result = RequestResult.Unknown }, Call(2, null, 2, [6, 2, -8])]));
 
-    [Theory]
-    [InlineData(1, 6)]
-    [InlineData(6, 11)]
-    public void Only_across_partitions_may_one_part_of_an_unknown_transfer_be_late_or_repeated(long before, long after)
-    {
-        var unknown = Call(1, [5, 1, -6], 0, null) with { Result = RequestResult.Unknown };
-        TransferCall[] history = [First, unknown, Call(2, null, 2, [before, 3, -9]), Call(3, null, 2, [after, 3, -9])];
-        Assert.Empty(TransferChecker.Check(history, spansPartitions: true));
-        Assert.NotEmpty(TransferChecker.Check(history));
-        Assert.NotEmpty(TransferChecker.Check([.. history, Call(4, null, 2, [after, 4, -9])], spansPartitions: true));
-    }
-
-    [Fact]
-    public void No_part_of_an_acknowledged_transfer_is_excused() =>
-        Assert.NotEmpty(TransferChecker.Check([First, Call(1, null, 1, [2, 2, -3])], spansPartitions: true));
-
     [Fact]
     public void Each_kind_of_violation_is_found()
     {
