@@ -41,6 +41,7 @@ public sealed class InterruptedChangeSpec
                     { "join", MovePhase.Done, 3 }, { "join", MovePhase.WriteBothReadOld, 0 },
                     { "leave", MovePhase.WriteBothReadNew, 1 }, { "replace", MovePhase.Done, 3 },
                     { "remove", MovePhase.WriteBothReadOld, 3 }, { "join", MovePhase.Waiting, 0 },
+                    { "replace", MovePhase.WriteBothReadNew, 1 },
                 };
             }
             var cases = new TheoryData<string, MovePhase, int>();
@@ -123,7 +124,11 @@ public sealed class InterruptedChangeSpec
         await world.Delay(TimeSpan.FromSeconds(8));
         if (kind == "leave") await cluster.StageLeave(via: 0, Subject);
         if (kind == "remove") await Do(cluster, 0, new RingCommands.Stage(new RingChange.Remove(IdOf(Subject))));
-        if (kind == "replace") await Do(cluster, 0, new RingCommands.StageReplace(IdOf(Subject), IdOf(3)));
+        if (kind != "replace") return;
+        // Each lost handshake delays the join request by four seconds.
+        while ((await Ask<RingCommands.RingStatus>(cluster, 0, RingCommands.GetStatus.Instance)).Staged.IsEmpty)
+            await world.Delay(TimeSpan.FromSeconds(1));
+        await Do(cluster, 0, new RingCommands.StageReplace(IdOf(Subject), IdOf(3)));
     }
 
     /// <summary>Runs kv remove, kv plan and kv commit, and follows their advice. Returns whether writes were at risk.</summary>
