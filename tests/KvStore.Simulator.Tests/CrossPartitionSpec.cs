@@ -59,6 +59,21 @@ public sealed class CrossPartitionSpec : IDisposable
     });
 
     [Theory]
+    [InlineData(B, C)]
+    [InlineData(C, B)]
+    public void A_decision_that_reaches_one_primary_before_its_leader_crashes_is_repaired_with_its_part(
+        int reached, int missed) => Run(async () =>
+        {
+            var keys = await CrashLeaderAfterOneCopy(part: 0, reached, missed);
+
+            while (HasReservation(reached)) await Wait(0.01);
+            await Wait(0.1);
+            foreach (var key in keys)
+                Assert.True((await CopyOn(missed, key)).Set.StateEquals((await CopyOn(reached, key)).Set), key);
+            foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(missed, KeyOf(key))).Done());
+        });
+
+    [Theory]
     [InlineData(B, C, 0.1)]
     [InlineData(C, B, 0.1)]
     [InlineData(B, C, 5)]
@@ -66,15 +81,7 @@ public sealed class CrossPartitionSpec : IDisposable
     public void A_commit_that_reaches_one_primary_before_its_leader_crashes_is_applied_once(
         int reached, int missed, double downtime) => Run(async () =>
         {
-            var (ring, leader) = (_cluster.Ring(A)!, _cluster.Node(A)!.Settings.Id);
-            string[] keys =
-                [.. KeysApart(ring, "key", 20).Where(key => ring.PreferenceList(KeyOf(key), 3).Primaries[0] == leader).Take(2)];
-            foreach (var key in keys) (await _client.Run(A, KeyOf(key), "INCR")).Done();
-            _world.Network.CutOneWay(_cluster.Machine(A), [_cluster.Machine(missed)]);
-            _ = _session.Send(A, [.. keys.Select(key => (string[])["INCR", key])]);
-            while (!HasReservation(reached)) await Wait(0.00001);
-            while (HasReservation(reached)) await Wait(0.00001);
-            _cluster.Crash(A, CrashKind.Silent);
+            var keys = await CrashLeaderAfterOneCopy(part: 1, reached, missed);
             await Wait(downtime);
             _cluster.HealAll();
             await _cluster.Start(A);
@@ -180,11 +187,7 @@ public sealed class CrossPartitionSpec : IDisposable
         _cluster.Crash(A, CrashKind.Reset);
         Assert.Equal(RequestResult.Done, (await script).Result);
 
-        var undeclared = KeyOf($"{tag}undeclared");
-        var copy = await _cluster.Replicas(C).Ask<ReplicaProtocol.ReplicaRead>(
-            new ReplicaProtocol.ReadReplica(ring.Epoch, ring.PartitionOf(undeclared), undeclared, TimeSpan.FromSeconds(1)),
-            Timeout.InfiniteTimeSpan);
-        Assert.Equal(ReadReplyKind.Found, copy.Answer.Kind);
+        Assert.Equal(ReadReplyKind.Found, (await CopyOn(C, $"{tag}undeclared")).Kind);
     });
 
     [Fact]
@@ -263,6 +266,8 @@ public sealed class CrossPartitionSpec : IDisposable
     [InlineData("WriteIgnoresReservation")]
     [InlineData("ReadIgnoresReservation")]
     [InlineData("DecisionIgnored")]
+    [InlineData("DecisionRepairedAlone")]
+    [InlineData("ReservationRepairedAlone")]
     public void A_planted_bug_is_found(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
@@ -270,6 +275,10 @@ public sealed class CrossPartitionSpec : IDisposable
         {
             "WriteIgnoresReservation" => A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit,
             "ReadIgnoresReservation" => A_client_that_sees_one_part_sees_the_others,
+            "DecisionRepairedAlone" =>
+                () => A_decision_that_reaches_one_primary_before_its_leader_crashes_is_repaired_with_its_part(C, B),
+            "ReservationRepairedAlone" =>
+                () => A_commit_that_reaches_one_primary_before_its_leader_crashes_is_applied_once(C, B, 5),
             _ => new Action(() => A_transaction_is_atomic_whenever_its_coordinator_fails(crashes: false)),
         });
     }
@@ -294,12 +303,41 @@ public sealed class CrossPartitionSpec : IDisposable
     private bool HasReservation(int node) =>
         ReservationsLeft.In(_cluster).Any(found => found.StartsWith($"n{node + 1} ", StringComparison.Ordinal));
 
+    private async Task<ReadReply> CopyOn(int node, string key)
+    {
+        var ring = _cluster.Ring(node)!;
+        var read = new ReplicaProtocol.ReadReplica(ring.Epoch, ring.PartitionOf(KeyOf(key)), KeyOf(key), TimeSpan.FromSeconds(1));
+        return (await _cluster.Replicas(node).Ask<ReplicaProtocol.ReplicaRead>(read, Timeout.InfiniteTimeSpan)).Answer;
+    }
+
     private Task Wait(double seconds) => _world.Delay(TimeSpan.FromSeconds(seconds));
 
     private Task<(RequestResult Result, IReadOnlyList<Reply>? Answers)> Eval(
         int client, string script, string key, string argument) =>
         new CommandSession(_world, _cluster, 1000 + (ulong)client) { Node = client % 3 }
             .Send(KeyOf(key), ["EVAL", script, "1", key, argument]);
+
+    /// <summary>
+    /// Increments two keys in each of two partitions from 1 to 2. Their leader is also the coordinator, and crashes as soon as
+    /// one other primary has the change of the given part. Returns the keys.
+    /// </summary>
+    private async Task<string[]> CrashLeaderAfterOneCopy(int part, int reached, int missed)
+    {
+        var (ring, leader) = (_cluster.Ring(A)!, _cluster.Node(A)!.Settings.Id);
+        string[] keys =
+        [
+            .. KeysApart(ring, "key", 20).Where(key => ring.PreferenceList(KeyOf(key), 3).Primaries[0] == leader).Take(2)
+                .SelectMany(key => (string[])[key, $"{{{key}}}2"]),
+        ];
+        foreach (var key in keys) (await _client.Run(A, KeyOf(key), "INCR")).Done();
+        await Wait(1);
+        var before = (await CopyOn(reached, keys[2 * part])).Set;
+        _world.Network.CutOneWay(_cluster.Machine(A), [_cluster.Machine(missed)]);
+        _ = _session.Send(A, [.. keys.Select(key => (string[])["INCR", key])]);
+        while ((await CopyOn(reached, keys[2 * part])).Set.StateEquals(before)) await Wait(0.00001);
+        _cluster.Crash(A, CrashKind.Silent);
+        return keys;
+    }
 
     /// <summary>Returns keys in different partitions, whose leaders are elected already.</summary>
     private async Task<string[]> NewKeys(int count)

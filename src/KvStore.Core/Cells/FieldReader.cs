@@ -40,6 +40,13 @@ internal ref struct FieldReader(ReadOnlyMemory<byte> source)
 
     public Key Key() => Require(Identity.Key.TryCreate(Bytes(), out var key, out _)) ? key : default;
 
+    public Key[] Keys()
+    {
+        var keys = new Key[Items()];
+        for (var i = 0; i < keys.Length; i++) keys[i] = Key();
+        return keys;
+    }
+
     public long Signed()
     {
         var value = Number();

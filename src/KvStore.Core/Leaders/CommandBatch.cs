@@ -66,12 +66,6 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     public ImmutableArray<KeyState> States { get; private set; } = [];
 
-    /// <summary>
-    /// Whether a retry was answered from the reply cache. The earlier attempt may not have reached W replicas, so the batch
-    /// replicates all its keys, changed or not, before it replies.
-    /// </summary>
-    public bool HasCachedReplies { get; private set; }
-
     /// <summary>Whether its results were discarded, because a command needs further keys.</summary>
     public bool IsVoid { get; private set; }
 
@@ -127,7 +121,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     private void Discard()
     {
-        (_replies, HasCachedReplies) = ([], false);
+        _replies = [];
         foreach (var key in Keys) (key.IsChanged, key.NeedsRepair) = (false, false);
         foreach (var call in Calls) Postpone(call, [], []);
     }
@@ -146,7 +140,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         var states = ImmutableArray.CreateBuilder<KeyState>(Keys.Length);
         for (var i = 0; i < Keys.Length; i++)
         {
-            if (Keys[i].IsChanged || Keys[i].NeedsRepair || HasCachedReplies) states.Add(new KeyState(Keys[i].Name, stored[i]));
+            if (Keys[i].IsChanged || Keys[i].NeedsRepair) states.Add(new KeyState(Keys[i].Name, stored[i]));
         }
         States = states.DrainToImmutable();
     }
@@ -245,20 +239,26 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     private void ReplyFromCache(BatchCall call, ReplyCache replyCache, ReadOnlySpan<CachedReply> ofBatch, TimeSpan now)
     {
         var isCacheReliable = !call.KeyIndexes.Any(index => replyCache.RecentConflicts.Contains(Keys[index].Name, now));
-        if (TryFind(ofBatch, call.Request, out var answer)
-            || (isCacheReliable && (replyCache.TryFind(call.Request, out answer) || TryFindPeerReply(call, out answer))))
-            ReplyWith(call, answer);
+        var isCached = TryFind(ofBatch, call.Request, out var cached)
+            || (isCacheReliable && (replyCache.TryFind(call.Request, out cached) || TryFindPeerReply(call, out cached)));
+        if (isCached && ReplyWithKeys.Decode(cached) is var (undeclared, reply))
+            ReplyWith(call, undeclared, reply);
         else
             (call.Result, call.Failure) = (RequestResult.Unknown, CommandFailure.Forgotten);
     }
 
-    private void ReplyWith(BatchCall call, ReadOnlyMemory<byte> cached)
+    private void ReplyWith(BatchCall call, Key[] undeclared, ReadOnlyMemory<byte> reply)
     {
-        var (undeclared, reply) = ReplyWithKeys.Decode(cached);
         if (undeclared.Length > 0
             && undeclared.Select(key => new BucketKey(Bucket.Name, key)).Except(NamesOf(call)).ToList() is [_, ..] unread)
+        {
             Postpone(call, [], unread);
-        else (call.Result, call.Answer, HasCachedReplies) = (RequestResult.Done, reply, true);
+            return;
+        }
+
+        (call.Result, call.Answer) = (RequestResult.Done, reply);
+        // The earlier attempt may not have reached W replicas.
+        foreach (var key in Keys) key.NeedsRepair = true;
     }
 
     private ReadOnlyMemory<byte> ToCache(BatchCall call) => call.DeclaredCount is { } declared

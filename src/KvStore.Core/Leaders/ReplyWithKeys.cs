@@ -13,24 +13,23 @@ internal static class ReplyWithKeys
     /// <summary>No plain reply begins with this byte.</summary>
     private const byte Format = 0x7f;
 
+    /// <summary>Omits the reply if the result would be too long for the cache, and then the keys too.</summary>
     public static ReadOnlyMemory<byte> Encode(IReadOnlyCollection<Key> undeclared, ReadOnlyMemory<byte> reply)
     {
         var fields = new FieldBuffer();
         fields.Number(Format);
-        fields.Count(undeclared.Count);
-        foreach (var key in undeclared) fields.Bytes(key.Span);
-        fields.Bytes(reply.Span);
-        return fields.Written;
+        fields.Keys(undeclared);
+        fields.Bytes(ReplyCache.Cacheable(reply).Span);
+        if (fields.Written.Length <= ReplyCache.MaxReplyBytes) return fields.Written;
+        return reply.IsEmpty ? new[] { Format } : Encode(undeclared, reply: default);
     }
 
-    /// <summary>Also accepts a plain reply, which has no keys.</summary>
-    public static (Key[] Undeclared, ReadOnlyMemory<byte> Reply) Decode(ReadOnlyMemory<byte> cached)
+    /// <summary>Returns null if the keys were omitted. Also accepts a plain reply, which has no keys.</summary>
+    public static (Key[] Undeclared, ReadOnlyMemory<byte> Reply)? Decode(ReadOnlyMemory<byte> cached)
     {
         if (cached.Span is not [Format, ..]) return ([], cached);
         var fields = new FieldReader(cached[1..]);
-        var keys = new Key[fields.Items()];
-        for (var i = 0; i < keys.Length; i++) keys[i] = fields.Key();
-        var reply = fields.Bytes();
-        return fields.IsDone ? (keys, reply) : ([], default);
+        var (keys, reply) = (fields.Keys(), fields.Bytes());
+        return fields.IsDone ? (keys, reply) : null;
     }
 }

@@ -32,6 +32,12 @@ internal sealed class FieldBuffer(int capacity = 64)
     /// <summary>Appends fields that are already encoded.</summary>
     public void Raw(ReadOnlySpan<byte> fields) => _bytes.Write(fields);
 
+    public void Keys(IReadOnlyCollection<Key> keys)
+    {
+        Count(keys.Count);
+        foreach (var key in keys) Bytes(key.Span);
+    }
+
     public void Bucket(BucketName name) => Bytes(Encoding.ASCII.GetBytes(name.Value));
 
     public void Epoch(RingEpoch epoch)

@@ -26,6 +26,9 @@ internal sealed record Reservation(
     /// <summary>The time with which the commands run, in milliseconds since 1970 (UTC).</summary>
     public long Time { get; init; }
 
+    /// <summary>The keys that the commands changed when they were evaluated. They are repaired with the record.</summary>
+    public IReadOnlyList<Key> ChangedKeys { get; init; } = [];
+
     public IEnumerable<BucketKey> BucketKeys => Keys.Select(key => new BucketKey(Bucket, key));
 
     public bool IsValidIn(BucketDefinition? bucket) => bucket?.Name == Bucket && bucket.CreatedAt == BucketEpoch;
@@ -56,11 +59,14 @@ internal sealed record Reservation(
         for (var fields = new FieldReader(bytes); !fields.IsDone && fields.Number() == Format;)
         {
             var (transaction, bucket, epoch) = (new RequestId(fields.Number(), fields.Number()), fields.Bucket(), fields.Epoch());
-            var (time, decider, keys) = (fields.Time(), fields.Key(), new Key[fields.Items()]);
-            for (var i = 0; i < keys.Length; i++) keys[i] = fields.Key();
+            var (time, decider, keys, changed) = (fields.Time(), fields.Key(), fields.Keys(), fields.Keys());
             var commands = fields.Bytes();
             if (!fields.Require(keys.Length > 0)) break;
-            found.Add(new Reservation(transaction, bucket, epoch, decider, [.. keys], commands) { Time = time });
+            found.Add(new Reservation(transaction, bucket, epoch, decider, [.. keys], commands)
+            {
+                Time = time,
+                ChangedKeys = changed,
+            });
         }
 
         return found;
@@ -75,8 +81,8 @@ internal sealed record Reservation(
         fields.Epoch(BucketEpoch);
         fields.Count(Time);
         fields.Bytes(Decider.Span);
-        fields.Count(Keys.Length);
-        foreach (var key in Keys) fields.Bytes(key.Span);
+        fields.Keys(Keys);
+        fields.Keys(ChangedKeys);
         fields.Bytes(Commands.Span);
     }
 }

@@ -53,5 +53,5 @@ internal sealed class ReservationRecovery(Reservation reservation, TimeSpan time
 
     private StepRequest Request(StepKind kind, TimeSpan now) => new(
         new BucketKey(reservation.Bucket, kind == StepKind.Resolve ? reservation.Decider : reservation.Keys[0]),
-        new TransactionStep(kind, reservation.Transaction), now + timeout);
+        new TransactionStep(kind, reservation.Transaction) { ChangedKeys = reservation.ChangedKeys }, now + timeout);
 }

@@ -11,7 +11,7 @@ namespace KvStore.Core.Transactions;
 /// Runs a <see cref="TransactionStep"/> in a leader's batch. Its first key is a record, and the keys of the part follow. Owned by
 /// one call.
 /// <para>Invariants: (1) a decision is written only if there is none; (2) the deciding part's changes and the commit are written
-/// atomically, as are a reserved part's changes and the end of its reservation.</para>
+/// atomically, as are a reserved part's changes and the end of its reservation; (3) they are repaired atomically too.</para>
 /// </summary>
 /// <param name="step">The step.</param>
 /// <param name="routedBy">The key by which the step was routed.</param>
@@ -20,9 +20,6 @@ namespace KvStore.Core.Transactions;
 internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, BucketDefinition bucket, ParsePart parse)
     : IKeyFunction
 {
-    /// <summary>How long a decision is kept if its coordinator does not remove it.</summary>
-    public static readonly TimeSpan DecisionLifetime = TimeSpan.FromDays(7);
-
     /// <summary>The part, once it has been parsed.</summary>
     public IPartFunction? Part { get; private set; } =
         step.HasPart ? parse(step.Commands, committed: null) : null;
@@ -69,11 +66,14 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
             case StepKind.Reserve or StepKind.TryReserve:
                 return Reserve(found, changes, time);
             case StepKind.Decide or StepKind.Resolve when found[0].Exists:
-                return found[0].Bytes;
+                var decision = DecisionRecord.In(found[0]);
+                if (step.Kind == StepKind.Resolve) Repair(decision.ChangedKeys, found);
+                return StepResult.Encode(decision.Outcome);
             case StepKind.Decide:
                 return Decide(found, changes, time);
             case StepKind.Resolve:
-                return (changes[0] = Decision(StepOutcome.Aborted, time)).Value.Bytes;
+                changes[0] = DecisionRecord.Abort.ContentAt(time);
+                return StepResult.Encode(StepOutcome.Aborted);
             case StepKind.Commit or StepKind.Abort or StepKind.Inspect:
                 return Settle(found, changes, time);
             case StepKind.Forget when found[0].Exists:
@@ -84,13 +84,10 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
         return StepResult.Encode(StepOutcome.Released);
     }
 
-    private static KeyContent Decision(StepOutcome outcome, ReplicaTime time) =>
-        new(Exists: true, StepResult.Encode(outcome), time.WallMilliseconds + (long)DecisionLifetime.TotalMilliseconds);
-
     /// <summary>Runs the part and discards its changes, so that a part that cannot run is found before the commit.</summary>
     private byte[] Reserve(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)
     {
-        var (reply, written) = (RunPart(found, changes, time), 0L);
+        var (reply, written, changed) = (RunPart(found, changes, time), 0L, ChangedKeys(changes));
         for (var i = 1; i < changes.Length; i++)
         {
             if (changes[i] is not { } after) continue;
@@ -103,7 +100,7 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
         if (written + Key.MaxLength > CommandBatch.MaxWrittenBytes) return StepResult.Encode(StepOutcome.OverBudget);
         var reservation = new Reservation(
             step.Transaction, bucket.Name, bucket.CreatedAt, step.Decider, [.. Part.Keys.Select(key => key.Key)], step.Commands);
-        changes[0] = Reservation.ContentOf([reservation with { Time = Part.Time }]);
+        changes[0] = Reservation.ContentOf([reservation with { Time = Part.Time, ChangedKeys = changed }]);
         return StepResult.Encode(StepOutcome.Reserved);
     }
 
@@ -111,7 +108,7 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
     {
         var reply = RunPart(found, changes, time);
         if (!Part!.IsApplied) return StepResult.Encode(StepOutcome.Rejected, reply);
-        (changes[0], HasAppliedPart) = (Decision(StepOutcome.Committed, time), true);
+        (changes[0], HasAppliedPart) = (new DecisionRecord(StepOutcome.Committed, ChangedKeys(changes)).ContentAt(time), true);
         return StepResult.Encode(StepOutcome.Committed, reply);
     }
 
@@ -120,7 +117,8 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
         var held = Reservation.In(found[0], bucket);
         if (held.Find(other => other.Transaction == step.Transaction) is not { } reservation)
         {
-            if (step.Kind == StepKind.Inspect) RepairEnded(held, changes);
+            // The part's keys are read only now, so that they cannot keep a reservation from ending.
+            if (step.Kind == StepKind.Inspect && Repair(step.ChangedKeys, found)) changes[0] = Reservation.ContentOf(held);
             return StepResult.Encode(StepOutcome.Released);
         }
 
@@ -140,13 +138,21 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
     }
 
     /// <summary>
-    /// Brings the end of a reservation to the replicas that have missed it, together with the part's first key, whose change they
-    /// have missed too. That key is read only now, so that it cannot keep a reservation from ending.
+    /// Replicates the record together with the keys that were written with it, because that write may have reached only one
+    /// primary. Returns false if those keys must be read first.
     /// </summary>
-    private void RepairEnded(List<Reservation> held, Span<KeyContent?> changes)
+    private bool Repair(IReadOnlyList<Key> keys, ReadOnlySpan<KeyContent> found)
     {
-        if (changes.Length == 1) MissingKeys = [routedBy];
-        else (changes[0], ReplicatesUnchangedKeys) = (Reservation.ContentOf(held), true);
+        if (found.Length == 1) MissingKeys = [.. keys.Select(key => new BucketKey(bucket.Name, key))];
+        return ReplicatesUnchangedKeys = MissingKeys.IsEmpty;
+    }
+
+    private List<Key> ChangedKeys(ReadOnlySpan<KeyContent?> changes)
+    {
+        var changed = new List<Key>();
+        for (var i = 1; i < changes.Length; i++)
+            if (changes[i] is not null) changed.Add(Part!.Keys[i - 1].Key);
+        return changed;
     }
 
     private ReadOnlyMemory<byte> RunPart(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)

@@ -13,7 +13,7 @@ internal enum StepKind : byte
     /// <summary>Runs the deciding part and records the commit, unless an abort is recorded.</summary>
     Decide = 1,
 
-    /// <summary>Returns the recorded decision, and records an abort if there is none.</summary>
+    /// <summary>Repairs and returns the recorded decision, or records an abort if there is none.</summary>
     Resolve = 2,
 
     /// <summary>Runs a reserved part and ends its reservation.</summary>
@@ -50,6 +50,9 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
     /// <summary>For a reservation: a key in the deciding partition.</summary>
     public Key Decider { get; init; }
 
+    /// <summary>For <see cref="StepKind.Inspect"/>: the keys that the part changes.</summary>
+    public IReadOnlyList<Key> ChangedKeys { get; init; } = [];
+
     /// <summary>For a reservation or a decision: the part's encoded commands.</summary>
     public ReadOnlyMemory<byte> Commands { get; init; }
 
@@ -65,6 +68,7 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
         fields.Number(Transaction.Session);
         fields.Number(Transaction.Sequence);
         if (Kind is StepKind.Reserve or StepKind.TryReserve) fields.Bytes(Decider.Span);
+        if (Kind is StepKind.Inspect) fields.Keys(ChangedKeys);
         fields.Bytes(Commands.Span);
         return fields.Written;
     }
@@ -78,6 +82,7 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
         var step = new TransactionStep(kind, new RequestId(fields.Number(), fields.Number()))
         {
             Decider = kind is StepKind.Reserve or StepKind.TryReserve ? fields.Key() : default,
+            ChangedKeys = kind is StepKind.Inspect ? fields.Keys() : [],
             Commands = fields.Bytes(),
         };
         return fields.IsDone ? step : null;

@@ -54,7 +54,7 @@ public sealed class CommandBatchSpec
         Carry(next);
         var again = Run(next, [new BatchCall(new RequestId(1, 7), Count.One, TimeSpan.MaxValue) { IsRepeat = true }]);
         Assert.Equal((RequestResult.Done, 1), (again.Calls[0].Result, again.Calls[0].Answer.Span[0]));
-        Assert.True(again.HasCachedReplies);
+        Assert.True(again.Keys[0].NeedsRepair);
         Assert.Equal(2, Run(next, Calls(8)).Calls[0].Answer.Span[0]);
     }
 

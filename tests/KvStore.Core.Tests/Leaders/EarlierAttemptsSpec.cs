@@ -99,6 +99,24 @@ public sealed class EarlierAttemptsSpec
         AssertEarlierReply(Run(FromA, key));
     }
 
+    [Fact]
+    public void A_repeat_whose_reply_was_too_long_for_the_cache_still_asks_for_its_undeclared_keys()
+    {
+        var undeclared = Unproved(1).Name;
+        _cache.Remember([new(Request, ReplyWithKeys.Encode([undeclared.Key], new byte[ReplyCache.MaxReplyBytes]))], Now.Now);
+        Assert.Contains(undeclared, Run(FromA, Proved(0)).Calls[0].Postponement!.Keys);
+    }
+
+    [Fact]
+    public void A_repeat_whose_undeclared_keys_were_too_long_for_the_cache_replicates_nothing()
+    {
+        Key[] undeclared = [.. Enumerable.Range(1, ReplyCache.MaxReplyBytes).Select(key => Unproved(key).Name.Key)];
+        _cache.Remember([new(Request, ReplyWithKeys.Encode(undeclared, Earlier.Answer))], Now.Now);
+        var batch = Run(FromA, Proved(0));
+        AssertUnknown(batch);
+        Assert.False(batch.Keys[0].NeedsRepair);
+    }
+
     private static bool IsCovered(EarlierAttempts earlier, PreferenceList plan, params NodeId[] witnesses) =>
         earlier.IsCoveredBy([.. witnesses.Select(node => new Witness(node, TimeSpan.FromMinutes(1)))], plan, Now.Now);
 
@@ -111,7 +129,8 @@ public sealed class EarlierAttemptsSpec
 
     private void AssertEarlierReply(CommandBatch batch)
     {
-        Assert.Equal((0, RequestResult.Done, true), (_command.Runs, batch.Calls[0].Result, batch.HasCachedReplies));
+        Assert.Equal((0, RequestResult.Done), (_command.Runs, batch.Calls[0].Result));
+        Assert.All(batch.Keys, key => Assert.True(key.NeedsRepair));
         Assert.Equal([7], batch.Calls[0].Answer.ToArray());
     }
 

@@ -37,11 +37,21 @@ public sealed class TransactionCoordinatorSpec
         Assert.Equal(4, outcomes.Count);
     }
 
-    [Fact]
-    public void A_step_and_a_reservation_are_decoded_only_if_they_are_complete()
+    [Theory]
+    [InlineData(nameof(StepKind.Reserve))]
+    [InlineData(nameof(StepKind.Inspect))]
+    public void A_step_and_a_reservation_are_decoded_only_if_they_are_complete(string kind)
     {
-        var step = new TransactionStep(StepKind.Reserve, Id) { Decider = Key.Of("first"), Commands = "commands"u8.ToArray() };
-        var reservation = new Reservation(Id, BucketName.Default, RingEpoch.First, step.Decider, [Key.Of("a")], step.Commands);
+        var step = new TransactionStep(Enum.Parse<StepKind>(kind), Id)
+        {
+            Decider = Key.Of("first"),
+            ChangedKeys = [Key.Of("a"), Key.Of("b")],
+            Commands = "commands"u8.ToArray(),
+        };
+        var reservation = new Reservation(Id, BucketName.Default, RingEpoch.First, step.Decider, [Key.Of("a")], step.Commands)
+        {
+            ChangedKeys = [Key.Of("a")],
+        };
         var (stepBytes, reservationBytes) = (step.Encode(), Reservation.ContentOf([reservation]).Bytes);
 
         Assert.Equal(stepBytes.ToArray(), TransactionStep.Decode(stepBytes)!.Encode().ToArray());
