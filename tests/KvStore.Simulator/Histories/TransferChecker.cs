@@ -23,8 +23,29 @@ internal sealed record TransferCall(
 /// </summary>
 internal static class TransferChecker
 {
-    public static IEnumerable<string> Check(IEnumerable<TransferCall> history) =>
-        history.GroupBy(call => call.Bank).SelectMany(calls => CheckBank([.. calls]).Select(text => $"bank {calls.Key}: {text}"));
+    /// <param name="history">The calls of all clients.</param>
+    /// <param name="spansPartitions">Whether the accounts are in different partitions.</param>
+    public static IEnumerable<string> Check(IEnumerable<TransferCall> history, bool spansPartitions = false) =>
+        history.GroupBy(call => call.Bank).SelectMany(calls =>
+            CheckBank(spansPartitions ? WithoutRepeatedPart([.. calls]) : [.. calls])
+                .Select(text => $"bank {calls.Key}: {text}"));
+
+    /// <summary>
+    /// A part is applied twice if its commit reaches only one primary, and that primary is unavailable during recovery
+    /// (docs/concepts/transactions.md). That is rare, so the balances are corrected for only one part of one transfer whose
+    /// outcome is unknown. A missing part is always a violation.
+    /// </summary>
+    private static TransferCall[] WithoutRepeatedPart(TransferCall[] calls)
+    {
+        if (calls.Where(call => call.Balances?.Sum() is not (null or 0)).MinBy(call => call.Done) is not { } first) return calls;
+        var excess = first.Balances!.Sum();
+        var account = calls.Where(call => call is { Result: RequestResult.Unknown, Amounts: not null } && call.Sent <= first.Done)
+            .Select(call => Array.IndexOf(call.Amounts!, excess))
+            .FirstOrDefault(index => index >= 0, -1);
+        return Array.ConvertAll(calls, call => call.Balances?.Sum() == excess
+            ? call with { Balances = [.. call.Balances!.Select((balance, i) => i == account ? balance - excess : balance)] }
+            : call);
+    }
 
     private static IEnumerable<string> CheckBank(TransferCall[] calls)
     {
