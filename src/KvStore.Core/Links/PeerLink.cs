@@ -188,14 +188,15 @@ internal sealed class PeerLink<TAsk>(
             SendHello(now, effects);
     }
 
-    public void OnBatch(LinkBatch batch, TimeSpan now, List<LinkEffect<TAsk>> effects)
+    /// <summary>Returns false if the batch is discarded, because it is from or for another process.</summary>
+    public bool OnBatch(LinkBatch batch, TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
         if (_peer is null || batch.Process != _peer.Process || batch.To != self.Process)
         {
             if (!_identityRequested)
                 effects.Add(new LinkEffect<TAsk>.RequestIdentity());
             _identityRequested = true;
-            return;
+            return false;
         }
 
         var expired = _incoming.OnBatch(batch, now, _accepted, effects);
@@ -208,6 +209,7 @@ internal sealed class PeerLink<TAsk>(
             _silentTicks = 0;
         if (_incoming.OwesAck || !_outgoing.IsEmpty)
             SendSoon(effects);
+        return true;
     }
 
     /// <summary>

@@ -276,6 +276,24 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
+    public void A_late_batch_of_the_previous_process_is_reported_as_discarded()
+    {
+        var world = Started();
+        LinkBatch NextBatch(long ask)
+        {
+            world.Right.Ask(ask, Budget);
+            world.RunFor(Second);
+            return world.Right.Sent[^1];
+        }
+
+        var late = NextBatch(1);
+        world.Right.Start();
+        world.RunFor(3 * Second);
+        Assert.True(world.Left.Link.OnBatch(NextBatch(2), world.Now, []));
+        Assert.False(world.Left.Link.OnBatch(late, world.Now, []));
+    }
+
+    [Fact]
     public void Two_clusters_never_talk()
     {
         var world = new LinkWorld(1);
