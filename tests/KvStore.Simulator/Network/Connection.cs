@@ -40,6 +40,9 @@ internal sealed class Connection(World world, SimulatedNetwork network, Simulate
     /// <summary>The process that accepted the connection; null before that and after the connection breaks.</summary>
     public SimulatedProcess? To { get; private set; }
 
+    /// <summary>Whether the sender is dead, and its last messages or the end of the stream are still on their way.</summary>
+    public bool IsStale => From.IsDead && _isPlanned && To is { IsDead: false };
+
     /// <summary>Whether one end is a dead process whose kernel has not closed the connection.</summary>
     private bool IsHalfDead => To is { IsDead: true } || (From.IsDead && !_isClosed);
 

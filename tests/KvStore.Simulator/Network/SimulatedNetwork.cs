@@ -41,6 +41,9 @@ internal sealed class SimulatedNetwork
         Each(connection => connection.OnConnectionChanged());
     }
 
+    /// <summary>Whether a crashed process has an Akka.Remote connection whose end is still on its way to the peer.</summary>
+    public bool HasStaleAssociation() => _connections.Exists(connection => connection.IsStale);
+
     /// <summary>Blocks the traffic from one machine to others, but not the reverse.</summary>
     public void CutOneWay(SimulatedMachine from, IEnumerable<SimulatedMachine> others)
     {

@@ -405,6 +405,8 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         for (var round = 0; round < 3; round++)
         {
             await world.Delay(world.Random.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1)));
+            // Akka.Remote reports a disconnect by address only, so a late one briefly disconnects the restarted node.
+            while (world.Network.HasStaleAssociation()) await world.Delay(TimeSpan.FromSeconds(1));
             await cluster.Connected();
             var victim = world.Random.Next(cluster.Count);
             cluster.Crash(victim, CrashKind.Reset);
