@@ -3,8 +3,8 @@ using System.Net.Sockets;
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Clients that repeat a step. Each reconnects to its own node, so that they cannot all end up at one that is then paused. Used
-/// by one test.
+/// Clients that repeat a step. While its own node is down, a client uses the next one, so that it can release a lock. It returns
+/// as soon as possible, so that the clients cannot all end up at a node that is then paused. Used by one test.
 /// </summary>
 internal sealed class ReconnectingClients : IAsyncDisposable
 {
@@ -46,10 +46,16 @@ internal sealed class ReconnectingClients : IAsyncDisposable
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         while (!_isStopped)
         {
+            await RunAt(ports[client % ports.Length], maxSteps: long.MaxValue);
+            await RunAt(ports[(client + 1) % ports.Length], maxSteps: 1);
+        }
+
+        async Task RunAt(int port, long maxSteps)
+        {
             try
             {
-                using var connection = await RespClient.Connect(ports[client % ports.Length]);
-                while (!_isStopped)
+                using var connection = await RespClient.Connect(port);
+                for (long steps = 0; steps < maxSteps && !_isStopped; steps++)
                 {
                     if (await step(connection, client)) Interlocked.Increment(ref _completed);
                     else await pace.WaitForNextTickAsync();
