@@ -3,11 +3,15 @@ import { DynamoDBClient, CreateTableCommand, waitUntilTableExists } from '@aws-s
 
 export const endpoints = process.argv.slice(2);
 
-export const connect = endpoint => new DynamoDBClient({
+const settingsOf = endpoint => ({
   endpoint,
   region: process.env.AWS_REGION,
   credentials: { accessKeyId: process.env.AWS_ACCESS_KEY_ID, secretAccessKey: process.env.AWS_SECRET_ACCESS_KEY },
 });
+
+export const connect = endpoint => new DynamoDBClient(settingsOf(endpoint));
+
+export const connectWithRetries = (endpoint, retries) => new DynamoDBClient({ ...settingsOf(endpoint), maxAttempts: retries + 1 });
 
 export const keySchema = (hash, range) =>
   [{ AttributeName: hash, KeyType: 'HASH' }, ...(range ? [{ AttributeName: range, KeyType: 'RANGE' }] : [])];
