@@ -10,9 +10,7 @@ public sealed class KilledUnderLoadSpec(ITestOutputHelper output)
     private static readonly int Rate = TestLength.Of(300, 1_000);
     private static readonly int Between = TestLength.Of(600, 20_000);
 
-    /// <summary>
-    /// The request timeout (hocon/reference.conf). On an idle machine the stall is under a second; see docs/performance.md.
-    /// </summary>
+    /// <summary>The request timeout (hocon/reference.conf). On an idle machine the stall is under a second.</summary>
     private static readonly TimeSpan Request = TimeSpan.FromSeconds(5);
 
     [Fact]
