@@ -53,8 +53,11 @@ public sealed partial class DocumentedCommandsSpec
 
     private static string Here([CallerFilePath] string here = "") => Path.GetDirectoryName(here)!;
 
-    /// <summary>Matches a prompt line, with or without a host name. Variables and sudo may precede the command.</summary>
-    [GeneratedRegex(@"^[a-z0-9]*\$ (?:[^|#]* )?(?:\S*/)?kv (.+)$")]
+    /// <summary>
+    /// Matches a prompt line, with or without a host name. Variables and sudo may precede the command. The first kv is the
+    /// command, because a later one may be the value of an option.
+    /// </summary>
+    [GeneratedRegex(@"^[a-z0-9]*\$ (?:[^|#]*? )??(?:\S*/)?kv (.+)$")]
     private static partial Regex Prompt();
 
     [GeneratedRegex(@"`(?:\./)?kv ([^`]+)`")]
