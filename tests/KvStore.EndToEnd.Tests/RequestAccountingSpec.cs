@@ -4,14 +4,17 @@ using System.Text.Json;
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Compares the nodes' counters of requests, messages and allocations with the requests sent. Unlike times, these are steady on a
-/// busy machine.
+/// Compares the nodes' counters of requests, messages and allocations with the requests sent. Unlike times, these depend on the
+/// machine's load only through the work of timers.
 /// </summary>
 public sealed class RequestAccountingSpec
 {
     private static readonly int Requests = TestLength.Of(500, 5_000);
 
     private const int Keys = 50;
+
+    /// <summary>The most that the timers of the three nodes allocate while requests arrive.</summary>
+    private const int TimerBytesPerSecond = 250_000;
 
     /// <summary>Minimizes the background traffic between nodes.</summary>
     private const string Quiet = """
@@ -49,8 +52,8 @@ public sealed class RequestAccountingSpec
     /// <summary>One request at a time is the most expensive load, because no cost of a batch is shared.</summary>
     [Theory]
     [Trait("Run", "Release")]
-    [InlineData("GET", 1, 3, 2, 0, 9_000)]
-    [InlineData("SET", 2, 5, 7, 6, 19_000)]
+    [InlineData("GET", 1, 3, 2, 0, 6_500)]
+    [InlineData("SET", 2, 5, 7, 6, 17_000)]
     public async Task A_request_stays_within_its_budget_of_messages_and_allocations(
         string command, int coordinator, int quorum, int replica, int storage, int bytes)
     {
@@ -60,6 +63,7 @@ public sealed class RequestAccountingSpec
         var value = new string('v', 100);
         for (var i = 0; i < 2 * Keys; i++) Assert.Equal("OK", (await connection.Ask("SET", $"k{i % Keys}", value)).Text);
         var before = await StageCosts.Of(group);
+        var began = Stopwatch.GetTimestamp();
         for (var i = 0; i < Requests; i++)
         {
             var key = $"k{i % Keys}";
@@ -67,6 +71,7 @@ public sealed class RequestAccountingSpec
             Assert.Equal(command == "GET" ? value : "OK", reply.Text);
         }
         var cost = (await StageCosts.Of(group)).PerRequest(before, Requests);
+        var timerBytes = TimerBytesPerSecond * Stopwatch.GetElapsedTime(began).TotalSeconds / Requests;
 
         // The upper margin is for timers. The lower one is for the last writes, which the third replica may not have stored yet.
         // A request that the origin handles without forwarding it needs one message of a coordinator.
@@ -74,7 +79,7 @@ public sealed class RequestAccountingSpec
         Assert.InRange(cost.Messages("quorum"), quorum - 0.1, quorum + 0.9);
         Assert.InRange(cost.Messages("replica"), replica - 0.1, replica + 0.9);
         Assert.InRange(cost.Messages("storage"), storage - 0.1, storage + 0.9);
-        Assert.InRange(cost.Bytes("port", "coordinator", "quorum", "replica", "link", "storage"), 1_000, bytes);
+        Assert.InRange(cost.Bytes("port", "coordinator", "quorum", "replica", "link", "storage"), 1_000, bytes + timerBytes);
     }
 
     [Fact]

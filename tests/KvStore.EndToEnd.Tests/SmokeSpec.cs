@@ -101,11 +101,7 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
         Assert.All(shown, name => Assert.Contains($"`{name}`", manual, StringComparison.Ordinal));
     }
 
-    private async Task<string> Metrics(int node)
-    {
-        using var http = new HttpClient();
-        return await http.GetStringAsync(new Uri($"http://127.0.0.1:{Cluster.HttpPort(node)}/metrics"));
-    }
+    private Task<string> Metrics(int node) => NodeMetrics.Current(Cluster.HttpPort(node));
 
     [Fact]
     public async Task An_invalid_request_gets_a_clear_error_and_changes_nothing()

@@ -10,11 +10,9 @@ internal sealed partial class StageCosts(Dictionary<(string Metric, string Stage
 
     public static async Task<StageCosts> Of(NodeGroup group)
     {
-        using var http = new HttpClient();
         var totals = new Dictionary<(string, string), double>();
-        foreach (var node in group.Nodes)
+        foreach (var metrics in await Task.WhenAll(group.Nodes.Select(node => NodeMetrics.Current(node.Ports.Http))))
         {
-            var metrics = await http.GetStringAsync(new Uri($"http://127.0.0.1:{node.Ports.Http}/metrics"));
             foreach (var row in Row().Matches(metrics).Select(match => match.Groups))
             {
                 var name = (row[1].Value, row[2].Value);
