@@ -94,6 +94,20 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
         return theirs.Count;
     }
 
+    /// <summary>
+    /// Like <see cref="Disconnect"/>, unless a probe succeeds. An association that opens during the probe is kept, because the
+    /// probe may have been lost with its predecessor.
+    /// </summary>
+    /// <returns>Whether a connection was aborted.</returns>
+    public async Task<bool> DisconnectUnless(Address peer, Func<Task<bool>> probe)
+    {
+        var probed = With(peer).ToList();
+        if (probed.Count == 0 || await probe().ConfigureAwait(false)) return false;
+        var silent = probed.FindAll(_connections.ContainsKey);
+        silent.ForEach(one => one.Cut());
+        return silent.Count > 0;
+    }
+
     /// <summary>Returns whether an inbound or outbound association with a peer is open. It may still deliver nothing.</summary>
     public bool IsConnected(Address peer) => With(peer).Any();
 

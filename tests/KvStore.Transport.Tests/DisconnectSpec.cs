@@ -21,4 +21,35 @@ public sealed class DisconnectSpec
         await there.Reaches(here);
         Assert.DoesNotContain("broke", bystander.Log, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_connection_is_closed_only_if_its_probe_fails(bool isAnswered)
+    {
+        await using var here = new TestSystem();
+        await using var there = new TestSystem();
+        await here.Reaches(there);
+        var transport = SocketTransport.Of(here.System)!;
+        Assert.Equal(!isAnswered, await transport.DisconnectUnless(there.Address, () => Task.FromResult(isAnswered)));
+        if (!isAnswered) await here.Says("broke");
+        await here.Reaches(there);
+        Assert.Equal(!isAnswered, here.Log.Contains("broke", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_connection_that_opens_during_a_failing_probe_is_kept()
+    {
+        await using var here = new TestSystem();
+        await using var there = new TestSystem();
+        await here.Reaches(there);
+        var transport = SocketTransport.Of(here.System)!;
+        Assert.False(await transport.DisconnectUnless(there.Address, async () =>
+        {
+            transport.Disconnect(there.Address);
+            await here.Says("broke");
+            await here.Reaches(there);
+            return false;
+        }));
+    }
 }

@@ -32,6 +32,12 @@ internal interface IPeerNetwork
     void Disconnect(Address address);
 
     /// <summary>
+    /// Like <see cref="Disconnect"/>, unless the actor system at the address answers a probe. An application shares these
+    /// connections, and its system can be running while its node is not.
+    /// </summary>
+    Task DisconnectIfSilent(Address address);
+
+    /// <summary>
     /// Opens a direct connection for one link. The link receives <see cref="ConnectionEvent.Connected"/>,
     /// <see cref="ConnectionEvent.Unsupported"/> or <see cref="ConnectionEvent.Unreachable"/>.
     /// </summary>

@@ -155,17 +155,16 @@ internal sealed class LinkRouter
     /// <summary>Like <see cref="On(ConnectionEvent)"/>, for Akka.Remote.</summary>
     public bool On(AssociationEvent lost) => lost.RemoteAddress.Equals(_peer.Address) && _routes.OnLost(_remote);
 
-    /// <summary>Closes all routes, and returns whether any was connected.</summary>
+    /// <summary>Gives up all routes, and returns whether a direct connection was closed.</summary>
     public bool Disconnect()
     {
-        var isConnected = false;
-        foreach (var route in _routes.Disconnect())
+        var routes = _routes.Disconnect();
+        foreach (var route in routes)
         {
-            isConnected |= route is PeerConnection || _network.IsConnected(_peer.Address);
             if (route is PeerConnection connection) connection.Cut();
-            else _network.Disconnect(_peer.Address);
+            else _ = _network.DisconnectIfSilent(_peer.Address);
         }
-        return isConnected;
+        return routes.Any(route => route is PeerConnection);
     }
 
     private void SendHello(IActorRef route) => route.Tell(

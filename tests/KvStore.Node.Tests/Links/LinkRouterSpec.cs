@@ -1,8 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Event;
+using Akka.Remote;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Transport;
 using KvStore.Transport.Tests;
@@ -50,7 +54,7 @@ public sealed class LinkRouterSpec : IDisposable
     public async Task A_link_reconnects_to_a_restarted_node_and_to_one_that_now_accepts_direct_connections(string before)
     {
         await using var one = new LinkedNode(1);
-        Akka.Actor.Address address;
+        Address address;
         await using (var other = new LinkedNode(2, before))
         {
             address = other.Address;
@@ -84,6 +88,43 @@ public sealed class LinkRouterSpec : IDisposable
         await using var one = new LinkedNode(1, "akka.remote.dot-netty.tcp.connection-timeout = 300ms");
         one.LinkTo(new NodeId(1, 2), one.Address.WithPort(((IPEndPoint)frozen.LocalEndpoint).Port));
         Assert.Equal(Refusal.Unreachable, Assert.IsType<ReplicaProtocol.ReplicaRefused>(await one.Asks()).Refusal);
+    }
+
+    /// <summary>An application's actor system runs before its node has started, and after it has stopped.</summary>
+    [Fact]
+    public async Task A_link_keeps_the_association_with_an_actor_system_whose_node_is_not_running()
+    {
+        await using var one = new LinkedNode(1);
+        await using var other = new LinkedNode(2, DotNetty);
+        var (lost, undelivered) = (other.Events<DisassociatedEvent>(), other.Events<SuppressedDeadLetter>());
+        one.LinkTo(other);
+        using var timeout = new CancellationTokenSource(LinkedNode.Timeout);
+        for (var hellos = 0; hellos < 3 * LinkedNode.Options.GreetingsToHangUp;)
+            if (await undelivered.ReadAsync(timeout.Token) is AllDeadLetters { Message: NodeProtocol.Hello }) hellos++;
+        await one.PatientNetwork.DisconnectIfSilent(other.Address);
+
+        other.LinkTo(one);
+        await Task.WhenAll(one.Reaches(other), other.Reaches(one));
+        Assert.False(lost.TryRead(out var disassociated), $"{disassociated}");
+    }
+
+    [Fact]
+    public async Task An_association_is_closed_if_the_actor_system_does_not_answer()
+    {
+        using var frozen = new TcpListener(IPAddress.Loopback, 0);
+        frozen.Start();
+        await using var one = new LinkedNode(1, "akka.remote { handshake-timeout = 1h, dot-netty.tcp.connection-timeout = 1h }");
+        var address = one.Address.WithPort(((IPEndPoint)frozen.LocalEndpoint).Port);
+        var network = new RemotingNetwork(one.System, LinkedNode.Options);
+        using var timeout = new CancellationTokenSource(LinkedNode.Timeout);
+        network.At(address, "/user/any").Tell("opens the association");
+        using var connection = await frozen.AcceptSocketAsync(timeout.Token);
+        var buffer = new byte[4096];
+        await connection.ReceiveAsync(buffer, timeout.Token);
+
+        await network.DisconnectIfSilent(address);
+        await Assert.ThrowsAnyAsync<IOException>(
+            () => new NetworkStream(connection).ReadExactlyAsync(buffer, timeout.Token).AsTask());
     }
 
     /// <summary>

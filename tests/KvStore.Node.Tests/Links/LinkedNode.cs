@@ -18,7 +18,10 @@ internal sealed class LinkedNode : IAsyncDisposable
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private static readonly LinkOptions Options = new() { GreetEvery = TimeSpan.FromMilliseconds(200) };
+    public static readonly LinkOptions Options = new() { GreetEvery = TimeSpan.FromMilliseconds(200) };
+
+    private static readonly LinkOptions PatientOptions =
+        Options with { GreetingsToHangUp = (int)(Timeout / Options.GreetEvery) };
 
     private readonly NodeId _id;
     private readonly uint _start;
@@ -52,6 +55,9 @@ internal sealed class LinkedNode : IAsyncDisposable
     /// <summary>Whether links wait out a pause of the peer. Otherwise two silent seconds fail the requests in flight.</summary>
     public bool IsPatient { get; init; }
 
+    /// <summary>A network whose probes wait out a pause of the peer.</summary>
+    public RemotingNetwork PatientNetwork => new(System, PatientOptions);
+
     public PeerAddress Seen { get; private set; } = null!;
 
     private PeerIdentity Identity => new(
@@ -69,9 +75,9 @@ internal sealed class LinkedNode : IAsyncDisposable
             Coordinator = Coordinator,
             Gossip = System.ActorOf(Props.Create(() => new Listening(_toGossip.Writer))),
         };
-        var options = IsPatient ? Options with { GreetingsToHangUp = (int)(Timeout / Options.GreetEvery) } : Options;
+        var options = IsPatient ? PatientOptions : Options;
         var props = PeerLinkActor.Props(
-            Identity, Seen, options, routes, new LinkCounters(), new RemotingNetwork(System), new CurrentRing());
+            Identity, Seen, options, routes, new LinkCounters(), PatientNetwork, new CurrentRing());
         var kv = System.ActorOf(Props.Create(() => new Parent(props, PeerLinkActor.NameOf(peer))), "kv");
         _link = kv.Ask<IActorRef>("link", Timeout).GetAwaiter().GetResult();
     }
@@ -96,6 +102,14 @@ internal sealed class LinkedNode : IAsyncDisposable
         while (!news.Equals(await _toGossip.Reader.ReadAsync(timeout.Token)))
         {
         }
+    }
+
+    /// <summary>Returns the events of one type that the actor system publishes from now on.</summary>
+    public ChannelReader<object> Events<T>()
+    {
+        var events = Channel.CreateUnbounded<object>();
+        System.EventStream.Subscribe(System.ActorOf(Props.Create(() => new Listening(events.Writer))), typeof(T));
+        return events.Reader;
     }
 
     private sealed class Listening : ReceiveActor

@@ -31,6 +31,13 @@ internal sealed class SimulatedPeers(SimulatedNetwork network, SimulatedProcess 
         foreach (var connection in network.With(process, address).ToArray()) connection.Break();
     }
 
+    /// <summary>Does not probe: no application shares a simulated connection, and a link must survive any disconnect.</summary>
+    public Task DisconnectIfSilent(Address address)
+    {
+        Disconnect(address);
+        return Task.CompletedTask;
+    }
+
     public void OpenConnection(Address address, string name, IActorRef link)
     {
         if (network.Connections.Takes(process)) network.OpenConnection(process, address, name, link);
