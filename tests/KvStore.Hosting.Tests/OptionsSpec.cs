@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
+using Akka.Cluster.Hosting;
 using Akka.Hosting;
+using Akka.Remote.Hosting;
 using KvStore.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -37,6 +39,16 @@ public sealed class OptionsSpec
     public static TheoryData<string> NodeErrors => [.. InvalidNodes.Keys];
 
     public static TheoryData<string> PluginErrors => [.. InvalidPlugins.Keys];
+
+    [Fact]
+    public async Task The_defaults_of_the_node_take_precedence_over_those_of_Akka_Remote()
+    {
+        await using var services = new ServiceCollection()
+            .AddAkka("shop", akka => akka.WithRemoting("127.0.0.1", 0).WithClustering().WithKvStore())
+            .BuildServiceProvider();
+        var config = services.GetRequiredService<AkkaConfigurationBuilder>().Configuration.Value;
+        Assert.Equal(TimeSpan.FromSeconds(1), config.GetTimeSpan("akka.remote.retry-gate-closed-for"));
+    }
 
     [Theory]
     [MemberData(nameof(NodeErrors))]

@@ -47,6 +47,16 @@ public sealed partial class EmbeddedConfigurationSpec
         Assert.Equal(TimeSpan.FromSeconds(33), provider.DownRemovalMargin);
     }
 
+    /// <summary>The node closes associations that the program shares, and Akka.Remote then drops messages for a while.</summary>
+    [Fact]
+    public void A_closed_association_reopens_before_the_failure_detector_suspects_the_member()
+    {
+        using var system = Create(joinsByItself: false, "");
+        var cluster = Cluster.Get(system).Settings;
+        var gate = system.Settings.Config.GetTimeSpan("akka.remote.retry-gate-closed-for");
+        Assert.True(gate + cluster.HeartbeatInterval < cluster.FailureDetectorConfig.GetTimeSpan("acceptable-heartbeat-pause"));
+    }
+
     [Fact]
     public void A_program_keeps_the_downing_provider_that_it_names()
     {
