@@ -16,7 +16,7 @@ namespace KvStore.Core.Leaders;
 internal sealed record EarlierAttempts(ImmutableArray<NodeId> EarlierLeaders, TimeSpan FirstSentAt)
 {
     /// <summary>Covers the transit time that <see cref="FirstSentAt"/> may omit.</summary>
-    private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Whether one of these primaries would have the reply if an earlier attempt had taken effect.</summary>
     public bool IsCoveredBy(IReadOnlyList<Witness> witnesses, PreferenceList plan, TimeSpan now)

@@ -1,6 +1,7 @@
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
 
 namespace KvStore.Core.Routing;
 
@@ -12,7 +13,9 @@ namespace KvStore.Core.Routing;
 /// primaries refuse to replace it, one of them relays the requests. Owned by the coordinator; not thread-safe.
 /// <para>Invariants: (1) a call has at most one open attempt, and the replies to others are ignored; (2) after an attempt with
 /// an unknown outcome, the next one has a higher term, in which the earlier one can no longer take effect; (3) an attempt is
-/// abandoned only when there is another route, so a slow cluster is not slowed further by repetitions.</para>
+/// abandoned only when there is another route, so a slow cluster is not slowed further by repetitions; (4) an attempt whose
+/// repetition would have an unknown outcome, because the primaries have just changed, is abandoned only at an unreachable
+/// node.</para>
 /// </summary>
 internal sealed class PartitionRoute
 {
@@ -38,6 +41,10 @@ internal sealed class PartitionRoute
 
     private static readonly TimeSpan MaxLookupInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DeclinedFor = TimeSpan.FromSeconds(1);
+
+    /// <summary>Twice the margin of the proof, because the primaries may learn of their change later than this node.</summary>
+    private static readonly TimeSpan UnprovableFor = 2 * EarlierAttempts.Margin;
+
     private static readonly RetrySchedule Retries = new(MaxAttempts: int.MaxValue, ImmediateRetries: 1, MaxDoublings: 3);
 
     /// <summary>The attempts in the order of sending. Those that have ended are removed when they reach the head.</summary>
@@ -55,6 +62,9 @@ internal sealed class PartitionRoute
     private TimeSpan _nextLookup;
     private TimeSpan _nextIdleLookup;
     private TimeSpan _activeUntil;
+
+    /// <summary>The primaries cannot prove that a call from before this time had no effect.</summary>
+    private TimeSpan _provableFrom = TimeSpan.MinValue;
 
     /// <summary>The number of calls that wait for a route or a retry.</summary>
     public int Waiting => _waiting.Count;
@@ -116,6 +126,8 @@ internal sealed class PartitionRoute
         Advance(view, effects, releaseWaiting: true);
     }
 
+    public void OnPrimariesChanged(TimeSpan now) => _provableFrom = now + UnprovableFor;
+
     public void OnTick(in PartitionView view, List<RouteEffect> effects) => Advance(view, effects, releaseWaiting: true);
 
     private bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsReachable(_via);
@@ -159,14 +171,18 @@ internal sealed class PartitionRoute
         if (!IsUsable(view)) return;
         foreach (var (call, attempt) in _sent)
         {
-            var isStuck = (call.Via != _via && !view.IsHealthy(call.Via))
-                || (call.Term.Leader != _term.Leader && !view.IsHealthy(call.Term.Leader));
+            var isStuck = (call.Via != _via && !IsWorthWaiting(call, call.Via, view))
+                || (call.Term.Leader != _term.Leader && !IsWorthWaiting(call, call.Term.Leader, view));
             if (!isStuck || !call.AllowsConcurrentAttempts || call.Deadline <= view.Now || !call.TryEndAttempt(attempt)) continue;
             call.OnInterrupted();
             AbandonTerm(call.Term);
             _waiting.Enqueue(call);
         }
     }
+
+    /// <summary>A new node is often slow when it first leads, which is right after the primaries change.</summary>
+    private bool IsWorthWaiting(RoutedCall call, NodeId node, in PartitionView view) =>
+        call.NeedsProof && call.ArrivedAt < _provableFrom ? view.IsReachable(node) : view.IsHealthy(node);
 
     private void Advance(in PartitionView view, List<RouteEffect> effects, bool releaseWaiting)
     {

@@ -20,6 +20,9 @@ internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
     /// <summary>Whether a repetition is safe while an earlier attempt may still run.</summary>
     public bool AllowsConcurrentAttempts { get; init; } = true;
 
+    /// <summary>Whether a repetition runs only if the primaries prove that the earlier attempts had no effect.</summary>
+    public bool NeedsProof { get; init; }
+
     /// <summary>The number of attempts so far, which is also the number of the last one.</summary>
     public int Attempts { get; private set; }
 

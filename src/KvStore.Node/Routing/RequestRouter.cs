@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Routing;
 using KvStore.Node.Coordination;
@@ -26,6 +28,7 @@ internal sealed class RequestRouter(
     private readonly SortedSet<int> _ticking = [];
     private readonly List<RouteEffect> _effects = [];
     private readonly PartitionViews _views = new(context);
+    private Ring _ring = context.Ring;
     private Alarm? _alarm;
 
     /// <summary>The number of requests that wait for a leader or a retry.</summary>
@@ -33,13 +36,14 @@ internal sealed class RequestRouter(
 
     public void Route(ClientProtocol.ILeaderRequest request, PartitionId partition, IActorRef client)
     {
-        var view = _views.Of(partition);
+        var view = ViewOf(partition);
         var deadline = request.StartBy ?? view.Now + request.Budget;
         var call = new ClientCall(request, partition, client, view.Now, deadline)
         {
             // A strong key deduplicates a DoRegister write only against its last RegisterValue.MaxRecent changes, so a delayed
             // attempt could be applied a second time.
             AllowsConcurrentAttempts = request is not ClientProtocol.DoRegister { Command: not RegisterCommand.Get },
+            NeedsProof = request is ClientProtocol.RunCommand,
         };
         (_routes[partition.Value] ??= new PartitionRoute()).OnCall(call, view, _effects);
         Perform(partition, view.Now);
@@ -47,7 +51,7 @@ internal sealed class RequestRouter(
 
     public void OnAttemptFailed(AttemptRef.Failed failed)
     {
-        var (partition, view) = (failed.Call.Partition, _views.Of(failed.Call.Partition));
+        var (partition, view) = (failed.Call.Partition, ViewOf(failed.Call.Partition));
         failed.Call.LastReply = failed.Reply;
         // A call from before a restart of the coordinator has no route.
         (_routes[partition.Value] ??= new PartitionRoute()).OnAttemptFailed(failed.Call, failed.Failure, view, _effects);
@@ -57,7 +61,7 @@ internal sealed class RequestRouter(
     public void OnLeaderFound(LeaderProtocol.LeaderFound found)
     {
         if (_routes.ElementAtOrDefault(found.Partition.Value) is not { } route) return;
-        var view = _views.Of(found.Partition);
+        var view = ViewOf(found.Partition);
         route.OnLookupResult(found.Candidate, found.Via, found.Result, view, _effects);
         Perform(found.Partition, view.Now);
     }
@@ -67,7 +71,7 @@ internal sealed class RequestRouter(
         foreach (var partition in context.Ring.Partitions)
         {
             if (_routes[partition.Value] is not { } route) continue;
-            var view = _views.Of(partition);
+            var view = ViewOf(partition);
             route.OnAvailabilityChanged(view, _effects);
             Perform(partition, view.Now);
         }
@@ -79,13 +83,29 @@ internal sealed class RequestRouter(
         _alarm = null;
         foreach (var partition in _ticking.Select(static number => new PartitionId(number)).ToArray())
         {
-            var view = _views.Of(partition);
+            var view = ViewOf(partition);
             _routes[partition.Value]!.OnTick(view, _effects);
             Perform(partition, view.Now);
         }
     }
 
     public void Stop() => context.Alarms.Cancel(_alarm);
+
+    private PartitionView ViewOf(PartitionId partition)
+    {
+        if (context.Ring is var ring && !ReferenceEquals(ring, _ring)) OnRing(ring);
+        return _views.Of(partition);
+    }
+
+    private void OnRing(Ring ring)
+    {
+        foreach (var partition in ring.Partitions)
+        {
+            if (!ring.PreferenceList(partition, ring.Replicas).HasSamePrimaries(_ring.PreferenceList(partition, _ring.Replicas)))
+                (_routes[partition.Value] ??= new PartitionRoute()).OnPrimariesChanged(context.Alarms.Now);
+        }
+        _ring = ring;
+    }
 
     private void Perform(PartitionId partition, TimeSpan now)
     {

@@ -118,6 +118,38 @@ public sealed class PartitionRouteSpec
         Assert.True(exclusive.IsOpen(1));
     }
 
+    [Theory]
+    [InlineData(true, 0.9, false)]
+    [InlineData(true, 1.1, true)]
+    [InlineData(false, 0, true)]
+    public void A_command_stays_at_a_slow_leader_while_new_primaries_cannot_prove_its_outcome(
+        bool needsProof, double secondsAfterChange, bool isRepeated)
+    {
+        _route.OnPrimariesChanged(_view.Now);
+        Tick(secondsAfterChange);
+        var call = Call(needsProof: needsProof);
+        Leads(OfA);
+        Slow(A);
+        Leads(OfB);
+        Assert.Equal((isRepeated, isRepeated ? B : A), (call.MayHaveRun, call.Via));
+        Assert.Equal(B, Call(needsProof: needsProof).Via);
+    }
+
+    [Fact]
+    public void A_command_from_before_a_change_of_primaries_is_repeated_only_when_its_leader_is_unreachable()
+    {
+        var call = Call(needsProof: true);
+        Leads(OfA);
+        _route.OnPrimariesChanged(_view.Now);
+        Tick(seconds: 2);
+        Slow(A);
+        Leads(OfB);
+        Assert.Empty(Sent());
+        _view = _view with { IsReachable = node => node != A };
+        _route.OnAvailabilityChanged(_view, Cleared());
+        Assert.Equal([call], Sent());
+    }
+
     [Fact]
     public void When_leadership_returns_the_attempts_at_the_healthy_leader_finish_there()
     {
@@ -307,9 +339,13 @@ public sealed class PartitionRouteSpec
         return call;
     }
 
-    private RoutedCall Call(int seconds = 5, bool concurrent = true)
+    private RoutedCall Call(int seconds = 5, bool concurrent = true, bool needsProof = false)
     {
-        var call = new RoutedCall(_view.Now, _view.Now + TimeSpan.FromSeconds(seconds)) { AllowsConcurrentAttempts = concurrent };
+        var call = new RoutedCall(_view.Now, _view.Now + TimeSpan.FromSeconds(seconds))
+        {
+            AllowsConcurrentAttempts = concurrent,
+            NeedsProof = needsProof,
+        };
         _route.OnCall(call, _view, Cleared());
         return call;
     }
