@@ -182,7 +182,7 @@ internal sealed class PartitionRoute
 
     /// <summary>A new node is often slow when it first leads, which is right after the primaries change.</summary>
     private bool IsWorthWaiting(RoutedCall call, NodeId node, in PartitionView view) =>
-        call.NeedsProof && call.ArrivedAt < _provableFrom ? view.IsReachable(node) : view.IsHealthy(node);
+        view.IsHealthy(node) || (view.IsReachable(node) && call.ArrivedAt < _provableFrom && call.NeedsProof);
 
     private void Advance(in PartitionView view, List<RouteEffect> effects, bool releaseWaiting)
     {

@@ -21,7 +21,7 @@ internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
     public bool AllowsConcurrentAttempts { get; init; } = true;
 
     /// <summary>Whether a repetition runs only if the primaries prove that the earlier attempts had no effect.</summary>
-    public bool NeedsProof { get; init; }
+    public virtual bool NeedsProof => false;
 
     /// <summary>The number of attempts so far, which is also the number of the last one.</summary>
     public int Attempts { get; private set; }

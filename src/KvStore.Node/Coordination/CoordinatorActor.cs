@@ -200,11 +200,12 @@ internal sealed class CoordinatorActor : UntypedActor
     /// Passes the request to the router if this node is its origin and it needs an elected leader. Rejects it as busy if the
     /// router's queue is full. Returns false if the caller must handle the request.
     /// </summary>
-    private bool TryRoute(ClientProtocol.ILeaderRequest request, PreferenceList plan, Quorum quorum, in Arrival arrival)
+    private bool TryRoute(
+        ClientProtocol.ILeaderRequest request, PreferenceList plan, Quorum quorum, bool isStrong, in Arrival arrival)
     {
         if (!arrival.MayRoute || !Mandate.IsRequired(_context.Ring, plan, quorum)) return false;
         if (_router.Waiting >= _requestSlots.Limit) RefuseAsBusy(request, arrival.ReplyTo);
-        else _router.Route(request, plan.Partition, arrival.ReplyTo);
+        else _router.Route(request, plan.Partition, isStrong, arrival.ReplyTo);
         return true;
     }
 
@@ -225,7 +226,7 @@ internal sealed class CoordinatorActor : UntypedActor
             return;
         }
         var plan = PreferenceListOf(put.Key, quorum);
-        if (TryRoute(put, plan, quorum, arrival)) return;
+        if (TryRoute(put, plan, quorum, isStrong: false, arrival)) return;
         var coordinator = arrival.Mandate is null ? CoordinatorOf(plan, put.ForwardedAtEpoch) : _context.Self;
         // The ring may have changed since the mandate was looked up.
         if (arrival.Mandate?.IsValidFor(plan) == false) client.Tell(new LeaderProtocol.NotRouted(AttemptFailure.NotLeader));
@@ -258,7 +259,7 @@ internal sealed class CoordinatorActor : UntypedActor
             || !AdmitValue(request, client, request.Command.NewData))
             return;
         var plan = PreferenceListOf(request.Key, quorum);
-        if (TryRoute(request, plan, quorum, arrival)) return;
+        if (TryRoute(request, plan, quorum, isStrong: true, arrival)) return;
         var coordinator = arrival.Mandate is null ? CoordinatorOf(plan, request.ForwardedAtEpoch) : _context.Self;
         if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (node != _context.Self)
@@ -288,7 +289,7 @@ internal sealed class CoordinatorActor : UntypedActor
         var isStrong = BucketOf(request) is { IsStrong: true };
         if (!Admit(request, client, isStrong, asked: null, out var bucket, out var quorum)) return;
         var plan = PreferenceListOf(request.Key, quorum);
-        if (TryRoute(request, plan, quorum, arrival)) return;
+        if (TryRoute(request, plan, quorum, isStrong, arrival)) return;
         var leader = arrival.Mandate is not null ? _context.Self
             : isStrong ? CoordinatorOf(plan, request.ForwardedAtEpoch)
             : LeaderOf(plan, request.ForwardedAtEpoch);

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
+using KvStore.Node.Coordination;
 using KvStore.Wire;
 
 namespace KvStore.Node.Routing;
@@ -14,6 +15,11 @@ internal sealed class ClientCall(
     public ClientProtocol.ILeaderRequest Request { get; private set; } = request;
 
     public PartitionId Partition => partition;
+
+    public bool IsStrong { get; init; }
+
+    /// <summary>A read simply runs again, and a strong key has its own record of requests. This parses the command.</summary>
+    public override bool NeedsProof => !IsStrong && Request is ClientProtocol.RunCommand run && !InternalBuckets.OnlyReads(run);
 
     /// <summary>The client. It is released too, because its address may refer to the request.</summary>
     public IActorRef Client { get; private set; } = client;

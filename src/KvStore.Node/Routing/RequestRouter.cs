@@ -34,7 +34,7 @@ internal sealed class RequestRouter(
     /// <summary>The number of requests that wait for a leader or a retry.</summary>
     public int Waiting => _ticking.Count == 0 ? 0 : _ticking.Sum(partition => _routes[partition]!.Waiting);
 
-    public void Route(ClientProtocol.ILeaderRequest request, PartitionId partition, IActorRef client)
+    public void Route(ClientProtocol.ILeaderRequest request, PartitionId partition, bool isStrong, IActorRef client)
     {
         var view = ViewOf(partition);
         var deadline = request.StartBy ?? view.Now + request.Budget;
@@ -43,7 +43,7 @@ internal sealed class RequestRouter(
             // A strong key deduplicates a DoRegister write only against its last RegisterValue.MaxRecent changes, so a delayed
             // attempt could be applied a second time.
             AllowsConcurrentAttempts = request is not ClientProtocol.DoRegister { Command: not RegisterCommand.Get },
-            NeedsProof = request is ClientProtocol.RunCommand,
+            IsStrong = isStrong,
         };
         (_routes[partition.Value] ??= new PartitionRoute()).OnCall(call, view, _effects);
         Perform(partition, view.Now);

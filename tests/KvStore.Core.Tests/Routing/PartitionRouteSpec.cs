@@ -332,20 +332,16 @@ public sealed class PartitionRouteSpec
         Assert.Equal([B], Candidates());
     }
 
-    private RoutedCall InFlightAtA(bool concurrent = true)
+    private TestCall InFlightAtA(bool concurrent = true)
     {
         var call = Call(concurrent: concurrent);
         Leads(OfA);
         return call;
     }
 
-    private RoutedCall Call(int seconds = 5, bool concurrent = true, bool needsProof = false)
+    private TestCall Call(int seconds = 5, bool concurrent = true, bool needsProof = false)
     {
-        var call = new RoutedCall(_view.Now, _view.Now + TimeSpan.FromSeconds(seconds))
-        {
-            AllowsConcurrentAttempts = concurrent,
-            NeedsProof = needsProof,
-        };
+        var call = new TestCall(_view.Now, TimeSpan.FromSeconds(seconds), needsProof) { AllowsConcurrentAttempts = concurrent };
         _route.OnCall(call, _view, Cleared());
         return call;
     }
@@ -383,4 +379,9 @@ public sealed class PartitionRouteSpec
     private List<RoutedCall> Sent() => [.. _effects.OfType<RouteEffect.Send>().Select(send => send.Call)];
 
     private List<NodeId> Candidates() => [.. _effects.OfType<RouteEffect.Lookup>().Select(lookup => lookup.Candidate)];
+
+    private sealed class TestCall(TimeSpan now, TimeSpan timeout, bool needsProof) : RoutedCall(now, now + timeout)
+    {
+        public override bool NeedsProof => needsProof;
+    }
 }
