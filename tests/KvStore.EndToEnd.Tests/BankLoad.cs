@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>Deposits into the accounts of a <see cref="BankCluster"/> through all its nodes. No deposit is repeated.</summary>
+/// <summary>
+/// Deposits into the accounts of a <see cref="BankCluster"/> through all its nodes. A confirmed deposit is never repeated.
+/// </summary>
 internal sealed class BankLoad : IAsyncDisposable
 {
     private const int Accounts = 24;
@@ -11,12 +13,12 @@ internal sealed class BankLoad : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly ConcurrentQueue<string>[] _confirmed =
         [.. Enumerable.Range(0, Accounts).Select(_ => new ConcurrentQueue<string>())];
-    private readonly Task _running;
+    private readonly Task<List<int>[]> _timedOut;
 
     public BankLoad(BankCluster bank)
     {
         _bank = bank;
-        _running = Task.WhenAll(Enumerable.Range(0, Accounts).Select(Deposit));
+        _timedOut = Task.WhenAll(Enumerable.Range(0, Accounts).Select(KeepDepositing));
     }
 
     /// <summary>The deposits that have been confirmed so far, for each account.</summary>
@@ -24,14 +26,13 @@ internal sealed class BankLoad : IAsyncDisposable
 
     /// <summary>
     /// Checks that the journal has each confirmed deposit once, and that the accounts and the projection agree with it. Returns
-    /// the number of events.
+    /// the number of events. No deposit may still take effect: see <see cref="Finish"/>.
     /// </summary>
     public static async Task<long> Verify(BankCluster bank, int node, string[][] confirmed)
     {
         var (deposits, amount) = (0L, 0L);
         for (var account = 0; account < Accounts; account++)
         {
-            // The account answers after its last write has ended.
             var balance = await bank.Get(node, $"accounts/{account}");
             var events = (await bank.Get(node, $"accounts/{account}/deposits")).EnumerateArray().ToList();
             var (ids, sum) = (events.ConvertAll(one => one.GetProperty("id").GetString()), events.Sum(AmountOf));
@@ -57,23 +58,49 @@ internal sealed class BankLoad : IAsyncDisposable
             "every account takes deposits");
     }
 
+    /// <summary>
+    /// Ends the load, and repeats each deposit that timed out until it is confirmed. A shard region may still buffer its first
+    /// attempt, which would otherwise change the account at any later time.
+    /// </summary>
+    public async Task Finish()
+    {
+        await _end.CancelAsync();
+        await Task.WhenAll((await _timedOut).Select(async (numbers, account) =>
+        {
+            foreach (var number in numbers)
+            {
+                await Waiting.Until(
+                    () => TryDeposit(account, number, CancellationToken.None), $"account {account} confirms deposit {number}");
+            }
+        }));
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
-        await _running;
+        await _timedOut;
     }
 
     private static long AmountOf(System.Text.Json.JsonElement value) => value.GetProperty("amount").GetInt64();
 
-    private async Task Deposit(int account)
+    /// <summary>Returns the numbers of the deposits that timed out.</summary>
+    private async Task<List<int>> KeepDepositing(int account)
     {
+        var timedOut = new List<int>();
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         for (var number = 0; !_end.IsCancellationRequested && await pace.WaitForNextTickAsync(); number++)
         {
             using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-            var path = $"accounts/{account}/deposits/d{number}?amount={1 + number % 97}";
-            if (await _bank.Ask(HttpMethod.Put, 1 + number % 3, path, timeout.Token) is not null)
-                _confirmed[account].Enqueue($"d{number}");
+            if (!await TryDeposit(account, number, timeout.Token) && timeout.IsCancellationRequested) timedOut.Add(number);
         }
+        return timedOut;
+    }
+
+    private async Task<bool> TryDeposit(int account, int number, CancellationToken cancelled)
+    {
+        var path = $"accounts/{account}/deposits/d{number}?amount={1 + number % 97}";
+        if (await _bank.Ask(HttpMethod.Put, 1 + number % 3, path, cancelled) is null) return false;
+        _confirmed[account].Enqueue($"d{number}");
+        return true;
     }
 }

@@ -38,7 +38,7 @@ public sealed class BankSpec(ITestOutputHelper output)
         await Restart(bank, 3, "cut off");
 
         await load.UntilAllProgress();
-        await load.DisposeAsync();
+        await load.Finish();
         var events = await BankLoad.Verify(bank, 3, load.Confirmed);
         Assert.Equal(events, (await bank.Get(1, "totals")).GetProperty("offset").GetInt64());
         Say($"{events} events, {load.Confirmed.Sum(deposits => deposits.Length)} confirmed");
@@ -92,10 +92,17 @@ public sealed class BankSpec(ITestOutputHelper output)
         Assert.StartsWith("{\"offset\":", totals, StringComparison.Ordinal);
     }
 
+    /// <summary>Each split-brain resolver counts the members that are up in its own view.</summary>
+    private static async Task UntilAllAreUp(BankCluster bank)
+    {
+        for (var node = 1; node <= 3; node++) await Waiting.UntilAkkaMembersAreUp(bank.ConsolePort(node), 3);
+    }
+
     private async Task Start(BankCluster bank, params string[] options)
     {
         for (var node = 1; node <= 3; node++) bank.Start(node, options);
         for (var node = 1; node <= 3; node++) await bank.UntilHealthy(node);
+        await UntilAllAreUp(bank);
         Say("started");
     }
 
@@ -106,6 +113,7 @@ public sealed class BankSpec(ITestOutputHelper output)
         await Waiting.Until(() => Task.FromResult(bank.HasExited(node)), $"node {node} ends");
         bank.Start(node);
         await bank.UntilHealthy(node);
+        await UntilAllAreUp(bank);
         Say($"node {node} is back");
     }
 

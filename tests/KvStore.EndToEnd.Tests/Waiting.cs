@@ -23,6 +23,16 @@ internal static class Waiting
         }
     }
 
+    /// <summary>
+    /// Waits until a node sees this many members of its Akka.NET cluster up, and none unreachable. A node serves as soon as it
+    /// has the ring, but may join that cluster later.
+    /// </summary>
+    public static Task UntilAkkaMembersAreUp(int consolePort, int members) => Until(
+        async () => (await Programs.Kv("console", $"127.0.0.1:{consolePort}", "cluster", "show", "-s", "up")).Output is var shown
+            && shown.EndsWith($"Count: {members} nodes", StringComparison.Ordinal)
+            && !shown.Contains("unreachable", StringComparison.Ordinal),
+        $"{members} members are up");
+
     /// <summary>Starts anti-entropy on every node, and waits until no exchange finds a difference.</summary>
     public static async Task UntilTreesAreEqual(IEnumerable<HttpApi> nodes)
     {
