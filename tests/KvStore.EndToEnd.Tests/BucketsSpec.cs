@@ -51,6 +51,7 @@ public sealed class BucketsSpec(BucketsSpec.Cluster cluster) : IClassFixture<Buc
         Assert.Contains("primaries", await Redis(1, "KV.PUT", "k0", "new", "BUCKET", "gone"), StringComparison.Ordinal);
 
         Assert.Equal(0, (await cluster.Value.Kv("up", "--nodes", "3", "--detach")).ExitCode);
+        await RingChanges.UntilAllHaveOneRing(Enumerable.Range(1, 3).Select(cluster.Value.Api));
         for (var i = 1; i < 20; i++)
         {
             Assert.Equal(

@@ -6,11 +6,7 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     [Fact]
     public async Task One_command_shows_the_cluster_and_says_whether_it_was_done()
     {
-        // A node serves as soon as it has the ring, but may join the Akka.NET cluster later.
-        await Waiting.Until(
-            async () => (await Programs.Kv("console", Place(2), "cluster", "show", "-s", "up"))
-                .Output.EndsWith("Count: 3 nodes", StringComparison.Ordinal),
-            "three members are up");
+        await Waiting.UntilAkkaMembersAreUp(Cluster.ConsolePort(2), 3);
         var shown = await Programs.Kv("console", Place(2), "cluster", "show");
         Assert.Equal((0, ""), (shown.ExitCode, shown.Errors));
         var members = Enumerable.Range(1, 3)
@@ -54,6 +50,7 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     [Fact]
     public async Task A_failing_line_is_reported_and_the_next_one_is_executed()
     {
+        await Waiting.UntilAkkaMembersAreUp(Cluster.ConsolePort(1), 3);
         var ended = await Programs.Kv("kv nonsense\ncluster leader\n", ["console", Place(1)]);
         Assert.Equal(1, ended.ExitCode);
         Assert.Contains(
@@ -98,6 +95,8 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
         {
             node.Start(init: true);
             await node.UntilReady();
+            // The console opens after the node is ready.
+            await UntilLogged(node, "petabridge.cmd host bound to");
             var refused = await Programs.Kv("console", $"127.0.0.1:{node.Ports.Console}", "kv", "status");
             Assert.Equal((1, ""), (refused.ExitCode, refused.Output));
             Assert.Contains("The password is wrong. Nothing was done", refused.Errors, StringComparison.Ordinal);
@@ -107,11 +106,14 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 
             shut.Start(init: true);
             await shut.UntilReady();
+            await UntilLogged(shut, $"could not be bound to [127.0.0.1:{node.Ports.Console}]");
             Assert.Equal(NodeGroup.IdOf(9), (await shut.Api.Get("status")).GetProperty("node_id").GetString());
-            Assert.Contains($"could not be bound to [127.0.0.1:{node.Ports.Console}]", shut.Log, StringComparison.Ordinal);
         }
         folder.Delete(recursive: true);
     }
+
+    private static Task UntilLogged(RealNode node, string text) =>
+        Waiting.Until(() => Task.FromResult(node.Log.Contains(text, StringComparison.Ordinal)), $"the node logs '{text}'");
 
     /// <summary>A cluster of one, whose console is on node 8's port.</summary>
     private static RealNode Alone(string folder, int offset, int number, string settings) => new(

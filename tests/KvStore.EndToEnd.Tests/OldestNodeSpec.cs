@@ -51,6 +51,7 @@ public sealed class OldestNodeSpec
     public async Task A_dead_node_that_the_ring_has_released_is_a_member_of_the_cluster_no_more()
     {
         await using var group = await NodeGroup.Up(Nodes, TestPorts.OffsetOf(nameof(OldestNodeSpec)), OneIsEnough);
+        await Waiting.UntilAkkaMembersAreUp(group[1].Ports.Console, Nodes);
         await group[2].Kill();
         await group[1].Api.Post($"ring/remove?id={NodeGroup.IdOf(2)}");
         await RingChanges.Commit(group[1].Api);
