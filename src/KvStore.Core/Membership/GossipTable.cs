@@ -16,6 +16,7 @@ internal sealed class GossipTable
     private readonly SortedDictionary<NodeId, Peer> _peers = [];
     private readonly GossipOptions _options;
     private Heartbeat _own;
+    private TimeSpan? _tickDueAt;
     private Reachability _reachability = Reachability.All;
     private ImmutableDictionary<NodeId, NodeDescription> _descriptions;
 
@@ -68,6 +69,7 @@ internal sealed class GossipTable
     public void OnTick(TimeSpan now, ulong random, List<GossipEffect> effects)
     {
         UpdateReachability(now, effects);
+        _tickDueAt = now + _options.Interval;
         _own = _own with
         {
             Count = _own.Count + 1,
@@ -145,6 +147,7 @@ internal sealed class GossipTable
 
     private void UpdateReachability(TimeSpan now, List<GossipEffect> effects)
     {
+        DiscountLocalPause(now);
         var unreachable = ImmutableHashSet.CreateBuilder<NodeId>();
         foreach (var (node, peer) in _peers)
         {
@@ -156,6 +159,22 @@ internal sealed class GossipTable
             return;
         _reachability = new Reachability(_reachability.Version + 1, unreachable.ToImmutable());
         effects.Add(new GossipEffect.ReachabilityChanged(_reachability));
+    }
+
+    /// <summary>
+    /// A tick that is overdue by a whole interval means that this process was paused. It could not receive heartbeats meanwhile,
+    /// so that time does not count as the silence of its peers.
+    /// </summary>
+    private void DiscountLocalPause(TimeSpan now)
+    {
+        if (now - _tickDueAt is not { } pause || pause <= _options.Interval)
+            return;
+        _tickDueAt = now;
+        foreach (var peer in _peers.Values)
+        {
+            peer.Since = peer.Since + pause < now ? peer.Since + pause : now;
+            peer.Detector.OnLocalPause(pause, now);
+        }
     }
 
     /// <summary>

@@ -26,6 +26,9 @@ internal sealed class PhiDetector(GossipOptions options)
         _last = now;
     }
 
+    /// <summary>Subtracts a pause of this process from the current silence.</summary>
+    public void OnLocalPause(TimeSpan pause, TimeSpan now) => _last = _last + pause < now ? _last + pause : now;
+
     /// <summary>Returns the current phi value; 0 before the first heartbeat.</summary>
     public double Phi(TimeSpan now)
     {

@@ -131,6 +131,25 @@ public sealed class GossipSpec
         Assert.True(detector.Phi(TimeSpan.FromSeconds(60)) > detector.Phi(TimeSpan.FromSeconds(30)));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_suspects_nobody_for_its_own_pause_but_for_the_silence_after_it(bool hasHeardPeer)
+    {
+        var (table, effects, peer) = (Table(), new List<GossipEffect>(), new NodeId(0, 2));
+        bool IsReachableAt(int second)
+        {
+            table.OnTick(TimeSpan.FromSeconds(second), random: 1, effects);
+            return table.Reachability.IsReachable(peer);
+        }
+
+        if (hasHeardPeer) Hear(table, Beat(start: 1, count: 1), effects);
+        Assert.True(IsReachableAt(1));
+        Assert.True(IsReachableAt(60));
+        Assert.False(Enumerable.Range(61, 6).Select(IsReachableAt).ToList()[^1]);
+        Assert.False(IsReachableAt(120));
+    }
+
     [Fact]
     public void The_backoff_after_a_lost_connection_doubles_up_to_30_seconds_and_a_reply_resets_it()
     {
