@@ -14,12 +14,16 @@ internal static class CompactionEndpoints
         routes.MapRead("/v1/compaction", () => Progress(node.Disk.Store)).Needs(RouteRule.Read);
         routes.MapPost("/v1/compaction", () =>
         {
+            // Read first, because a small compaction may finish before the reply is built.
+            var bytesBefore = TableBytes(node.Disk.Store.Statistics());
             node.Disk.Store.StartCompaction();
-            return Progress(node.Disk.Store);
+            return Progress(node.Disk.Store, bytesBefore);
         }).Needs(RouteRule.Change("compact"));
     }
 
-    private static IResult Progress(LsmStore store)
+    private static long TableBytes(StoreStatistics statistics) => statistics.Levels.Sum(level => level.Bytes);
+
+    private static IResult Progress(LsmStore store, long? tableBytes = null)
     {
         var statistics = store.Statistics();
         return Results.Json(new
@@ -28,7 +32,7 @@ internal static class CompactionEndpoints
             running = statistics.CompactionRemainingBytes is not null,
             abandoned = statistics.CompactionWasAbandoned,
             remaining_bytes = statistics.CompactionRemainingBytes ?? 0,
-            table_bytes = statistics.Levels.Sum(level => level.Bytes),
+            table_bytes = tableBytes ?? TableBytes(statistics),
             damage = statistics.Damage.Count,
             disk_full = statistics.DiskIsFull,
         });
