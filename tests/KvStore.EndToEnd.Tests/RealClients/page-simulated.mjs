@@ -114,6 +114,16 @@ export async function simulatedClusters(site) {
     await sees('More than 1 % of the requests failed', card('Verdict'));
     await sees('The slowest requests take more than', card('Verdict'));
   });
+
+  await step('hints that a late report first counts are announced', async () => {
+    const [earlier, lateUntil] = [trouble, beat + 2];
+    trouble = nodes => {
+      earlier(nodes);
+      Object.assign(nodes[5].report?.healing ?? {}, { delivered: 3 });
+      nodes[5].silent = beat <= lateUntil;
+    };
+    await sees('has handed over 3 hints', card('What happened'));
+  });
 }
 
 /**

@@ -10,6 +10,8 @@ const MAX_EVENTS = 8;
 
 /** The per-second rates of each node. @type {Map<string, NodeReport['requests']>} */
 const rates = new Map();
+/** The last timely report of each node, so that a late report loses no event. @type {Map<string, NodeReport>} */
+const baselines = new Map();
 /** @type {{ at: number, tone: Tone, text: string }[]} */
 const events = [];
 /** Cluster-wide traffic samples, oldest first. @type {(Traffic & { at: number })[]} */
@@ -25,8 +27,11 @@ export function record(before, now) {
     if (member.slow && member.slow !== was?.slow) note('warn', `${name} is slow: ${member.slow}.`);
     else if (was?.slow && !member.slow && member.state === 'up') note('good', `${name} is no longer slow.`);
     if (was?.owed === 0 && member.owed > 0) note('note', `Other nodes keep hints for ${member.name}.`);
-    if (was?.report && member.report?.start === was.report.start && !member.silent) compare(member, was.report, member.report);
+    const [last, next] = [baselines.get(member.id) ?? was?.report, member.silent ? null : member.report];
+    if (last && next?.start === last.start) compare(member, last, next);
     else rates.delete(member.id);
+    const baseline = next ?? last;
+    if (baseline) baselines.set(member.id, baseline);
   }
   for (const gone of before.members.filter(was => !now.members.some(member => member.id === was.id))) note('note', `${capital(gone.name)} has left the ring.`);
   if (before.ring.changing && !now.ring.changing) note('good', 'The ring change has finished.');
