@@ -14,7 +14,7 @@ internal static class CompactionEndpoints
         routes.MapRead("/v1/compaction", () => Progress(node.Disk.Store)).Needs(RouteRule.Read);
         routes.MapPost("/v1/compaction", () =>
         {
-            // Read first, because a small compaction may finish before the reply is built.
+            // The reply describes the start, even if a small compaction finishes before it is built.
             var bytesBefore = TableBytes(node.Disk.Store.Statistics());
             node.Disk.Store.StartCompaction();
             return Progress(node.Disk.Store, bytesBefore);
@@ -23,16 +23,16 @@ internal static class CompactionEndpoints
 
     private static long TableBytes(StoreStatistics statistics) => statistics.Levels.Sum(level => level.Bytes);
 
-    private static IResult Progress(LsmStore store, long? tableBytes = null)
+    private static IResult Progress(LsmStore store, long? bytesAtStart = null)
     {
         var statistics = store.Statistics();
         return Results.Json(new
         {
             schema = 1,
-            running = statistics.CompactionRemainingBytes is not null,
+            running = bytesAtStart is not null || statistics.CompactionRemainingBytes is not null,
             abandoned = statistics.CompactionWasAbandoned,
             remaining_bytes = statistics.CompactionRemainingBytes ?? 0,
-            table_bytes = tableBytes ?? TableBytes(statistics),
+            table_bytes = bytesAtStart ?? TableBytes(statistics),
             damage = statistics.Damage.Count,
             disk_full = statistics.DiskIsFull,
         });
