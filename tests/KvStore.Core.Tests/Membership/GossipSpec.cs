@@ -134,20 +134,22 @@ public sealed class GossipSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_node_suspects_nobody_for_its_own_pause_but_for_the_silence_after_it(bool hasHeardPeer)
+    public void A_local_pause_neither_causes_nor_clears_a_suspicion(bool hasHeardPeer)
     {
         var (table, effects, peer) = (Table(), new List<GossipEffect>(), new NodeId(0, 2));
-        bool IsReachableAt(int second)
-        {
-            table.OnTick(TimeSpan.FromSeconds(second), random: 1, effects);
-            return table.Reachability.IsReachable(peer);
-        }
+        void TickAt(int second) => table.OnTick(TimeSpan.FromSeconds(second), random: 1, effects);
 
         if (hasHeardPeer) Hear(table, Beat(start: 1, count: 1), effects);
-        Assert.True(IsReachableAt(1));
-        Assert.True(IsReachableAt(60));
-        Assert.False(Enumerable.Range(61, 6).Select(IsReachableAt).ToList()[^1]);
-        Assert.False(IsReachableAt(120));
+        TickAt(1);
+        Assert.True(table.Reachability.IsReachable(peer));
+        TickAt(60);
+        Assert.True(table.Reachability.IsReachable(peer));
+
+        // The peer stays silent while this node is running.
+        for (var second = 61; second <= 66; second++) TickAt(second);
+        Assert.False(table.Reachability.IsReachable(peer));
+        TickAt(120);
+        Assert.False(table.Reachability.IsReachable(peer));
     }
 
     [Fact]
