@@ -15,6 +15,13 @@ namespace KvStore.Hosting;
 public static class KvStoreHostingExtensions
 {
     /// <summary>
+    /// With Akka.NET's default, the coordinator of a removed member that resumes after a pause can record running regions as
+    /// terminated in the shared journal, and their shards then run twice. A write to distributed data needs the other members.
+    /// Remembered entities stay in the journal, because distributed data would need LMDB for them.
+    /// </summary>
+    private const string ShardStores = "state-store-mode = ddata, remember-entities-store = eventsourced";
+
+    /// <summary>
     /// Runs a node in the actor system, with the health check <c>kvstore-node</c>. The nodes find each other in the application's
     /// Akka.NET cluster. The host does not wait for that, and requests do.
     /// </summary>
@@ -63,7 +70,10 @@ public static class KvStoreHostingExtensions
         return builder;
     }
 
-    /// <summary>Like <c>WithShardRegion</c>, but each entity runs on the node that leads its events.</summary>
+    /// <summary>
+    /// Like <c>WithShardRegion</c>, but each entity runs on the node that leads its events. Unless the options say otherwise, the
+    /// coordinator's state is in distributed data, and remembered entities are in the journal.
+    /// </summary>
     /// <typeparam name="TKey">The region's key in the actor registry.</typeparam>
     /// <param name="builder">The builder, which also needs <see cref="WithKvStorePersistence"/>.</param>
     /// <param name="typeName">The name of the entity type.</param>
@@ -81,6 +91,7 @@ public static class KvStoreHostingExtensions
                 throw new ConfigurationException($"Shard region '{typeName}' needs the journal. Call WithKvStorePersistence.");
             var sharding = ClusterSharding.Get(system);
             var config = ConfigurationFactory.ParseString((options ?? new ShardOptions()).ToString())
+                .WithFallback(ShardStores)
                 .WithFallback(system.Settings.Config.GetConfig("akka.cluster.sharding"));
             var settings = ClusterShardingSettings.Create(
                 config, system.Settings.Config.GetConfig(config.GetString("coordinator-singleton")));

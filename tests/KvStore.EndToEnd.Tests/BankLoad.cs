@@ -7,7 +7,7 @@ namespace KvStore.EndToEnd;
 /// </summary>
 internal sealed class BankLoad : IAsyncDisposable
 {
-    private const int Accounts = 24;
+    private const int Accounts = 24, Nodes = 3;
 
     private readonly BankCluster _bank;
     private readonly CancellationTokenSource _end = new();
@@ -33,12 +33,17 @@ internal sealed class BankLoad : IAsyncDisposable
         var (deposits, amount) = (0L, 0L);
         for (var account = 0; account < Accounts; account++)
         {
-            var balance = await bank.Get(node, $"accounts/{account}");
             var events = (await bank.Get(node, $"accounts/{account}/deposits")).EnumerateArray().ToList();
             var (ids, sum) = (events.ConvertAll(one => one.GetProperty("id").GetString()), events.Sum(AmountOf));
             Assert.Empty(confirmed[account].Except(ids));
             Assert.Distinct(ids);
-            Assert.Equal((ids.Count, sum), (balance.GetProperty("deposits").GetInt32(), AmountOf(balance)));
+            // If an account ran twice, some node would reach its stale actor.
+            for (var via = 1; via <= Nodes; via++)
+            {
+                var balance = await bank.Get(via, $"accounts/{account}");
+                Assert.Equal(
+                    (account, via, ids.Count, sum), (account, via, balance.GetProperty("deposits").GetInt32(), AmountOf(balance)));
+            }
             (deposits, amount) = (deposits + ids.Count, amount + sum);
         }
         await Waiting.Until(
@@ -99,7 +104,7 @@ internal sealed class BankLoad : IAsyncDisposable
     private async Task<bool> TryDeposit(int account, int number, CancellationToken cancelled)
     {
         var path = $"accounts/{account}/deposits/d{number}?amount={1 + number % 97}";
-        if (await _bank.Ask(HttpMethod.Put, 1 + number % 3, path, cancelled) is null) return false;
+        if (await _bank.Ask(HttpMethod.Put, 1 + number % Nodes, path, cancelled) is null) return false;
         _confirmed[account].Enqueue($"d{number}");
         return true;
     }

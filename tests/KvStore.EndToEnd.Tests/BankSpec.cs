@@ -29,6 +29,8 @@ public sealed class BankSpec(ITestOutputHelper output)
         // Deposits need not wait for the resolver, because the frozen node may host no account yet.
         await Waiting.Until(() => Task.FromResult(bank.HasRemoved(2)), "the resolver removes the frozen node");
         await bank.Signal(2, "CONT");
+        // The resumed node still has a coordinator, and this makes it try to allocate a shard.
+        await bank.Ask(HttpMethod.Get, 2, "accounts/unused");
         await Restart(bank, 2, "frozen");
 
         bank.Network.Split([3], [1, 2]);

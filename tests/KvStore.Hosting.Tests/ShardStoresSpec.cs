@@ -1,0 +1,50 @@
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using KvStore.Persistence.Query;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace KvStore.Hosting.Tests;
+
+/// <summary>Tests where a shard region keeps its coordinator's state and its remembered entities.</summary>
+public sealed class ShardStoresSpec
+{
+    [Theory]
+    [InlineData(null, "counter-a")]
+    [InlineData(StateStoreMode.Persistence, "/system/sharding/counterCoordinator/singleton/coordinator counter-a")]
+    public async Task The_coordinator_writes_to_the_journal_only_if_the_options_say_so(StateStoreMode? mode, string expected)
+    {
+        await using var group = await Start(new ShardOptions { StateStoreMode = mode });
+        await Counter.Ask(group[0], "a", Counter.Add);
+
+        var ids = PersistenceQuery.Get(group[0].System).ReadJournalFor<KvReadJournal>(KvReadJournal.Identifier)
+            .CurrentPersistenceIds().RunWith(Sink.Seq<string>(), group[0].System.Materializer());
+        Assert.Equal(expected.Split(' '), (await group.Within(ids, "the query ends")).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_remembered_entity_starts_again_after_a_restart_of_the_cluster()
+    {
+        await using var group = await Start(new ShardOptions { RememberEntities = true });
+        await Counter.Ask(group[0], "a", Counter.Add);
+        await group.Stop();
+        await group.Start();
+
+        var region = group[0].Services.GetRequiredService<ActorRegistry>().Get<Counter>();
+        await group.Until(
+            async () => (await region.Ask<CurrentShardRegionState>(GetShardRegionState.Instance, HostGroup.Patience))
+                .Shards.Any(shard => shard.EntityIds.Contains("a")),
+            "the entity runs without a message");
+    }
+
+    private static async Task<HostGroup> Start(ShardOptions options)
+    {
+        var group = new HostGroup(1) { Application = (akka, _) => Counter.AddRegion(akka.WithKvStorePersistence(), options) };
+        await group.Start();
+        return group;
+    }
+}
