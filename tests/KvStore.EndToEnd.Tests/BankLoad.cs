@@ -41,8 +41,8 @@ internal sealed class BankLoad : IAsyncDisposable
             for (var via = 1; via <= Nodes; via++)
             {
                 var balance = await bank.Get(via, $"accounts/{account}");
-                Assert.Equal(
-                    (account, via, ids.Count, sum), (account, via, balance.GetProperty("deposits").GetInt32(), AmountOf(balance)));
+                var count = balance.GetProperty("deposits").GetInt32();
+                Assert.Equal((account, via, ids.Count, sum), (account, via, count, AmountOf(balance)));
             }
             (deposits, amount) = (deposits + ids.Count, amount + sum);
         }
