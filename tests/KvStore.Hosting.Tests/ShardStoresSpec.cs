@@ -41,6 +41,20 @@ public sealed class ShardStoresSpec
             "the entity runs without a message");
     }
 
+    [Fact]
+    public async Task A_region_with_a_role_allocates_shards_although_another_member_does_not_host_it()
+    {
+        await using var group = new HostGroup(2);
+        group.Application = (akka, host) =>
+        {
+            if (host != group[1]) return;
+            akka.AddHocon("akka.cluster.roles = [counting]", HoconAddMode.Prepend);
+            Counter.AddRegion(akka.WithKvStorePersistence(), new ShardOptions { Role = "counting" });
+        };
+        await group.Start();
+        Assert.Equal(new CounterState(1, group[1].Address), await Counter.Ask(group[1], "a", Counter.Add));
+    }
+
     private static async Task<HostGroup> Start(ShardOptions options)
     {
         var group = new HostGroup(1) { Application = (akka, _) => Counter.AddRegion(akka.WithKvStorePersistence(), options) };
