@@ -46,6 +46,9 @@ internal sealed class BankCluster : IDisposable
     public bool HasRemoved(int node) => _processes.Keys.Any(
         other => Log(other).Contains($"removing unreachable node [akka.tcp://bank@{AddressOf(node)}]", StringComparison.Ordinal));
 
+    public bool HasRunCoordinator(int node) =>
+        Log(node).Contains("started singleton actor [akka://bank/system/sharding/accountCoordinator/", StringComparison.Ordinal);
+
     public void Start(int node, params string[] options)
     {
         string[] arguments =

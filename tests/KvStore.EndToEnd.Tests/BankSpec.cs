@@ -24,20 +24,22 @@ public sealed class BankSpec(ITestOutputHelper output)
         await load.UntilAllProgress();
         await Restart(bank, 1, "killed");
 
-        await bank.Signal(2, "STOP");
+        // The coordinator has moved to the node that joined second.
+        var (frozen, cutOff) = bank.HasRunCoordinator(2) ? (2, 3) : (3, 2);
+        await bank.Signal(frozen, "STOP");
         await load.UntilAllProgress();
         // Deposits need not wait for the resolver, because the frozen node may host no account yet.
-        await Waiting.Until(() => Task.FromResult(bank.HasRemoved(2)), "the resolver removes the frozen node");
-        await bank.Signal(2, "CONT");
+        await Waiting.Until(() => Task.FromResult(bank.HasRemoved(frozen)), "the resolver removes the frozen node");
+        await bank.Signal(frozen, "CONT");
         // The resumed node still has a coordinator, and this makes it try to allocate a shard.
-        await bank.Ask(HttpMethod.Get, 2, "accounts/unused");
-        await Restart(bank, 2, "frozen");
+        await bank.Ask(HttpMethod.Get, frozen, "accounts/unused");
+        await Restart(bank, frozen, "frozen");
 
-        bank.Network.Split([3], [1, 2]);
+        bank.Network.Split([cutOff], [1, frozen]);
         await load.UntilAllProgress();
-        await Waiting.Until(() => Task.FromResult(bank.HasExited(3)), "the resolver ends the minority");
+        await Waiting.Until(() => Task.FromResult(bank.HasExited(cutOff)), "the resolver ends the minority");
         bank.Network.Heal();
-        await Restart(bank, 3, "cut off");
+        await Restart(bank, cutOff, "cut off");
 
         await load.UntilAllProgress();
         await load.Finish();
