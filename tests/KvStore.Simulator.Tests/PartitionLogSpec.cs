@@ -92,7 +92,8 @@ public sealed class PartitionLogSpec : IDisposable
         await _world.Delay(TimeSpan.FromSeconds(30));
         await _cluster.Start(2);
         await Until(
-            () => Enumerable.Range(0, 3).All(node => _cluster.Ring(node) is { IsMigrating: false, Level: ClusterVersion.V4 }));
+            () => Enumerable.Range(0, 3)
+                .All(node => _cluster.Ring(node) is { IsMigrating: false, Level: ClusterVersion.Highest }));
         _cluster.Add();
         await _cluster.CommitStaged(0, ring => ring.Members.Length == 4);
         await _cluster.Settled();

@@ -24,6 +24,11 @@ internal static class ClusterVersion
     /// </summary>
     public const int V4 = 4;
 
+    /// <summary>
+    /// Release 0.4.0. Every message and stored format that release 0.3.0 cannot read requires this cluster version.
+    /// </summary>
+    public const int V5 = 5;
+
     /// <summary>The lowest version at which this release serves requests (<see cref="VersionGate"/>).</summary>
     public const int Lowest = Objects;
 
@@ -31,7 +36,7 @@ internal static class ClusterVersion
     /// The highest version that this release supports. It rises with the first format or message that the previous release cannot
     /// handle. Code that uses such a feature must check <see cref="Ring.Level"/> first.
     /// </summary>
-    public const int Highest = V4;
+    public const int Highest = V5;
 
     /// <summary>The upper limit for all future versions.</summary>
     public const int Most = ushort.MaxValue;
