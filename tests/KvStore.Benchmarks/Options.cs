@@ -57,7 +57,7 @@ internal sealed class Options
             Console.Error.WriteLine($"{cause.Message} Nothing was run.");
             return 2;
         }
-        catch (Exception cause) when (cause is IOException or SocketException or Win32Exception)
+        catch (Exception cause) when (cause is IOException or SocketException or TimeoutException or Win32Exception)
         {
             Console.Error.WriteLine($"The run ended early: {cause.Message}");
             return 1;

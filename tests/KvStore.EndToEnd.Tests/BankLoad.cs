@@ -10,15 +10,15 @@ internal sealed class BankLoad : IAsyncDisposable
     private const int Accounts = 24, Nodes = 3;
 
     private readonly BankCluster _bank;
-    private readonly CancellationTokenSource _end = new();
+    private readonly LoadLoop _load = new(Accounts);
     private readonly ConcurrentQueue<string>[] _confirmed =
         [.. Enumerable.Range(0, Accounts).Select(_ => new ConcurrentQueue<string>())];
-    private readonly Task<List<int>[]> _timedOut;
+    private readonly List<int>[] _timedOut = [.. Enumerable.Range(0, Accounts).Select(_ => new List<int>())];
 
     public BankLoad(BankCluster bank)
     {
         _bank = bank;
-        _timedOut = Task.WhenAll(Enumerable.Range(0, Accounts).Select(KeepDepositing));
+        _load.Start(turns => KeepDepositing(turns.Client));
     }
 
     /// <summary>The deposits that have been confirmed so far, for each account.</summary>
@@ -58,8 +58,8 @@ internal sealed class BankLoad : IAsyncDisposable
     public Task UntilAllProgress(int deposits = 5)
     {
         var before = Array.ConvertAll(_confirmed, confirmed => confirmed.Count);
-        return Waiting.Until(
-            () => Task.FromResult(_confirmed.Zip(before).All(account => account.First.Count >= account.Second + deposits)),
+        return _load.Until(
+            () => _confirmed.Zip(before).All(account => account.First.Count >= account.Second + deposits),
             "every account takes deposits");
     }
 
@@ -69,8 +69,8 @@ internal sealed class BankLoad : IAsyncDisposable
     /// </summary>
     public async Task Finish()
     {
-        await _end.CancelAsync();
-        await Task.WhenAll((await _timedOut).Select(async (numbers, account) =>
+        await _load.Stop();
+        await Task.WhenAll(_timedOut.Select(async (numbers, account) =>
         {
             foreach (var number in numbers)
             {
@@ -80,25 +80,19 @@ internal sealed class BankLoad : IAsyncDisposable
         }));
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _end.CancelAsync();
-        await _timedOut;
-    }
+    public async ValueTask DisposeAsync() => await _load.Stop();
 
     private static long AmountOf(System.Text.Json.JsonElement value) => value.GetProperty("amount").GetInt64();
 
-    /// <summary>Returns the numbers of the deposits that timed out.</summary>
-    private async Task<List<int>> KeepDepositing(int account)
+    private async Task KeepDepositing(int account)
     {
-        var timedOut = new List<int>();
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        for (var number = 0; !_end.IsCancellationRequested && await pace.WaitForNextTickAsync(); number++)
+        for (var number = 0; !_load.IsStopped && await pace.WaitForNextTickAsync(); number++)
         {
             using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-            if (!await TryDeposit(account, number, timeout.Token) && timeout.IsCancellationRequested) timedOut.Add(number);
+            if (!await TryDeposit(account, number, timeout.Token) && timeout.IsCancellationRequested)
+                _timedOut[account].Add(number);
         }
-        return timedOut;
     }
 
     private async Task<bool> TryDeposit(int account, int number, CancellationToken cancelled)

@@ -14,23 +14,23 @@ public sealed class BankSpec(ITestOutputHelper output)
     [Fact]
     public async Task No_confirmed_event_is_lost_and_the_projection_is_exact_after_a_kill_a_freeze_and_a_network_partition()
     {
-        using var bank = new BankCluster(Ports, output);
+        using var bank = new BankCluster(Ports);
         await Start(bank);
         await using var load = new BankLoad(bank);
         await load.UntilAllProgress();
 
         // Node 1 is the oldest, so it runs the projection and the shard coordinator.
-        await bank.End(1, "KILL");
+        await bank[1].Kill();
         await load.UntilAllProgress();
         await Restart(bank, 1, "killed");
 
         // The coordinator has moved to the node that joined second.
         var (frozen, cutOff) = bank.HasRunCoordinator(2) ? (2, 3) : (3, 2);
-        await bank.Signal(frozen, "STOP");
+        await bank[frozen].Pause();
         await load.UntilAllProgress();
         // Deposits need not wait for the resolver, because the frozen node may host no account yet.
         await Waiting.Until(() => Task.FromResult(bank.HasRemoved(frozen)), "the resolver removes the frozen node");
-        await bank.Signal(frozen, "CONT");
+        await bank[frozen].Resume();
         // The resumed node still has a coordinator, and this makes it try to allocate a shard.
         await bank.Ask(HttpMethod.Get, frozen, "accounts/unused");
         await Restart(bank, frozen, "frozen");
@@ -54,7 +54,7 @@ public sealed class BankSpec(ITestOutputHelper output)
     {
         var backup = Directory.CreateTempSubdirectory("kv-test-bank-backup-");
         string[][] confirmed;
-        using (var bank = new BankCluster(Ports, output))
+        using (var bank = new BankCluster(Ports))
         {
             await Start(bank);
             await using var load = new BankLoad(bank);
@@ -63,7 +63,7 @@ public sealed class BankSpec(ITestOutputHelper output)
             await Succeeds(Programs.Kv("backup", backup.FullName, "--node", bank.StoreOf(2)));
             await Inspect(bank);
         }
-        using (var bank = new BankCluster(Ports, output))
+        using (var bank = new BankCluster(Ports))
         {
             await Start(bank, "--store-only=true");
             // The projection is left out, and so is computed again.
@@ -71,7 +71,7 @@ public sealed class BankSpec(ITestOutputHelper output)
             Assert.Contains("also gets an event journal", await Succeeds(Programs.Kv(restore)), StringComparison.Ordinal);
             Assert.Contains("event journal, which is kept", await Succeeds(Programs.Kv(restore)), StringComparison.Ordinal);
             Assert.Contains("cannot be merged", (await Programs.Kv([.. restore, "--replace"])).Errors, StringComparison.Ordinal);
-            await Task.WhenAll(Enumerable.Range(1, 3).Select(node => bank.End(node, "TERM")));
+            await Task.WhenAll(Enumerable.Range(1, 3).Select(node => bank[node].Stop()));
             await Start(bank);
             Say($"{await BankLoad.Verify(bank, 1, confirmed)} events restored");
         }

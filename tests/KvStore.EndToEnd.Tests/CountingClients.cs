@@ -12,10 +12,9 @@ internal sealed class CountingClients
     private const int Keys = 16;
 
     private readonly (string Key, ConcurrentBag<long> Told, ConcurrentBag<string> Errors)[] _counters;
-    private readonly Task[] _clients;
+    private readonly LoadLoop _load;
     private readonly string _bucket;
     private readonly int _port;
-    private volatile bool _isStopped;
 
     /// <summary>Starts one client per port. The nodes at these ports must stay up.</summary>
     public CountingClients(int[] ports, string bucket, string prefix)
@@ -23,7 +22,8 @@ internal sealed class CountingClients
         (_bucket, _port) = (bucket, ports[0]);
         _counters = [.. Enumerable.Range(0, Keys)
             .Select(key => ($"{prefix}-{key}", new ConcurrentBag<long>(), new ConcurrentBag<string>()))];
-        _clients = [.. ports.Select(port => Task.Run(() => Count(port)))];
+        _load = new LoadLoop(ports.Length);
+        _load.Start(turns => Count(ports[turns.Client], turns));
     }
 
     /// <summary>The errors received so far.</summary>
@@ -33,12 +33,8 @@ internal sealed class CountingClients
     public Task Go(int steps)
     {
         var before = _counters.Select(counter => counter.Told.Count).ToList();
-        return Waiting.Until(
-            async () =>
-            {
-                await Task.WhenAll(_clients.Where(client => client.IsCompleted));
-                return _counters.Zip(before).All(pair => pair.First.Told.Count >= pair.Second + steps);
-            },
+        return _load.Until(
+            () => _counters.Zip(before).All(pair => pair.First.Told.Count >= pair.Second + steps),
             $"every key of {_bucket} is counted {steps} times more");
     }
 
@@ -48,8 +44,7 @@ internal sealed class CountingClients
     /// </summary>
     public async Task<(int Steps, List<string> Errors)> StopAndCheck()
     {
-        _isStopped = true;
-        await Task.WhenAll(_clients);
+        await _load.Stop();
         await using var redis = await Connect(_port);
         foreach (var (key, told, errors) in _counters)
         {
@@ -60,10 +55,10 @@ internal sealed class CountingClients
         return (_counters.Sum(counter => counter.Told.Count), Errors);
     }
 
-    private async Task Count(int port)
+    private async Task Count(int port, LoadTurns turns)
     {
         await using var redis = await Connect(port);
-        while (!_isStopped)
+        while (await turns.NextAsync())
         {
             await Task.WhenAll(_counters.Select(async counter =>
             {
@@ -81,7 +76,8 @@ internal sealed class CountingClients
 
     private async Task<ConnectionMultiplexer> Connect(int port)
     {
-        var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},connectTimeout=60000,asyncTimeout=60000");
+        var limit = (int)Waiting.HangGuard.TotalMilliseconds;
+        var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},connectTimeout={limit},asyncTimeout={limit}");
         await redis.GetDatabase().ExecuteAsync("KV.USE", _bucket);
         return redis;
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.Loader;
 using KvStore.Client;
@@ -11,12 +12,13 @@ namespace KvStore.EndToEnd;
 /// </summary>
 internal sealed class DotnetTraffic : IDisposable
 {
-    private const int Keys = 16, Tries = 20;
+    private const int Keys = 16;
     private readonly CancellationTokenSource _end = new();
     private readonly string _name;
     private readonly Task _loop;
     private long _done;
     private long _failed;
+    private volatile bool _isDisposed;
 
     public DotnetTraffic(NodeBuild build, string[] nodes, string strongBucket)
     {
@@ -26,7 +28,12 @@ internal sealed class DotnetTraffic : IDisposable
             : new Libraries(Path.GetDirectoryName(build.Cli)!).LoadFromAssemblyPath(GetType().Assembly.Location)
                 .GetType(GetType().FullName!)!;
         var loop = type.GetMethod(nameof(Loop), BindingFlags.NonPublic | BindingFlags.Static)!;
-        Action<bool> count = isDone => Interlocked.Increment(ref isDone ? ref _done : ref _failed);
+        Action<bool> count = isDone =>
+        {
+            // The next test's cluster may use the same ports, and must not receive this traffic.
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            Interlocked.Increment(ref isDone ? ref _done : ref _failed);
+        };
         _loop = Task.Run(() => (Task)loop.Invoke(null, [nodes, strongBucket, _name, count, _end.Token])!);
     }
 
@@ -50,6 +57,7 @@ internal sealed class DotnetTraffic : IDisposable
 
     public void Dispose()
     {
+        _isDisposed = true;
         _end.Cancel();
         _end.Dispose();
     }
@@ -59,7 +67,7 @@ internal sealed class DotnetTraffic : IDisposable
     {
         var never = CancellationToken.None;
         await using var client = await KvClient.ConnectAsync(
-            nodes, new KvClientOptions { ConnectTimeout = TimeSpan.FromMinutes(1) }, never);
+            nodes, new KvClientOptions { ConnectTimeout = Waiting.HangGuard }, never);
         var strong = client.Strong(BucketName.Create(strongBucket));
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         using var again = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
@@ -81,12 +89,13 @@ internal sealed class DotnetTraffic : IDisposable
 
         async Task<T> Repaired<T>(Func<Task<T>> request, Func<T, bool> isDone)
         {
-            for (var tries = 1; ; tries++)
+            var waited = Stopwatch.StartNew();
+            while (true)
             {
                 var result = await request();
                 count(isDone(result));
                 if (isDone(result)) return result;
-                Assert.True(tries < Tries, $"a request of {prefix} failed {Tries} times");
+                Assert.True(waited.Elapsed < Waiting.HangGuard, $"a request of {prefix} keeps failing: {result}");
                 await again.WaitForNextTickAsync(never);
             }
         }

@@ -11,26 +11,13 @@ namespace KvStore.EndToEnd;
 internal sealed class DynamoDbProgram : IAsyncDisposable
 {
     private readonly string _name;
-    private readonly Process _process;
+    private readonly ChildProcess _process;
     private readonly ConcurrentQueue<string> _other = new();
     private readonly Stopwatch _running = Stopwatch.StartNew();
     private int _rounds;
 
-    public DynamoDbProgram(string name, string[] command, (string Id, string Secret) key)
-    {
-        var start = new ProcessStartInfo(command[0], command[1..])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        Isolate(start.Environment, key);
-        (_name, _process) = (name, Process.Start(start)!);
-        _process.OutputDataReceived += Record;
-        _process.ErrorDataReceived += Record;
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-    }
+    public DynamoDbProgram(string name, string[] command, (string Id, string Secret) key) =>
+        (_name, _process) = (name, new ChildProcess(command, Record, start => Isolate(start.Environment, key)));
 
     private int Rounds => Volatile.Read(ref _rounds);
 
@@ -41,32 +28,24 @@ internal sealed class DynamoDbProgram : IAsyncDisposable
     public async Task UntilItFinishes(int moreRounds)
     {
         foreach (var round in Enumerable.Range(Rounds + 1, moreRounds))
-        {
-            await Waiting.Until(
-                () => _process.HasExited
-                    ? throw new InvalidOperationException($"{_name} has exited")
-                    : Task.FromResult(Rounds >= round),
-                $"{_name} finishes round {round}");
-        }
+            await _process.Until(() => Task.FromResult(Rounds >= round), $"{_name} finishes round {round}");
     }
 
     /// <summary>Ends the rounds, and waits for the program's last checks.</summary>
     public async Task Verify()
     {
-        _process.StandardInput.Close();
-        await Waiting.Until(() => Task.FromResult(_process.HasExited), $"{_name} exits");
+        var exitCode = await _process.Close();
         _running.Stop();
-        Assert.True(_process.ExitCode == 0, $"{_name} has failed");
+        Assert.True(exitCode == 0, $"{_name} has failed");
     }
 
     public override string ToString() =>
         string.Join("\n  ", _other.Take(40).Prepend($"{_name}: {Rounds} rounds in {_running.Elapsed.TotalSeconds:F0} s"));
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        _process.Kill(entireProcessTree: true);
-        await _process.WaitForExitAsync();
         _process.Dispose();
+        return ValueTask.CompletedTask;
     }
 
     /// <summary>Keeps the SDKs from the developer's credentials, from proxies and from the instance metadata service.</summary>
@@ -82,10 +61,9 @@ internal sealed class DynamoDbProgram : IAsyncDisposable
             name.StartsWith("AWS_", StringComparison.Ordinal) || name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase);
     }
 
-    private void Record(object sender, DataReceivedEventArgs line)
+    private void Record(string line)
     {
-        if (string.IsNullOrWhiteSpace(line.Data)) return;
-        if (line.Data.StartsWith("round ", StringComparison.Ordinal)) Interlocked.Increment(ref _rounds);
-        else _other.Enqueue(line.Data);
+        if (line.StartsWith("round ", StringComparison.Ordinal)) Interlocked.Increment(ref _rounds);
+        else _other.Enqueue(line);
     }
 }

@@ -11,8 +11,8 @@ namespace KvStore.EndToEnd;
 internal sealed class JobQueue : IAsyncDisposable
 {
     private readonly QueueLibrary _library;
-    private readonly List<Process> _workers;
-    private readonly Process _producer;
+    private readonly List<ChildProcess> _workers;
+    private readonly ChildProcess _producer;
     private readonly Lock _lock = new();
     private readonly List<string> _added = [], _ran = [], _finished = [], _other = [];
     private readonly Stopwatch _clock = Stopwatch.StartNew();
@@ -52,12 +52,9 @@ internal sealed class JobQueue : IAsyncDisposable
     /// <summary>Stops the producer, and checks every job that the library has accepted.</summary>
     public async Task Verify()
     {
-        _producer.StandardInput.Close();
-        await Waiting.Until(() => Task.FromResult(_producer.HasExited), $"the {_library.Name} producer exits");
-        await _producer.WaitForExitAsync();
-        Assert.True(_producer.ExitCode == 0, $"the {_library.Name} producer has failed");
+        Assert.True(await _producer.Close() == 0, $"the {_library.Name} producer has failed");
         Assert.False(_workers.Exists(worker => worker.HasExited), $"a {_library.Name} worker has exited");
-        await StopAll();
+        StopAll();
         Assert.Empty(_added.Except(_ran));
         Assert.Empty(_added.Except(_finished));
         if (!_library.MayRepeat) Assert.Distinct(_ran);
@@ -75,43 +72,25 @@ internal sealed class JobQueue : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        await StopAll();
-        foreach (var process in _workers.Append(_producer)) process.Dispose();
+        StopAll();
+        return ValueTask.CompletedTask;
     }
 
     /// <summary>Kills the processes, and reads the rest of their output.</summary>
-    private async Task StopAll()
+    private void StopAll()
     {
-        foreach (var process in _workers.Append(_producer))
-        {
-            process.Kill(entireProcessTree: true);
-            await process.WaitForExitAsync();
-        }
+        foreach (var process in _workers.Append(_producer)) process.Dispose();
     }
 
-    private Process Start(string role, int port, string name)
-    {
-        var process = Process.Start(new ProcessStartInfo(_library.Command[0], [.. _library.Command[1..], role, $"{port}", name])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        process.OutputDataReceived += Record;
-        process.ErrorDataReceived += Record;
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        return process;
-    }
+    private ChildProcess Start(string role, int port, string name) => new([.. _library.Command, role, $"{port}", name], Record);
 
-    private void Record(object sender, DataReceivedEventArgs line)
+    private void Record(string line)
     {
-        if (string.IsNullOrWhiteSpace(line.Data)) return;
         lock (_lock)
         {
-            switch (line.Data.Split(' '))
+            switch (line.Split(' '))
             {
                 case ["added", var job]:
                     _added.Add(job);
@@ -126,7 +105,7 @@ internal sealed class JobQueue : IAsyncDisposable
                     _finished.Add(job);
                     break;
                 default:
-                    _other.Add(line.Data);
+                    _other.Add(line);
                     break;
             }
         }

@@ -1,31 +1,23 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 
 namespace KvStore.EndToEnd;
 
 /// <summary>Processes that contend for the same locks, and their output. Used by one test.</summary>
 internal sealed class LockContenders : IAsyncDisposable
 {
-    private readonly List<Process> _processes = [];
+    private readonly List<ChildProcess> _processes;
     private readonly ConcurrentQueue<string[]> _said = new();
     private readonly ConcurrentQueue<string> _errors = new();
 
     /// <summary>Starts one process per port.</summary>
     public LockContenders(IEnumerable<int> ports, string[] modes)
     {
-        foreach (var port in ports)
+        _processes = [.. ports.Select(port => new ChildProcess(["dotnet", Programs.LockContender, $"{port}", .. modes], Record))];
+
+        void Record(string line)
         {
-            var process = Process.Start(new ProcessStartInfo("dotnet", [Programs.LockContender, $"{port}", .. modes])
-            {
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            })!;
-            _processes.Add(process);
-            process.OutputDataReceived += (_, line) => _said.Enqueue(line.Data?.Split(' ') ?? []);
-            process.ErrorDataReceived += (_, line) => _errors.Enqueue(line.Data ?? "");
-            process.BeginOutputReadLine();
-            process.BeginErrorReadLine();
+            if (line.Split(' ') is var words && modes.Contains(words[0])) _said.Enqueue(words);
+            else _errors.Enqueue(line);
         }
     }
 
@@ -47,14 +39,10 @@ internal sealed class LockContenders : IAsyncDisposable
         $"'{mode} {word}' is said {times} times");
 
     /// <summary>Kills the processes. Their output remains available.</summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        foreach (var process in _processes)
-        {
-            process.Kill();
-            await process.WaitForExitAsync();
-            process.Dispose();
-        }
+        foreach (var process in _processes) process.Dispose();
+        return ValueTask.CompletedTask;
     }
 
     private IEnumerable<string[]> Lines(string mode, string word) =>

@@ -96,7 +96,7 @@ public sealed class NetworkPartitionSpec
         }
     }
 
-    private static string Siblings(Reply reply) =>
+    private static string Siblings(RedisReply reply) =>
         reply.Error is null
             ? string.Join(' ', reply["siblings"].Items.Select(sibling => sibling.Text).Order())
             : reply.ToString();

@@ -59,7 +59,7 @@ public sealed class RealDataSpec(ITestOutputHelper output) : IAsyncLifetime
     private async Task Load(IReadOnlyList<(string Key, string Value)> records, int through)
     {
         var commands = string.Concat(
-            records.Select(record => Encoding.Latin1.GetString(RespClient.Encode("SET", record.Key, record.Value))));
+            records.Select(record => Encoding.Latin1.GetString(RespConnection.Encode("SET", record.Key, record.Value))));
         var pipe = await Programs.Run("redis-cli", ["-p", $"{_cluster.RespPort(through)}", "--pipe"], commands, Encoding.Latin1);
         Assert.EndsWith($"errors: 0, replies: {records.Count}", pipe.Output, StringComparison.Ordinal);
         output.WriteLine($"{records.Count} records, {records.Sum(record => (long)record.Value.Length)} bytes, largest "

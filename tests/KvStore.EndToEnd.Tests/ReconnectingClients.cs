@@ -8,15 +8,17 @@ namespace KvStore.EndToEnd;
 /// </summary>
 internal sealed class ReconnectingClients : IAsyncDisposable
 {
-    private readonly Task[] _clients;
-    private volatile bool _isStopped;
+    private readonly LoadLoop _load;
     private long _completed;
 
     /// <param name="ports">The Redis ports of the nodes.</param>
     /// <param name="count">The number of clients.</param>
     /// <param name="step">Receives the connection and the client's number. Returns whether all its commands succeeded.</param>
-    public ReconnectingClients(int[] ports, int count, Func<RespClient, int, Task<bool>> step) =>
-        _clients = [.. Enumerable.Range(0, count).Select(client => Task.Run(() => Run(ports, client, step)))];
+    public ReconnectingClients(int[] ports, int count, Func<RespClient, int, Task<bool>> step)
+    {
+        _load = new LoadLoop(count);
+        _load.Start(turns => Run(ports, turns.Client, step));
+    }
 
     public long Completed => Interlocked.Read(ref _completed);
 
@@ -24,27 +26,17 @@ internal sealed class ReconnectingClients : IAsyncDisposable
     public Task Go(int steps)
     {
         var target = Completed + steps;
-        return Waiting.Until(
-            async () =>
-            {
-                await Task.WhenAll(_clients.Where(client => client.IsCompleted));
-                return Completed >= target;
-            },
-            $"{steps} more steps have succeeded");
+        return _load.Until(() => Completed >= target, $"{steps} more steps have succeeded");
     }
 
     /// <summary>Stops the clients, and throws the failed assertion of a step, if any.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        _isStopped = true;
-        await Task.WhenAll(_clients);
-    }
+    public async ValueTask DisposeAsync() => await _load.Stop();
 
     private async Task Run(int[] ports, int client, Func<RespClient, int, Task<bool>> step)
     {
         // Limits the rate of attempts at a node that refuses at once.
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (!_isStopped)
+        while (!_load.IsStopped)
         {
             await RunAt(ports[client % ports.Length], maxSteps: long.MaxValue);
             await RunAt(ports[(client + 1) % ports.Length], maxSteps: 1);
@@ -55,7 +47,7 @@ internal sealed class ReconnectingClients : IAsyncDisposable
             try
             {
                 using var connection = await RespClient.Connect(port);
-                for (long steps = 0; steps < maxSteps && !_isStopped; steps++)
+                for (long steps = 0; steps < maxSteps && !_load.IsStopped; steps++)
                 {
                     if (await step(connection, client)) Interlocked.Increment(ref _completed);
                     else await pace.WaitForNextTickAsync();

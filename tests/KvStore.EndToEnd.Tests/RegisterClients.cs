@@ -15,25 +15,20 @@ internal sealed class RegisterClients : IDisposable
     private readonly IReadOnlyList<int> _ports;
     private readonly string _bucket;
     private readonly int _keys;
-    private readonly CancellationTokenSource _end = new();
+    private readonly LoadLoop _load;
     private readonly ConcurrentQueue<(int Key, RegisterCall Call)> _history = new();
     private readonly ConcurrentQueue<(int Key, long Begun, long Ended, ulong Version)> _mismatches = new();
     private readonly ConcurrentDictionary<(int Key, ulong Version), long> _values = new();
-    private readonly List<Task> _loops = [];
     private long _done;
 
     private RegisterClients(IReadOnlyList<int> ports, string bucket, int keys) =>
-        (_ports, _bucket, _keys) = (ports, bucket, keys);
+        (_ports, _bucket, _keys, _load) = (ports, bucket, keys, new LoadLoop(ports.Count));
 
     /// <param name="ports">The Redis ports. One client starts at each.</param>
     public static RegisterClients Start(IReadOnlyList<int> ports, string bucket, int keys)
     {
         var clients = new RegisterClients(ports, bucket, keys);
-        for (var client = 0; client < ports.Count; client++)
-        {
-            var number = client;
-            clients._loops.Add(Task.Run(() => clients.Loop(number)));
-        }
+        clients._load.Start(turns => clients.Loop(turns.Client));
         return clients;
     }
 
@@ -41,16 +36,13 @@ internal sealed class RegisterClients : IDisposable
     public Task Go(int swaps)
     {
         var goal = Interlocked.Read(ref _done) + swaps;
-        return Waiting.Until(
-            () => Task.FromResult(Interlocked.Read(ref _done) >= goal || _loops.Exists(loop => loop.IsFaulted)),
-            $"{goal} compare-and-sets");
+        return _load.Until(() => Interlocked.Read(ref _done) >= goal, $"{goal} compare-and-sets");
     }
 
     /// <summary>Stops the clients, and returns the history of each key.</summary>
     public async Task<IReadOnlyList<IReadOnlyList<RegisterCall>>> Stop()
     {
-        await _end.CancelAsync();
-        await Task.WhenAll(_loops);
+        await _load.Stop();
         // A mismatch returns a version, so it counts as a read if that version's value is known.
         foreach (var (key, begun, ended, version) in _mismatches)
         {
@@ -62,11 +54,7 @@ internal sealed class RegisterClients : IDisposable
         return [.. Enumerable.Range(0, _keys).Select(key => (IReadOnlyList<RegisterCall>)[.. calls[key]])];
     }
 
-    public void Dispose()
-    {
-        _end.Cancel();
-        _end.Dispose();
-    }
+    public void Dispose() => _ = _load.Stop();
 
     private async Task Loop(int number)
     {
@@ -76,7 +64,7 @@ internal sealed class RegisterClients : IDisposable
         long values = 0;
         RespClient? connection = null;
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (!_end.IsCancellationRequested && await pace.WaitForNextTickAsync())
+        while (!_load.IsStopped && await pace.WaitForNextTickAsync())
         {
             var key = random.Next(_keys);
             try
@@ -151,5 +139,5 @@ internal sealed class RegisterClients : IDisposable
         Assert.Equal(value, _values.GetOrAdd((key, version), value));
     }
 
-    private static ulong VersionIn(Reply answer) => ulong.Parse(answer["version"].Text!, CultureInfo.InvariantCulture);
+    private static ulong VersionIn(RedisReply answer) => ulong.Parse(answer["version"].Text!, CultureInfo.InvariantCulture);
 }

@@ -112,7 +112,7 @@ public sealed class StrongTransactionsSpec(ITestOutputHelper output) : IAsyncLif
 
     private static string[] AccountsOf(int tag) => [.. Enumerable.Range(0, Accounts).Select(account => $"{{{tag}}}a{account}")];
 
-    private static void AssertSum(Reply balances) =>
+    private static void AssertSum(RedisReply balances) =>
         Assert.Equal(Accounts * Balance, balances.Items.Sum(balance => int.Parse(balance.Text!)));
 
     private static async Task<IEnumerable<string>> ListOf(RespClient redis, string key)

@@ -13,19 +13,16 @@ namespace KvStore.EndToEnd;
 /// </summary>
 internal sealed class Traffic : IDisposable
 {
-    private const int Tries = 500;
     private readonly IReadOnlyList<int> _ports;
     private readonly int _clients;
     private readonly string _prefix;
     private readonly long[] _tried;
     private readonly long[] _acknowledged;
-    private readonly TimeSpan _interval;
-    private readonly CancellationTokenSource _end = new();
+    private readonly LoadLoop _load;
     private readonly ConcurrentDictionary<string, long> _failures = new();
     private readonly ConcurrentQueue<string> _violations = new();
     private string? _lastFailure;
     private volatile bool _isDisposed;
-    private readonly List<Task> _loops = [];
     private long _operations;
     private long _slowest;
     private long _stop;
@@ -35,7 +32,7 @@ internal sealed class Traffic : IDisposable
     {
         (_ports, _clients, _prefix) = (ports, clients, prefix);
         (_tried, _acknowledged) = (new long[keys], new long[keys]);
-        _interval = TimeSpan.FromSeconds((double)clients / rate);
+        _load = new LoadLoop(clients) { Rate = rate };
     }
 
     /// <summary>The number of successful operations.</summary>
@@ -58,11 +55,7 @@ internal sealed class Traffic : IDisposable
     public static Traffic Start(IReadOnlyList<int> ports, int rate, int keys, int clients = 16, string prefix = "traffic")
     {
         var traffic = new Traffic(ports, rate, keys, clients, prefix);
-        for (var client = 0; client < clients; client++)
-        {
-            var number = client;
-            traffic._loops.Add(Task.Run(() => traffic.Loop(number)));
-        }
+        traffic._load.Start(traffic.Loop);
         return traffic;
     }
 
@@ -70,15 +63,13 @@ internal sealed class Traffic : IDisposable
     public Task Goes(long operations)
     {
         var goal = Operations + operations;
-        return Waiting.Until(
-            () => Task.FromResult(Operations >= goal || _loops.Exists(loop => loop.IsFaulted)), $"{goal} operations");
+        return _load.Until(() => Operations >= goal, $"{goal} operations");
     }
 
     /// <summary>Stops the clients, and reads every key once more through one node.</summary>
     public async Task Stop(int port)
     {
-        await _end.CancelAsync();
-        await Task.WhenAll(_loops);
+        await _load.Stop();
         using var connection = await RespClient.Connect(port);
         var answers = await connection.AskAll(
             [.. Enumerable.Range(0, _tried.Length).Select(key => (string[])["GET", KeyOf(key)])]);
@@ -99,20 +90,16 @@ internal sealed class Traffic : IDisposable
     public void Dispose()
     {
         _isDisposed = true;
-        _end.Cancel();
-        _end.Dispose();
+        _ = _load.Stop();
     }
 
-    private async Task Loop(int number)
+    private async Task Loop(LoadTurns turns)
     {
+        var number = turns.Client;
         var random = new Random(number);
         using var api = new Api(this, number);
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        var begun = Stopwatch.GetTimestamp();
-        for (long i = 0; !_end.IsCancellationRequested; i++)
+        while (await turns.NextAsync())
         {
-            var due = _interval * (i + (double)number / _clients);
-            while (Stopwatch.GetElapsedTime(begun) < due) await pace.WaitForNextTickAsync();
             var asked = Stopwatch.GetTimestamp();
             if (random.Next(2) == 0) await Read(api, random.Next(_tried.Length));
             else await Write(api, number + _clients * random.Next((_tried.Length - number + _clients - 1) / _clients));
@@ -134,7 +121,7 @@ internal sealed class Traffic : IDisposable
         Check(key, answer, acknowledged, Interlocked.Read(ref _tried[key]));
     }
 
-    private void Check(int key, Reply answer, long least, long most)
+    private void Check(int key, RedisReply answer, long least, long most)
     {
         var found = answer.Text is null ? 0
             : long.TryParse(answer.Text, CultureInfo.InvariantCulture, out var number) ? number
@@ -171,9 +158,9 @@ internal sealed class Traffic : IDisposable
         private RespClient? _connection;
 
         /// <summary>Retries a command until it succeeds, and returns the reply.</summary>
-        public async Task<Reply> Ask(params string[] command)
+        public async Task<RedisReply> Ask(params string[] command)
         {
-            for (var tries = 0; tries < Tries; tries++)
+            for (var waited = Stopwatch.StartNew(); waited.Elapsed < Waiting.HangGuard;)
             {
                 // The next test's cluster may use the same ports, and must not receive this traffic.
                 ObjectDisposedException.ThrowIf(traffic._isDisposed, traffic);
@@ -192,7 +179,7 @@ internal sealed class Traffic : IDisposable
                 }
                 await _again.WaitForNextTickAsync();
             }
-            throw new InvalidOperationException($"{string.Join(' ', command)} failed {Tries} times: {traffic.Report()}");
+            throw new TimeoutException($"{string.Join(' ', command)} keeps failing: {traffic.Report()}");
         }
 
         public void Dispose()

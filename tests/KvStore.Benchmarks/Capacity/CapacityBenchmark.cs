@@ -74,7 +74,7 @@ internal static class CapacityBenchmark
 
     private static void Soak(CapacityPlan plan, string directory)
     {
-        using var cluster = new CapacityCluster(plan, directory);
+        using var cluster = new CapacityProbe(plan, directory);
         SessionWriter.Write(cluster.Endpoints, plan.Keys, index => index);
         var load = new SessionLoad(cluster.Endpoints, plan.Keys) { ExpirySeconds = SoakExpirySeconds };
         Report.Row("minute", "ops/s", "p99, ms", "failed", "resident memory of a node, MiB", "tables of a node, MiB");

@@ -27,32 +27,25 @@ internal sealed class SessionLoad(IReadOnlyList<IPEndPoint> endpoints, int keys)
     /// <param name="rate">Operations per second, timed from when each was due; 0 for no limit.</param>
     public Result RunUntil(Func<bool> isOver, double rate)
     {
-        var clock = Stopwatch.StartNew();
-        var slowest = new ConcurrentDictionary<int, int>();
-        var loops = Threads.Run(Connections, number => Loop(number, clock, isOver, rate, slowest));
-        var all = new LatencyHistogram();
-        foreach (var loop in loops) all.Add(loop.Latencies);
-        return new Result(
-            all.Count / clock.Elapsed.TotalSeconds, all.Percentile(0.99) / 1e6, loops.Sum(loop => loop.Errors),
-            [.. slowest.OrderBy(second => second.Key).Select(second => second.Value)]);
-    }
-
-    private (LatencyHistogram Latencies, long Errors) Loop(
-        int number, Stopwatch clock, Func<bool> isOver, double rate, ConcurrentDictionary<int, int> slowest)
-    {
-        using var connection = new RespConnection(endpoints[number % endpoints.Count]);
-        var (latencies, errors, random) = (new LatencyHistogram(), 0L, new Random());
-        var chooser = new KeyChooser(keys, isZipfian: true, _zeta, (ulong)random.NextInt64());
-        for (long sent = number; !isOver(); sent += Connections)
+        var load = new LoadLoop(Connections) { Rate = rate };
+        var (all, errors, slowest) = (new LatencyHistogram(), 0L, new ConcurrentDictionary<int, int>());
+        load.Run(turns =>
         {
-            var due = rate == 0 ? clock.Elapsed.TotalSeconds : sent / rate;
-            Faults.Posix.SleepUntil(clock, due);
-            if (!Send(connection, Sessions.Key(chooser.Next()), random)) errors++;
-            else latencies.Add((long)(1e9 * (clock.Elapsed.TotalSeconds - due)));
-            var milliseconds = (int)(1000 * (clock.Elapsed.TotalSeconds - due));
-            if (milliseconds > slowest.GetValueOrDefault((int)due)) slowest[(int)due] = milliseconds;
-        }
-        return (latencies, errors);
+            using var connection = new RespConnection(endpoints[turns.Client % endpoints.Count]);
+            var (latencies, random) = (new LatencyHistogram(), new Random());
+            var chooser = new KeyChooser(keys, isZipfian: true, _zeta, (ulong)random.NextInt64());
+            while (!isOver() && turns.Next())
+            {
+                if (Send(connection, Sessions.Key(chooser.Next()), random)) latencies.Add(turns.LatencyNanoseconds);
+                else Interlocked.Increment(ref errors);
+                var (second, milliseconds) = ((int)turns.Due, (int)(turns.LatencyNanoseconds / 1_000_000));
+                if (milliseconds > slowest.GetValueOrDefault(second)) slowest[second] = milliseconds;
+            }
+            lock (all) all.Add(latencies);
+        });
+        return new Result(
+            all.Count / load.Clock.Elapsed.TotalSeconds, all.Percentile(0.99) / 1e6, errors,
+            [.. slowest.OrderBy(second => second.Key).Select(second => second.Value)]);
     }
 
     /// <summary>Returns whether the operation succeeded. Every key has been written, so a GET must find it.</summary>

@@ -1,7 +1,4 @@
-using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
-using System.Text;
 
 namespace KvStore.Benchmarks.Capacity;
 
@@ -14,37 +11,33 @@ internal static class SessionWriter
     /// <param name="keyOf">Returns the key's number for each index below <paramref name="count"/>.</param>
     public static long Write(IReadOnlyList<IPEndPoint> endpoints, int count, Func<int, long> keyOf)
     {
-        var connections = ConnectionsPerNode * endpoints.Count;
-        return Threads.Run(connections, number =>
+        var (connections, bytes) = (ConnectionsPerNode * endpoints.Count, 0L);
+        new LoadLoop(connections).Run(turns =>
         {
-            using var client = new TcpClient { NoDelay = true };
-            client.Connect(endpoints[number % endpoints.Count]);
-            using var replies = new StreamReader(client.GetStream(), Encoding.ASCII);
-            var (random, bytes) = (new Random(), 0L);
-            foreach (var indexes in Enumerable.Range(0, count).Where(index => index % connections == number).Chunk(Depth))
+            using var connection = new RespConnection(endpoints[turns.Client % endpoints.Count]);
+            var random = new Random();
+            foreach (var indexes in Enumerable.Range(0, count).Where(index => index % connections == turns.Client).Chunk(Depth))
             {
                 var sessions = indexes.Select(index => (Key: Sessions.Key(keyOf(index)), Value: Sessions.Value(random))).ToList();
-                bytes += sessions.Sum(session => session.Key.Length + session.Value.Length);
-                Send(client.GetStream(), replies, sessions);
+                Interlocked.Add(ref bytes, sessions.Sum(session => session.Key.Length + session.Value.Length));
+                Send(connection, sessions);
             }
-            return bytes;
-        }).Sum();
+        });
+        return bytes;
     }
 
     /// <summary>Repeats the writes that fail, as an import would: a node refuses writes while compaction is behind.</summary>
-    private static void Send(Stream output, StreamReader replies, List<(string Key, string Value)> sessions)
+    private static void Send(RespConnection connection, List<(string Key, string Value)> sessions)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var (text, failed, error) = (new StringBuilder(), new List<(string, string)>(), "");
-            foreach (var (key, value) in sessions)
-                text.Append(
-                    CultureInfo.InvariantCulture, $"*3\r\n$3\r\nSET\r\n${key.Length}\r\n{key}\r\n${value.Length}\r\n{value}\r\n");
-            output.Write(Encoding.ASCII.GetBytes(text.ToString()));
+            var (failed, error) = (new List<(string, string)>(), "");
+            foreach (var (key, value) in sessions) connection.Write("SET", key, value);
+            connection.Flush();
             foreach (var session in sessions)
             {
-                if (replies.ReadLine() is var reply && reply == "+OK") continue;
-                error = reply ?? throw new IOException("A node closed a connection.");
+                if (RespAnswer.Of(connection.Read()).Error is not { } refusal) continue;
+                error = refusal;
                 failed.Add(session);
             }
             if (failed.Count == 0) return;

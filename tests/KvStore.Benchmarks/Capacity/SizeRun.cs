@@ -49,7 +49,7 @@ internal sealed class SizeRun(int keys)
     /// <param name="withOperations">Whether to measure repeated backups and the join, which take long with much data.</param>
     public static SizeRun Measure(CapacityPlan plan, string directory, int keys, bool withOperations)
     {
-        using var cluster = new CapacityCluster(plan, directory);
+        using var cluster = new CapacityProbe(plan, directory);
         var (run, load) = (new SizeRun(keys), new SessionLoad(cluster.Endpoints, keys));
         run.Fill(cluster);
         if (withOperations && Has("backups")) run.MeasureBackups(cluster);
@@ -64,7 +64,7 @@ internal sealed class SizeRun(int keys)
         bool Has(string part) => plan.Parts.Contains(part);
     }
 
-    private void Fill(CapacityCluster cluster)
+    private void Fill(CapacityProbe cluster)
     {
         Progress("writing");
         var raw = SessionWriter.Write(cluster.Endpoints, keys, index => index);
@@ -74,7 +74,7 @@ internal sealed class SizeRun(int keys)
         TableRatio = cluster.TableSize * (1 << 20) / (cluster.Endpoints.Count * raw);
     }
 
-    private void MeasureBackups(CapacityCluster cluster)
+    private void MeasureBackups(CapacityProbe cluster)
     {
         Progress($"making {Backups} backups");
         List<double> copied = [_firstBackup];
@@ -87,7 +87,7 @@ internal sealed class SizeRun(int keys)
         Progress($"the backups copied, in MiB: {string.Join(' ', copied.Select(size => $"{size:F0}"))}");
     }
 
-    private void MeasureScans(CapacityCluster cluster)
+    private void MeasureScans(CapacityProbe cluster)
     {
         Progress("listing keys and comparing replicas");
         var (cursor, pages) = ("0", new double[ScanPages]);
@@ -98,7 +98,7 @@ internal sealed class SizeRun(int keys)
         RepairSeconds = cluster.Repair();
     }
 
-    private void MeasureRate(CapacityCluster cluster, SessionLoad load, int seconds)
+    private void MeasureRate(CapacityProbe cluster, SessionLoad load, int seconds)
     {
         Progress("measuring the rate");
         using var uncached = new PageCache(cluster.Tables);
@@ -106,7 +106,7 @@ internal sealed class SizeRun(int keys)
         Rate = Count(load.Run(seconds)).Rate;
     }
 
-    private void MeasureRestart(CapacityCluster cluster)
+    private void MeasureRestart(CapacityProbe cluster)
     {
         Progress("killing a node");
         PeakMemory = cluster.PeakMemory;
@@ -118,21 +118,24 @@ internal sealed class SizeRun(int keys)
         Progress($"DBSIZE returned {count}");
     }
 
-    private void MeasureJoin(CapacityCluster cluster, SessionLoad load, int seconds)
+    private void MeasureJoin(CapacityProbe cluster, SessionLoad load, int seconds)
     {
         Progress("adding a node during a backup");
         var alone = Count(load.Run(seconds, Rate / 2));
         cluster.Kv("join");
         cluster.Kv("plan");
-        var work = Task.WhenAll(Threads.Start(cluster.Backup), Threads.Start(() => cluster.Kv("commit", "--wait").Seconds));
+        var work = Task.WhenAll(OnThread(cluster.Backup), OnThread(() => cluster.Kv("commit", "--wait").Seconds));
         var disturbed = Count(load.RunUntil(() => work.IsCompleted, Rate / 2));
         (P99, JoinSeconds) = ((alone.P99, disturbed.P99), work.GetAwaiter().GetResult()[1]);
         Progress($"the slowest request of each second before, in ms: {string.Join(' ', alone.Slowest)}");
         Progress($"and during the join: {string.Join(' ', disturbed.Slowest)}");
         RateAfterJoin = Count(load.Run(seconds)).Rate;
+
+        static Task<double> OnThread(Func<double> blocking) =>
+            Task.Factory.StartNew(blocking, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    private void MeasureFlush(CapacityCluster cluster)
+    private void MeasureFlush(CapacityProbe cluster)
     {
         Progress("flushing");
         var before = cluster.TableSize;

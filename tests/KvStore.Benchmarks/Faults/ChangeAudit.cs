@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Faults;
 
@@ -47,7 +46,7 @@ internal readonly record struct ChangeAudit(long Lost = 0, long Doubled = 0, lon
         : string.Join(", ", new[] { (Lost, "lost"), (Doubled, "doubled"), (Repeated, "repeated"), (Unreadable, "unreadable") }
             .Where(part => part.Item1 > 0).Select(part => $"{part.Item1} {part.Item2}"));
 
-    private static ChangeAudit OfKey(Request[] writes, Answer stored)
+    private static ChangeAudit OfKey(Request[] writes, RespAnswer stored)
     {
         if (stored.Error is not null) return new ChangeAudit(Unreadable: 1);
         var (value, acknowledged) = (Request.NumberIn(stored), writes.Where(write => write.Error is null).ToArray());

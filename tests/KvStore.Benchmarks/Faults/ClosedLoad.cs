@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Faults;
 
@@ -13,11 +12,11 @@ internal static class ClosedLoad
     /// <summary>Runs the mix of commands at full speed, and counts the outcomes.</summary>
     public static (long Succeeded, long Failed) Run(IReadOnlyList<IPEndPoint> endpoints, int seconds)
     {
-        var (succeeded, failed, clock) = (0L, 0L, Stopwatch.StartNew());
-        OnEachConnection(endpoints, (index, plain, strong) =>
+        var (succeeded, failed) = (0L, 0L);
+        OnEachConnection(new LoadLoop(Connections) { Seconds = seconds }, endpoints, (turns, plain, strong) =>
         {
-            var random = new Random(index);
-            for (var number = index; clock.Elapsed.TotalSeconds < seconds; number++)
+            var random = new Random(turns.Client);
+            for (var number = turns.Client; turns.Next(); number++)
             {
                 var request = Request.Choose(number, "full", random);
                 request.Send(request.IsStrong ? strong : plain);
@@ -58,17 +57,17 @@ internal static class ClosedLoad
     /// </summary>
     public static void ForEach(
         IReadOnlyList<IPEndPoint> endpoints, int count, Action<int, RespConnection, RespConnection> action) =>
-        OnEachConnection(endpoints, (first, plain, strong) =>
+        OnEachConnection(new LoadLoop(Connections), endpoints, (turns, plain, strong) =>
         {
-            for (var index = first; index < count; index += Connections) action(index, plain, strong);
+            while (turns.Next() && turns.Operation < count) action((int)turns.Operation, plain, strong);
         });
 
-    private static void OnEachConnection(IReadOnlyList<IPEndPoint> endpoints, Action<int, RespConnection, RespConnection> loop) =>
-        Task.WhenAll(Enumerable.Range(0, Connections).Select(index => ClusterRun.OnThread(() =>
+    private static void OnEachConnection(
+        LoadLoop load, IReadOnlyList<IPEndPoint> endpoints, Action<LoadTurns, RespConnection, RespConnection> client) =>
+        load.Run(turns =>
         {
-            using var plain = Request.Connect(endpoints[index % endpoints.Count], isStrong: false);
-            using var strong = Request.Connect(endpoints[index % endpoints.Count], isStrong: true);
-            loop(index, plain, strong);
-            return Task.FromResult(index);
-        }))).GetAwaiter().GetResult();
+            using var plain = Request.Connect(endpoints[turns.Client % endpoints.Count], isStrong: false);
+            using var strong = Request.Connect(endpoints[turns.Client % endpoints.Count], isStrong: true);
+            client(turns, plain, strong);
+        });
 }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Faults;
 
@@ -56,7 +55,7 @@ internal sealed class ConnectionPool : IDisposable
             {
                 request.Send(connection ??= Request.Connect(_endpoint, _isStrong));
             }
-            catch (Exception cause) when (cause is IOException or SocketException)
+            catch (Exception cause) when (cause is IOException or SocketException or TimeoutException)
             {
                 request.Error = $"disconnected: {cause.Message}";
                 connection?.Dispose();

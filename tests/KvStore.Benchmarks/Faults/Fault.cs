@@ -3,7 +3,7 @@ using System.Net;
 namespace KvStore.Benchmarks.Faults;
 
 /// <summary>What a fault acts on.</summary>
-internal sealed record FaultSite(BenchNode Victim, IReadOnlyList<BenchNode> Healthy, PacketFilter? Filter);
+internal sealed record FaultSite(RealNode Victim, IReadOnlyList<RealNode> Healthy, PacketFilter? Filter);
 
 /// <summary>The way in which a fault is injected.</summary>
 internal enum Injection
@@ -53,11 +53,12 @@ internal sealed record Fault(string Name, string Title, Injection Injection, str
     private static Fault Disk(string name, string title, DiskFault fault, string unit, int syncMilliseconds = 0) =>
         new(name, title, Injection.Disk, unit, site =>
         {
-            FaultShim.Set(site.Victim.ControlFile, fault, syncMilliseconds);
+            var controlFile = FaultShim.ControlFileOf(site.Victim);
+            FaultShim.Set(controlFile, fault, syncMilliseconds);
             return () =>
             {
-                var hits = FaultShim.Hits(site.Victim.ControlFile);
-                FaultShim.Set(site.Victim.ControlFile, DiskFault.None);
+                var hits = FaultShim.Hits(controlFile);
+                FaultShim.Set(controlFile, DiskFault.None);
                 return hits;
             };
         });
@@ -68,7 +69,7 @@ internal sealed record Fault(string Name, string Title, Injection Injection, str
     private static IEnumerable<(IPAddress, IPAddress)> Outbound(FaultSite site) =>
         site.Healthy.Select(peer => (site.Victim.Address, peer.Address));
 
-    private static Func<int> Stall(BenchNode victim, int stoppedMilliseconds, int runningMilliseconds)
+    private static Func<int> Stall(RealNode victim, int stoppedMilliseconds, int runningMilliseconds)
     {
         var (healed, stops) = (new ManualResetEventSlim(), 0);
         var thread = new Thread(() =>

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Faults;
 
@@ -25,7 +24,7 @@ internal static class FaultShim
         var library = Path.Combine(directory, "fault-shim.so");
         try
         {
-            ChildProcess.Execute("cc", "-O2", "-shared", "-fPIC", "-o", library, Path.Combine(AppContext.BaseDirectory, Source),
+            Programs.Execute("cc", "-O2", "-shared", "-fPIC", "-o", library, Path.Combine(AppContext.BaseDirectory, Source),
                 "-ldl");
             return (library, null);
         }
@@ -34,6 +33,8 @@ internal static class FaultShim
             return (null, $"it needs a C compiler and glibc ({cause.Message.Trim()})");
         }
     }
+
+    public static string ControlFileOf(RealNode node) => Path.Combine(node.Folder, "control");
 
     /// <summary>Activates a fault, and resets the count of affected calls.</summary>
     public static void Set(string controlFile, DiskFault fault, int syncMilliseconds = 0)

@@ -33,7 +33,7 @@ internal static class FaultsBenchmark
         {
             Console.WriteLine($"\n{size} nodes, {plan.Rate} requests per second, each fault for {plan.Seconds} s:\n");
             Console.WriteLine(FaultResult.TableHead);
-            using var run = new FaultRun(plan, () => new BenchCluster(setup, size, directory, plan.PortOffset), filter);
+            using var run = new FaultRun(plan, () => setup.Start(size, directory, plan.PortOffset), filter);
             foreach (var fault in plan.Faults)
             {
                 var problem = fault.Injection switch

@@ -15,17 +15,18 @@ internal static class HealthyRun
 
     private static string Measure(FaultPlan plan, int size, string directory)
     {
-        using var cluster = new BenchCluster(new NodeSetup(plan.App), size, directory, plan.PortOffset);
-        cluster.Start();
+        using var cluster = new NodeSetup(plan.App).Start(size, directory, plan.PortOffset);
+        StrongKeysBucket.CreateIn(cluster);
         ClosedLoad.Run(cluster.Endpoints, plan.WarmUp);
-        var (reportsBefore, electionsBefore) = (cluster.SlowReports, ElectionsOf(cluster));
+        var (reportsBefore, electionsBefore) = (cluster.SlowReports(), ElectionsOf(cluster));
         var (succeeded, failed) = ClosedLoad.Run(cluster.Endpoints, plan.Healthy);
-        var (reports, elections) = (cluster.SlowReports - reportsBefore, ElectionsOf(cluster) - electionsBefore);
-        foreach (var node in cluster.Nodes) plan.Save($"{size}-nodes-healthy-node-{node.Number}", node.Log());
+        var (reports, elections) = (cluster.SlowReports() - reportsBefore, ElectionsOf(cluster) - electionsBefore);
+        foreach (var node in cluster.Nodes) plan.Save($"{size}-nodes-healthy-node-{node.Number}", [node.Log]);
         return $"| {size} | {(double)succeeded / plan.Healthy:N0} | {Count(failed)} | {Count(reports)} | {Count(elections)} |";
     }
 
-    private static double ElectionsOf(BenchCluster cluster) => cluster.Nodes.Sum(node => node.Metric(Elections) ?? 0);
+    private static double ElectionsOf(NodeGroup cluster) =>
+        cluster.Nodes.SelectMany(node => node.Metrics(Elections)).Sum(series => series.Value);
 
     private static string Count(double count) => FaultResult.Marked($"{count:N0}", count == 0);
 }

@@ -1,6 +1,8 @@
+using KvStore.Cli.LocalCluster;
+
 namespace KvStore.Benchmarks.Faults;
 
-/// <summary>What the nodes of a <see cref="BenchCluster"/> run, and how they differ from the defaults.</summary>
+/// <summary>What the nodes of a <see cref="NodeGroup"/> run, and how they differ from the defaults.</summary>
 /// <param name="App">The folder of the built programs.</param>
 internal sealed record NodeSetup(string App)
 {
@@ -15,4 +17,29 @@ internal sealed record NodeSetup(string App)
 
     /// <summary>The library to preload into the nodes, or null.</summary>
     public string? Shim { get; init; }
+
+    /// <summary>Starts a new cluster in a subfolder of the directory.</summary>
+    public NodeGroup Start(int size, string directory, int portOffset) => ProcessCluster.Started(
+        new NodeGroup(size, portOffset, directory) { HasDistinctAddresses = true },
+        group => group.StartMembers(number => SettingsOf(NodePorts.Of(portOffset, number)), Prepare)).GetAwaiter().GetResult();
+
+    private string SettingsOf(NodePorts ports) =>
+        ServesDynamoDb ? $"kv-store.listeners.dynamodb {{ enabled = on, port = {ports.DynamoDb} }}\n{Settings}" : Settings;
+
+    private void Prepare(RealNode node)
+    {
+        Directory.CreateDirectory(node.Folder);
+        FaultShim.Set(FaultShim.ControlFileOf(node), DiskFault.None);
+        node.Build = new NodeBuild(App, Path.Combine(App, "KvStore.Server.dll"), Path.Combine(App, "KvStore.Cli.dll"));
+        node.ConfigureEnvironment = environment =>
+        {
+            if (!KeepsRuntimeDefaults) FastWarmUp.AddTo(environment);
+            if (Shim is null) return;
+            environment["LD_PRELOAD"] = Shim;
+            environment["BENCH_FAULT_CONTROL"] = FaultShim.ControlFileOf(node);
+            environment["BENCH_FAULT_ADDRESS"] = $"{node.Address}";
+            // The shim sees paths with symbolic links resolved, so it is given only their end.
+            environment["BENCH_FAULT_DATA"] = $"/{node.Number}/data";
+        };
+    }
 }

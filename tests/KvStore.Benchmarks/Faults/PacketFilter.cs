@@ -3,7 +3,6 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Faults;
 
@@ -26,9 +25,9 @@ internal sealed partial class PacketFilter
     /// <summary>Brings up the private loopback interface. Returns a filter, or the reason why there can be none.</summary>
     public static (PacketFilter? Filter, string? Problem) Open()
     {
-        if (!Sandbox.IsIsolated || ChildProcess.Execute("ip", "-o", "address").Output.Length > 0)
+        if (!Sandbox.IsIsolated || Programs.Execute("ip", "-o", "address").Output.Length > 0)
             return (null, "it needs iproute2, and the permission to create namespaces with unshare");
-        ChildProcess.Execute("ip", "link", "set", "lo", "up");
+        Programs.Execute("ip", "link", "set", "lo", "up");
         try
         {
             var filter = new PacketFilter();
@@ -58,8 +57,8 @@ internal sealed partial class PacketFilter
         Add(JumpIfGreater, (uint)(share * uint.MaxValue), skipIfTrue: 1);
         Add(Return, Discard);
         Add(Return, Pass);
-        ChildProcess.Execute("tc", ["qdisc", "add", .. _device]);
-        ChildProcess.Execute(
+        Programs.Execute("tc", ["qdisc", "add", .. _device]);
+        Programs.Execute(
             "tc",
             [
                 "filter", "add", .. _device, "protocol", "ip", "bpf", "da", "bytecode",
@@ -73,8 +72,8 @@ internal sealed partial class PacketFilter
     /// <summary>Stops dropping, and returns the number of dropped packets.</summary>
     public int Remove()
     {
-        var statistics = ChildProcess.Execute("tc", ["-s", "qdisc", "show", .. _device]).Output;
-        ChildProcess.Execute("tc", ["qdisc", "del", .. _device]);
+        var statistics = Programs.Execute("tc", ["-s", "qdisc", "show", .. _device]).Output;
+        Programs.Execute("tc", ["qdisc", "del", .. _device]);
         return Dropped().Matches(statistics).Sum(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture));
     }
 

@@ -21,11 +21,11 @@ internal static class RateComparison
 
     private static string Measure(FaultPlan plan, string otherApp, int size, string directory)
     {
-        using var own = new BenchCluster(new NodeSetup(plan.App), size, directory, plan.PortOffset);
-        using var other = new BenchCluster(new NodeSetup(otherApp), size, directory, plan.PortOffset + PortDistance);
+        using var own = new NodeSetup(plan.App).Start(size, directory, plan.PortOffset);
+        using var other = new NodeSetup(otherApp).Start(size, directory, plan.PortOffset + PortDistance);
         foreach (var cluster in new[] { own, other })
         {
-            cluster.Start();
+            StrongKeysBucket.CreateIn(cluster);
             ClosedLoad.Run(cluster.Endpoints, plan.WarmUp);
         }
 

@@ -1,7 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Text;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Faults;
 
@@ -53,13 +51,13 @@ internal sealed record Request(int Number, RequestKind Kind, string Key, string 
     public static RespConnection Connect(IPEndPoint endpoint, bool isStrong)
     {
         var connection = new RespConnection(endpoint) { ReplyWithin = ReplyWithin };
-        if (!isStrong || connection.Use(BenchCluster.StrongBucket).Error is not { } error) return connection;
+        if (!isStrong || connection.Call("KV.USE", StrongKeysBucket.Name).Error is not { } error) return connection;
         connection.Dispose();
         throw new IOException($"{endpoint} refused the strong bucket: {error}");
     }
 
     /// <summary>Returns the number in a reply, or null if it has none.</summary>
-    public static long? NumberIn(Answer answer) =>
+    public static long? NumberIn(RespAnswer answer) =>
         long.TryParse(answer.Value.Span, CultureInfo.InvariantCulture, out var number) ? number : null;
 
     public void Send(RespConnection connection)
@@ -69,13 +67,13 @@ internal sealed record Request(int Number, RequestKind Kind, string Key, string 
             RequestKind.Get => connection.Call("GET", Key),
             RequestKind.Set => connection.Call("SET", Key, Value()),
             RequestKind.HashSet => connection.Call("HSET", Key, Field, Value()),
-            _ => connection.Increment(Encoding.UTF8.GetBytes(Key)),
+            _ => connection.Call("INCR", Key),
         };
         (Error, Result) = (answer.Error, NumberIn(answer));
     }
 
     /// <summary>Reads the current value of what this request wrote.</summary>
-    public Answer ReadBack(RespConnection connection) =>
+    public RespAnswer ReadBack(RespConnection connection) =>
         Kind == RequestKind.HashSet ? connection.Call("HGET", Key, Field) : connection.Call("GET", Key);
 
     private string Value() => $"{Number}".PadLeft(ValueBytes, '0');

@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Faults;
 
@@ -58,7 +57,7 @@ internal static class Sandbox
     {
         try
         {
-            ChildProcess.Execute("unshare", [.. Unshare, "ip", "link", "set", "lo", "up"]);
+            Programs.Execute("unshare", [.. Unshare, "ip", "link", "set", "lo", "up"]);
             return true;
         }
         catch (Exception cause) when (cause is IOException or Win32Exception)

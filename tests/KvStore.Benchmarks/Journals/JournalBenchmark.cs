@@ -90,9 +90,8 @@ internal sealed class JournalBenchmark(Options options, string directory)
     private Result OnSeparateCluster()
     {
         var setup = new NodeSetup(RequestsPlan.AppOf(options)) { KeepsRuntimeDefaults = true };
-        using var cluster = new BenchCluster(setup, Nodes, directory, PortOffset);
-        cluster.StartNodes();
-        var contact = cluster.Nodes[0].Member.Split('@')[1];
+        using var cluster = setup.Start(Nodes, directory, PortOffset);
+        var contact = cluster.Contact(1);
         using var worker = new WorkerProcess(
             "client", $"akka.persistence.journal.kvstore.contact-points = [\"{contact}\"]\n{Layout}");
         worker.Read();

@@ -1,5 +1,3 @@
-using KvStore.Benchmarks.Load;
-
 namespace KvStore.Benchmarks.Journals;
 
 /// <summary>A new PostgreSQL server at its default settings, which sync each commit. Its programs must be on the PATH.</summary>
@@ -30,8 +28,8 @@ internal sealed class PostgresServer : IDisposable
 
     /// <summary>PostgreSQL refuses to run as root.</summary>
     private static string Execute(string program, params string[] arguments) => Environment.IsPrivilegedProcess
-        ? ChildProcess.Execute("setpriv", ["--reuid=65534", "--regid=65534", "--clear-groups", program, .. arguments]).Output
-        : ChildProcess.Execute(program, arguments).Output;
+        ? Programs.Execute("setpriv", ["--reuid=65534", "--regid=65534", "--clear-groups", program, .. arguments]).Output
+        : Programs.Execute(program, arguments).Output;
 
     private void Stop(object? sender, EventArgs arguments)
     {

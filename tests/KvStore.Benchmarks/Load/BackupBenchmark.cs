@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using static KvStore.Benchmarks.Load.ChildProcess;
 
 namespace KvStore.Benchmarks.Load;
 
@@ -22,16 +21,12 @@ internal sealed class BackupBenchmark(Options options)
         new("json", null, "", "one JSON object on stdout instead of the table"),
     ];
 
-    private static readonly string Cli = Path.GetFullPath($"{AppContext.BaseDirectory}/../../../app/KvStore.Cli.dll");
-
     private readonly int _keys = options.Number("keys", 100, 100_000_000);
     private readonly int _valueBytes = options.Number("value-size", 1, 1024 * 1024);
     private readonly int _changed = options.Number("changed", 1, 100);
     private readonly int[] _nodes = [.. Enumerable.Range(1, options.Number("nodes", 1, 9))];
     private readonly int _offset = options.Number("port-offset", 0, 50_000);
     private readonly string _directory = Path.Combine(options.Text("dir"), $"kv-bench-{Guid.NewGuid():N}");
-
-    private string Cluster => $"{_directory}/cluster";
 
     private string Folder => $"{_directory}/backups";
 
@@ -41,7 +36,7 @@ internal sealed class BackupBenchmark(Options options)
             return exitCode;
         try
         {
-            if (!File.Exists(Cli)) throw new UsageException("kv is not built: ./kv --version builds it.");
+            if (!File.Exists(Programs.Cli)) throw new UsageException("kv is not built: ./kv --version builds it.");
             var benchmark = new BackupBenchmark(options);
             benchmark.Print(benchmark.Measure(), options.Flag("json"));
             return 0;
@@ -51,7 +46,7 @@ internal sealed class BackupBenchmark(Options options)
             Console.Error.WriteLine($"{cause.Message} Nothing was run.");
             return 2;
         }
-        catch (Exception cause) when (cause is IOException or SocketException or UnauthorizedAccessException)
+        catch (Exception cause) when (cause is IOException or SocketException or TimeoutException or UnauthorizedAccessException)
         {
             Console.Error.WriteLine($"The run ended early: {cause.Message}");
             return 1;
@@ -63,13 +58,16 @@ internal sealed class BackupBenchmark(Options options)
         Directory.CreateDirectory(_directory);
         try
         {
-            var figures = Backups();
+            using var cluster = new RealCluster(_nodes.Length, _offset, _directory).Create().GetAwaiter().GetResult();
+            var figures = Backups(cluster);
+            cluster.Down().GetAwaiter().GetResult();
             figures.Add(Kv("kv verify of all three", "bytes", "verify", Folder));
             // The nodes are stopped, because a running node creates and deletes files during cp.
             var copy = Directory.CreateDirectory($"{_directory}/copy");
-            Execute("sync", "-f", _directory);
-            var copying = _nodes.Sum(node => Execute("cp", "-r", $"{Cluster}/{node}/data", $"{copy.FullName}/{node}").Seconds);
-            var syncing = Execute("sync", "-f", _directory).Seconds;
+            Programs.Execute("sync", "-f", _directory);
+            var copying = _nodes.Sum(
+                node => Programs.Execute("cp", "-r", cluster.DataOf(node), $"{copy.FullName}/{node}").Seconds);
+            var syncing = Programs.Execute("sync", "-f", _directory).Seconds;
             var bytes = copy.GetFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
             return
             [
@@ -82,28 +80,24 @@ internal sealed class BackupBenchmark(Options options)
         }
     }
 
-    private List<Figure> Backups()
+    private List<Figure> Backups(RealCluster cluster)
     {
-        Execute("dotnet", Cli, "up", "--detach", "--nodes", $"{_nodes.Length}", "--port-offset", $"{_offset}", "--data", Cluster);
-        try
-        {
-            var some = _keys / 100 * _changed;
-            return [After(_keys, "full backup"), After(some, "second backup"), After(some, "third backup, --quick", "--quick")];
-        }
-        finally
-        {
-            Execute("dotnet", Cli, "down", "--data", Cluster);
-        }
+        var some = _keys / 100 * _changed;
+        return
+        [
+            After(cluster, _keys, "full backup"), After(cluster, some, "second backup"),
+            After(cluster, some, "third backup, --quick", "--quick"),
+        ];
     }
 
-    private Figure After(int written, string what, params string[] more)
+    private Figure After(RealCluster cluster, int written, string what, params string[] more)
     {
-        var endpoints = string.Join(',', _nodes.Select(node => $"127.0.0.1:{6379 + _offset + node}"));
+        var endpoints = string.Join(',', cluster.Endpoints);
         var load = Options.Parse(
             "cluster", ClusterPlan.Known, ["--endpoints", endpoints, "--keys", $"{written}", "--value-size", $"{_valueBytes}"],
             out _);
         ClusterRun.Load(ClusterPlan.From(load!)).GetAwaiter().GetResult();
-        return Kv(what, "copied_bytes", ["backup", Folder, "--strict", "--data", Cluster, .. more]);
+        return Kv(what, "copied_bytes", ["backup", Folder, "--strict", "--data", cluster.Folder, .. more]);
     }
 
     private void Print(List<Figure> figures, bool asJson)
@@ -125,7 +119,7 @@ internal sealed class BackupBenchmark(Options options)
 
     private static Figure Kv(string what, string bytesField, params string[] arguments)
     {
-        var (output, seconds) = Execute("dotnet", [Cli, .. arguments, "--json"]);
+        var (output, seconds) = Programs.Execute("dotnet", [Programs.Cli, .. arguments, "--json"]);
         return new Figure(what, seconds, (long)JsonNode.Parse(output)![bytesField]!);
     }
 

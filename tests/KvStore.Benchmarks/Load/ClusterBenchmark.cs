@@ -24,7 +24,8 @@ internal static class ClusterBenchmark
             Console.Error.WriteLine($"{cause.Message} Nothing was run.");
             return 2;
         }
-        catch (Exception cause) when (cause is IOException or SocketException or KvConnectException)
+        catch (Exception cause)
+            when (cause is IOException or InvalidDataException or SocketException or TimeoutException or KvConnectException)
         {
             Console.Error.WriteLine($"The run ended early: {cause.Message} Is the cluster up (./kv status)?");
             return 1;

@@ -16,20 +16,20 @@ internal sealed class ClusterRun(ClusterPlan plan, LoadClients clients, int conn
     private readonly long _started = Stopwatch.GetTimestamp();
 
     /// <summary>Writes every key once, over a few connections.</summary>
-    public static async Task Load(ClusterPlan plan)
+    public static Task Load(ClusterPlan plan)
     {
-        const int loaders = 16;
-        await Task.WhenAll(Enumerable.Range(0, loaders).Select(loader => OnThread(async () =>
+        var load = new LoadLoop(clients: 16);
+        load.Start(async turns =>
         {
-            using var connection = LoadClients.Connect(plan, loader);
-            for (long key = loader; key < plan.Keys; key += loaders)
+            using var connection = LoadClients.Connect(plan, turns.Client);
+            while (turns.Next() && turns.Operation < plan.Keys)
             {
-                var name = KeyOf(key);
+                var name = KeyOf(turns.Operation);
                 var answer = await connection.Set(name, ValueOf(name, plan.ValueBytes));
                 if (answer.Error is { } error) throw new IOException($"The keys could not be loaded: {error}");
             }
-            return loader;
-        })));
+        });
+        return load.Completion;
     }
 
     public async Task<ClusterResult> Measure()
@@ -46,46 +46,44 @@ internal sealed class ClusterRun(ClusterPlan plan, LoadClients clients, int conn
         return result;
     }
 
-    private Task<Loop[]> Together(TimeSpan length, int seedShift) => Task.WhenAll(
-        Enumerable.Range(0, connections).Select(number => OnThread(() => RunLoop(number, length, seedShift))));
-
-    /// <summary>Uses a dedicated thread, because a loop may block it.</summary>
-    public static Task<T> OnThread<T>(Func<Task<T>> loop) =>
-        Task.Factory.StartNew(loop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
-
-    private async Task<Loop> RunLoop(int number, TimeSpan length, int seedShift)
+    private async Task<Loop[]> Together(TimeSpan length, int seedShift)
     {
-        var loop = new Loop();
-        var keys = new KeyChooser(plan.Keys, plan.IsZipfian, zeta, (ulong)(plan.Seed + seedShift) * 10_007 + (ulong)number);
-        using var client = clients.ForLoop(number);
-        var counter = CounterOf(seedShift);
-        var begin = Stopwatch.GetTimestamp();
-        var end = begin + (long)(length.TotalSeconds * Stopwatch.Frequency);
-        var interval = plan.Rate == 0 ? 0 : (double)Stopwatch.Frequency * connections / plan.Rate;
-        for (long i = 0; ; i++)
+        var opened = Enumerable.Range(0, connections).Select(clients.ForLoop).ToArray();
+        var loops = Array.ConvertAll(opened, _ => new Loop());
+        var load = new LoadLoop(connections) { Rate = plan.Rate, Seconds = length.TotalSeconds };
+        load.Start(async turns =>
         {
-            var due = interval == 0 ? Stopwatch.GetTimestamp() : begin + (long)((i + (double)number / connections) * interval);
-            if (due >= end) return loop;
-            await Until(due, client.Blocks);
+            using var client = opened[turns.Client];
+            await RunLoop(turns, client, loops[turns.Client], seedShift);
+        });
+        await load.Completion;
+        return loops;
+    }
+
+    private async Task RunLoop(LoadTurns turns, ILoadClient client, Loop loop, int seedShift)
+    {
+        var keys = new KeyChooser(plan.Keys, plan.IsZipfian, zeta, (ulong)(plan.Seed + seedShift) * 10_007 + (ulong)turns.Client);
+        var counter = CounterOf(seedShift);
+        while (client.Blocks ? turns.Next() : await turns.NextAsync())
+        {
             if (plan.IsCounting || plan.IsOfPairs)
             {
                 var count = plan.IsCounting
-                    ? ((RespConnection)client).Increment(counter)
-                    : IncrementPair((RespConnection)client, keys.Next());
-                loop.Ended(
-                    isRead: false, (long)(Stopwatch.GetElapsedTime(due).TotalMilliseconds * 1e6), count.Error?.Split(' ')[0]);
+                    ? ((RespLoadClient)client).Call("INCR"u8, counter)
+                    : IncrementPair((RespLoadClient)client, keys.Next());
+                loop.Ended(isRead: false, turns.LatencyNanoseconds, count.Error?.Split(' ')[0]);
                 continue;
             }
             var key = KeyOf(keys.Next());
             var isRead = keys.Percent() < plan.ReadShare;
             var answer = isRead ? await client.Get(key) : await client.Set(key, ValueOf(key, plan.ValueBytes));
-            loop.Ended(isRead, (long)(Stopwatch.GetElapsedTime(due).TotalMilliseconds * 1e6), Verdict(isRead, key, answer));
+            loop.Ended(isRead, turns.LatencyNanoseconds, Verdict(isRead, key, answer));
         }
     }
 
-    private Answer IncrementPair(RespConnection connection, long tag)
+    private RespAnswer IncrementPair(RespLoadClient connection, long tag)
     {
-        var (one, other) = (Encoding.ASCII.GetBytes($"{{{tag}}}a"), Encoding.ASCII.GetBytes($"{{{tag}}}b"));
+        var (one, other) = ($"{{{tag}}}a", $"{{{tag}}}b");
         return plan.Mix == "t" ? connection.IncrementInTransaction(one, other) : connection.IncrementInScript(one, other);
     }
 
@@ -104,16 +102,8 @@ internal sealed class ClusterRun(ClusterPlan plan, LoadClients clients, int conn
     /// <summary>A new key for each run, and one for the warm-up.</summary>
     private byte[] CounterOf(int seedShift) => Encoding.ASCII.GetBytes($"counter-{_started}-{connections}-{seedShift}");
 
-    private static async ValueTask Until(long due, bool onThisThread)
-    {
-        var wait = Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due);
-        if (wait <= TimeSpan.FromMilliseconds(1)) return;
-        if (onThisThread) Thread.Sleep(wait);
-        else await Task.Delay(wait);
-    }
-
     /// <summary>Returns the error, or null on success. A value contains its key, so a wrong value is detected.</summary>
-    private string? Verdict(bool isRead, byte[] key, Answer answer)
+    private string? Verdict(bool isRead, byte[] key, RespAnswer answer)
     {
         if (answer.Error is { } error) return error.Split(' ')[0];
         if (!isRead) return null;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 
 namespace KvStore.Benchmarks.Load;
@@ -12,22 +11,21 @@ internal static class CountedLoad
     public static long[] Run(IReadOnlyList<IPEndPoint> endpoints, int connections, int seconds)
     {
         var (counts, zeta) = (new long[seconds], KeyChooser.Zeta(Keys));
-        var elapsed = Stopwatch.StartNew();
-        var loops = Enumerable.Range(0, connections).Select(number => ClusterRun.OnThread(async () =>
+        var load = new LoadLoop(connections) { Seconds = seconds };
+        load.Run(turns =>
         {
-            var keys = new KeyChooser(Keys, isZipfian: true, zeta, (ulong)number);
-            using var connection = new RespConnection(endpoints[number % endpoints.Count]);
-            while (true)
+            var keys = new KeyChooser(Keys, isZipfian: true, zeta, (ulong)turns.Client);
+            using var client = new RespLoadClient(new RespConnection(endpoints[turns.Client % endpoints.Count]));
+            while (turns.Next())
             {
                 var key = ClusterRun.KeyOf(keys.Next());
-                var answer =
-                    await (keys.Percent() < 50 ? connection.Get(key) : connection.Set(key, ClusterRun.ValueOf(key, ValueBytes)));
-                var second = (int)elapsed.Elapsed.TotalSeconds;
-                if (second >= seconds) return number;
-                if (answer.Error is null) Interlocked.Increment(ref counts[second]);
+                var answer = keys.Percent() < 50
+                    ? client.Call("GET"u8, key)
+                    : client.Call("SET"u8, key, ClusterRun.ValueOf(key, ValueBytes));
+                var second = (int)load.Clock.Elapsed.TotalSeconds;
+                if (second < seconds && answer.Error is null) Interlocked.Increment(ref counts[second]);
             }
-        }));
-        Task.WhenAll(loops).GetAwaiter().GetResult();
+        });
         return counts;
     }
 }

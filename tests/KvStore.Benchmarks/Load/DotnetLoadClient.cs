@@ -8,21 +8,21 @@ internal sealed class DotnetLoadClient(KvClient client) : ILoadClient
 {
     public bool Blocks => false;
 
-    public async ValueTask<Answer> Get(ReadOnlyMemory<byte> key)
+    public async ValueTask<RespAnswer> Get(ReadOnlyMemory<byte> key)
     {
         var read = await client.GetAsync(Key.Create(key));
         return read.Status switch
         {
-            ReadStatus.Found => new Answer(null, read.Siblings[0]),
+            ReadStatus.Found => new RespAnswer(null, read.Siblings[0]),
             ReadStatus.Absent => default,
-            _ => new Answer(read.Status.ToString(), default),
+            _ => new RespAnswer(read.Status.ToString(), default),
         };
     }
 
-    public async ValueTask<Answer> Set(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+    public async ValueTask<RespAnswer> Set(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
     {
         var written = await client.OverwriteAsync(Key.Create(key), value);
-        return new Answer(written.IsDone ? null : written.Status.ToString(), default);
+        return new RespAnswer(written.IsDone ? null : written.Status.ToString(), default);
     }
 
     public void Dispose()

@@ -6,11 +6,7 @@ internal interface ILoadClient : IDisposable
     /// <summary>Whether an operation blocks its thread until the reply arrives.</summary>
     bool Blocks { get; }
 
-    ValueTask<Answer> Get(ReadOnlyMemory<byte> key);
+    ValueTask<RespAnswer> Get(ReadOnlyMemory<byte> key);
 
-    ValueTask<Answer> Set(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value);
+    ValueTask<RespAnswer> Set(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value);
 }
-
-/// <param name="Error">A one-word error; null on success.</param>
-/// <param name="Value">The bytes of the reply, valid until the next operation.</param>
-internal readonly record struct Answer(string? Error, ReadOnlyMemory<byte> Value);

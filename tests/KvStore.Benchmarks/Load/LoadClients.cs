@@ -16,12 +16,11 @@ internal sealed class LoadClients : IAsyncDisposable
         new(plan, plan.Contacts.Count > 0 ? await KvClient.ConnectAsync(plan.Contacts, OptionsOf(plan)) : null);
 
     /// <summary>Connects to a node, chosen round-robin.</summary>
-    public static RespConnection Connect(ClusterPlan plan, int number)
+    public static RespLoadClient Connect(ClusterPlan plan, int number)
     {
         var connection = new RespConnection(plan.Endpoints[number % plan.Endpoints.Count]);
-        if (plan.Bucket.Length > 0 && connection.Use(plan.Bucket).Error is { } error)
-            throw new IOException($"The bucket cannot be used: {error}");
-        return connection;
+        if (plan.Bucket.Length > 0) connection.Require("KV.USE", plan.Bucket);
+        return new RespLoadClient(connection);
     }
 
     /// <summary>

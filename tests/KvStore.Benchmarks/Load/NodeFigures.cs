@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text;
 
 namespace KvStore.Benchmarks.Load;
 
@@ -23,7 +24,9 @@ internal sealed record NodeFigures(
         foreach (var endpoint in endpoints)
         {
             using var connection = new RespConnection(endpoint);
-            var facts = connection.Info().Split("\r\n").Select(line => line.Split(':', 2)).Where(pair => pair.Length == 2)
+            // The other sections count keys, which would inflate these counters.
+            var info = Encoding.UTF8.GetString(connection.Call("INFO", "cpu", "kvstore").Value.Span);
+            var facts = info.Split("\r\n").Select(line => line.Split(':', 2)).Where(pair => pair.Length == 2)
                 .ToDictionary(pair => pair[0], pair => pair[1]);
             children += Number(facts, "requests_started");
             messages += Number(facts, "remote_messages");

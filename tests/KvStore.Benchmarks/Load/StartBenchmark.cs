@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text.Json;
 
@@ -10,6 +11,7 @@ namespace KvStore.Benchmarks.Load;
 /// </summary>
 internal static class StartBenchmark
 {
+    private const int Nodes = 3;
     private const string RestartPrefix = "node:";
 
     private static readonly Options.Option[] Known =
@@ -37,7 +39,7 @@ internal static class StartBenchmark
             Console.Error.WriteLine($"{cause.Message} Nothing was run.");
             return 2;
         }
-        catch (Exception cause) when (cause is IOException or SocketException or Win32Exception)
+        catch (Exception cause) when (cause is IOException or SocketException or TimeoutException or Win32Exception)
         {
             Console.Error.WriteLine($"The run ended early: {cause.Message}");
             return 1;
@@ -55,11 +57,36 @@ internal static class StartBenchmark
         {
             Console.Error.WriteLine($"measuring {name}");
             var restarts = name.StartsWith(RestartPrefix, StringComparison.Ordinal);
-            using var cluster = new ColdCluster(restarts ? name[RestartPrefix.Length..] : name, offset);
-            var times = Enumerable.Range(0, starts).Select(_ => restarts ? cluster.Restart() : cluster.Up()).Order().ToList();
-            results.Add(new StartResult(name, times[starts / 2], CountedLoad.Run(cluster.Endpoints, connections, seconds)));
+            var (kv, times) = (restarts ? name[RestartPrefix.Length..] : name, new List<double>());
+            // A checkout builds on its first call, which is not part of a start.
+            Programs.Execute(kv, "--version");
+            while (times.Count < starts)
+            {
+                using var cluster = new RealCluster(Nodes, offset) { Command = [kv] };
+                var first = cluster.TimeKv("up", "--detach", "--port-offset", $"{offset}").Seconds;
+                times.AddRange(restarts ? Restart(cluster, starts).GetAwaiter().GetResult() : [first]);
+                if (times.Count < starts) continue;
+                times.Sort();
+                results.Add(new StartResult(name, times[starts / 2], CountedLoad.Run(cluster.Endpoints, connections, seconds)));
+            }
         }
         return results;
+    }
+
+    /// <summary>Restarts the nodes with kv node, as a service manager does, and returns the seconds of each start.</summary>
+    private static async Task<double[]> Restart(RealCluster cluster, int starts)
+    {
+        await cluster.Down();
+        var (nodes, times) = (Enumerable.Range(1, Nodes).Select(number => cluster.Add(number)).ToList(), new double[starts]);
+        for (var start = 0; start < starts; start++)
+        {
+            if (start > 0) await Task.WhenAll(nodes.Select(node => node.Stop()));
+            var clock = Stopwatch.StartNew();
+            foreach (var node in nodes) node.Run([.. cluster.Command, "node", "--config", $"{node.Folder}/node.conf"]);
+            foreach (var node in nodes) await node.UntilReady();
+            times[start] = clock.Elapsed.TotalSeconds;
+        }
+        return times;
     }
 
     private static void Print(List<StartResult> results, bool asJson)

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Requests;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text;
-using static KvStore.Benchmarks.Requests.CheckedConnection;
+using static KvStore.TestSupport.Redis.RespConnection;
 
 namespace KvStore.Benchmarks.Requests;
 
@@ -54,7 +54,7 @@ internal static class BlockedClientsPart
     /// <summary>Pushes an element for each client, and returns the time until all have theirs.</summary>
     private static TimeSpan Serve(Subject subject, Connections clients, int keys)
     {
-        using var pusher = new CheckedConnection(subject.EndpointOf(0));
+        using var pusher = new RespConnection(subject.EndpointOf(0));
         var (clock, elements) = (Stopwatch.StartNew(), Enumerable.Repeat("job", Clients / keys).ToArray());
         foreach (var pipeline in Enumerable.Range(0, keys).Chunk(100))
         {

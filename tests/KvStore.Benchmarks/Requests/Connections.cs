@@ -3,8 +3,8 @@ namespace KvStore.Benchmarks.Requests;
 /// <summary>Connections to the endpoints of a system in turn, which are closed together.</summary>
 internal sealed class Connections(Subject subject, int count) : IDisposable
 {
-    public CheckedConnection[] All { get; } =
-        [.. Enumerable.Range(0, count).Select(client => new CheckedConnection(subject.EndpointOf(client)))];
+    public RespConnection[] All { get; } =
+        [.. Enumerable.Range(0, count).Select(client => new RespConnection(subject.EndpointOf(client)))];
 
     public void Dispose()
     {

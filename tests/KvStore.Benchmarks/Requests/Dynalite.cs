@@ -1,32 +1,26 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Requests;
 
 /// <summary>A process of dynalite on LevelDB. It is killed when it is disposed, or when this process exits.</summary>
 internal sealed class Dynalite : IDisposable
 {
-    private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(30);
     private static readonly string Package = Path.Combine(RequestsPlan.Artifacts, "real-clients", "node_modules", "dynalite");
 
-    private readonly Process _process;
+    private readonly ChildProcess _process;
 
     public Dynalite(IPEndPoint endpoint, string directory)
     {
         Endpoint = endpoint;
-        _process = ChildProcess.Start(
+        string[] command =
+        [
             "node", Path.Combine(Package, "cli.js"), "--host", $"{endpoint.Address}", "--port", $"{endpoint.Port}",
-            "--path", directory, "--createTableMs", "0");
-        AppDomain.CurrentDomain.ProcessExit += Kill;
-        for (var waited = Stopwatch.StartNew(); !IsListening(); Thread.Sleep(100))
-        {
-            if (!_process.HasExited && waited.Elapsed < ReadyWithin) continue;
-            Kill(this, EventArgs.Empty);
-            throw new IOException($"dynalite did not start: {_process.StandardError.ReadToEnd()}");
-        }
+            "--path", directory, "--createTableMs", "0",
+        ];
+        _process = new ChildProcess(command, $"{directory}.log");
+        _process.Until(() => Task.FromResult(IsListening()), "dynalite listens").GetAwaiter().GetResult();
     }
 
     public static bool IsInstalled => Directory.Exists(Package);
@@ -38,12 +32,7 @@ internal sealed class Dynalite : IDisposable
 
     public int ProcessId => _process.Id;
 
-    public void Dispose()
-    {
-        AppDomain.CurrentDomain.ProcessExit -= Kill;
-        Kill(this, EventArgs.Empty);
-        _process.Dispose();
-    }
+    public void Dispose() => _process.Dispose();
 
     private bool IsListening()
     {
@@ -56,11 +45,5 @@ internal sealed class Dynalite : IDisposable
         {
             return false;
         }
-    }
-
-    private void Kill(object? sender, EventArgs arguments)
-    {
-        _process.Kill();
-        _process.WaitForExit();
     }
 }

@@ -11,8 +11,6 @@ namespace KvStore.Benchmarks.Requests;
 /// <param name="Expected">Text that a reply must contain to count as a success.</param>
 internal sealed record DynamoDbLoad(string Operation, Func<int, string> Body, int Count, string Expected)
 {
-    private const int ReplyWithinSeconds = 30;
-
     public int Connections { get; init; } = 64;
 
     /// <summary>Sends uniformly distributed requests.</summary>
@@ -39,28 +37,21 @@ internal sealed record DynamoDbLoad(string Operation, Func<int, string> Body, in
     {
         var (latencies, expected, numbers) = (new LatencyHistogram(), Encoding.ASCII.GetBytes(Expected), new int[Connections]);
         var all = Enumerable.Range(0, Connections).Select(i => new DynamoDbConnection(subject.EndpointOf(i))).ToList();
-        using var epoll = new Epoll(Connections);
-        for (var i = 0; i < all.Count; i++) epoll.Add(all[i].Socket, i);
-        var (clock, busy) = (Stopwatch.StartNew(), Enumerable.Range(0, Connections).Count(SendNext));
-        while (busy > 0)
-        {
-            var ready = epoll.Wait(1000 * ReplyWithinSeconds);
-            if (ready == 0) throw new IOException($"{subject.Name} sent no reply for {ReplyWithinSeconds} s.");
-            for (var i = 0; i < ready; i++)
-            {
-                var tag = epoll.TagAt(i);
-                if (!all[tag].Receive()) continue;
-                Record(all[tag], numbers[tag]);
-                if (!SendNext(tag)) busy--;
-            }
-        }
+        var seconds = PolledLoad.Run(all.ConvertAll(connection => connection.Socket), SendNext, Receive);
         all.ForEach(connection => connection.Dispose());
-        return new LoadResult(latencies.Count, clock.Elapsed.TotalSeconds, latencies.Percentile(0.99) / 1e6);
+        return new LoadResult(latencies.Count, seconds, latencies.Percentile(0.99) / 1e6);
 
         bool SendNext(int tag)
         {
             if (next() is not { } number) return false;
             all[tag].Send(Operation, Body(numbers[tag] = number));
+            return true;
+        }
+
+        bool Receive(int tag)
+        {
+            if (!all[tag].Receive()) return false;
+            Record(all[tag], numbers[tag]);
             return true;
         }
 

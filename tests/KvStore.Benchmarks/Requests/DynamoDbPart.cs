@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using KvStore.Benchmarks.Engine;
 
 namespace KvStore.Benchmarks.Requests;
@@ -32,8 +33,9 @@ internal static class DynamoDbPart
         using var cluster = testbed.StartCluster(testbed.Plan.App, 3, servesDynamoDb: true);
         Testbed.WaitUntilServing(cluster);
         measure(new Subject(
-            Testbed.ThisBuild, testbed.Plan, [.. cluster.Nodes.Select(node => node.DynamoDb)],
-            [.. cluster.Nodes.Select(node => node.ProcessId)], cluster.Nodes));
+            Testbed.ThisBuild, testbed.Plan,
+            [.. cluster.Nodes.Select(node => new IPEndPoint(IPAddress.Loopback, node.Ports.DynamoDb))],
+            [.. cluster.Nodes.Select(node => node.Pid)], cluster.Nodes));
     }
 
     private static void Items(Testbed testbed, Subject own)

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Text;
 using KvStore.Benchmarks.Engine;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Requests;
 
@@ -15,10 +14,8 @@ internal sealed class EtcdCluster : IDisposable
 {
     private const int Members = 3;
 
-    private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(30);
-
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
-    private readonly Process[] _members;
+    private readonly ChildProcess[] _members;
     private readonly string[] _urls;
     private readonly string _directory;
 
@@ -32,13 +29,14 @@ internal sealed class EtcdCluster : IDisposable
         (_directory, _urls) = (directory, [.. Enumerable.Range(0, Members).Select(UrlOf)]);
         _members =
         [
-            .. Enumerable.Range(0, Members).Select(i => ChildProcess.Start(
-                program, "--name", $"m{i}", "--data-dir", $"{directory}/m{i}", "--initial-cluster", all,
-                "--listen-client-urls", UrlOf(i), "--advertise-client-urls", UrlOf(i),
-                "--listen-peer-urls", UrlOf(Members + i), "--initial-advertise-peer-urls", UrlOf(Members + i))),
+            .. Enumerable.Range(0, Members).Select(i => new ChildProcess(
+                [
+                    program, "--name", $"m{i}", "--data-dir", $"{directory}/m{i}", "--initial-cluster", all,
+                    "--listen-client-urls", UrlOf(i), "--advertise-client-urls", UrlOf(i),
+                    "--listen-peer-urls", UrlOf(Members + i), "--initial-advertise-peer-urls", UrlOf(Members + i),
+                ],
+                $"{directory}-m{i}.log")),
         ];
-        AppDomain.CurrentDomain.ProcessExit += Kill;
-        foreach (var member in _members) member.BeginErrorReadLine();
     }
 
     public IReadOnlyList<int> ProcessIds => [.. _members.Select(member => member.Id)];
@@ -46,10 +44,7 @@ internal sealed class EtcdCluster : IDisposable
     /// <summary>Waits for the members, and writes each key once.</summary>
     public void Fill(int keys)
     {
-        for (var waited = Stopwatch.StartNew(); !Call(0, key: 0, isRead: false).Result; Thread.Sleep(200))
-        {
-            if (waited.Elapsed > ReadyWithin) throw new IOException("etcd did not start.");
-        }
+        _members[0].Until(() => Call(0, key: 0, isRead: false), "etcd serves").GetAwaiter().GetResult();
         var next = -1;
         Run(callers: 256, _ => Interlocked.Increment(ref next) is var key && key < keys ? (key, false) : null, _ => { });
     }
@@ -69,8 +64,7 @@ internal sealed class EtcdCluster : IDisposable
 
     public void Dispose()
     {
-        AppDomain.CurrentDomain.ProcessExit -= Kill;
-        Kill(this, EventArgs.Empty);
+        foreach (var member in _members) member.Dispose();
         _http.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
@@ -117,15 +111,6 @@ internal sealed class EtcdCluster : IDisposable
         catch (HttpRequestException)
         {
             return false;
-        }
-    }
-
-    private void Kill(object? sender, EventArgs arguments)
-    {
-        foreach (var member in _members)
-        {
-            member.Kill();
-            member.WaitForExit();
         }
     }
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using KvStore.Benchmarks.Faults;
 
 namespace KvStore.Benchmarks.Requests;
 
@@ -18,7 +17,7 @@ internal static class IdlePart
         Posix.SleepUntil(clock, AfterSeconds);
         var began = clock.Elapsed.TotalSeconds;
         // No node is scraped, because a first scrape would keep the JIT compiler busy.
-        var usage = Usage.During(() => Thread.Sleep(1000 * Seconds), [.. cluster.Nodes.Select(node => node.ProcessId)], []);
+        var usage = Usage.During(() => Thread.Sleep(1000 * Seconds), [.. cluster.Nodes.Select(node => node.Pid)], []);
         // Nodes that have not formed a cluster could be idle too.
         Testbed.WaitUntilServing(cluster);
 

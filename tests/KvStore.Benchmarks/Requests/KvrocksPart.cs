@@ -9,9 +9,9 @@ internal static class KvrocksPart
 
     public static void Print(Testbed testbed)
     {
-        if (PeerServer.Find("kvrocks") is not { } program)
+        if (PeerPrograms.Find("kvrocks") is not { } program)
             Report.NotRun(Heading, "kvrocks", "kvrocks");
-        else if ((PeerServer.Find("redis-cli") ?? PeerServer.Find("valkey-cli")) is not { } client)
+        else if ((PeerPrograms.Find("redis-cli") ?? PeerPrograms.Find("valkey-cli")) is not { } client)
             Report.NotRun(Heading, "redis-cli", "valkey-server");
         else
             Compare(testbed, program, PipeLoad.Create(client, testbed.Folder, testbed.Plan.Keys));
@@ -25,7 +25,7 @@ internal static class KvrocksPart
         var own = Subject.Of(Testbed.ThisBuild, plan, cluster);
         pipe.WarmUp(own, plan.WarmUp);
         using var server = testbed.StartPeer(program, 1);
-        var kvrocks = new Subject($"Kvrocks {PeerServer.VersionOf(program)}", plan, [server.Endpoint], [server.ProcessId], []);
+        var kvrocks = new Subject($"Kvrocks {PeerPrograms.VersionOf(program)}", plan, [server.Endpoint], [server.ProcessId], []);
         pipe.WarmUp(kvrocks, plan.PeerWarmUp);
 
         var pair = Rounds.Alternate(plan.Rounds, () => pipe.Measure(own), () => pipe.Measure(kvrocks));

@@ -1,5 +1,3 @@
-using KvStore.Benchmarks.Load;
-
 namespace KvStore.Benchmarks.Requests;
 
 /// <summary>
@@ -25,16 +23,16 @@ internal static class LastRelease
         Directory.CreateDirectory(Folder);
         try
         {
-            ChildProcess.Execute("git", "-C", Path.GetDirectoryName(RequestsPlan.Artifacts)!, "archive", "-o", archive, Commit);
+            Programs.Execute("git", "-C", Path.GetDirectoryName(RequestsPlan.Artifacts)!, "archive", "-o", archive, Commit);
         }
         catch (IOException cause)
         {
             throw new IOException(
                 $"Building {Name} needs a clone with the whole history. Fetch it, or use --beside. {cause.Message}", cause);
         }
-        ChildProcess.Execute("tar", "-xf", archive, "-C", Folder);
+        Programs.Execute("tar", "-xf", archive, "-C", Folder);
         File.Delete(archive);
-        ChildProcess.Execute(
+        Programs.Execute(
             "dotnet", "build", Path.Combine(Folder, "eng", "kv.slnf"), "-c", "Release", "-v", "quiet", "--disable-build-servers",
             "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false", $"-p:SourceRevisionId={Commit}");
         File.WriteAllText(stamp, "");

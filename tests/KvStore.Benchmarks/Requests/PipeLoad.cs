@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Requests;
 
@@ -39,7 +38,7 @@ internal sealed partial class PipeLoad(string client, string file)
     private LoadResult Send(Subject subject)
     {
         var server = subject.Endpoints[0];
-        var (output, seconds) = ChildProcess.Execute("sh", "-c", Script, client, $"{server.Address}", $"{server.Port}", file);
+        var (output, seconds) = Programs.Execute("sh", "-c", Script, client, $"{server.Address}", $"{server.Port}", file);
         if (Summary().Match(output) is not { Success: true } summary)
             throw new IOException($"{client} failed with {subject.Name}: {output[^Math.Min(output.Length, 500)..]}");
         var (errors, replies) = (Number(summary.Groups[1]), Number(summary.Groups[2]));

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text;
-using static KvStore.Benchmarks.Requests.CheckedConnection;
+using static KvStore.TestSupport.Redis.RespConnection;
 
 namespace KvStore.Benchmarks.Requests;
 

@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using KvStore.Benchmarks.Faults;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Requests;
 
 /// <summary>Compares a strong bucket with an available one, with etcd and with the last release, on three nodes each.</summary>
 internal static class StrongPart
 {
-    private const string Bucket = BenchCluster.StrongBucket;
+    private const string Bucket = StrongKeysBucket.Name;
     private const int IdleSeconds = 20;
 
     private static readonly Workload[] Loads = [Workload.Concurrent, Workload.Sequential];
@@ -28,10 +27,10 @@ internal static class StrongPart
 
     private static Workload Strong(Workload load) => load with { Bucket = Bucket };
 
-    private static Subject Warm(Testbed testbed, string name, BenchCluster cluster)
+    private static Subject Warm(Testbed testbed, string name, NodeGroup cluster)
     {
         Testbed.WaitUntilServing(cluster);
-        cluster.CreateBucket();
+        StrongKeysBucket.CreateIn(cluster);
         var subject = Subject.Of(name, testbed.Plan, cluster);
         subject.WriteEachKey(CommandTemplate.Set, Bucket);
         return subject;
@@ -53,14 +52,14 @@ internal static class StrongPart
     private static void BesideEtcd(Testbed testbed, Subject own)
     {
         const string Heading = "`GET` and `SET` in a strong bucket, beside etcd";
-        if (PeerServer.Find("etcd") is not { } program)
+        if (PeerPrograms.Find("etcd") is not { } program)
         {
             Report.NotRun(Heading, "etcd", "etcd");
             return;
         }
         var plan = testbed.Plan;
         using var members = testbed.StartEtcd(program);
-        var etcd = new Subject($"etcd {PeerServer.VersionOf(program)}", plan, [], members.ProcessIds, []);
+        var etcd = new Subject($"etcd {PeerPrograms.VersionOf(program)}", plan, [], members.ProcessIds, []);
         LoadResult Run(Workload load, int seconds) =>
             members.RunFor(load, plan.Keys, seconds, count => etcd.CountErrors("failed", count));
         members.Fill(plan.Keys);
@@ -77,7 +76,7 @@ internal static class StrongPart
         Report.Errors(own, etcd);
     }
 
-    private static void BesideRelease(Testbed testbed, Subject own, BenchCluster ownCluster)
+    private static void BesideRelease(Testbed testbed, Subject own, NodeGroup ownCluster)
     {
         var plan = testbed.Plan;
         using var cluster = testbed.StartSecondCluster(plan.Beside ?? LastRelease.App);
@@ -103,11 +102,11 @@ internal static class StrongPart
         Report.Errors(own, other);
     }
 
-    private static double IdlePercent(BenchCluster cluster) => 100.0 / IdleSeconds
-        * Usage.During(() => Thread.Sleep(1000 * IdleSeconds), [.. cluster.Nodes.Select(node => node.ProcessId)], [])
+    private static double IdlePercent(NodeGroup cluster) => 100.0 / IdleSeconds
+        * Usage.During(() => Thread.Sleep(1000 * IdleSeconds), [.. cluster.Nodes.Select(node => node.Pid)], [])
             .Total(Usage.CpuSeconds);
 
-    private static void LargeHash(RequestsPlan plan, Subject own, BenchCluster cluster)
+    private static void LargeHash(RequestsPlan plan, Subject own, NodeGroup cluster)
     {
         const int FieldsPerCommand = 100;
         using var connection = Connect(cluster.Nodes[0]);
@@ -133,7 +132,7 @@ internal static class StrongPart
     }
 
     /// <summary>The client is at a healthy node, and sends one increment at a time to keys of all partitions.</summary>
-    private static void Failover(BenchCluster cluster)
+    private static void Failover(NodeGroup cluster)
     {
         var target = Target.AtMost(1000, "ms");
         Report.Heading("The slowest `INCR` in a strong bucket while a node that leads a third of the partitions fails");
@@ -163,9 +162,10 @@ internal static class StrongPart
         return (slowest, errors);
     }
 
-    private static RespConnection Connect(BenchNode node)
+    private static RespConnection Connect(RealNode node)
     {
-        var connection = new RespConnection(node.Redis) { ReplyWithin = TimeSpan.FromSeconds(30) };
-        return connection.Use(Bucket).Error is { } error ? throw new IOException($"KV.USE failed: {error}") : connection;
+        var connection = new RespConnection(node.Ports.RespEndpoint) { ReplyWithin = TimeSpan.FromSeconds(30) };
+        connection.Require("KV.USE", Bucket);
+        return connection;
     }
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using KvStore.Benchmarks.Faults;
 
 namespace KvStore.Benchmarks.Requests;
 
@@ -7,7 +6,7 @@ namespace KvStore.Benchmarks.Requests;
 /// <param name="nodes">The servers that are KvStore nodes, and so have metrics.</param>
 internal sealed class Subject(
     string name, RequestsPlan plan, IReadOnlyList<IPEndPoint> endpoints, IReadOnlyList<int> processIds,
-    IReadOnlyList<BenchNode> nodes)
+    IReadOnlyList<RealNode> nodes)
 {
     private const int WarmUpTurnSeconds = 2;
 
@@ -26,8 +25,8 @@ internal sealed class Subject(
     /// <summary>Returns the endpoints in turn.</summary>
     public IPEndPoint EndpointOf(int client) => endpoints[client % endpoints.Count];
 
-    public static Subject Of(string name, RequestsPlan plan, BenchCluster cluster) =>
-        new(name, plan, cluster.Endpoints, [.. cluster.Nodes.Select(node => node.ProcessId)], cluster.Nodes);
+    public static Subject Of(string name, RequestsPlan plan, NodeGroup cluster) =>
+        new(name, plan, cluster.Endpoints, [.. cluster.Nodes.Select(node => node.Pid)], cluster.Nodes);
 
     public void WriteEachKey(CommandTemplate write, string? bucket = null)
     {
@@ -77,6 +76,6 @@ internal sealed class Subject(
         return text;
     }
 
-    private LoadLoop Connect(Workload workload) =>
+    private WorkloadRun Connect(Workload workload) =>
         new(endpoints, workload, workload.Keys ?? plan.Keys, code => CountErrors(code, 1));
 }

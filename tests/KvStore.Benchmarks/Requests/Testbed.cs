@@ -1,8 +1,6 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.NetworkInformation;
 using KvStore.Benchmarks.Faults;
-using KvStore.Benchmarks.Load;
 
 namespace KvStore.Benchmarks.Requests;
 
@@ -17,12 +15,10 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
     /// <summary>The distance between the ports of the shared cluster, of a part's cluster, and of the peers.</summary>
     private const int PortDistance = 20;
 
-    private static readonly TimeSpan ServesWithin = TimeSpan.FromSeconds(30);
-
     private static readonly Workload[] WarmUpLoads =
         [.. Workload.Concurrent.BothMixes(), .. Workload.Pipelined.BothMixes(), Workload.Sequential];
 
-    private BenchCluster? _sharedCluster;
+    private NodeGroup? _sharedCluster;
     private Subject? _shared;
 
     public RequestsPlan Plan => plan;
@@ -42,11 +38,11 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
         (_sharedCluster, _shared) = (null, null);
     }
 
-    public BenchCluster StartCluster(string app, int size, string settings = "", bool servesDynamoDb = false) => Start(
+    public NodeGroup StartCluster(string app, int size, string settings = "", bool servesDynamoDb = false) => Start(
         new NodeSetup(app) { Settings = settings, ServesDynamoDb = servesDynamoDb }, size, plan.PortOffset + PortDistance);
 
     /// <summary>Starts three nodes on the ports of the shared cluster, for a part that does not use that one.</summary>
-    public BenchCluster StartSecondCluster(string app) => Start(new NodeSetup(app), 3, plan.PortOffset);
+    public NodeGroup StartSecondCluster(string app) => Start(new NodeSetup(app), 3, plan.PortOffset);
 
     public EtcdCluster StartEtcd(string program)
     {
@@ -63,7 +59,7 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
     }
 
     /// <summary>Writes the keys to a new cluster, and warms it up with GET and SET.</summary>
-    public Subject Warm(string name, BenchCluster cluster)
+    public Subject Warm(string name, NodeGroup cluster)
     {
         WaitUntilServing(cluster);
         var subject = Subject.Of(name, plan, cluster);
@@ -73,37 +69,34 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
     }
 
     /// <param name="number">Distinguishes the peers that run at the same time.</param>
-    public PeerServer StartPeer(string program, int number, params string[] arguments)
+    public RedisServer StartPeer(string program, int number, params string[] arguments)
     {
         var endpoint = new IPEndPoint(IPAddress.Loopback, 6379 + plan.PortOffset + 2 * PortDistance + number);
         RequireFree([endpoint]);
-        return PeerServer.Start(program, endpoint, Path.Combine(directory, $"peer-{number}"), arguments);
+        return RedisServer.Start(program, endpoint.Port, arguments).GetAwaiter().GetResult();
     }
 
     /// <summary>Runs a comparison with one Redis that has no persistence and no replica, or reports that there is none.</summary>
     public void BesideRedis(string heading, Action<Subject> compare)
     {
-        if (PeerServer.Find("redis-server") is not { } program)
+        if (PeerPrograms.Find("redis-server") is not { } program)
         {
             Report.NotRun(heading, "redis-server", "redis-server");
             return;
         }
         using var server = StartPeer(program, 1, "--save", "", "--maxclients", $"{BlockedClientsPart.Clients + 100}");
-        compare(new Subject($"Redis {PeerServer.VersionOf(program)}", plan, [server.Endpoint], [server.ProcessId], []));
+        compare(new Subject($"Redis {PeerPrograms.VersionOf(program)}", plan, [server.Endpoint], [server.ProcessId], []));
     }
 
     /// <summary>Tries until every node accepts a write, because nodes that are ready may not have met yet.</summary>
-    public static void WaitUntilServing(BenchCluster cluster)
+    public static void WaitUntilServing(NodeGroup cluster)
     {
-        var waited = Stopwatch.StartNew();
         foreach (var node in cluster.Nodes)
         {
-            using var connection = new RespConnection(node.Redis) { ReplyWithin = ServesWithin };
-            while (connection.Call("SET", "ready", "yes").Error is { } error)
-            {
-                if (waited.Elapsed > ServesWithin) throw new IOException($"Node {node.Number} does not accept writes: {error}");
-                Thread.Sleep(200);
-            }
+            using var connection = new RespConnection(node.Ports.RespEndpoint);
+            node.Process.Until(
+                () => Task.FromResult(connection.Call("SET", "ready", "yes").Error is null), $"node {node.Number} accepts writes")
+                .GetAwaiter().GetResult();
         }
     }
 
@@ -117,19 +110,10 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
             throw new IOException($"Port {taken.Port} is in use. Choose other ports with --port-offset.");
     }
 
-    private BenchCluster Start(NodeSetup setup, int size, int portOffset)
+    private NodeGroup Start(NodeSetup setup, int size, int portOffset)
     {
-        var cluster = new BenchCluster(setup with { KeepsRuntimeDefaults = true }, size, directory, portOffset);
-        try
-        {
-            RequireFree(cluster.Nodes.SelectMany(node => new[] { node.Redis, node.Web }));
-            cluster.StartNodes();
-            return cluster;
-        }
-        catch
-        {
-            cluster.Dispose();
-            throw;
-        }
+        RequireFree(Enumerable.Range(1, size).Select(number => NodePorts.Of(portOffset, number))
+            .SelectMany(ports => new[] { ports.RespEndpoint, new IPEndPoint(IPAddress.Loopback, ports.Http) }));
+        return (setup with { KeepsRuntimeDefaults = true }).Start(size, directory, portOffset);
     }
 }

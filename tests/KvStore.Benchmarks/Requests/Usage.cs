@@ -20,7 +20,7 @@ internal sealed partial class Usage
     public IEnumerable<string> Stages => _growth.Select(counter => counter.Stage).Where(stage => stage.Length > 0).Distinct();
 
     /// <summary>The action must last longer than the 300 ms for which a node caches its metrics.</summary>
-    public static Usage During(Action action, IReadOnlyList<int> processIds, IReadOnlyList<BenchNode> nodes)
+    public static Usage During(Action action, IReadOnlyList<int> processIds, IReadOnlyList<RealNode> nodes)
     {
         // In this order, the CPU time leaves out the scrapes.
         List<Counter> before = [.. nodes.SelectMany(Scrape), .. processIds.SelectMany(OfProcess), OfLoad()];
@@ -35,11 +35,11 @@ internal sealed partial class Usage
     public double Total(string name, string? stage = null) =>
         _growth.Where(counter => counter.Name == name && (stage is null || counter.Stage == stage)).Sum(counter => counter.Value);
 
-    private static IEnumerable<Counter> Scrape(BenchNode node)
+    private static IEnumerable<Counter> Scrape(RealNode node)
     {
         var all = node.Metrics(AllocatedBytes, StageSeconds, StageBytes, StageMessages, StageSystemCalls);
         if (!all.Any(series => series.Name == AllocatedBytes))
-            throw new IOException($"Node {node.Number} did not report {AllocatedBytes} at http://{node.Web}/metrics.");
+            throw new IOException($"Node {node.Number} did not report {AllocatedBytes} in /metrics at port {node.Ports.Http}.");
         return all.Select(series => new Counter(
             series.Name, $"{node.Number}{series.Labels}", series.Value, StageLabel().Match(series.Labels).Groups[1].Value));
     }

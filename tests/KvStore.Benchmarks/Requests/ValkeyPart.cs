@@ -1,5 +1,3 @@
-using KvStore.Benchmarks.Load;
-
 namespace KvStore.Benchmarks.Requests;
 
 /// <summary>
@@ -17,7 +15,7 @@ internal static class ValkeyPart
 
     public static void Print(Testbed testbed)
     {
-        if (PeerServer.Find("valkey-server") is not { } program)
+        if (PeerPrograms.Find("valkey-server") is not { } program)
         {
             Report.NotRun(Heading, "valkey-server", "valkey-server");
             return;
@@ -27,10 +25,10 @@ internal static class ValkeyPart
         string[] replicaSettings = [.. Settings, "--replicaof", $"{primary.Endpoint.Address}", $"{primary.Endpoint.Port}"];
         using var second = testbed.StartPeer(program, 2, replicaSettings);
         using var third = testbed.StartPeer(program, 3, replicaSettings);
-        primary.WaitUntil("Valkey's primary did not get two replicas", ReachesBothReplicas);
+        primary.Until(ReachesBothReplicas, "Valkey's primary has two replicas").GetAwaiter().GetResult();
 
         int[] processIds = [primary.ProcessId, second.ProcessId, third.ProcessId];
-        var valkey = new Subject($"Valkey {PeerServer.VersionOf(program)}", plan, [primary.Endpoint], processIds, []);
+        var valkey = new Subject($"Valkey {PeerPrograms.VersionOf(program)}", plan, [primary.Endpoint], processIds, []);
         valkey.WriteEachKey(CommandTemplate.Set);
         valkey.WarmUp([WithWait(Workload.Concurrent)], plan.PeerWarmUp);
         Report.ComparisonHead(Heading, own.Name, valkey.Name);

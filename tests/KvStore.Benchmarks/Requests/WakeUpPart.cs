@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using KvStore.Benchmarks.Engine;
-using static KvStore.Benchmarks.Requests.CheckedConnection;
+using static KvStore.TestSupport.Redis.RespConnection;
 
 namespace KvStore.Benchmarks.Requests;
 
@@ -17,7 +17,7 @@ internal static class WakeUpPart
 
     private static readonly string Value = new('x', CommandTemplate.ValueBytes);
 
-    private delegate TimeSpan Operation(CheckedConnection writer, CheckedConnection waiter, int key);
+    private delegate TimeSpan Operation(RespConnection writer, RespConnection waiter, int key);
 
     public static void Print(Testbed testbed) => testbed.BesideRedis(Heading, redis =>
     {
@@ -47,7 +47,7 @@ internal static class WakeUpPart
         };
     }
 
-    private static TimeSpan WakeUp(CheckedConnection writer, CheckedConnection waiter, int key)
+    private static TimeSpan WakeUp(RespConnection writer, RespConnection waiter, int key)
     {
         var (push, popped) = (Encode("LPUSH", $"queue:{key}", Value), Encode($"queue:{key}", Value));
         waiter.Send(Encode("BRPOP", $"queue:{key}", "0"));
@@ -56,10 +56,10 @@ internal static class WakeUpPart
         return latency;
     }
 
-    private static TimeSpan Set(CheckedConnection writer, CheckedConnection waiter, int key) =>
+    private static TimeSpan Set(RespConnection writer, RespConnection waiter, int key) =>
         Time(writer, Encode("SET", $"string:{key}", Value), writer, "+OK\r\n"u8);
 
-    private static TimeSpan Time(CheckedConnection sender, byte[] command, CheckedConnection receiver, ReadOnlySpan<byte> reply)
+    private static TimeSpan Time(RespConnection sender, byte[] command, RespConnection receiver, ReadOnlySpan<byte> reply)
     {
         Thread.Sleep(Pause);
         var started = Stopwatch.GetTimestamp();

@@ -2,7 +2,6 @@ using System.Text;
 using KvStore.Commands.Dumps;
 using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
-using KvStore.EndToEnd;
 
 namespace KvStore.Commands.Tests.Dumps;
 

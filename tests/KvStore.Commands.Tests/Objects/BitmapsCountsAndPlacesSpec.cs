@@ -1,5 +1,4 @@
 using System.Globalization;
-using KvStore.EndToEnd;
 
 namespace KvStore.Commands.Tests.Objects;
 

@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.EndToEnd;
 
 namespace KvStore.Commands.Tests.Objects;
 

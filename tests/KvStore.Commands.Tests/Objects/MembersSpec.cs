@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using KvStore.Commands.Objects;
 using KvStore.Commands.Transactions;
-using KvStore.EndToEnd;
 
 namespace KvStore.Commands.Tests.Objects;
 

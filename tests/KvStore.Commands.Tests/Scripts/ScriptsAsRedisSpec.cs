@@ -1,5 +1,3 @@
-using KvStore.EndToEnd;
-
 namespace KvStore.Commands.Tests.Scripts;
 
 /// <summary>

@@ -1,5 +1,4 @@
 using KvStore.Commands;
-using KvStore.EndToEnd;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Resp.Accounts;
 using KvStore.Server.Tests.Resp;

@@ -1,4 +1,3 @@
-using KvStore.EndToEnd;
 using KvStore.Server.Tests.Resp.Announcements;
 using KvStore.Server.Tests.Resp.Commands;
 

@@ -2,7 +2,6 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.EndToEnd;
 using KvStore.Listeners.Keys;
 using KvStore.Server.Tests.Resp.Announcements;
 using KvStore.Server.Tests.Resp.Commands;

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using KvStore.EndToEnd;
 using KvStore.Server.Tests.Resp.Announcements;
 
 namespace KvStore.Server.Tests.Accounts;

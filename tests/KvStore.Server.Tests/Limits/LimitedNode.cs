@@ -5,7 +5,6 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Restoring;
-using KvStore.EndToEnd;
 using KvStore.Listeners;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;

@@ -1,7 +1,6 @@
 using KvStore.Client;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.EndToEnd;
 using KvStore.Testing;
 using Microsoft.AspNetCore.Builder;
 

@@ -1,5 +1,4 @@
 using KvStore.Commands.Tests.Objects;
-using KvStore.EndToEnd;
 using KvStore.Server.Tests.Resp.Commands;
 
 namespace KvStore.Server.Tests.Resp.Announcements;

@@ -1,5 +1,3 @@
-using KvStore.EndToEnd;
-
 namespace KvStore.Server.Tests.Resp.Announcements;
 
 /// <summary>CLIENT TRACKING, beside a real redis-server where the two promise the same.</summary>

@@ -1,5 +1,4 @@
 using KvStore.Core.Identity;
-using KvStore.EndToEnd;
 using KvStore.Wire;
 
 namespace KvStore.Server.Tests.Resp.Commands;

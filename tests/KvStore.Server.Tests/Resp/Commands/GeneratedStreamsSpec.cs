@@ -1,6 +1,5 @@
 using System.Globalization;
 using KvStore.Commands.Tests.Streams;
-using KvStore.EndToEnd;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

@@ -1,5 +1,4 @@
 using KvStore.Commands.Tests.Objects;
-using KvStore.EndToEnd;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

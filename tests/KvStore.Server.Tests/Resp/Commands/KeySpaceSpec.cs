@@ -1,4 +1,3 @@
-using KvStore.EndToEnd;
 using KvStore.Server.Tests.Resp.Announcements;
 
 namespace KvStore.Server.Tests.Resp.Commands;

@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.EndToEnd;
 using KvStore.RedisDumps;
 
 namespace KvStore.Server.Tests.Resp.Commands;

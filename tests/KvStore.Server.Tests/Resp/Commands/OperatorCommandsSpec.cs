@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using KvStore.Commands;
-using KvStore.EndToEnd;
 using KvStore.Listeners.Resp;
 
 namespace KvStore.Server.Tests.Resp.Commands;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using KvStore.EndToEnd;
 using KvStore.Server.Tests.Resp.Announcements;
 
 namespace KvStore.Server.Tests.Resp.Commands;

@@ -3,7 +3,6 @@ using KvStore.Commands;
 using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.EndToEnd;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using KvStore.EndToEnd;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using KvStore.Core.Leaders;
-using KvStore.EndToEnd;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

@@ -1,5 +1,3 @@
-using KvStore.EndToEnd;
-
 namespace KvStore.Server.Tests.Resp.Commands;
 
 /// <summary>Scripts and SORT use colocated keys that they have not declared, as they do in redis-server.</summary>

@@ -1,6 +1,5 @@
 using System.Net;
 using KvStore.Core.Identity;
-using KvStore.EndToEnd;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Resp.Slots;
 using KvStore.Node.PubSub;

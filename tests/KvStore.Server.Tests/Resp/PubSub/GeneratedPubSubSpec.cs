@@ -1,4 +1,3 @@
-using KvStore.EndToEnd;
 using KvStore.Server.Tests.Resp.Commands;
 
 namespace KvStore.Server.Tests.Resp.PubSub;

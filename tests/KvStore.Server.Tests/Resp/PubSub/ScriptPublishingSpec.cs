@@ -1,5 +1,3 @@
-using KvStore.EndToEnd;
-
 namespace KvStore.Server.Tests.Resp.PubSub;
 
 /// <summary>PUBLISH in scripts.</summary>

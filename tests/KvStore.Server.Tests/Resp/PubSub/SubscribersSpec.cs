@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Core.PubSub;
-using KvStore.EndToEnd;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Resp.PubSub;
 using KvStore.Node.PubSub;

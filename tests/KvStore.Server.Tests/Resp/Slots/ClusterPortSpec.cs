@@ -4,7 +4,6 @@ using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.EndToEnd;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Resp.Slots;

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace KvStore.Benchmarks.Requests;
+namespace KvStore.TestSupport.Load;
 
 /// <summary>Waits for sockets to become readable, without the runtime's socket threads. One thread uses it.</summary>
 internal sealed partial class Epoll(int capacity) : IDisposable

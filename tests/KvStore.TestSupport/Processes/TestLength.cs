@@ -1,4 +1,4 @@
-namespace KvStore.EndToEnd;
+namespace KvStore.TestSupport.Processes;
 
 /// <summary>Selects the size of a test: normal, or full length with KV_TEST_LONG=1 (./kv test --long).</summary>
 internal static class TestLength

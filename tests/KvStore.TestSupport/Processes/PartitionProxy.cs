@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace KvStore.EndToEnd;
+namespace KvStore.TestSupport.Processes;
 
 /// <summary>
 /// A TCP proxy in front of every node's remoting port, which simulates network partitions. While two nodes are cut off from each

@@ -8,28 +8,24 @@ namespace KvStore.Benchmarks.Requests;
 /// Runs one <see cref="Workload"/> once, on the calling thread. The load takes its CPU time from the servers that it measures, so
 /// a request costs no task, no allocation and no switch between threads.
 /// </summary>
-internal sealed class LoadLoop : IDisposable
+internal sealed class WorkloadRun : IDisposable
 {
-    private const int ReplyWithinSeconds = 30;
-
     private readonly Workload _workload;
     private readonly int _keys;
     private readonly LatencyHistogram _latencies = new();
     private readonly LoadConnection[] _connections;
-    private readonly Epoll _epoll;
     private BenchRandom _random = new((ulong)Stopwatch.GetTimestamp());
     private int _nextKey;
 
     /// <summary>Opens the connections, to each endpoint in turn.</summary>
-    public LoadLoop(IReadOnlyList<IPEndPoint> endpoints, Workload workload, int keys, Action<string> onError)
+    public WorkloadRun(IReadOnlyList<IPEndPoint> endpoints, Workload workload, int keys, Action<string> onError)
     {
-        (_workload, _keys, _epoll) = (workload, keys, new Epoll(workload.Connections));
+        (_workload, _keys) = (workload, keys);
         _connections = new LoadConnection[workload.Connections];
         for (var i = 0; i < _connections.Length; i++)
         {
             _connections[i] = new LoadConnection(endpoints[i % endpoints.Count], workload.Depth, _latencies, onError);
-            _connections[i].Connect(workload.Bucket, workload.Login);
-            _epoll.Add(_connections[i].Socket, i);
+            _connections[i].Prepare(workload.Bucket, workload.Login);
         }
     }
 
@@ -45,24 +41,15 @@ internal sealed class LoadLoop : IDisposable
     public void Dispose()
     {
         foreach (var connection in _connections) connection.Dispose();
-        _epoll.Dispose();
     }
 
     /// <param name="addPipeline">Adds the next operations to a connection, or returns false if there are none.</param>
     private LoadResult Run(Func<LoadConnection, bool> addPipeline)
     {
-        var (clock, busy) = (Stopwatch.StartNew(), _connections.Count(SendNext));
-        while (busy > 0)
-        {
-            var ready = _epoll.Wait(1000 * ReplyWithinSeconds);
-            if (ready == 0) throw new IOException($"The servers sent no reply for {ReplyWithinSeconds} s.");
-            for (var i = 0; i < ready; i++)
-            {
-                var connection = _connections[_epoll.TagAt(i)];
-                if (connection.Receive() && !SendNext(connection)) busy--;
-            }
-        }
-        return new LoadResult(_latencies.Count, clock.Elapsed.TotalSeconds, _latencies.Percentile(0.99) / 1e6);
+        var seconds = PolledLoad.Run(
+            Array.ConvertAll(_connections, connection => connection.Socket), i => SendNext(_connections[i]),
+            i => _connections[i].Receive());
+        return new LoadResult(_latencies.Count, seconds, _latencies.Percentile(0.99) / 1e6);
 
         bool SendNext(LoadConnection connection)
         {

@@ -1,4 +1,4 @@
-namespace KvStore.EndToEnd;
+namespace KvStore.TestSupport.Processes;
 
 /// <summary>The build that a node of a test runs.</summary>
 /// <param name="Name">For test output.</param>
@@ -59,8 +59,6 @@ internal sealed record NodeBuild(string Name, string Server, string Cli)
     private static async Task Run(string program, params string[] arguments)
     {
         var ended = await Programs.Run(program, arguments, timeout: TimeSpan.FromMinutes(30));
-        Assert.True(
-            ended.ExitCode == 0,
-            $"An earlier build failed. It needs a clone with the whole history. {program}: {ended.Output}\n{ended.Errors}");
+        ended.EnsureSuccess($"An earlier build, which needs a clone with the whole history: {program}");
     }
 }

@@ -1,13 +1,11 @@
 using System.Diagnostics;
 using System.Text;
 
-namespace KvStore.EndToEnd;
+namespace KvStore.TestSupport.Processes;
 
 /// <summary>Runs real programs and captures their output.</summary>
 internal static class Programs
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(TestLength.Of(120, 1_200));
-
     /// <summary>The CLI that was built with these tests.</summary>
     public static string Cli { get; } = InApp("KvStore.Cli");
 
@@ -24,7 +22,7 @@ internal static class Programs
     public static string Version { get; } = typeof(Programs).Assembly.GetName().Version!.ToString(3);
 
     /// <summary>The root of the repository.</summary>
-    public static string Root { get; } = FindRoot(new DirectoryInfo(AppContext.BaseDirectory));
+    public static string Root => FindRoot(new DirectoryInfo(AppContext.BaseDirectory));
 
     public static Task<Ended> Kv(params string[] arguments) => Run("dotnet", [Cli, .. arguments]);
 
@@ -53,6 +51,15 @@ internal static class Programs
     public static Task<Ended> RedisCli(int port, params string[] arguments) =>
         Run("redis-cli", ["-h", "127.0.0.1", "-p", $"{port}", .. arguments]);
 
+    /// <summary>Runs a program without a time limit, and returns its standard output and its duration.</summary>
+    /// <exception cref="IOException">The program failed.</exception>
+    public static (string Output, double Seconds) Execute(string program, params string[] arguments)
+    {
+        var clock = Stopwatch.StartNew();
+        var ended = Run(program, arguments, timeout: Timeout.InfiniteTimeSpan).GetAwaiter().GetResult();
+        return (ended.EnsureSuccess($"{program} {string.Join(' ', arguments)}"), clock.Elapsed.TotalSeconds);
+    }
+
     /// <param name="input">The standard input, in the same encoding as the output.</param>
     public static async Task<Ended> Run(
         string program, IReadOnlyList<string> arguments, string? input = null, Encoding? encoding = null,
@@ -71,7 +78,7 @@ internal static class Programs
         var errors = process.StandardError.ReadToEndAsync();
         if (input is not null) await process.StandardInput.WriteAsync(input);
         process.StandardInput.Close();
-        using var tooLong = new CancellationTokenSource(timeout ?? Timeout);
+        using var tooLong = new CancellationTokenSource(timeout ?? Waiting.HangGuard);
         try
         {
             await process.WaitForExitAsync(tooLong.Token);
@@ -80,11 +87,8 @@ internal static class Programs
         {
             process.Kill(entireProcessTree: true);
             throw new TimeoutException(
-                $"{program} {string.Join(' ', arguments)} did not end in {(timeout ?? Timeout).TotalSeconds} s.");
+                $"{program} {string.Join(' ', arguments)} did not end in {(timeout ?? Waiting.HangGuard).TotalSeconds} s.");
         }
         return new Ended(process.ExitCode, (await output).TrimEnd('\n'), (await errors).TrimEnd('\n'));
     }
 }
-
-/// <summary>The exit code and output of a program.</summary>
-internal sealed record Ended(int ExitCode, string Output, string Errors);

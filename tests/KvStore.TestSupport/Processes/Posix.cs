@@ -1,17 +1,15 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 
-namespace KvStore.Benchmarks.Faults;
+namespace KvStore.TestSupport.Processes;
 
 /// <summary>Signals, and a sleep that is more precise than a millisecond.</summary>
 internal static partial class Posix
 {
-    public const int SigKill = 9, SigCont = 18, SigStop = 19;
+    public const int SigKill = 9, SigTerm = 15, SigCont = 18, SigStop = 19;
 
-    public static void Signal(Process process, int signal)
-    {
-        if (!process.HasExited) _ = Kill(process.Id, signal);
-    }
+    /// <summary>The result is ignored, because the process may have just exited.</summary>
+    public static void Signal(int pid, int signal) => _ = Kill(pid, signal);
 
     public static void SleepUntil(Stopwatch clock, double seconds)
     {

@@ -1,12 +1,26 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 
-namespace KvStore.EndToEnd;
+namespace KvStore.TestSupport.Processes;
 
-/// <summary>Sends a test's HTTP requests to a node.</summary>
+/// <summary>Sends HTTP requests to a node.</summary>
 internal sealed class HttpApi(int port)
 {
-    private static readonly HttpClient Http = new();
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Waiting.HangGuard };
+
+    /// <summary>Returns the text at a path outside /v1, or null if the node does not listen or reports an error.</summary>
+    public async Task<string?> TryGetText(string path)
+    {
+        try
+        {
+            using var answer = await Http.GetAsync(new Uri($"http://127.0.0.1:{port}/{path}"));
+            return answer.IsSuccessStatusCode ? await answer.Content.ReadAsStringAsync() : null;
+        }
+        catch (HttpRequestException)
+        {
+            return null;
+        }
+    }
 
     public Task<JsonElement> Get(string what) => Http.GetFromJsonAsync<JsonElement>(Url(what));
 
@@ -22,7 +36,7 @@ internal sealed class HttpApi(int port)
     {
         using var request = new HttpRequestMessage(method, Url(what));
         using var answer = await Http.SendAsync(request);
-        Assert.True(answer.IsSuccessStatusCode, $"{method} {what}: {await answer.Content.ReadAsStringAsync()}");
+        if (!answer.IsSuccessStatusCode) throw new IOException($"{method} {what}: {await answer.Content.ReadAsStringAsync()}");
         return await answer.Content.ReadFromJsonAsync<JsonElement>();
     }
 

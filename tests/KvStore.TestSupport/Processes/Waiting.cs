@@ -1,25 +1,25 @@
-namespace KvStore.EndToEnd;
+using System.Diagnostics;
+
+namespace KvStore.TestSupport.Processes;
 
 /// <summary>Polls real processes until a condition holds.</summary>
 internal static class Waiting
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
+    /// <summary>The limit of every wait in the harness. It ends a test that hangs, and says nothing about speed.</summary>
+    public static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(TestLength.Of(5, 20));
 
-    /// <summary>Polls until the condition holds; fails with <paramref name="what"/> on timeout.</summary>
+    /// <summary>Polls until the condition holds. The interval grows with the wait, so that a short wait ends promptly.</summary>
+    /// <param name="everyMilliseconds">The longest interval.</param>
+    /// <exception cref="TimeoutException">The <see cref="HangGuard"/> has passed.</exception>
     public static async Task Until(Func<Task<bool>> holds, string what, int everyMilliseconds = 200)
     {
-        using var tooLong = new CancellationTokenSource(Timeout);
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(everyMilliseconds));
+        var waited = Stopwatch.StartNew();
         while (!await holds())
         {
-            try
-            {
-                await pace.WaitForNextTickAsync(tooLong.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                Assert.Fail($"not within {Timeout.TotalSeconds} s: {what}");
-            }
+            if (waited.Elapsed > HangGuard) throw new TimeoutException($"not within {HangGuard.TotalSeconds} s: {what}");
+            var interval = Math.Min(everyMilliseconds, Math.Max(10, waited.ElapsedMilliseconds / 20));
+            using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(interval));
+            await pace.WaitForNextTickAsync();
         }
     }
 
