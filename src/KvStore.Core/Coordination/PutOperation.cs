@@ -411,6 +411,7 @@ internal sealed class PutOperation
 
     private void SendToFallback(WriteSlot slot, NodeId node, List<PutEffect> effects)
     {
+        Invariant.Check(_proposal is null, "fallbacks get only an accepted write");
         slot.Fallback = node;
         slot.FallbackPending = true;
         effects.Add(new PutEffect.Send(node, _plan.Epoch, _set!, slot.Primary));
@@ -561,6 +562,8 @@ internal sealed class PutOperation
     {
         if (_replied)
             return;
+        Invariant.Check(result != RequestResult.Done || _proposal is null, "only an accepted write is done");
+        Invariant.Check(result != RequestResult.NotDone || _set is null || _proposal is not null, "not done means not stored");
         _replied = true;
         effects.Add(new PutEffect.Reply(new PutOutcome(result, reason, refusal, Tally, _dot, _set)));
     }

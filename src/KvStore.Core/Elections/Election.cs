@@ -100,6 +100,8 @@ internal sealed class Election(NodeId self)
         if (!_promised.Add(from)) return;
         if (_promised.Contains(self) && view.IsMajority(_promised.Contains))
         {
+            Invariant.Check(_proposed.Leader == self && voters.IsPrimary(self), "a primary wins only its own term");
+            Invariant.Check(Mandate is null || _proposed > Mandate.Term, "a term is never won twice");
             Mandate?.Revoke();
             Mandate = new Mandate(_proposed, voters);
             effects.Add(new ElectionEffect.Won());
@@ -149,7 +151,8 @@ internal sealed class Election(NodeId self)
             ? Mandate is not null
             : _votes.TryGetValue(incumbent, out var vote) && vote.FindsHealthy(incumbent);
         _first = mayHaveWrites ? incumbent : null;
-        _proposed = new Term(Math.Max(highest.Number, _minTerm.Number) + 1, self);
+        // The voters may not know this node's last term: a replica that was handed off and has returned has no promise.
+        _proposed = new Term(Term.Max(Term.Max(highest, _minTerm), Mandate?.Term ?? Term.None).Number + 1, self);
         _promised.Clear();
         Send(view, effects);
     }
@@ -170,6 +173,7 @@ internal sealed class Election(NodeId self)
     private void End(ElectionResult result, List<ElectionEffect> effects)
     {
         _voters = null;
+        Invariant.Check(result.Status != Candidacy.Leads || result.Term == Mandate?.Term, "a node leads only in a won term");
         effects.Add(new ElectionEffect.Reply(result));
     }
 }

@@ -33,6 +33,7 @@ internal sealed class CallQueue(LogOutput output)
     /// <summary>Moves the first waiting calls into the batch, and returns them.</summary>
     public List<LogCall> BeginBatch(int maxCalls)
     {
+        Invariant.Check(_running.Count == 0, "one batch runs at a time");
         var count = Math.Min(maxCalls, _waiting.Count);
         for (var i = 0; i < count; i++) _running.Add(_waiting[i]);
         _waiting.RemoveRange(0, count);
@@ -54,6 +55,7 @@ internal sealed class CallQueue(LogOutput output)
     {
         for (var i = 0; i < results.Count; i++)
         {
+            Invariant.Check(!_running[i].IsAnswered, "a call that has failed is not proposed");
             var identity = _running[i].Identity;
             if (results[i].Version > 0)
                 _running[i].Identity = identity with
@@ -65,6 +67,7 @@ internal sealed class CallQueue(LogOutput output)
 
     public void EndBatch(List<LogResult> results)
     {
+        Invariant.Check(results.Count == _running.Count, "each call of a batch has one result");
         for (var i = 0; i < results.Count; i++)
         {
             var (call, result) = (_running[i], results[i]);

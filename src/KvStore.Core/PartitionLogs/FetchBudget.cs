@@ -12,5 +12,5 @@ internal sealed class FetchBudget(int limit)
         return false;
     }
 
-    public void Release() => Interlocked.Decrement(ref _taken);
+    public void Release() => Invariant.Check(Interlocked.Decrement(ref _taken) >= 0);
 }

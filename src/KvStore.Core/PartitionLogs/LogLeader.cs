@@ -33,6 +33,12 @@ internal sealed class LogLeader(
     private TimeSpan _backoff;
     private TimeSpan _preparedAt;
 
+    /// <summary>The highest slot that the promises for this ballot report as applied or open.</summary>
+    private ulong _inheritedSlot;
+
+    /// <summary>The last slot that was proposed with this ballot.</summary>
+    private ulong _proposedSlot;
+
     private enum Stage
     {
         Following,
@@ -64,6 +70,7 @@ internal sealed class LogLeader(
     {
         if (_stage != Stage.Preparing || promise.Ballot != _ballot) return;
         _promises.Add(promise);
+        _inheritedSlot = Math.Max(_inheritedSlot, promise.Applied.Slot + (promise.OpenBallot.IsNone ? 0u : 1u));
         if (_round!.Vote(from)) (_stage, _round) = (Stage.Recovering, null);
     }
 
@@ -194,6 +201,8 @@ internal sealed class LogLeader(
         // No call has arrived for a while, so the competition is over.
         if (view.Now >= _retryAt + options.TakeOverAfter) _backoff = TimeSpan.Zero;
         (_ballot, _preparedAt) = (ballots.Next(view.Ring.Epoch, seen), view.Now);
+        (_inheritedSlot, _proposedSlot) = (0, 0);
+        Invariant.Check(_promises.Count == 0, "promises count only for their own ballot");
         Begin(Stage.Preparing, new LogMessage.Prepare(_ballot), LogQuorums.ToPrepare(view), bytes: 0, view);
     }
 
@@ -209,6 +218,8 @@ internal sealed class LogLeader(
 
     private void Evaluate(in LogView view)
     {
+        Invariant.Check(member.State.IsComplete, "calls run on complete rows");
+        Invariant.Check(member.State.Applied.Slot >= _inheritedSlot, "calls run only after recovery");
         var seal = ShouldSeal || LogQuorums.IsSealed(view, member.State) ? LogQuorums.SealOf(view.List) : 0;
         _evaluation = new BatchEvaluation(Calls.BeginBatch(options.MaxBatchCalls), member, view, seal, options)
         {
@@ -219,19 +230,26 @@ internal sealed class LogLeader(
         output.Effects.Add(new LogEffect.Evaluate(_evaluation));
     }
 
-    private void Propose(LogBatch batch, in LogView view) => Begin(
-        Stage.Proposing,
-        new LogMessage.Accept(_ballot, member.State.Applied.Slot + 1, batch, member.ChosenAt, peers.NeededByMembers(view)),
-        LogQuorums.ToAccept(view, member.State, batch.Agenda.Seal), batch.Encoded.Length, view);
+    private void Propose(LogBatch batch, in LogView view)
+    {
+        Invariant.Check(member.State.Applied.Slot >= _proposedSlot, "a ballot carries one batch for each slot");
+        _proposedSlot = member.State.Applied.Slot + 1;
+        Begin(
+            Stage.Proposing, new LogMessage.Accept(_ballot, _proposedSlot, batch, member.ChosenAt, peers.NeededByMembers(view)),
+            LogQuorums.ToAccept(view, member.State, batch.Agenda.Seal), batch.Encoded.Length, view);
+    }
 
     private void Begin(Stage stage, LogMessage message, Electorate voters, int bytes, in LogView view)
     {
+        Invariant.Check(_round is null, "one round is in flight at a time");
+        Invariant.Check(_ballot.Epoch == view.Ring.Epoch, "a ballot is used only under the ring of its epoch");
         (_stage, _round) = (stage, new LogRound(message, voters, options.ResendAfter * (1 + (bytes >> 20))));
         _round.Send(view, options, output);
     }
 
     private void EndBatch(TimeSpan now)
     {
+        Invariant.Check(_round is { HasMajority: true }, "results are reported only when chosen or confirmed");
         Calls.EndBatch(_evaluation?.Results ?? []);
         if (_evaluation is not null)
         {

@@ -14,6 +14,7 @@ namespace KvStore.Core.PartitionLogs;
 internal sealed class LogMember(LogState state, LogBatch? open, LogOptions options, LogOutput output)
 {
     private readonly LogWriter _writer = new(output);
+    private LogState _lastStored = state;
     private LogBatch? _open = open;
 
     public LogState State { get; private set; } = state;
@@ -45,6 +46,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
 
     public void Promise(NodeId leader, Ballot ballot)
     {
+        Invariant.Check(State.Accepted.IsNone || _open is not null, "a promise reports the accepted batch");
         State = State with { Promised = ballot };
         Store(leader, new LogMessage.Promise(ballot, State.Applied, State.Accepted, _open));
     }
@@ -65,7 +67,8 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     public void Learn(ulong slot, Ballot chosenAt, TimeSpan now)
     {
         if (slot != State.Applied.Slot + 1 || chosenAt.IsNone || State.Accepted < chosenAt) return;
-        Apply(_open!);
+        Invariant.Check(_open is not null, "an accepted ballot has a batch");
+        Apply(_open);
         ChosenAt = chosenAt;
         if (State.Applied.Offset - State.Previous.Offset > (ulong)options.BatchBytes) Flush();
         else if (_writer.HasGathered) StoreAt ??= now + options.CommitAfter;
@@ -112,6 +115,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         _writer.Add(new LogChange.WriteRows([RowWrite.Delete(RowRange.All)]));
         _writer.Add(new LogChange.DeleteBatches(State.Trimmed.Slot + 1, State.Applied.Slot + 1));
         (State, _open, ChosenAt, StoreAt, RowsVersion) = (new LogState(since), null, Ballot.None, null, RowsVersion + 1);
+        _lastStored = State;
         _writer.Store(state: null);
     }
 
@@ -166,7 +170,11 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
 
     private void Store(NodeId replyTo = default, LogMessage? reply = null)
     {
-        StoreAt = null;
+        Invariant.Check(State.Promised >= _lastStored.Promised, "a promise is never lowered");
+        Invariant.Check(State.Applied.Slot >= _lastStored.Applied.Slot, "the applied slot is never lowered");
+        Invariant.Check(State.Accepted <= State.Promised);
+        Invariant.Check(State.Trimmed.Slot <= State.Previous.Slot && State.Previous.Slot <= State.Applied.Slot);
+        (StoreAt, _lastStored) = (null, State);
         _writer.Store(State, replyTo, reply);
     }
 }

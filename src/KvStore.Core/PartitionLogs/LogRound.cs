@@ -13,11 +13,13 @@ internal sealed class LogRound(LogMessage message, Electorate electorate, TimeSp
 
     public TimeSpan NextTick { get; private set; }
 
+    public bool HasMajority { get; private set; }
+
     /// <summary>Counts a vote, and returns whether there is a majority.</summary>
     public bool Vote(NodeId voter)
     {
         _votes.Add(voter);
-        return electorate.IsMajority(_votes);
+        return HasMajority = electorate.IsMajority(_votes);
     }
 
     /// <summary>Sends the message to the members that have not voted, including those that only learn.</summary>

@@ -34,6 +34,9 @@ internal sealed class LogWriter(LogOutput output)
     /// <summary>Stores the gathered changes. With a reply, the store is synced, and the reply is sent after it.</summary>
     public void Store(LogState? state, NodeId replyTo = default, LogMessage? reply = null)
     {
+        // A vote waits for the store that contains it.
+        Invariant.Check(reply is not LogMessage.Promise promise || promise.Ballot == state?.Promised);
+        Invariant.Check(reply is not LogMessage.Accepted accepted || accepted.Ballot == state?.Accepted);
         var pending = new Pending(_gathered, _gatheredBytes + StoreOverhead, replyTo, reply);
         (_gathered, _gatheredBytes, UnstoredBytes) = ([], 0, UnstoredBytes + pending.Bytes);
         _inFlight.Enqueue(pending);

@@ -68,6 +68,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// <summary>Refuses the calls of a proposal that will not be stored. Returns the keys that it frees.</summary>
     public PendingKey[] Discard(Proposal proposal, List<ReplicaEffect> effects)
     {
+        Invariant.Check(!proposal.IsAccepted, "an accepted proposal is stored");
         var pending = proposal.Key;
         PendingKey[] keys = [.. pending.StoredWith, pending];
         _stores.Remove(proposal.Ticket);
@@ -196,6 +197,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
 
     private void Write(StoreTicket ticket, PendingKey last, List<ReplicaEffect> effects)
     {
+        Invariant.Check(_stores.ContainsKey(ticket), "a discarded proposal is never stored");
         state.Tree.Grow(state.Role, effects);
         var fallbackFor = last.FallbackFor;
         foreach (var other in last.StoredWith)

@@ -38,6 +38,7 @@ internal sealed class TermFence(Term stored)
     /// <summary>Replies to a call once the promise is confirmed, or at once if it is above the requested term.</summary>
     public void Await(CallId call, Term requested, List<ReplicaEffect> effects)
     {
+        Invariant.Check(requested <= Promised, "a term is promised before it is confirmed");
         if (requested < Promised || IsConfirmed(Promised))
             effects.Add(new ReplicaEffect.Promised(call, Promised));
         else
@@ -51,13 +52,19 @@ internal sealed class TermFence(Term stored)
     }
 
     /// <summary>Records that a call was admitted. Its term, if it has one, is the promised one.</summary>
-    public void Enter(Term term) => _currentCalls += term.IsNone ? 0 : 1;
+    public void Enter(Term term)
+    {
+        Invariant.Check(term.IsNone || term == Promised, "a call is admitted only in the promised term");
+        _currentCalls += term.IsNone ? 0 : 1;
+    }
 
     /// <summary>Records that a call was answered.</summary>
     public void Leave(Term term, List<ReplicaEffect> effects)
     {
         if (term.IsNone)
             return;
+        Invariant.Check(term <= Promised, "a promise is never lowered");
+        Invariant.Check((term == Promised ? _currentCalls : _olderCalls) > 0, "a call ends once");
         if (term == Promised)
             _currentCalls--;
         else if (--_olderCalls == 0)

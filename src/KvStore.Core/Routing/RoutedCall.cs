@@ -12,6 +12,7 @@ namespace KvStore.Core.Routing;
 internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
 {
     private int _openAttempt;
+    private bool _isInterrupted;
 
     public TimeSpan ArrivedAt => arrivedAt;
 
@@ -53,13 +54,16 @@ internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
 
     public void BeginAttempt(Term term, NodeId via)
     {
-        (Term, Via) = (term, via);
+        Invariant.Check(Volatile.Read(ref _openAttempt) == 0, "a call has at most one open attempt");
+        Invariant.Check(!_isInterrupted || term > Term, "an attempt with an unknown outcome is repeated in a higher term");
+        (Term, Via, _isInterrupted) = (term, via, false);
         Volatile.Write(ref _openAttempt, ++Attempts);
     }
 
     /// <summary>Records that the outcome of the last attempt is unknown.</summary>
     public void OnInterrupted()
     {
+        _isInterrupted = true;
         if (!EarlierLeaders.Contains(Term.Leader)) EarlierLeaders = EarlierLeaders.Add(Term.Leader);
     }
 }

@@ -1,8 +1,10 @@
+using KvStore.Core;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
 using KvStore.Tables.Calls;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Streams;
+using KvStore.Tables.Transactions;
 using KvStore.Tables.Values;
 
 namespace KvStore.Tables.Partitions;
@@ -67,15 +69,20 @@ internal sealed class Fragment
         : null;
 
     /// <summary>Replaces the stored item, and returns the outbox entries for its global indexes and its stream.</summary>
-    public IReadOnlyList<OutboxMark> Replace(byte[] position, Item? before, Item? after, bool isExpiry = false)
+    public IReadOnlyList<OutboxMark> Replace(
+        byte[] position, Item? before, Item? after, bool isExpiry = false, PreparedPart? committing = null)
     {
         if (Item.AreEqual(before, after)) return [];
+        Invariant.Check(Schema is not null, "a fragment without a schema has no items");
+        Invariant.Check(
+            Intents.LockOn(this, position) is not { } holder || holder.Transaction == committing?.Transaction,
+            "only its commit changes a locked item");
         if (after is null) Tables.Rows.Delete([.. ItemPrefix, .. position]);
         else Tables.Rows.Put([.. ItemPrefix, .. position], after.Bytes);
         State.Counts.Replace(0, before, after);
         State.Changes.Add(position);
         var updates = new IndexUpdates(this);
-        foreach (var index in Schema!.Indexes)
+        foreach (var index in Schema.Indexes)
         {
             if (State.Covers(index.Id, position)) updates.Replace(index, before, after);
         }

@@ -1,3 +1,4 @@
+using KvStore.Core;
 using KvStore.Core.Cells;
 using KvStore.Core.Placement;
 using KvStore.Core.Rows;
@@ -26,7 +27,14 @@ internal static class Intents
     {
         if (fragment.State.Prepared.Count == 0) return null;
         var item = StableHash.Of(position);
-        return fragment.State.Prepared.Find(part => part.Locks.Exists(held => held.Item == item));
+        foreach (var part in fragment.State.Prepared)
+        {
+            foreach (var held in part.Locks)
+            {
+                if (held.Item == item) return part;
+            }
+        }
+        return null;
     }
 
     /// <summary>Like <see cref="LockOn"/>, for a request that the lock blocks. It also recovers overdue locks.</summary>
@@ -39,9 +47,12 @@ internal static class Intents
 
     public static void Prepare(Fragment fragment, PreparedPart part, List<EvaluatedAction> actions)
     {
+        Invariant.Check(fragment.Schema is not null, "only an enrolled fragment has locks");
         var written = fragment.Tables.Rows.Bytes;
         foreach (var action in actions)
         {
+            Invariant.Check(LockOn(fragment, action.Position) is null, "one transaction at a time locks an item");
+            Invariant.Check(!(action.After?.Bytes.Length > ItemLimits.IntentBytes && action.Changes), "a commit fits a batch");
             part.Locks.Add((action.Number, StableHash.Of(action.Position)));
             var key = KeyOf(fragment, part.Transaction, action.Number);
             if (action.Changes) fragment.Tables.Rows.Put(key, new Intent(action.Position, action.After).Encode());
@@ -62,7 +73,7 @@ internal static class Intents
         {
             var (position, item) = Intent.Decode(row);
             fragment.Tables.Rows.Delete(key);
-            fragment.Replace(position, fragment.Find(position), item);
+            fragment.Replace(position, fragment.Find(position), item, committing: part);
         }
         part.Locks.RemoveAll(held => held.Action == action);
         if (part.Locks.Count == 0) fragment.State.Prepared.Remove(part);

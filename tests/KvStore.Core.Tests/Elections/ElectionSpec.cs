@@ -330,6 +330,16 @@ public sealed class ElectionSpec
         Assert.Empty(Asked());
     }
 
+    [Fact]
+    public void A_term_is_not_proposed_again_when_the_voters_have_no_record_of_it()
+    {
+        Win().Revoke();
+        LookUp();
+        Vote(B, OfA, slow: A);
+        Vote(C, OfA, slow: A);
+        Assert.Equal(new Term(3, B), _effects.OfType<ElectionEffect.RequestPromise>().First().Term);
+    }
+
     private void PollUnderC()
     {
         LookUp();
