@@ -87,7 +87,7 @@ public sealed partial class KvClient : IKvClient
         using var canceling = cancelled.Register(() => elapsed.TrySetCanceled(cancelled));
         try
         {
-            await Await(elapsed.Task, cancelled);
+            await Await(elapsed.Task);
         }
         finally
         {

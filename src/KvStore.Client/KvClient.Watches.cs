@@ -51,7 +51,7 @@ public sealed partial class KvClient
             while (true)
             {
                 // Not observed: the time that a watch waits for a change is no request's duration.
-                var (reply, refusal) = await Ask<WatchResult>(call, call.Timeout + Grace, cancelled);
+                var (reply, refusal) = await Ask<WatchResult>(call, call.Timeout, cancelled);
                 if (refusal is not null) throw new KvException(refusal);
                 if (reply is null)
                 {

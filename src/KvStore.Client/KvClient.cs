@@ -36,7 +36,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     /// <summary>
     /// The extra wait beyond a request's deadline. By then the actor has replied, unless its system has terminated.
     /// </summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+    private const int GraceSeconds = 5;
 
     /// <summary>
     /// The timeout for stopping the actor. The actor never blocks, but on a busy machine it may wait for a thread.
@@ -72,12 +72,15 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         (_seed, Locks) = (ClientActor.NewSession(system), new LockTaker(this));
         _telemetry = new ClientTelemetry(options.Logger, system.Scheduler);
         _notConnected = () => NotConnectedYet.Text(contacts, local);
-        _login = new ClientLogin(options);
+        Timers = SystemRuntime.Of(system).Timers;
+        _login = new ClientLogin(options, Timers);
         _actor = system.ActorOf(ClientActor.Props(options, contacts, local, _ring, _login));
         _stopped = WhenStopped(_actor);
     }
 
     internal KvClientOptions Options => _options;
+
+    internal TimeProvider Timers { get; }
 
     internal long WallMilliseconds => _system.Scheduler.Now.ToUnixTimeMilliseconds();
 
@@ -119,10 +122,14 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     /// <param name="options">The client's options; null for the defaults.</param>
     /// <exception cref="ArgumentException">A contact point or an option is invalid.</exception>
     /// <exception cref="ConfigurationException">A certificate or key file cannot be read.</exception>
-    public static KvClient Create(IEnumerable<string> contactPoints, KvClientOptions? options = null)
+    public static KvClient Create(IEnumerable<string> contactPoints, KvClientOptions? options = null) =>
+        Create(contactPoints, options, NewSystem);
+
+    internal static KvClient Create(
+        IEnumerable<string> contactPoints, KvClientOptions? options, Func<KvClientOptions, ActorSystem> newSystem)
     {
         var (wanted, contacts) = Checked(contactPoints, options);
-        return CallerContext.Without(() => new KvClient(NewSystem(wanted), ownsSystem: true, wanted, contacts));
+        return CallerContext.Without(() => new KvClient(newSystem(wanted), ownsSystem: true, wanted, contacts));
     }
 
     /// <summary>
@@ -287,7 +294,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     private static string ProtocolOf(ActorSystem system) =>
         ((ExtendedActorSystem)system).Provider.DefaultAddress is { HasGlobalScope: true } own ? own.Protocol : ContactPoint.Plain;
 
-    private static ActorSystem NewSystem(KvClientOptions options)
+    internal static ActorSystem NewSystem(KvClientOptions options)
     {
         try
         {
@@ -350,10 +357,10 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     }
 
     private Task<T> Ask<T>(ClientCall call, CancellationToken cancelled) =>
-        _telemetry.IsEnabled ? Observed<T>(call, cancelled) : Ask<T>(call, call.Timeout + Grace, cancelled);
+        _telemetry.IsEnabled ? Observed<T>(call, cancelled) : Ask<T>(call, call.Timeout, cancelled);
 
     private Task<T> Observed<T>(ClientCall call, CancellationToken cancelled) =>
-        CallerContext.Without(() => _telemetry.Observe(call, () => Ask<T>(call, call.Timeout + Grace, cancelled)));
+        CallerContext.Without(() => _telemetry.Observe(call, () => Ask<T>(call, call.Timeout, cancelled)));
 
     private Task<T> Ask<T>(object message, TimeSpan maxWait, CancellationToken cancelled)
     {
@@ -361,11 +368,11 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         Interlocked.Increment(ref _entering);
         try
         {
-            return _isEnded || _system.WhenTerminated.IsCompleted
-                ? Task.FromException<T>(new ObjectDisposedException(nameof(KvClient)))
-                : cancelled.CanBeCanceled || !_ownsSystem
-                    ? CallerContext.Without(() => Await(_actor.Ask<T>(message, maxWait, cancelled), cancelled))
-                : _actor.Ask<T>(message, maxWait, cancelled);
+            if (_isEnded || _system.WhenTerminated.IsCompleted)
+                return Task.FromException<T>(new ObjectDisposedException(nameof(KvClient)));
+            var reply = new AwaitedReply<T>(_actor, Timers, maxWait, message is ClientCall ? GraceSeconds : 0, cancelled);
+            _actor.Tell(message, reply);
+            return _ownsSystem ? reply.Task : CallerContext.Without(() => Await(reply.Task));
         }
         finally
         {
@@ -373,22 +380,12 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>
-    /// Rethrows a cancellation with the caller's token. Akka.NET omits the token, and callers use it to recognize their own
-    /// cancellation. Also ends a request that never reached the actor, because the caller's actor system was terminating.
-    /// </summary>
-    private async Task<T> Await<T>(Task<T> question, CancellationToken cancelled)
+    /// <summary>Ends a wait that would have no result, because the actor has stopped or its system is terminating.</summary>
+    private async Task<T> Await<T>(Task<T> question)
     {
-        try
-        {
-            await Task.WhenAny(question.WaitAsync(_stopped));
-            ObjectDisposedException.ThrowIf(!question.IsCompleted, this);
-            return await question;
-        }
-        catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
-        {
-            throw new OperationCanceledException(cancelled);
-        }
+        await Task.WhenAny(question.WaitAsync(_stopped));
+        ObjectDisposedException.ThrowIf(!question.IsCompleted, this);
+        return await question;
     }
 
     private Task<Ring> RingOf(object question)

@@ -5,7 +5,6 @@ using KvStore.Client;
 using KvStore.Client.Connection;
 using KvStore.Client.Locking;
 using KvStore.Core.Identity;
-using KvStore.Transport;
 
 namespace KvStore.Coordination;
 
@@ -97,12 +96,7 @@ public sealed class KvLease : Lease
     {
         lock (_gate)
         {
-            var previous = _lastOperation;
-            var task = CallerContext.Without(async () =>
-            {
-                await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-                return await operation();
-            });
+            var task = _lastOperation.ContinueWith(_ => operation(), TaskScheduler.Default).Unwrap();
             _lastOperation = task;
             return task;
         }

@@ -30,14 +30,14 @@ internal static class ClientListener
     public static void Open(ActorSystem system, IActorRef coordinator, NodeContext node)
     {
         var cluster = node.Ring.Value!.Cluster;
-        var transport = SocketTransport.Of(system);
+        var connections = SystemRuntime.Of(system).Connections;
         var admission = node.Clients = new ClientAdmission(node.Accounts, coordinator);
         LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, SendLocally));
-        if (transport is null && !system.Settings.HasCluster) return;
+        if (connections is null && !system.Settings.HasCluster) return;
         var stopped = coordinator.WatchAsync();
         var service = new ClusterClientService(coordinator, cluster, admission, new TextRequests(system));
         if (system.Settings.HasCluster) Receptionist.Offer(system, service, stopped);
-        if (transport is null) return;
+        if (connections is null) return;
         var log = Logging.GetLogger(system, typeof(ClientListener));
         Answer(ClientHandshake.ForRing, connection => Serve(connection, message => message is ClientProtocol.GetRing));
         Answer(ClientHandshake.For(cluster, node.Settings.Id), connection => Serve(
@@ -45,7 +45,7 @@ internal static class ClientListener
             message => message is ClientProtocol.GetRing or ClientProtocol.IClientRequest or ClientProtocol.ChangeBucket
                 or AnnouncementProtocol.Watch));
         Answer(Connector.ForAssociations, connection => new ApplicationClient(connection, admission, service).Run(system));
-        transport.Tls?.AdmitsApplications = true;
+        SocketTransport.Of(system)?.Tls?.AdmitsApplications = true;
 
         void SendLocally(IWireMessage request, TimeSpan? startBy, IActorRef client)
         {
@@ -60,7 +60,7 @@ internal static class ClientListener
 
         // The transport outlives an embedded node. Closing the connection makes the client turn to another node without waiting
         // for a timeout.
-        void Answer(string name, Func<DirectConnection, Task> serve) => transport.Connections.Answer(
+        void Answer(string name, Func<DirectConnection, Task> serve) => connections.Answer(
             name, BufferBytes, connection => _ = EndWithNode(connection, serve(connection)), admitsApplications: true);
 
         async Task EndWithNode(DirectConnection connection, Task serving)

@@ -60,7 +60,7 @@ internal sealed class KvJournal : AsyncWriteJournal
             rejections.Add(TrySerialize(id, atomic, out var events));
             writes.Add(new JournalWrite(id, default, atomic.LowestSequenceNr, atomic.HighestSequenceNr, events));
         }
-        await Run(JournalWrite.Combine(writes, MaxAtomicBytes)).ConfigureAwait(false);
+        await Run(JournalWrite.Combine(writes, MaxAtomicBytes));
         return rejections.Exists(rejection => rejection is not null) ? [.. rejections] : null;
     }
 

@@ -43,7 +43,7 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
         {
             // Serialized at once, because the actor may go on to change its state.
             var bytes = _store.Serializer.OfSnapshot(snapshot);
-            await InOrder(metadata.PersistenceId, (journal, id) => Upload(journal, id, metadata, bytes)).ConfigureAwait(false);
+            await InOrder(metadata.PersistenceId, (journal, id) => Upload(journal, id, metadata, bytes));
         }
         catch
         {
@@ -126,7 +126,7 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
         var previous = _lastOperations.GetValueOrDefault(persistenceId, Task.CompletedTask);
         var task = CallerContext.Without(async () =>
         {
-            await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAny(previous);
             var id = JournalStore.NameOf(persistenceId, "persistence id");
             return await operation(await _store.Open(), id);
         });

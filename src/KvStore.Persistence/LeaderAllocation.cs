@@ -59,7 +59,7 @@ internal sealed class LeaderAllocation(JournalStore store) : IActorSystemDepende
     {
         try
         {
-            var journal = await store.Open().WaitAsync(Patience);
+            var journal = await store.Open().WaitAsync(Patience, store.Client.Timers);
             var ring = await store.Client.RequireRing(isFresh: false, CancellationToken.None);
             var unreachable = _cluster.State.Unreachable.Select(member => member.Address).ToHashSet();
             var byAddress = regions.Where(region => !unreachable.Contains(AddressOf(region)))

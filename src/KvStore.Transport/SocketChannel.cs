@@ -17,16 +17,22 @@ internal sealed class SocketChannel : IDisposable
     private static readonly TimeSpan MaxDrainTime = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Socket _socket;
+    private readonly Socket? _socket;
+    private readonly Action _endSending;
     private readonly IDisposable? _trust;
 
     public SocketChannel(Socket socket, Stream stream, EventLoop? loop)
     {
         (_socket, Stream, Loop) = (socket, stream, loop);
+        _endSending = () => socket.Shutdown(SocketShutdown.Send);
         Local = (IPEndPoint)socket.LocalEndPoint!;
         Remote = (IPEndPoint)socket.RemoteEndPoint!;
         _trust = (stream as VerifiedStream)?.Register?.Invoke(OnDistrusted, Drain);
     }
+
+    /// <summary>Creates a channel on a simulated network.</summary>
+    public SocketChannel(Stream stream, IPEndPoint local, IPEndPoint remote, Action endSending) =>
+        (Stream, Local, Remote, _endSending) = (stream, local, remote, endSending);
 
     /// <summary>What the peer has proved. The channel closes itself if the peer's certificate loses its trust.</summary>
     public PeerCredentials Peer => (Stream as VerifiedStream)?.Peer ?? PeerCredentials.Unverified;
@@ -59,14 +65,14 @@ internal sealed class SocketChannel : IDisposable
     public async Task EndSending()
     {
         if (Stream is SslStream tls) await tls.ShutdownAsync().ConfigureAwait(false);
-        _socket.Shutdown(SocketShutdown.Send);
+        _endSending();
     }
 
     /// <summary>Closes the socket first, because disposing a stream may wait for its reader or writer.</summary>
     public void Dispose()
     {
         _trust?.Dispose();
-        _socket.Dispose();
+        _socket?.Dispose();
         Stream.Dispose();
         _closed.TrySetResult();
     }

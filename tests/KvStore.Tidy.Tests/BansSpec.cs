@@ -10,6 +10,7 @@ public sealed partial class BansSpec
 {
     private static readonly string[] UnderTheActorBans =
     [
+        "src/KvStore.Client", "src/KvStore.Coordination", "src/KvStore.Persistence",
         "src/KvStore.Core", "src/KvStore.Commands", "src/KvStore.Data", "src/KvStore.Wire", "src/KvStore.Node",
         "src/KvStore.Console", "src/KvStore.Tables",
     ];
@@ -47,6 +48,9 @@ public sealed partial class BansSpec
     [InlineData("src/KvStore.Core", "Core")]
     [InlineData("src/KvStore.Commands", "Core")]
     [InlineData("src/KvStore.Tables", "Core")]
+    [InlineData("src/KvStore.Client", "Actors")]
+    [InlineData("src/KvStore.Coordination", "Actors")]
+    [InlineData("src/KvStore.Persistence", "Actors")]
     [InlineData("src/KvStore.Data", "Actors")]
     [InlineData("src/KvStore.Wire", "Actors")]
     [InlineData("src/KvStore.Node", "Actors")]

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Remote;
+using Akka.Util;
 using KvStore.Client.Diagnostics;
 using KvStore.Client.Requests;
 using KvStore.Client.Routing;
@@ -10,6 +11,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Transport;
 using KvStore.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -36,8 +38,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// The number of members queried in parallel when a caller waits for the ring, because one of them may be gone.
     /// </summary>
     private const int AskedForRing = 2;
-
-    private static long _lives;
 
     private readonly KvClientOptions _options;
     private readonly string _clusterName;
@@ -82,13 +82,14 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private bool _isWatching;
 
     public ClientActor(
-        KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local, StrongBox<Ring?> ring, ClientLogin login)
+        KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local, StrongBox<Ring?> ring, ClientLogin? login)
     {
         (_published, _logger, _notConnected) = (ring, options.Logger, () => NotConnectedYet.Text(contacts, local));
         (_options, _clusterName, _protocol) = (options, contacts[0].System, contacts[0].Protocol);
         _random = new Random((int)(_session ^ _session >> 32));
         _isSlow = _slow.Contains;
         _budget = new RetryBudget(options.RetryShare);
+        login ??= new ClientLogin(options, SystemRuntime.Of(Context.System).Timers);
         _nodeRoutes = new ClientRoutes(Context, contacts, local, options.AttemptTimeout, login);
         local?.Ready.PipeTo(Self, success: _ => LookForRing.Instance);
         Receive<ClientCall>(call => OnCall(call, Sender));
@@ -119,7 +120,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     public static Props Props(
         KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local = null, StrongBox<Ring?>? ring = null,
         ClientLogin? login = null) => Akka.Actor.Props
-        .Create<ClientActor>(options, contacts, local, ring ?? new StrongBox<Ring?>(), login ?? new ClientLogin(options))
+        .Create<ClientActor>(options, contacts, local, ring ?? new StrongBox<Ring?>(), login)
         .WithDeploy(Deploy.Local);
 
     protected override void PreStart()
@@ -230,6 +231,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             IsRead = call is ReadCall or ListCall or WatchCall or CommandCall { IsRead: true }
                 or StrongCall { Command: RegisterCommand.Get },
             HasDeadlines = _routes!.HasDeadlines,
+            RepeatsAreLookups =
+                call is CommandCall command && _routes.Ring.Buckets.Find(command.Key.Bucket) is { IsStrong: false },
         };
         if (call is not KeyCall key)
         {
@@ -541,13 +544,13 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Creates a unique session id for this actor's requests, from the actor system's random UID, the time and a counter.
+    /// Creates a unique session id for this actor's requests, from the actor system's UID, the time and a random number.
     /// </summary>
     public static ulong NewSession(ActorSystem system)
     {
         Span<byte> bytes = stackalloc byte[sizeof(int) + sizeof(long)];
         BitConverter.TryWriteBytes(bytes, AddressUidExtension.Uid(system));
-        BitConverter.TryWriteBytes(bytes[sizeof(int)..], system.Scheduler.Now.UtcTicks ^ Interlocked.Increment(ref _lives) << 48);
+        BitConverter.TryWriteBytes(bytes[sizeof(int)..], system.Scheduler.Now.UtcTicks ^ ThreadLocalRandom.Current.NextInt64());
         return StableHash.Of(bytes) | 1;
     }
 

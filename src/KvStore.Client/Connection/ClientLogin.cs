@@ -7,7 +7,7 @@ using static KvStore.Wire.ClientConnectionProtocol;
 namespace KvStore.Client.Connection;
 
 /// <summary>Logs a client in on each of its connections. Owner: one <see cref="KvClient"/>. Thread-safe.</summary>
-internal sealed class ClientLogin(KvClientOptions options)
+internal sealed class ClientLogin(KvClientOptions options, TimeProvider timers)
 {
     private const string DefaultAccount = "default";
 
@@ -50,7 +50,7 @@ internal sealed class ClientLogin(KvClientOptions options)
 
     private async Task<IWireMessage> Exchange(DirectConnection connection)
     {
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(Timeout, timers);
         string password;
         try
         {

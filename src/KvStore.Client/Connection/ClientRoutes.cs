@@ -98,7 +98,7 @@ internal sealed class ClientRoutes(
         : To(address, ClientHandshake.ForRing, local is null ? AskReceptionists : RemotingTo(address, ClusterId.None));
 
     private NodeRoute To(Address address, string call, Action<IWireMessage> byRemoting) =>
-        To(address, call, SocketTransport.Of(context.System)?.Connections, (message, _) => byRemoting(message));
+        To(address, call, SystemRuntime.Of(context.System).Connections, (message, _) => byRemoting(message));
 
     /// <summary>The route drops the messages for any other node that once had this address.</summary>
     private NodeRoute ToLocalNode(NodeId? node)

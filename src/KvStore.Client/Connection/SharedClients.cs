@@ -15,6 +15,9 @@ internal sealed class SharedClients(ActorSystem system) : IExtension
 
     public KvClient Local => _local.Value;
 
+    /// <summary>Creates the actor system for the client of a separate cluster. A simulation replaces it.</summary>
+    public Func<KvClientOptions, ActorSystem> NewSystem { get; set; } = KvClient.NewSystem;
+
     public static SharedClients Of(ActorSystem system) => system.WithExtension<SharedClients, Provider>();
 
     /// <summary>Returns the client for a plugin's <c>contact-points</c>, <c>cluster-name</c> and credentials.</summary>
@@ -42,7 +45,7 @@ internal sealed class SharedClients(ActorSystem system) : IExtension
     {
         try
         {
-            var client = KvClient.Create(contacts, options);
+            var client = KvClient.Create(contacts, options, NewSystem);
             _ = system.WhenTerminated.ContinueWith(_ => client.DisposeAsync().AsTask(), TaskScheduler.Default);
             return client;
         }

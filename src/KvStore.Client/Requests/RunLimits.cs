@@ -12,4 +12,10 @@ internal sealed record RunLimits(TimeSpan Deadline, TimeSpan AttemptTimeout, int
 
     /// <summary>Whether the nodes enforce the deadlines of attempts, as they do from cluster version 4.</summary>
     public bool HasDeadlines { get; init; }
+
+    /// <summary>
+    /// Whether an attempt that is marked as a repeat only looks for the reply to an earlier one, and never runs. That holds for
+    /// the commands of buckets that are not strong.
+    /// </summary>
+    public bool RepeatsAreLookups { get; init; }
 }

@@ -90,7 +90,7 @@ internal sealed class JournalStore
         try
         {
             if (!await Exists(cancelled)) return null;
-            var journal = await Open().WaitAsync(Client.Options.RequestTimeout, cancelled);
+            var journal = await Open().WaitAsync(Client.Options.RequestTimeout, Client.Timers, cancelled);
             var reads = Enumerable.Range(0, journal.Layout.Slices)
                 .Select(slice => Client.Send(new GetRows(journal.Slice(slice), []), cancelled));
             var failed = Array.FindAll(await Task.WhenAll(reads), outcome => outcome.Status != WriteStatus.Done);

@@ -14,7 +14,7 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice)
     /// <summary>A request takes no further write once it has this cost.</summary>
     private const int RequestCost = 1 << 20;
 
-    private static readonly TimeSpan MaxGathering = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan MaxGathering = TimeSpan.FromMilliseconds(5), TimerResolution = TimeSpan.FromMilliseconds(1);
 
     private readonly Queue<Pending> _waiting = new();
     private bool _isSending;
@@ -48,7 +48,7 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice)
                 var outcomes = AppendEvents.ReadReply(await journal.Send(request, batch[0].Deadline));
                 var gathered = Gather(batch.Count, (journal.Client.Now - sentAt) / 2);
                 for (var i = 0; i < batch.Count; i++) batch[i].Result.SetResult(outcomes[i]);
-                await gathered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await gathered;
             }
             catch (Exception problem)
             {
@@ -61,15 +61,17 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice)
     /// Waits briefly for the next writes of the actors that are about to be confirmed. Otherwise busy actors form two groups that
     /// alternate, which doubles both their latency and the number of batches.
     /// </summary>
-    private Task Gather(int confirmed, TimeSpan atMost)
+    private async Task Gather(int confirmed, TimeSpan atMost)
     {
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_waiting)
         {
-            if (_waiting.Count + confirmed < 2) return Task.CompletedTask;
-            var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            if (_waiting.Count + confirmed < 2 || atMost < TimerResolution) return;
             _gathering = (_waiting.Count + confirmed, reached);
-            return reached.Task.WaitAsync(atMost < MaxGathering ? atMost : MaxGathering);
         }
+        using var timer = journal.Client.Timers.CreateTimer(
+            _ => reached.TrySetResult(), state: null, atMost < MaxGathering ? atMost : MaxGathering, Timeout.InfiniteTimeSpan);
+        await reached.Task;
     }
 
     private List<Pending> Take()
