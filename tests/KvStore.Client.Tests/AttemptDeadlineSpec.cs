@@ -15,6 +15,8 @@ public sealed class AttemptDeadlineSpec
     private static readonly RequestId Id = new(7, 1);
     private static readonly ReplyVerdict Done = Written(RequestResult.Done);
     private static readonly ReplyVerdict Expired = ReplyVerdict.Of(new ClientConnectionProtocol.Expired(Id, default))!;
+    private static readonly ReplyVerdict Forgotten =
+        ReplyVerdict.Of(new ClientProtocol.CommandDone(Id, RequestResult.Unknown, CommandFailure.Forgotten, default))!;
 
     private readonly List<RunEffect> _effects = [];
     private readonly HashSet<NodeId> _slow = [];
@@ -108,6 +110,33 @@ public sealed class AttemptDeadlineSpec
         Assert.False(run.MayBeApplied);
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_late_refusal_settles_a_command_only_if_its_repeat_cannot_have_run(bool isLookup, bool mayBeApplied)
+    {
+        var run = Started(repeatsAreLookups: isLookup);
+        run.OnDue(At(100), _effects);
+
+        run.OnReply(Forgotten, Two, At(101), _effects);
+        Assert.True(run.MayBeApplied);
+        run.OnReply(Expired, One, At(102), _effects);
+
+        Assert.Equal(mayBeApplied, run.MayBeApplied);
+    }
+
+    [Fact]
+    public void A_command_stays_unknown_if_the_node_that_could_run_it_has_no_record_of_it()
+    {
+        var run = Started(repeatsAreLookups: true);
+        run.OnDue(At(100), _effects);
+
+        run.OnReply(Forgotten, One, At(101), _effects);
+        run.OnReply(Expired, Two, At(102), _effects);
+
+        Assert.True(run.MayBeApplied);
+    }
+
     [Fact]
     public void A_slow_node_is_not_tried_a_second_time()
     {
@@ -180,9 +209,12 @@ public sealed class AttemptDeadlineSpec
         run.OnSlow(node, At(now), _effects);
     }
 
-    private RequestRun Started(bool isRead = false)
+    private RequestRun Started(bool isRead = false, bool repeatsAreLookups = false)
     {
-        var limits = new RunLimits(At(1000), At(100), MaxAttempts: 4, HedgeAfter: null) { IsRead = isRead, HasDeadlines = true };
+        var limits = new RunLimits(At(1000), At(100), MaxAttempts: 4, HedgeAfter: null)
+        {
+            IsRead = isRead, HasDeadlines = true, RepeatsAreLookups = repeatsAreLookups,
+        };
         var run = new RequestRun([One, Two, Three], limits, new RetryBudget(0.2), _slow.Contains, jitter: 0.5);
         run.Start(TimeSpan.Zero, _effects);
         return run;

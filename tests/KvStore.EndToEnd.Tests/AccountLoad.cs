@@ -103,9 +103,6 @@ internal sealed class AccountLoad : IAsyncDisposable
             PasswordFile = _passwordFile,
             AuthorityFile = _authorityFile,
             ConnectTimeout = TimeSpan.FromMinutes(1),
-            // An increment that a busy node does not start within one attempt ends as unknown, also without a rotation.
-            AttemptTimeout = TimeSpan.FromSeconds(30),
-            RequestTimeout = TimeSpan.FromMinutes(1),
         });
         var strong = client.Strong(BucketName.Create(StrongBucket));
         await Rounds(loop, async first =>

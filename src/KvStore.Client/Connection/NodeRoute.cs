@@ -35,10 +35,12 @@ internal sealed class NodeRoute(
     /// <summary>The maximum number of messages that wait for a connection or a pong. Further ones are dropped.</summary>
     private const int MaxWaiting = 4096;
 
+    private static readonly TimeSpan LongestRequest = TimeSpan.FromMinutes(1);
     private static readonly ClientProtocol.GetRing AnyRing = new(RingEpoch.None);
 
     private readonly Queue<object> _waiting = new();
     private DirectConnection? _connection;
+    private (DirectConnection Connection, TimeSpan Until)? _replaced;
     private RemoteClock _nodeClock = new();
     private bool _hasEnded;
 
@@ -57,6 +59,7 @@ internal sealed class NodeRoute(
     {
         _hasEnded = true;
         _connection?.End();
+        KeepForLateReplies(null);
     }
 
     /// <summary>Records that the node has replied.</summary>
@@ -119,10 +122,11 @@ internal sealed class NodeRoute(
             SendByRemoting(message);
             return;
         }
+        if (_replaced is var (_, until) && until <= clock()) KeepForLateReplies(null);
         switch (state.OnSend(clock(), isAnswered: message is not ClientProtocol.GetRing))
         {
             case RouteStep.OpenConnection:
-                _connection?.Cut();
+                if (_connection is not null) KeepForLateReplies(_connection);
                 _connection = null;
                 _waiting.Enqueue(message);
                 _ = OpenConnection(connections);
@@ -145,6 +149,16 @@ internal sealed class NodeRoute(
                     client.Tell(new NotLoggedIn(WireCodec.RequestOf(WireCodec.EncodeNumbered(request.Take()!)), Refusal), this);
                 break;
         }
+    }
+
+    /// <summary>
+    /// Keeps reading a silent connection, and aborts the one kept before. Its node may only be stalled, and is the only one that
+    /// can tell the outcome of the writes that were sent there.
+    /// </summary>
+    private void KeepForLateReplies(DirectConnection? silent)
+    {
+        _replaced?.Connection.Cut();
+        _replaced = silent is null ? null : (silent, clock() + LongestRequest);
     }
 
     private void Hold(object message)

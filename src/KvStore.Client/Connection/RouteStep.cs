@@ -3,7 +3,7 @@ namespace KvStore.Client.Connection;
 /// <summary>The action to take for a message to a node.</summary>
 internal enum RouteStep
 {
-    /// <summary>Queue the message and connect, aborting any existing connection.</summary>
+    /// <summary>Queue the message and connect, replacing any existing connection.</summary>
     OpenConnection,
 
     /// <summary>Queue the message until the current connection attempt ends.</summary>

@@ -14,9 +14,11 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
     /// Whether the node may have forwarded the write to another node at which it has yet to start. A write with a dot has
     /// started, and a repeat that no node remembers is not run.
     /// </summary>
-    public bool MayStillStart => MayBeApplied && !IsFinal
-        && Answer is not (ClientProtocol.PutDone { Dot: not null }
-            or ClientProtocol.CommandDone { Failure: CommandFailure.Forgotten });
+    public bool MayStillStart =>
+        MayBeApplied && !IsFinal && !IsForgotten && Answer is not ClientProtocol.PutDone { Dot: not null };
+
+    /// <summary>Whether a command was repeated, and no node has a record of it.</summary>
+    public bool IsForgotten => Answer is ClientProtocol.CommandDone { Failure: CommandFailure.Forgotten };
 
     /// <summary>Classifies a message. Returns null if it is not a reply to a request.</summary>
     public static ReplyVerdict? Of(IWireMessage answer) => answer switch

@@ -14,7 +14,9 @@ namespace KvStore.Client.Requests;
 /// 4. A write that was sent and got no reply is never reported as not done.
 /// 5. An attempt that has timed out may still finish the request, because its node may only be slow.
 /// 6. If the nodes enforce deadlines, a write is neither sent again nor finished while an earlier attempt can still start. That
-///    attempt could otherwise overwrite the application's next write.</para>
+///    attempt could otherwise overwrite the application's next write.
+/// 7. A write that may have been applied counts as not applied again only when every attempt has been answered, and each one
+///    that could run was refused.</para>
 /// </summary>
 internal sealed class RequestRun(
     IReadOnlyList<NodeId> order, RunLimits limits, RetryBudget budget, Func<NodeId, bool> isSlow, double jitter)
@@ -29,6 +31,15 @@ internal sealed class RequestRun(
     private TimeSpan? _nextAt;
     private TimeSpan? _hedgeAt;
     private int _position;
+
+    /// <summary>The node of the latest attempt that was not marked as a repeat.</summary>
+    private NodeId _firstTarget;
+
+    /// <summary>Whether a reply has left the outcome open, so that no refusal can settle it.</summary>
+    private bool _isInDoubt;
+
+    /// <summary>Whether a repeat has found no reply. Only the node of the first attempt can then tell the outcome.</summary>
+    private bool _isLookedUp;
 
     /// <summary>The number of attempts made.</summary>
     public int Attempts { get; private set; }
@@ -82,14 +93,19 @@ internal sealed class RequestRun(
         if (IsFinished) return;
         var index = from is { } node ? _open.FindIndex(attempt => attempt.Node == node) : -1;
         var late = from is { } slow ? _overdue.IndexOf(slow) : -1;
+        var isContacted = index >= 0 || late >= 0;
+        var isLookup = IsExclusive && limits.RepeatsAreLookups && isContacted && from != _firstTarget;
+        _isInDoubt |= !isContacted || (verdict.MayBeApplied && !isLookup);
+        _isLookedUp |= isLookup && verdict.IsForgotten;
         // A reply from a node that was not contacted is attributed to the oldest attempt.
-        if (index < 0 && late < 0) (index, late) = (_open.Count > 0 ? 0 : -1, _overdue.Count > 0 ? 0 : -1);
+        if (!isContacted) (index, late) = (_open.Count > 0 ? 0 : -1, _overdue.Count > 0 ? 0 : -1);
         // A node with two attempts may have answered the older one.
         if (late >= 0 && (index < 0 || IsExclusive)) _overdue.RemoveAt(late);
-        else if (index >= 0 && IsExclusive && verdict.MayStillStart) _open[index].IsAnswered = true;
+        else if (index >= 0 && IsExclusive && verdict.MayStillStart && !isLookup) _open[index].IsAnswered = true;
         else if (index >= 0) _open.RemoveAt(index);
         if (!IsDecided) _last = verdict;
         MayBeApplied |= verdict.MayBeApplied;
+        if (IsExclusive && !IsDecided && !_isInDoubt && _open.Count + _overdue.Count == 0) MayBeApplied = _isLookedUp = false;
         if (IsDecided) FinishWhenSafe(effects);
         // The jitter keeps clients from retrying in step.
         else TryNext(now, effects, _schedule.PauseAfter(Attempts, 0.5 + jitter));
@@ -126,6 +142,8 @@ internal sealed class RequestRun(
     private void TryNext(TimeSpan now, List<RunEffect> effects, TimeSpan pause)
     {
         if (_open.Count > 0 || _nextAt is not null) return;
+        // The remaining attempts are kept for the case that the late node refuses the write.
+        if (_isLookedUp && !_isInDoubt && _overdue.Count > 0) return;
         if (!_schedule.Allows(Attempts, limits.Deadline - now - pause) || !budget.TrySpend(now))
         {
             if (_overdue.Count == 0) Finish(effects);
@@ -144,6 +162,7 @@ internal sealed class RequestRun(
     {
         _nextAt = null;
         var node = NextNode();
+        if (!MayBeApplied) _firstTarget = node;
         Attempts++;
         // No attempt waits for the last one, so it may start until the deadline.
         var until = IsExclusive && Attempts == limits.MaxAttempts
