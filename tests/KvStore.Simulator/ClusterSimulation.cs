@@ -1,5 +1,6 @@
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Replication;
+using KvStore.Simulator.Applications;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Scenarios;
@@ -39,6 +40,7 @@ internal static class ClusterSimulation
             MaxSteps = MaxSteps,
             Trace = trace,
         };
+        if (scenario.HasApplications) return ApplicationSimulation.Run(scenario, options);
         using var world = new World(options);
         var cluster = NewCluster(world, scenario);
         var objects = scenario.HasObjects ? new ObjectClients(world, cluster, scenario) : null;
@@ -117,7 +119,7 @@ internal static class ClusterSimulation
     /// Fails a run that does not terminate, naming what it waited for. Without planted bugs, also fails a run in which a bug
     /// throws.
     /// </summary>
-    private static async Task Bounded(World world, SimulatedCluster cluster, TimeSpan longest, bool isSound, Func<Task> scenario)
+    public static async Task Bounded(World world, SimulatedCluster cluster, TimeSpan longest, bool isSound, Func<Task> scenario)
     {
         using var thrown = new BugExceptionMonitor();
         var run = scenario();

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using KvStore.Simulator.Applications;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 
@@ -14,7 +15,7 @@ internal static class Program
         usage: kv sim [--seed S] [--count N] [--scenario NAME] [--trace]
           --seed S         the first seed (default 1; 0x... for hexadecimal)
           --count N        how many seeds (default 1)
-          --scenario NAME  scenarios, separated by commas, or objects for all that begin so (default: all but objects and tables)
+          --scenario NAME  names, separated by commas, or objects for all that begin so (default: all but objects, tables, apps)
           --trace          print every step
         """;
 
@@ -49,7 +50,7 @@ internal static class Program
                 try
                 {
                     var result = ClusterSimulation.Run(scenario, seed + (ulong)i, trace ? Console.Out : null);
-                    operations += result.History.Operations.Count;
+                    operations += result.Operations;
                     virtualTime += result.VirtualTime;
                     if (count == 1) Console.WriteLine($"{scenario.Name}: {result.Steps} steps, trace {result.TraceHash:x16}");
                     if (result.Violations.Count == 0) continue;
@@ -86,7 +87,8 @@ internal static class Program
     {
         Console.WriteLine(Usage);
         Console.WriteLine("scenarios:");
-        foreach (var scenario in Scenario.All.Concat(ObjectScenarios.All).Concat(TableScenarios.All))
+        foreach (var scenario in Scenario.All.Concat(ObjectScenarios.All).Concat(TableScenarios.All)
+            .Concat(ApplicationScenarios.All))
             Console.WriteLine($"  {scenario.Name,-21} {scenario.Description}");
         return 0;
     }

@@ -50,6 +50,9 @@ internal sealed class SimulatedCluster
 
     public LogOptions LogOptions { get; init; } = new();
 
+    /// <summary>Called when a process has its actor system, before its node starts.</summary>
+    public Action<SimulatedProcess>? OnProcessStarted { get; init; }
+
     /// <summary>The node whose pages the scenario damages.</summary>
     public NodeId Damaged { get; set; }
 
@@ -281,6 +284,7 @@ internal sealed class SimulatedCluster
             Network = _ => _world.Network.RouteOf(process, Port),
         };
         node.System = process.Start("kv", config);
+        OnProcessStarted?.Invoke(process);
         node.Node = await KvNode.Start(node.System, NodeSettings.Read(config), startup);
     }
 

@@ -8,4 +8,7 @@ namespace KvStore.Simulator;
 /// </summary>
 internal sealed record SimulationResult(
     SimulationOptions Options, History History, IReadOnlyList<string> Violations, TimeSpan VirtualTime, long Steps,
-    ulong TraceHash);
+    ulong TraceHash)
+{
+    public int Operations { get; init; } = History.Operations.Count;
+}

@@ -3,6 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Simulator.Applications;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Worlds;
@@ -39,6 +40,9 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
 
     /// <summary>Whether clients also run transactions across the partitions of the default bucket.</summary>
     public bool SpansPartitions { get; init; }
+
+    /// <summary>Whether the only clients are .NET applications on machines of their own.</summary>
+    public bool HasApplications { get; init; }
 
     /// <summary>Whether clients also increment counters.</summary>
     public bool HasCommands { get; init; }
@@ -177,7 +181,8 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     ];
 
     public static Scenario? Named(string name) =>
-        All.Concat(ObjectScenarios.All).Concat(TableScenarios.All).FirstOrDefault(scenario => scenario.Name == name);
+        All.Concat(ObjectScenarios.All).Concat(TableScenarios.All).Concat(ApplicationScenarios.All)
+            .FirstOrDefault(scenario => scenario.Name == name);
 
     private static async Task Partitions(World world, SimulatedCluster cluster)
     {

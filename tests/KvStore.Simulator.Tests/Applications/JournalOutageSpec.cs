@@ -1,0 +1,55 @@
+using Akka.Actor;
+using Akka.Persistence;
+using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
+using KvStore.Client;
+using KvStore.Persistence;
+using KvStore.Simulator.Applications;
+using KvStore.Simulator.Machines;
+
+namespace KvStore.Simulator.Tests.Applications;
+
+public sealed class JournalOutageSpec : ApplicationScript
+{
+    [Theory]
+    [InlineData("killed")]
+    [InlineData("frozen")]
+    [InlineData("cut off from its peers")]
+    public void Writes_and_a_live_query_continue_within_seconds_when_a_node_is(string fault) => Run(async app =>
+    {
+        var entities = Enumerable.Range(0, 12).Select(id => new Entity(app, $"id{id}")).ToList();
+        var found = app.Queries.EventsByTag(EntityActor.Tag, null).Take(2 * entities.Count)
+            .RunWith(Sink.Seq<EventEnvelope>(), await app.Materializer());
+        await Task.WhenAll(entities.Select(entity => entity.Append("before")));
+
+        if (fault == "killed") Cluster.Crash(0, CrashKind.Reset);
+        else if (fault == "frozen") Nodes[0].Pause();
+        else Cluster.Split([0]);
+
+        Assert.All(await Takes(0, 3, Task.WhenAll(entities.Select(entity => entity.Append("after")))), Assert.NotNull);
+        Assert.All(
+            (await Takes(0, 3, found)).GroupBy(one => one.PersistenceId),
+            ofOne => Assert.Equal(["before", "after"], ofOne.Select(one => one.Event)));
+    });
+
+    [Fact]
+    public void An_unknown_outcome_is_a_failure_and_the_write_cannot_land_after_the_next_recovery() => Run(async app =>
+    {
+        await new Entity(app, "a").Append("first");
+        Nodes.ForEach(node => node.Pause());
+        var plugins = Akka.Persistence.Persistence.Instance.Apply(app.System);
+        var health = plugins.CheckJournalHealthAsync(KvPersistence.JournalId);
+        var write = new AtomicWrite(new Persistent("unknown", 2, "a"));
+
+        var failure = await Takes(20, 25.2, plugins.JournalFor("").Ask<WriteMessagesFailed>(
+            sender => new WriteMessages([write], sender, actorInstanceId: 1), Timeout.InfiniteTimeSpan, CancellationToken.None));
+
+        Assert.Equal(WriteStatus.Unknown, Assert.IsType<KvException>(failure.Cause).Status);
+        Assert.Equal(PersistenceHealthStatus.Unhealthy, (await health).Status);
+        Nodes.ForEach(node => node.Resume());
+        var state = await new Entity(NewApplication(), "a").Append("next");
+        Assert.Equal(("first", "next"), (state![0], state[^1]));
+        await World.Delay(10 * Second);
+        Assert.Equal(state, await new Entity(app, "a").Append());
+    });
+}
