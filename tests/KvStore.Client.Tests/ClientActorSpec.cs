@@ -37,10 +37,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync()
-    {
-        foreach (var node in _nodes) await node.DisposeAsync();
-    }
+    public Task DisposeAsync() => Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
 
     [Fact]
     public async Task A_write_that_times_out_is_sent_to_another_node_under_the_same_id()
@@ -394,7 +391,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     private IActorRef AtVersionOfCommands(string[] addresses)
     {
         var client = Sys.ActorOf(ClientActor.Props(
-            SmallCluster.WithLongTimeouts with { MaxAttempts = 3 }, [Address.Parse($"akka.tcp://kv@{addresses[0]}")]));
+            Options with { MaxAttempts = 3 }, [Address.Parse($"akka.tcp://kv@{addresses[0]}")]));
         var ring = Rings.Of(3, addresses);
         client.Tell(new ClientProtocol.RingReply(
             new Ring(

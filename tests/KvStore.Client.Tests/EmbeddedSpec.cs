@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace KvStore.Client.Tests;
 
 /// <summary>The store inside an application's own cluster: the program under examples/ as a process of its own.</summary>
+[Trait("Run", "Release")]
 public sealed class EmbeddedSpec
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Client.Tests;
 
-/// <summary>The client's locks, on three nodes.</summary>
+/// <summary>The client's locks, on three nodes. The simulator's <c>LeaseTimesSpec</c> checks their times.</summary>
 [Collection(nameof(SharedNodes))]
 public sealed class LocksSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
 {
@@ -61,34 +61,6 @@ public sealed class LocksSpec(SmallCluster cluster) : SharedNodesSpec(cluster)
             released.SetResult();
         }
         Assert.Null((await Keys.GetAsync("callback")).EnsureDone().Data);
-    }
-
-    [Fact]
-    public async Task A_lock_renews_itself_beyond_its_duration()
-    {
-        var options = new LockOptions { Duration = TimeSpan.FromSeconds(5) };
-        await using var held = await Client.AcquireLockAsync("renewed", options);
-
-        Assert.Null(await Client.TryAcquireLockAsync("renewed", options.Duration * 1.1, options));
-
-        Assert.Equal((true, false), (held.IsHeld, held.Lost.IsCancellationRequested));
-        Assert.True((await Keys.GetAsync("renewed")).Version > held.FencingToken);
-    }
-
-    [Fact]
-    public async Task The_lock_of_a_client_that_has_ended_is_taken_after_the_duration_of_that_holder()
-    {
-        var other = await Connect();
-        var abandoned = await other.AcquireLockAsync("abandoned", Short);
-        await other.DisposeAsync();
-        var began = Client.Now;
-
-        await using var held = await Client.AcquireLockAsync("abandoned", Long).WaitAsync(Timeout);
-
-        Assert.True(Client.Now - began >= Short.Duration);
-        Assert.Equal((false, true), (abandoned.IsHeld, abandoned.Lost.IsCancellationRequested));
-        Assert.True(held.FencingToken > abandoned.FencingToken);
-        await abandoned.DisposeAsync();
     }
 
     [Fact]

@@ -12,7 +12,6 @@ internal sealed class OneWayRouter : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _serving;
     private volatile int _target;
-    private volatile TaskCompletionSource? _pause;
 
     public OneWayRouter(int target)
     {
@@ -30,11 +29,6 @@ internal sealed class OneWayRouter : IAsyncDisposable
         Cut();
     }
 
-    /// <summary>Holds all traffic and keeps the connections open, as a frozen node does.</summary>
-    public void Pause() => _pause = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    public void Resume() => _pause?.TrySetResult();
-
     /// <summary>Closes all connections.</summary>
     public void Cut()
     {
@@ -48,7 +42,6 @@ internal sealed class OneWayRouter : IAsyncDisposable
         await _serving;
         _port.Dispose();
         _stopping.Dispose();
-        Resume();
         Cut();
     }
 
@@ -72,7 +65,8 @@ internal sealed class OneWayRouter : IAsyncDisposable
         try
         {
             await node.ConnectAsync(IPAddress.Loopback, _target);
-            await Task.WhenAny(Copy(caller.GetStream(), node.GetStream()), Copy(node.GetStream(), caller.GetStream()));
+            var (near, far) = (caller.GetStream(), node.GetStream());
+            await Task.WhenAny(near.CopyToAsync(far), far.CopyToAsync(near));
         }
         catch (Exception end) when (end is SocketException or IOException or ObjectDisposedException or InvalidOperationException)
         {
@@ -80,15 +74,5 @@ internal sealed class OneWayRouter : IAsyncDisposable
         }
         caller.Dispose();
         node.Dispose();
-    }
-
-    private async Task Copy(Stream from, Stream to)
-    {
-        var buffer = new byte[64 << 10];
-        while (await from.ReadAsync(buffer) is > 0 and var count)
-        {
-            if (_pause is { } pause) await pause.Task;
-            await to.WriteAsync(buffer.AsMemory(0, count));
-        }
     }
 }

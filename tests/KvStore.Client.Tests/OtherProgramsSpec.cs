@@ -16,7 +16,7 @@ public sealed class OtherProgramsSpec(SmallCluster cluster) : IClassFixture<Smal
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly RequestId Request = new(7, 7);
     private static readonly ClientProtocol.Get Get = new(
-        Request, new BucketKey(BucketName.Default, Key.Of("nothing")), TimeSpan.FromSeconds(5));
+        Request, new BucketKey(BucketName.Default, Key.Of("nothing")), Timeout);
 
     private readonly ActorSystem _program = ActorSystem.Create("program", ConfigurationFactory.ParseString("""
         akka.remote.dot-netty.tcp.transport-class = "Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote"

@@ -1,6 +1,7 @@
 namespace KvStore.Client.Tests;
 
 /// <summary>All nodes die and restart. None may form a cluster alone, yet they must form one cluster again.</summary>
+[Trait("Run", "Release")]
 public sealed class OutageSpec : IAsyncLifetime
 {
     private readonly SmallCluster _cluster = new();

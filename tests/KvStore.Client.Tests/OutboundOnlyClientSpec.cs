@@ -27,6 +27,7 @@ public sealed class OutboundOnlyClientSpec
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(NodeBehindRouter.Ours)]
     [InlineData(NodeBehindRouter.DotNetty)]
     public async Task Connections_that_the_router_drops_are_reopened(string transport)
@@ -41,6 +42,7 @@ public sealed class OutboundOnlyClientSpec
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(NodeBehindRouter.Ours)]
     [InlineData(NodeBehindRouter.DotNetty)]
     public async Task No_request_gets_to_another_cluster_that_has_the_address_now(string transport)

@@ -8,6 +8,7 @@ using KvStore.Node.Membership;
 namespace KvStore.Client.Tests;
 
 /// <summary>Another actor system quarantines a node: only the ring decides whether that node stops.</summary>
+[Trait("Run", "Release")]
 public sealed class QuarantineSpec : IAsyncLifetime
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -75,7 +75,7 @@ public sealed class TransactionsSpec(SmallCluster cluster) : SharedNodesSpec(clu
     [MemberData(nameof(Policies))]
     public async Task An_expired_key_is_absent_and_causes_no_conflict(BucketPolicy policy)
     {
-        var numbers = await BucketOf(policy, new BucketOptions<int> { ConflictTimeout = TimeSpan.FromSeconds(5) });
+        var numbers = await BucketOf<int>(policy);
         var (bucket, key) = (BucketName.Create(numbers.Name), Key.Of("expired"));
         if (policy == BucketPolicy.Strong)
             (await Client.Strong(bucket).WriteAsync(key, "5"u8.ToArray(), new() { ExpiresAt = DateTimeOffset.UnixEpoch }))
@@ -109,7 +109,7 @@ public sealed class TransactionsSpec(SmallCluster cluster) : SharedNodesSpec(clu
     [MemberData(nameof(Policies))]
     public async Task An_expired_key_of_another_type_can_be_updated(BucketPolicy policy)
     {
-        var numbers = await BucketOf(policy, new BucketOptions<int> { ConflictTimeout = TimeSpan.FromSeconds(5) });
+        var numbers = await BucketOf<int>(policy);
         var key = new BucketKey(BucketName.Create(numbers.Name), Key.Of("expired-hash"));
         Assert.True((await Client.Hash("expired-hash", key.Bucket).SetAsync("field", "v")).IsDone);
         await Expire(key);

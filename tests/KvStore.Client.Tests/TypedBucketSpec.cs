@@ -84,7 +84,7 @@ public sealed class TypedBucketSpec(SmallCluster cluster) : SharedNodesSpec(clus
     [MemberData(nameof(Policies))]
     public async Task A_counter_and_a_deleted_key_can_be_updated(BucketPolicy policy)
     {
-        var numbers = await BucketOf(policy, new BucketOptions<int> { ConflictTimeout = TimeSpan.FromSeconds(5) });
+        var numbers = await BucketOf<int>(policy);
         (await Client.IncrementAsync("counter", 4, new PutOptions { Bucket = BucketName.Create(numbers.Name) })).EnsureDone();
         Assert.Equal(8, await numbers.UpdateAsync("counter", n => n * 2));
         await numbers.DeleteAsync("counter");

@@ -88,6 +88,7 @@ public sealed class JournalSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Writes_that_together_exceed_one_request_are_all_stored()
     {
         var replies = await Send(

@@ -108,6 +108,7 @@ public sealed class QueriesSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task A_query_can_be_run_twice_and_large_events_come_in_pages()
     {
         foreach (var id in Enumerable.Range(0, 6)) await Write("a", id + 1, new byte[4 << 20]);

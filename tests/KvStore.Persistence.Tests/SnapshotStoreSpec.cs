@@ -55,9 +55,14 @@ public sealed class SnapshotStoreSpec(SharedCluster shared) : PluginSpec(shared.
     }
 
     [Fact]
-    public async Task A_snapshot_of_any_size_and_serializer_comes_back_unchanged()
+    [Trait("Run", "Release")]
+    public Task A_snapshot_larger_than_a_frame_comes_back_unchanged() => A_snapshot_of_any_serializer_comes_back_unchanged(30);
+
+    [Theory]
+    [InlineData(3)]
+    public async Task A_snapshot_of_any_serializer_comes_back_unchanged(int mebibytes)
     {
-        var large = new byte[30 << 20];
+        var large = new byte[mebibytes << 20];
         new Random(1).NextBytes(large);
         await Save(Of(1), large);
         var whole = (byte[])(await Load(SnapshotSelectionCriteria.Latest))!.Snapshot;
