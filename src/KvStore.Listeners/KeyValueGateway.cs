@@ -7,6 +7,7 @@ using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
 using KvStore.Core.SortedRows;
 using KvStore.Listeners.Requests;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Announcements;
 using KvStore.Node.Clocks;
 using KvStore.Node.Memory;
@@ -21,17 +22,22 @@ namespace KvStore.Listeners;
 /// The listeners' access to the store. Sends each request to this node's coordinator with a request ID and a time budget, and
 /// bounds the wait for the reply. Thread-safe.
 /// </summary>
-internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settings, IWorkQueue? queue = null)
+internal sealed class KeyValueGateway(
+    IActorRef coordinator, NodeSettings settings, IWorkQueue? queue = null, ListenerRuntime? runtime = null)
 {
     /// <summary>The extra wait beyond a request's budget, so that the coordinator's own timeout reply arrives first.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
 
-    private readonly ulong _session = (ulong)Random.Shared.NextInt64() | 1;
-    private readonly RequestSender _sender = new(coordinator, Grace) { Queue = queue ?? ThreadPoolQueue.Instance };
-    private readonly RequestSender _internal = new(coordinator, Grace) { IsInternal = true };
+    private readonly ulong _session = (runtime ?? ListenerRuntime.Machine).NewSession();
+    private readonly RequestSender _sender = new(coordinator, Grace, runtime) { Queue = queue ?? ThreadPoolQueue.Instance };
+    private readonly RequestSender _internal = new(coordinator, Grace, runtime) { IsInternal = true };
     private ulong _lastRequest;
 
     internal IActorRef Coordinator => coordinator;
+
+    public ListenerRuntime Runtime { get; } = runtime ?? ListenerRuntime.Machine;
+
+    public TimeProvider Time => Runtime.Time;
 
     /// <summary>Runs the listeners' work that follows a reply.</summary>
     internal IWorkQueue Queue => _sender.Queue;
@@ -66,12 +72,11 @@ internal sealed class KeyValueGateway(IActorRef coordinator, NodeSettings settin
     public NodeClock? Clock { get; init; }
 
     /// <summary>The time for expiry, in milliseconds since 1970 (UTC).</summary>
-    public long Now => Clock?.Now ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    public long Now => Clock?.Now ?? Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Returns the context for a command that runs now.</summary>
     public CommandContext CurrentContext() => new(
-        Now, (ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes,
-        () => TimeSpan.FromMilliseconds(Environment.TickCount64));
+        Now, (ulong)Runtime.Random.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes, Runtime.CoarseClock);
 
     public ClientProtocol.Get Get(BucketKey key) =>
         new(NextRequest(), key, settings.Timeouts.Request) { KnowsObjects = true, KnowsStreams = true };

@@ -10,13 +10,13 @@ using KvStore.Listeners.Palettes;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Resp.Accounts;
 using KvStore.Listeners.Resp.Slots;
+using KvStore.Listeners.Runtime;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Listeners.WebUi;
 using KvStore.Listeners.WebUi.Playing;
 using KvStore.Node;
 using KvStore.Node.Clients;
-using KvStore.Node.Clocks;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -40,7 +40,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
     /// The time that listeners get to finish accepted requests; a client that does not read is then disconnected. It exceeds the
     /// usual request budget, and leaves time to close the data within the 15 s that <c>kv down</c> waits.
     /// </summary>
-    private static readonly TimeSpan DrainsWithin = TimeSpan.FromSeconds(7);
+    internal static readonly TimeSpan DrainsWithin = TimeSpan.FromSeconds(7);
 
     /// <summary>The event loop; null to use the thread pool.</summary>
     public EventLoop? Loop { get; init; }
@@ -106,25 +106,18 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
                 // Meters are process-wide, and a client's labels name buckets that the scraping account may not see.
                 .AddView(instrument => instrument.Meter.Name == "KvStore.Client" ? MetricStreamConfiguration.Drop : null));
         builder.Services.AddSingleton(new RespConnections(listeners.Resp.MaxConnections) { FirstBucket = listeners.Resp.Bucket });
-        builder.Services.AddSingleton(services => new KeySpaces(
-            new KeyValueGateway(node.Coordinator, node.Settings, Loop)
-            {
-                Clock = NodeClock.Of(node),
-                Memory = node.RequestMemory,
-                PubSub = node.PubSub,
-                Announcements = node.Announcements,
-            },
-            new BucketChanges(node.RingOwner), () => node.Ring, services.GetRequiredService<ListenerMetrics>()));
+        builder.Services.AddSingleton(
+            services => KeySpaces.For(node, services.GetRequiredService<ListenerMetrics>(), Loop, ListenerRuntime.Machine));
         builder.Services.AddSingleton(services => new RespListener(
             services.GetRequiredService<KeySpaces>(), services.GetRequiredService<RespConnections>(),
             new RespAccounts(node.Accounts, new AccountChanges(node.RingOwner), listeners.Resp.Password), () => Facts(node)));
         builder.Services.AddSingleton(new SlotDirectory(
             node.Settings.Id, listeners.Resp.Bucket, () => node.Ring,
             other => node.IsReachable(other) ? node.DescriptionOf(other)?.RedisCluster : null,
-            other => node.SlowReasonOf(other) != SlowReason.None, TimeProvider.System));
+            other => node.SlowReasonOf(other) != SlowReason.None, ListenerRuntime.Machine.Time));
         if (!node.Settings.Storage.InMemory)
-            builder.Services.AddSingleton(
-                _ => new NodeCheckpoints(node.Disk.Data, node.Settings.Storage.Directory, () => node.Ring, TimeProvider.System));
+            builder.Services.AddSingleton(_ => new NodeCheckpoints(
+                node.Disk.Data, node.Settings.Storage.Directory, () => node.Ring, ListenerRuntime.Machine.Time));
         if (listeners.DynamoDb is { } dynamoDb) DynamoDbListener.AddTo(builder.Services, node, dynamoDb);
         builder.WebHost.UseKestrelCore();
         // Listener code waits only for the store's replies, so it can run inline on the socket event threads.

@@ -11,6 +11,7 @@ public sealed partial class BansSpec
     private static readonly string[] UnderTheActorBans =
     [
         "src/KvStore.Client", "src/KvStore.Coordination", "src/KvStore.Persistence",
+        "src/KvStore.Listeners", "src/KvStore.DynamoDb",
         "src/KvStore.Core", "src/KvStore.Commands", "src/KvStore.Data", "src/KvStore.Wire", "src/KvStore.Node",
         "src/KvStore.Console", "src/KvStore.Tables",
     ];
@@ -20,6 +21,13 @@ public sealed partial class BansSpec
         Repository.AssertNone(
             UnderTheActorBans.SelectMany(folder => Find(folder, OutsideWorld())),
             "Time passes by the actor system's scheduler, and randomness comes from a seeded source:");
+
+    [Fact]
+    public void The_simulated_parts_of_the_listeners_use_the_machines_runtime_only_as_a_default() =>
+        Repository.AssertNone(
+            ((string[])["Keys", "Requests", "Resp"]).SelectMany(part => Find($"src/KvStore.Listeners/{part}", FixedRuntime()))
+                .Where(finding => !finding.Contains("/Resp/Sockets/", StringComparison.Ordinal)),
+            "Take the runtime from the gateway or the session:");
 
     [Fact]
     public void The_pure_projects_know_no_IO_and_no_Task() =>
@@ -34,17 +42,19 @@ public sealed partial class BansSpec
             "The framework hides a failed fsync; use KvStore.Storage's own:");
 
     [Fact]
-    public void The_analyzer_that_enforces_the_bans_is_switched_off_nowhere() =>
+    public void The_analyzer_that_enforces_the_bans_is_switched_off_only_in_the_exempt_files() =>
         Repository.AssertNone(
             Repository.Files
                 .Where(f =>
                     f.EndsWith(".editorconfig", StringComparison.Ordinal) || f.EndsWith(".cs", StringComparison.Ordinal)
                     || f.EndsWith(".csproj", StringComparison.Ordinal) || f.EndsWith(".props", StringComparison.Ordinal))
-                .Where(f => f != "tests/KvStore.Tidy.Tests/BansSpec.cs")
+                .Where(f => f != "tests/KvStore.Tidy.Tests/BansSpec.cs" && !BanExemptions.ByFile.ContainsKey(f))
                 .Where(f => Repository.Text(f).Contains("RS0030", StringComparison.Ordinal)),
             "RS0030 is switched off in:");
 
     [Theory]
+    [InlineData("src/KvStore.Listeners", "Listeners")]
+    [InlineData("src/KvStore.DynamoDb", "Listeners")]
     [InlineData("src/KvStore.Core", "Core")]
     [InlineData("src/KvStore.Commands", "Core")]
     [InlineData("src/KvStore.Tables", "Core")]
@@ -70,7 +80,7 @@ public sealed partial class BansSpec
         from file in Repository.FilesUnder(folder, ".cs")
         from line in Repository.Lines(file).Index()
         let code = WithoutCommentsAndStrings(line.Item)
-        where pattern.IsMatch(code)
+        where pattern.IsMatch(BanExemptions.ByFile.TryGetValue(file, out var exempt) ? Regex.Replace(code, exempt, "") : code)
         select $"{file}:{line.Index + 1}: {line.Item.Trim()}";
 
     private static bool NotOurOwn(string finding) => !finding.StartsWith("tests/KvStore.Tidy.Tests/", StringComparison.Ordinal);
@@ -90,6 +100,9 @@ public sealed partial class BansSpec
 
     [GeneratedRegex(@"\bSystem\.(IO|Net)\b|\b(async|await)\b|\b(Value)?Task\b(?!s)|\bnew Random\(|\bFile\.|\bSocket\b")]
     private static partial Regex CoreBans();
+
+    [GeneratedRegex(@"(?<!\?\? )\bListenerRuntime\.Machine\b")]
+    private static partial Regex FixedRuntime();
 
     [GeneratedRegex(@"\.Flush\(\s*(true|flushToDisk)|\bFlushToDisk\b")]
     private static partial Regex FlushCalls();

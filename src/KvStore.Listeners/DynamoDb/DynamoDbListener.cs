@@ -3,6 +3,7 @@ using KvStore.DynamoDb;
 using KvStore.DynamoDb.Protocol;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Runtime;
 using KvStore.Listeners.Settings;
 using KvStore.Node;
 using KvStore.Node.Accounts;
@@ -31,7 +32,8 @@ internal sealed class DynamoDbListener : IRequestGuard
             IPAddress.IsLoopback(settings.Endpoint.Address), settings.Public.Host, DynamoDbListenerSettings.Section);
         _port = new LoginPort("dynamodb", password: "", settings.AdmitsAnonymous);
         _api = new DynamoDbApi(
-            node.OpenTables(settings.WaitsForIndexes), node.Accounts, this, node.RequestMemory, metrics, TimeProvider.System);
+            node.OpenTables(settings.WaitsForIndexes), node.Accounts, this, node.RequestMemory, metrics,
+            ListenerRuntime.Machine.Time);
     }
 
     public static void AddTo(IServiceCollection services, KvNode node, DynamoDbListenerSettings settings) => services

@@ -1,4 +1,5 @@
 using KvStore.Core.Accounts;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Accounts;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -12,7 +13,7 @@ namespace KvStore.Listeners.Http;
 internal sealed class AccessMiddleware(Authenticator accounts, string portPassword)
 {
     private readonly HttpLogins _logins = new(accounts, portPassword);
-    private readonly MinuteCounter _batches = new(TimeProvider.System);
+    private readonly MinuteCounter _batches = new(ListenerRuntime.Machine.Time);
 
     /// <summary>Whether the path is that of a health check. <c>OPTIONS *</c> has no path.</summary>
     public static bool IsAboutHealth(PathString path) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
@@ -47,10 +46,10 @@ internal static class BucketEndpoints
     internal static async Task<IResult> List(Ring ring, Rights rights, KeyCounting counting)
     {
         if (!rights.Keys.IsAll) return List(ring, rights);
-        var (began, counts) = (Stopwatch.GetTimestamp(), new Dictionary<BucketName, KeyTotals?>());
+        var (began, counts) = (counting.Time.GetTimestamp(), new Dictionary<BucketName, KeyTotals?>());
         foreach (var bucket in ring.Buckets.Definitions.Where(bucket => MayCount(bucket.Name)))
-            counts[bucket.Name] = await counting.Estimate(bucket.Name, CountTimeout - Stopwatch.GetElapsedTime(began));
-        var left = CountTimeout - Stopwatch.GetElapsedTime(began);
+            counts[bucket.Name] = await counting.Estimate(bucket.Name, CountTimeout - counting.Time.GetElapsedTime(began));
+        var left = CountTimeout - counting.Time.GetElapsedTime(began);
         foreach (var (name, tally) in (await counting.WithDatabases(
             BucketName.Default, ring.Buckets.Implicit.Select(database => database.Name).Where(MayCount), left)).InUse)
             counts[name] = tally;

@@ -1,4 +1,5 @@
 using KvStore.Data.Backups;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Disk;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
@@ -44,7 +45,8 @@ internal sealed class CheckpointEndpoints
         routes.MapRead("/v1/checkpoints/{id}/files/{name}", async (HttpRequest request, string id, string name) =>
         {
             if (pace is not null && request.GetTypedHeaders().Range?.Ranges.FirstOrDefault() is { From: { } from, To: { } to })
-                await Task.Delay(pace.Take(BackgroundWork.Backup, Math.Clamp(to - from, 0, int.MaxValue)));
+                await ListenerRuntime.Machine.Time.Delay(
+                    pace.Take(BackgroundWork.Backup, Math.Clamp(to - from, 0, int.MaxValue)));
             return await listener.AtDisk(all =>
                 all.PathOf(id, name) is { } path ? Results.File(File.OpenRead(path), enableRangeProcessing: true) : Gone());
         }).Needs(RouteRule.Admin);
@@ -58,7 +60,9 @@ internal sealed class CheckpointEndpoints
             return Done();
         })).Needs(RouteRule.Change("checkpoint drop", "id"));
 
+#pragma warning disable RS0030 // Paces the thread that reads the files.
         void Yield(int bytes) => Thread.Sleep(pace?.Take(BackgroundWork.Backup, bytes / ChecksumsPerCopy) ?? TimeSpan.Zero);
+#pragma warning restore RS0030
     }
 
     private static IResult Take(NodeCheckpoints all, string holder, bool onlyForHints) =>

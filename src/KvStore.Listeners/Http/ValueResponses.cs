@@ -3,6 +3,7 @@ using System.Text.Json;
 using KvStore.Commands.Calls;
 using KvStore.Core.Objects;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Security;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
@@ -91,7 +92,7 @@ internal static class ValueResponses
     /// <summary>Builds a multipart response. The boundary is random, so that no value can be crafted to contain it.</summary>
     private static IResult Multipart(IReadOnlyList<ReadOnlyMemory<byte>> values, EntityTagHeaderValue? tag)
     {
-        var boundary = Guid.NewGuid().ToString("N");
+        var boundary = NewCredentials.Token(32);
         using var body = new MemoryStream();
         foreach (var value in values)
         {

@@ -1,11 +1,12 @@
 using Akka.Actor;
 using KvStore.Core.Buckets;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Membership;
 
 namespace KvStore.Listeners.Keys;
 
 /// <summary>Sends the listeners' bucket changes to this node's ring owner. Thread-safe.</summary>
-internal sealed class BucketChanges(IActorRef ringOwner)
+internal sealed class BucketChanges(IActorRef ringOwner, TimeProvider? time = null)
 {
     /// <summary>Longer than the ring owner waits for a majority and then for the other nodes.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
@@ -15,7 +16,8 @@ internal sealed class BucketChanges(IActorRef ringOwner)
     {
         try
         {
-            var answer = await ringOwner.Ask<RingCommands.Answered>(new RingCommands.ChangeBucket(change), Timeout, cancelled);
+            var answer = await (time ?? ListenerRuntime.Machine.Time).Ask<RingCommands.Answered>(
+                ringOwner, new RingCommands.ChangeBucket(change), Timeout, cancelled);
             return answer.Outcome switch
             {
                 RingCommands.Outcome.Done => null,

@@ -6,6 +6,7 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
 
@@ -26,8 +27,9 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
         TransactionsActor.Ended ended;
         try
         {
-            ended = await gateway.Coordinator.Ask<TransactionsActor.Ended>(
-                new TransactionsActor.Run([.. parts], gateway.MaxBudget), Timeouts * gateway.MaxBudget, cancelled);
+            ended = await gateway.Time.Ask<TransactionsActor.Ended>(
+                gateway.Coordinator, new TransactionsActor.Run([.. parts], gateway.MaxBudget), Timeouts * gateway.MaxBudget,
+                cancelled);
         }
         catch (AskTimeoutException)
         {

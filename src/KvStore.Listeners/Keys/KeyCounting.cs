@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Listeners.Runtime;
 using static KvStore.Node.Counting.QuorumCount;
 
 namespace KvStore.Listeners.Keys;
@@ -12,7 +12,7 @@ namespace KvStore.Listeners.Keys;
 /// share the next one. Thread-safe.
 /// <para>Invariants: (1) a request is never served by a round that began before it; (2) at most one round runs per query.</para>
 /// </summary>
-internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring)
+internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring, TimeProvider? time = null)
 {
     /// <summary>Guards against a stopped coordinator. A round has its own timeout for unresponsive primaries.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(10);
@@ -21,6 +21,8 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring)
 
     /// <summary>The running rounds, each with its next round if a request is waiting for one.</summary>
     private readonly Dictionary<CountKeys, TaskCompletionSource<KeysCounted>?> _rounds = [];
+
+    public TimeProvider Time { get; } = time ?? ListenerRuntime.Machine.Time;
 
     /// <summary>Returns the count that the primaries agree on, and the partitions that must be listed instead.</summary>
     public Task<KeysCounted> Agreed(BucketName bucket, CancellationToken cancelled, IReadOnlySet<PartitionId>? among = null) =>
@@ -38,13 +40,13 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring)
     public async Task<(KeyTotals? Own, List<(BucketName Name, KeyTotals? Tally)> InUse)> WithDatabases(
         BucketName bucket, IEnumerable<BucketName> databases, TimeSpan timeout)
     {
-        var (began, inUse) = (Stopwatch.GetTimestamp(), new List<(BucketName, KeyTotals?)>());
+        var (began, inUse) = (Time.GetTimestamp(), new List<(BucketName, KeyTotals?)>());
         var own = await Within(timeout, bucket);
         var latest = own;
         foreach (var database in databases)
         {
             if (latest?.Vacant.Contains(database) == true) continue;
-            var counted = await Within(timeout - Stopwatch.GetElapsedTime(began), database);
+            var counted = await Within(timeout - Time.GetElapsedTime(began), database);
             if (counted?.Vacant.Contains(database) != true) inUse.Add((database, counted?.Sum));
             latest = counted ?? latest;
         }
@@ -56,9 +58,8 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring)
         if (timeout <= TimeSpan.Zero) return null;
         try
         {
-            return await Join(new CountKeys(bucket, IsEstimate: true, among)).WaitAsync(timeout) is { Open.IsEmpty: true } counted
-                ? counted
-                : null;
+            var counted = await Join(new CountKeys(bucket, IsEstimate: true, among)).WaitAsync(timeout, Time);
+            return counted.Open.IsEmpty ? counted : null;
         }
         catch (TimeoutException)
         {
@@ -94,7 +95,7 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring)
     {
         try
         {
-            return await coordinator.Ask<KeysCounted>(question, Longest);
+            return await Time.Ask<KeysCounted>(coordinator, question, Longest);
         }
         catch (AskTimeoutException)
         {

@@ -86,7 +86,8 @@ internal sealed class KeyListing(KeySpaces spaces)
     {
         var (ring, found) = (spaces.Ring, (IReadOnlyList<Key>)[]);
         PartitionId[] partitions = [.. among ?? ring.Partitions];
-        Random.Shared.Shuffle(partitions);
+        var random = spaces.Gateway.Runtime.Random;
+        random.Shuffle(partitions);
         // Try one partition first. That is enough in a large bucket, where pages are most expensive.
         var problem = await Walk(bucket, partitions.Take(1), keys => (found = keys).Count == 0, cancelled);
         if (problem is null && found.Count == 0)
@@ -94,9 +95,9 @@ internal sealed class KeyListing(KeySpaces spaces)
         if (problem is not null) return problem;
         if (found.Count == 0 || !spaces.Bucket(bucket).TryGet(out var rules, out _)) return new(found);
         // That was a first page. Add one from a random position in the partition, or in the slot in case all keys share a tag.
-        var width = (ScanPosition.MaxValue + 1) / (ulong)(Random.Shared.Next(2) == 0 ? ring.PartitionCount : 1 << HashSlot.Bits);
+        var width = (ScanPosition.MaxValue + 1) / (ulong)(random.Next(2) == 0 ? ring.PartitionCount : 1 << HashSlot.Bits);
         var from = new ScanPosition(
-            ScanPosition.Of(rules.TokenOf(found[^1])).Value / width * width + (ulong)Random.Shared.NextInt64((long)width));
+            ScanPosition.Of(rules.TokenOf(found[^1])).Value / width * width + (ulong)random.NextInt64((long)width));
         return new(
             (await Page(bucket, from, PageKeys, cancelled)).TryGet(out var page, out _) ? [.. found.Union(page.Keys)] : found);
     }

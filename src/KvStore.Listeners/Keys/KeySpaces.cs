@@ -2,6 +2,10 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Listeners.Runtime;
+using KvStore.Node;
+using KvStore.Node.Clocks;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Listeners.Keys;
 
@@ -22,7 +26,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
 
     internal KeyUpdates Updates { get; } = new(gateway);
 
-    internal KeyCounting Counting { get; } = new(gateway.Coordinator, ring);
+    internal KeyCounting Counting { get; } = new(gateway.Coordinator, ring, gateway.Time);
 
     public BucketChanges Changes => changes;
 
@@ -34,6 +38,17 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     /// </summary>
     internal Problem? NotServing => VersionGate.IsOpen(ring()) ? null : new Problem(
         "TRYAGAIN", $"The node is not ready; nothing was done. {VersionGate.Requirement(ring().Level)} See kv status.");
+
+    /// <summary>Returns the key spaces of a running node. A null queue selects the thread pool.</summary>
+    public static KeySpaces For(KvNode node, ListenerMetrics metrics, IWorkQueue? queue, ListenerRuntime runtime) => new(
+        new KeyValueGateway(node.Coordinator, node.Settings, queue, runtime)
+        {
+            Clock = NodeClock.Of(node),
+            Memory = node.RequestMemory,
+            PubSub = node.PubSub,
+            Announcements = node.Announcements,
+        },
+        new BucketChanges(node.RingOwner, runtime.Time), () => node.Ring, metrics);
 
     /// <summary>Returns the bucket, or a problem if it does not exist.</summary>
     public Outcome<BucketDefinition> Bucket(BucketName name) =>

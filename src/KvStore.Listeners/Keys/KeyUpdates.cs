@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using KvStore.Commands;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Strings;
@@ -44,7 +43,8 @@ internal sealed class KeyUpdates(KeyValueGateway gateway)
     {
         if (options.Quorum is not null) return NoNumbers;
         var expected = options.Context.IsEmpty ? default(ReadOnlyMemory<byte>?) : options.Context;
-        var (write, began) = (new ConditionalWrite(new WriteIf(value, options.ExpiresAt), expected), Stopwatch.GetTimestamp());
+        var write = new ConditionalWrite(new WriteIf(value, options.ExpiresAt), expected);
+        var began = gateway.Time.GetTimestamp();
         while (write.Outcome is null)
         {
             if (write.NeedsRead)
@@ -69,7 +69,7 @@ internal sealed class KeyUpdates(KeyValueGateway gateway)
             _ => Unsettled,
         };
 
-        TimeSpan Rest() => (options.Budget ?? gateway.MaxBudget) - Stopwatch.GetElapsedTime(began);
+        TimeSpan Rest() => (options.Budget ?? gateway.MaxBudget) - gateway.Time.GetElapsedTime(began);
     }
 
     private async Task<ReadOnlyMemory<byte>> ContextAfter(

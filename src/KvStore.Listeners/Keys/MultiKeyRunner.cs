@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
@@ -78,7 +77,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     public async Task<Outcome<Reply>> Move(BucketDefinition bucket, ListMove move)
     {
         var source = new BucketKey(bucket.Name, Key.Create(move.Source));
-        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < gateway.MaxBudget;)
+        for (var began = gateway.Time.GetTimestamp(); gateway.Time.GetElapsedTime(began) < gateway.MaxBudget;)
         {
             var peeked = await RunAt(source, move.Peek, isRead: true, CancellationToken.None);
             if (!peeked.TryGet(out var found, out _) || found is not Reply.Bytes element) return peeked;

@@ -8,6 +8,8 @@ using KvStore.Wire;
 
 namespace KvStore.Listeners.Keys;
 
+#pragma warning disable RS0030 // Parallel only limits the requests in flight.
+
 /// <summary>
 /// Sends keys from a backup to their leaders: one batch per partition, or one for each register. Thread-safe.
 /// </summary>

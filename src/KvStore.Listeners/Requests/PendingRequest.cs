@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Coordination;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Coordination;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
@@ -42,12 +42,12 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     /// <summary>Its index in <see cref="RequestTimeouts"/>, which owns this value.</summary>
     internal int Slot { get; set; }
 
-    internal static TimeSpan Now => Stopwatch.GetElapsedTime(0);
+    private TimeSpan Now => _sender.Timeouts.Now;
 
     /// <summary>Sends the first attempt. After <paramref name="cancelled"/>, no further attempt is made.</summary>
     internal void Start(RequestSender sender, ClientProtocol.IClientRequest request, CancellationToken cancelled)
     {
-        var now = Now;
+        var now = sender.Timeouts.Now;
         (_sender, _request, _cancelled, _endsAt) = (sender, request, cancelled, now + request.Budget);
         if (sender.WriteObserver is { } observer && request is ClientProtocol.ILeaderRequest write) observer(write, cancelled);
         Attempt(now);
@@ -104,7 +104,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
 
     private async Task AttemptAfter(TimeSpan pause)
     {
-        await Task.Delay(pause, CancellationToken.None);
+        await _sender.Timeouts.Time.Delay(pause, CancellationToken.None);
         Attempt(Now);
     }
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Listeners.Runtime;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
@@ -12,9 +13,10 @@ namespace KvStore.Listeners.Requests;
 /// </summary>
 /// <param name="coordinator">This node's coordinator.</param>
 /// <param name="grace">The extra wait for a reply, beyond the request's budget.</param>
-internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace)
+/// <param name="runtime">Null for the machine's.</param>
+internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace, ListenerRuntime? runtime = null)
 {
-    private readonly ulong _session = (ulong)Random.Shared.NextInt64() | 1;
+    private readonly ulong _session = (runtime ?? ListenerRuntime.Machine).NewSession();
     private readonly SessionNumbers _numbers = new();
 
     /// <summary>Whether the commands come from the store itself, and so may write to internal buckets.</summary>
@@ -30,7 +32,7 @@ internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace)
 
     internal TimeSpan Grace => grace;
 
-    internal RequestTimeouts Timeouts { get; } = new();
+    internal RequestTimeouts Timeouts { get; } = new((runtime ?? ListenerRuntime.Machine).Time);
 
     /// <summary>
     /// Returns the request for an encoded command, which must then be sent. It also carries the sequence number up to which all

@@ -4,13 +4,17 @@ namespace KvStore.Listeners.Requests;
 /// Times out the attempts that get no reply. The coordinator normally reports a timeout itself, so this is a backstop: one coarse
 /// timer scans all attempts, and only while there are any. Thread-safe.
 /// </summary>
-internal sealed class RequestTimeouts
+internal sealed class RequestTimeouts(TimeProvider time)
 {
     private static readonly TimeSpan ScanEvery = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
     private readonly List<PendingRequest> _pending = [];
-    private bool _isScanning;
+    private ITimer? _timer;
+
+    public TimeProvider Time => time;
+
+    public TimeSpan Now => time.GetElapsedTime(0);
 
     public void Add(PendingRequest request)
     {
@@ -18,11 +22,8 @@ internal sealed class RequestTimeouts
         {
             request.Slot = _pending.Count;
             _pending.Add(request);
-            if (_isScanning) return;
-            _isScanning = true;
+            _timer ??= StartTimer();
         }
-        // The scan outlives the request, and must not keep its connection's context.
-        ThreadPool.UnsafeQueueUserWorkItem(static timeouts => _ = timeouts.ScanWhilePending(), this, preferLocal: false);
     }
 
     public void Remove(PendingRequest request)
@@ -35,22 +36,24 @@ internal sealed class RequestTimeouts
         }
     }
 
-    private async Task ScanWhilePending()
+    private ITimer StartTimer()
     {
-        do await Task.Delay(ScanEvery);
-        while (Scan());
+        // The timer outlives the request, and must not keep its connection's context.
+        using (ExecutionContext.SuppressFlow()) return time.CreateTimer(_ => Scan(), state: null, ScanEvery, ScanEvery);
     }
 
-    private bool Scan()
+    private void Scan()
     {
-        var now = PendingRequest.Now;
+        var now = Now;
         lock (_gate)
         {
             foreach (var request in _pending)
             {
                 if (request.Deadline <= now) request.EndAttempt(reply: null);
             }
-            return _isScanning = _pending.Count > 0;
+            if (_pending.Count > 0) return;
+            _timer?.Dispose();
+            _timer = null;
         }
     }
 }

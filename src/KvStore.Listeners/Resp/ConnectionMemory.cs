@@ -1,3 +1,4 @@
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Connections;
 
@@ -8,7 +9,7 @@ namespace KvStore.Listeners.Resp;
 /// own <see cref="ByteBudget"/> does, would allow only a few commands on the whole node. So it reserves by the sizes that the
 /// connection has recently sent and received. Thread-safe.
 /// </summary>
-internal sealed class ConnectionMemory(RespLimits limits) : IDisposable
+internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = null) : IDisposable
 {
     /// <summary>About what the node allocates for a small command.</summary>
     private const int MinCommandBytes = 8 * 1024;
@@ -79,13 +80,13 @@ internal sealed class ConnectionMemory(RespLimits limits) : IDisposable
         do
         {
             share.ForgetRefusals();
-            await ((Task)operation).WaitAsync(limits.StallsWithin).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await operation.WaitAsync(limits.StallsWithin, time ?? ListenerRuntime.Machine.Time).IgnoringFailure();
             if (operation.IsCompleted) return await operation;
         }
         while (share.Held <= FreeInputBytes || !share.AreOthersShort);
         // The pipe must be idle before the connection returns its buffers.
         cancel();
-        await ((Task)operation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await operation.IgnoringFailure();
         throw new ConnectionAbortedException("The client has stalled, and holds memory that other clients need.");
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using KvStore.Commands;
 using KvStore.Listeners.Keys;
@@ -24,7 +23,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     public RespVersion Version { get; set; } = version;
 
-    public long StartedAt { get; } = Stopwatch.GetTimestamp();
+    public long StartedAt { get; } = pipeline.Time.GetTimestamp();
 
     /// <summary>The bytes that the command holds in its connection's budget.</summary>
     public long ReservedBytes { get; set; }
@@ -119,12 +118,12 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         Finish(RespReply.Null);
     }
 
-    public void Block() => (Duration, _hasBlocked) = (Stopwatch.GetElapsedTime(StartedAt), true);
+    public void Block() => (Duration, _hasBlocked) = (pipeline.Time.GetElapsedTime(StartedAt), true);
 
     public void Finish(RespReply reply)
     {
         _reply = reply;
-        if (!_hasBlocked) Duration = Stopwatch.GetElapsedTime(StartedAt);
+        if (!_hasBlocked) Duration = pipeline.Time.GetElapsedTime(StartedAt);
         pipeline.Charge(this, reply);
         var end = Interlocked.Exchange(ref _end, Finished);
         pipeline.OnFinished();

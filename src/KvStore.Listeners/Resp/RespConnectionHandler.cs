@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net;
 using KvStore.Listeners.Resp.Slots;
+using KvStore.Listeners.Runtime;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -33,6 +33,8 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
     private static readonly RespReply.Error Full =
         new("ERR", "max number of clients reached; nothing was done, try another node");
 
+    private TimeProvider Time => listener.Connections.Runtime.Time;
+
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         var output = connection.Transport.Output;
@@ -44,7 +46,8 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             return;
         }
         if (connection.Features.Get<SlotDirectory>() is { } slots) session.Slots = new SlotClient(slots);
-        using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
+        using var gone = new CancellationTokenSource(Timeout.InfiniteTimeSpan, Time);
+        using var endsOnClose = connection.ConnectionClosed.Register(gone.Cancel);
         var input = connection.Transport.Input;
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested
             ?? CancellationToken.None;
@@ -90,7 +93,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
     private async Task Serve(
         RespSession session, PipeReader input, PipeWriter output, CancellationTokenSource gone, CancellationToken stopping)
     {
-        using var memory = new ConnectionMemory(limits);
+        using var memory = new ConnectionMemory(limits, Time);
         var pipeline =
             new RespPipeline(listener.Commands, session, output, limits, memory, metrics, listener.Spaces.Gateway.Queue);
         var replies = pipeline.WriteReplies(gone.Token);
@@ -116,7 +119,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             pipeline.Complete();
             // The pipes' buffers return to a pool with the connection, so nothing may use them afterwards.
             await gone.CancelAsync();
-            await Task.WhenAll(commands, replies).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(commands, replies).IgnoringFailure();
         }
     }
 
@@ -124,10 +127,10 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
     /// Briefly reads and discards input, so that the last replies are delivered. Closing a socket with unread bytes resets the
     /// connection, which drops any output that has not left this machine.
     /// </summary>
-    private static async Task LetRepliesArrive(PipeReader input, CancellationToken gone)
+    private async Task LetRepliesArrive(PipeReader input, CancellationToken gone)
     {
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(gone);
-        enough.CancelAfter(RepliesArriveWithin);
+        using var enough = new CancellationTokenSource(RepliesArriveWithin, Time);
+        using var endsOnClose = gone.Register(enough.Cancel);
         try
         {
             ReadResult read;
@@ -159,7 +162,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             var read = await memory.AwaitInput(
                 waiting == 0 ? input.ReadAsync(gone.Token) : ReadBehind(holder!, input, waiting, gone.Token), cancelRead);
             var buffer = read.Buffer;
-            session.Activity.LastReadAt = Stopwatch.GetTimestamp();
+            session.Activity.LastReadAt = Time.GetTimestamp();
             if (buffer.Length > session.Activity.UnparsedBytes)
                 session.Statistics.RecordRead(buffer.Length - session.Activity.UnparsedBytes);
             try

@@ -2,11 +2,12 @@ using System.Collections.Concurrent;
 using System.Net;
 using KvStore.Core.Identity;
 using KvStore.Listeners.Resp.Statistics;
+using KvStore.Listeners.Runtime;
 
 namespace KvStore.Listeners.Resp;
 
 /// <summary>The Redis listener's open connections, limited to <paramref name="max"/>. Thread-safe.</summary>
-internal sealed class RespConnections(int max)
+internal sealed class RespConnections(int max, ListenerRuntime? runtime = null)
 {
     private readonly ConcurrentDictionary<long, RespSession> _open = new();
     private long _lastId;
@@ -26,7 +27,9 @@ internal sealed class RespConnections(int max)
     /// <summary>The number of connections rejected because of <see cref="Max"/>.</summary>
     public long Rejected => Volatile.Read(ref _rejected);
 
-    public RespStatistics Statistics { get; } = new();
+    public RespStatistics Statistics { get; } = new(runtime);
+
+    public ListenerRuntime Runtime { get; } = runtime ?? ListenerRuntime.Machine;
 
     /// <summary>The open connections, oldest first.</summary>
     public IEnumerable<RespSession> Open => _open.Values.Where(session => !session.IsClosing).OrderBy(session => session.Id);
@@ -42,7 +45,7 @@ internal sealed class RespConnections(int max)
             Interlocked.Increment(ref _rejected);
             return null;
         }
-        var session = new RespSession(Interlocked.Increment(ref _lastId), peer, FirstBucket, Statistics)
+        var session = new RespSession(Interlocked.Increment(ref _lastId), peer, FirstBucket, Statistics, Runtime)
         {
             LocalAddress = localAddress,
             Descriptor = descriptor,

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using System.IO.Pipelines;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
@@ -73,6 +72,8 @@ internal sealed class RespPipeline(
     /// Incremented when a flush starts and when it ends. While it is odd, replies are waiting for the client to read.
     /// </summary>
     private long _flushes;
+
+    internal TimeProvider Time { get; } = session.Runtime.Time;
 
     private PipelinedCommand? NextToWrite => _written is null ? Volatile.Read(ref _first) : _written.Next;
 
@@ -233,7 +234,7 @@ internal sealed class RespPipeline(
         var errorCode = (reply as RespReply.Error)?.Code;
         session.Activity.ChangeUnsent(-1, -command.ReservedBytes);
         SetReservation(command, 0);
-        var elapsed = command.HasBlocked ? command.Duration : Stopwatch.GetElapsedTime(command.StartedAt);
+        var elapsed = command.HasBlocked ? command.Duration : Time.GetElapsedTime(command.StartedAt);
         metrics.Answered(command.Name, elapsed, errorCode is not null);
         session.Statistics.RecordReply(command.Statistics, command.IsRejected ? null : command.Duration, errorCode);
         if (!command.IsRejected && errorCode is null) command.Statistics?.RecordLookups(reply);
@@ -335,7 +336,7 @@ internal sealed class RespPipeline(
             var flushes = Volatile.Read(ref _flushes);
             try
             {
-                await room.WaitAsync(limits.ReadsWithin, closed);
+                await room.WaitAsync(limits.ReadsWithin, Time, closed);
                 return;
             }
             catch (TimeoutException)

@@ -9,6 +9,8 @@ using KvStore.Listeners.Resp.Pushes;
 using KvStore.Listeners.Resp.Slots;
 using KvStore.Listeners.Resp.Statistics;
 using KvStore.Listeners.Resp.Tracking;
+using KvStore.Listeners.Runtime;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Listeners.Resp;
 
@@ -17,7 +19,9 @@ namespace KvStore.Listeners.Resp;
 /// (<see cref="CommandFlags.ChangesSession"/>) change it. Any thread may call <see cref="Push"/>, <see cref="AddCleanup"/> and
 /// <see cref="Close"/>.
 /// </summary>
-internal sealed class RespSession(long id, string peer, BucketName? firstBucket = null, RespStatistics? statistics = null)
+internal sealed class RespSession(
+    long id, string peer, BucketName? firstBucket = null, RespStatistics? statistics = null, ListenerRuntime? runtime = null)
+    : IThreadPoolWorkItem
 {
     private readonly Lock _lock = new();
     private List<Action>? _cleanups;
@@ -30,6 +34,8 @@ internal sealed class RespSession(long id, string peer, BucketName? firstBucket 
 
     /// <summary>The client's address.</summary>
     public string Peer { get; } = peer;
+
+    public ListenerRuntime Runtime { get; } = runtime ?? ListenerRuntime.Machine;
 
     /// <summary>The address that the client connected to; null for a connection without a socket.</summary>
     public IPEndPoint? LocalAddress { get; init; }
@@ -79,7 +85,7 @@ internal sealed class RespSession(long id, string peer, BucketName? firstBucket 
     /// <summary>Shared by all connections of the node.</summary>
     internal RespStatistics Statistics { get; } = statistics ?? new RespStatistics();
 
-    internal ConnectionActivity Activity { get; } = new();
+    internal ConnectionActivity Activity { get; } = new((runtime ?? ListenerRuntime.Machine).Time.GetTimestamp());
 
     /// <summary>
     /// The watched keys and queued commands for the next EXEC, or null. Only the connection's reader changes it.
@@ -156,8 +162,10 @@ internal sealed class RespSession(long id, string peer, BucketName? firstBucket 
     {
         if (Interlocked.Exchange(ref _isClosing, true)) return;
         _blocking?.Interrupt(Interruption.Closed);
-        if (Abort is { } abort) ThreadPool.UnsafeQueueUserWorkItem(static abort => abort(), abort, preferLocal: false);
+        ThreadPoolQueue.Instance.Post(this);
     }
+
+    void IThreadPoolWorkItem.Execute() => Abort?.Invoke();
 
     /// <summary>Releases what the connection holds, once it has ended.</summary>
     public void End()

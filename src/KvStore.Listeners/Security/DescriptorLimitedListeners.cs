@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Net;
+using KvStore.Listeners.Runtime;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging;
@@ -32,9 +32,9 @@ internal sealed partial class DescriptorLimitedListeners(
 
     private async ValueTask Refuse(ConnectionContext connection, ReadOnlyMemory<byte> words)
     {
-        var before = Interlocked.Read(ref _saidAt);
-        var isTimeToSay = before == 0 || Stopwatch.GetElapsedTime(before) > Silence;
-        if (isTimeToSay && Interlocked.CompareExchange(ref _saidAt, Stopwatch.GetTimestamp(), before) == before)
+        var (time, before) = (ListenerRuntime.Machine.Time, Interlocked.Read(ref _saidAt));
+        var isTimeToSay = before == 0 || time.GetElapsedTime(before) > Silence;
+        if (isTimeToSay && Interlocked.CompareExchange(ref _saidAt, time.GetTimestamp(), before) == before)
             LogRefusal(log, descriptors.FirstReserved, descriptors.Most);
         // Close gracefully, because an abort would discard the message.
         try

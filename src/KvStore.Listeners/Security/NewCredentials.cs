@@ -1,8 +1,11 @@
 using System.Security.Cryptography;
 using KvStore.Core.Accounts;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Accounts;
 
 namespace KvStore.Listeners.Security;
+
+#pragma warning disable RS0030 // Secrets must be unpredictable.
 
 /// <summary>Creates the credentials that need random numbers. Thread-safe.</summary>
 internal static class NewCredentials
@@ -12,10 +15,13 @@ internal static class NewCredentials
     /// <summary>One thread, because an account may change its own password as often as it likes.</summary>
     private static readonly TaskFactory Hashing = SerialWorker.New();
 
-    private static long Now => DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+    private static long Now => ListenerRuntime.Machine.Time.GetUtcNow().ToUnixTimeSeconds();
 
     /// <summary>Returns a password of 190 random bits that needs no escaping in a URL or a shell.</summary>
     public static string Password() => RandomNumberGenerator.GetString(Upper + Lower + Digits, 32);
+
+    /// <summary>Returns hexadecimal digits that no client can predict.</summary>
+    public static string Token(int digits) => RandomNumberGenerator.GetHexString(digits, lowercase: true);
 
     /// <summary>Hashes a password outside the event loop. Check it with <see cref="PasswordHash.ProblemOf"/> first.</summary>
     public static Task<PasswordHash> Hash(ReadOnlyMemory<byte> password) =>

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Settings;
 using KvStore.Transport.Tls;
 
@@ -143,7 +144,8 @@ internal sealed record TlsSettings(
         SettingsReader reader, X509Certificate2 certificate, X509Certificate2Collection between,
         X509Certificate2Collection authorities)
     {
-        var faults = new PresentedChain(certificate, between, DateTime.Now).FaultsUnder(authorities);
+        var now = ListenerRuntime.Machine.Time.GetUtcNow().LocalDateTime;
+        var faults = new PresentedChain(certificate, between, now).FaultsUnder(authorities);
         if (faults == X509ChainStatusFlags.NoError) return;
         reader.Mistake(CertificatePath, faults.HasFlag(X509ChainStatusFlags.NotTimeValid)
             ? $"{certificate.Subject} or its authority has expired, or is not valid yet. "

@@ -5,6 +5,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Http;
+using KvStore.Listeners.Runtime;
 using KvStore.Listeners.WebUi.Playing;
 using KvStore.Node;
 using KvStore.Node.Accounts;
@@ -24,7 +25,7 @@ internal sealed class ClusterView
     private readonly ReportCache _reports;
 
     public ClusterView(KvNode node, Playground? playground) =>
-        (_node, _playground, _reports) = (node, playground, new ReportCache(Ask, TimeProvider.System));
+        (_node, _playground, _reports) = (node, playground, new ReportCache(Ask, ListenerRuntime.Machine.Time));
 
     /// <param name="login">The web UI's login. A change of its rights is a new epoch, so the buckets are sent again.</param>
     /// <param name="epoch">The cluster and epoch of the ring that the web UI has. An unchanged ring is not sent again.</param>

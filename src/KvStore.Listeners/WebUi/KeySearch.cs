@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
@@ -29,10 +28,10 @@ internal static class KeySearch
             || from > ScanPosition.MaxValue)
             return Wrong("The parameter from must be 0, or the 'next' value of the previous response.");
 
-        var (listing, keys, began) = (new KeyListing(spaces), new List<string>(), Stopwatch.GetTimestamp());
+        var (listing, keys, began) = (new KeyListing(spaces), new List<string>(), spaces.Gateway.Time.GetTimestamp());
         var isFiltered = pattern.Length > 0 || !access.Login.Rights.Keys.IsAll;
         ScanPosition? next = new ScanPosition(from);
-        while (next is { } position && keys.Count < Enough && Stopwatch.GetElapsedTime(began) < Longest)
+        while (next is { } position && keys.Count < Enough && spaces.Gateway.Time.GetElapsedTime(began) < Longest)
         {
             var listed = await listing.Page(
                 bucket, position, isFiltered ? 10 * Enough : Enough, request.HttpContext.RequestAborted);

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Listeners.Runtime;
 
 namespace KvStore.Listeners.WebUi;
 
@@ -45,7 +46,7 @@ internal sealed class ReportCache(Func<NodeId, Task<object?>> ask, TimeProvider 
 
     private async Task Ask(Entry[] due)
     {
-        await Task.WhenAll(due.Select(Ask)).WaitAsync(Round, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(due.Select(Ask)).WaitAsync(Round, time).IgnoringFailure();
         lock (_gate)
         {
             foreach (var entry in due) entry.IsSilent |= entry.IsOpen;

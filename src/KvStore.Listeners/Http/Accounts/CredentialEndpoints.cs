@@ -1,4 +1,5 @@
 using KvStore.Core.Accounts;
+using KvStore.Listeners.Runtime;
 using KvStore.Listeners.Security;
 using KvStore.Node;
 using Microsoft.AspNetCore.Http;
@@ -21,7 +22,7 @@ internal sealed class CredentialEndpoints(KvNode node)
 
     private const int MaxPasswordRequestBytes = 8 * 1024;
 
-    private readonly MinuteCounter _ownPasswords = new(TimeProvider.System);
+    private readonly MinuteCounter _ownPasswords = new(ListenerRuntime.Machine.Time);
 
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {

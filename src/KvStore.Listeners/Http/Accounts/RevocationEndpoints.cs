@@ -1,4 +1,5 @@
 using KvStore.Core.Accounts;
+using KvStore.Listeners.Runtime;
 using KvStore.Node;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -26,8 +27,8 @@ internal static class RevocationEndpoints
         }));
         routes.MapChange(
             HttpMethods.Post, Path, RouteRule.Change("cert revoke", "issuer", "serial", "subject"),
-            request => Change(node, request, id => new AccountChange.Revoke(
-                new RevokedCertificate(id, request.Query["subject"].ToString(), DateTimeOffset.UtcNow.ToUnixTimeSeconds()))));
+            request => Change(node, request, id => new AccountChange.Revoke(new RevokedCertificate(
+                id, request.Query["subject"].ToString(), ListenerRuntime.Machine.Time.GetUtcNow().ToUnixTimeSeconds()))));
         routes.MapChange(
             HttpMethods.Delete, Path, RouteRule.Change("cert unrevoke", "issuer", "serial"),
             request => Change(node, request, id => new AccountChange.Unrevoke(id)));

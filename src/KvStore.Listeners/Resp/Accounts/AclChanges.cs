@@ -51,8 +51,10 @@ internal sealed class AclChanges(RespAccounts accounts)
             var password = rule[1..];
             if (PasswordHash.ProblemOf(password.Span) is { } problem) throw AclRules.Refusal(rule, problem);
             if (hashes.ContainsKey(password)) continue;
+#pragma warning disable RS0030 // Hashing would block the event loop.
             hashes[password] = await Task.Run(() => account.Passwords.FirstOrDefault(hash => hash.Matches(password.Span)))
                 ?? await NewCredentials.Hash(password);
+#pragma warning restore RS0030
         }
         return hashes;
     }

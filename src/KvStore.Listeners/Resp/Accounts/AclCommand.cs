@@ -1,7 +1,7 @@
-using System.Security.Cryptography;
 using KvStore.Commands;
 using KvStore.Core.Accounts;
 using KvStore.Listeners.Resp.Commands;
+using KvStore.Listeners.Security;
 
 namespace KvStore.Listeners.Resp.Accounts;
 
@@ -36,7 +36,7 @@ internal sealed class AclCommand(RespListener listener)
         var bits = 256L;
         if (argument is { } given && !ArgumentParser.TryInteger(given, out bits)) return RespArguments.NotAnInteger;
         return bits is > 0 and <= MaxPasswordBits
-            ? RespReply.OfText(RandomNumberGenerator.GetHexString((int)(bits + 3) / 4, lowercase: true))
+            ? RespReply.OfText(NewCredentials.Token((int)(bits + 3) / 4))
             : Error("ACL GENPASS argument must be the number of bits for the output password, "
                 + $"a positive number up to {MaxPasswordBits}");
     }

@@ -5,7 +5,7 @@ using KvStore.Listeners.Resp.Commands;
 namespace KvStore.Listeners.Resp.Accounts;
 
 /// <summary>The latest denied commands and failed logins of this node's Redis connections, for ACL LOG. Thread-safe.</summary>
-internal sealed class AclLog
+internal sealed class AclLog(TimeProvider time)
 {
     public const int MaxEntries = 128;
 
@@ -21,7 +21,7 @@ internal sealed class AclLog
 
     private long _nextId;
 
-    private static long Now => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <param name="session">The connection.</param>
     /// <param name="reason">auth, command, bucket, key or channel.</param>
@@ -55,7 +55,7 @@ internal sealed class AclLog
 
     private static string Cut(string text) => text[..Math.Min(text.Length, MaxText)];
 
-    private static RespReply Describe(Entry entry)
+    private RespReply Describe(Entry entry)
     {
         var age = ((Now - entry.UpdatedAt) / 1000.0).ToString(CultureInfo.InvariantCulture);
         (string Name, RespReply Value)[] fields =

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using KvStore.Core.Accounts;
+using KvStore.Listeners.Runtime;
 using KvStore.Listeners.Security;
 using KvStore.Node.Accounts;
 
@@ -10,7 +11,9 @@ namespace KvStore.Listeners.Resp.Accounts;
 /// <param name="authenticator">Checks credentials.</param>
 /// <param name="changes">Changes accounts.</param>
 /// <param name="password">The ports' own password; empty for none.</param>
-internal sealed class RespAccounts(Authenticator authenticator, AccountChanges changes, string password)
+/// <param name="time">Dates the denials; null for the machine's clock.</param>
+internal sealed class RespAccounts(
+    Authenticator authenticator, AccountChanges changes, string password, TimeProvider? time = null)
 {
     private static readonly RespReply.Error WrongPassword =
         new("WRONGPASS", "invalid username-password pair or user is disabled.");
@@ -23,7 +26,7 @@ internal sealed class RespAccounts(Authenticator authenticator, AccountChanges c
 
     public AuditLog Audit => authenticator.Audit;
 
-    public AclLog Denials { get; } = new();
+    public AclLog Denials { get; } = new(time ?? ListenerRuntime.Machine.Time);
 
     public bool DefaultHasPassword => _port.HasPassword || !Catalogue.Default.Passwords.IsEmpty;
 

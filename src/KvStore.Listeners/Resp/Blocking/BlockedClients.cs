@@ -1,11 +1,12 @@
 using KvStore.Core.Announcements;
 using KvStore.Core.Identity;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Announcements;
 
 namespace KvStore.Listeners.Resp.Blocking;
 
 /// <summary>Connects the node's <see cref="WaitQueues"/> with its announcements and a timer. Thread-safe.</summary>
-internal sealed class BlockedClients(NodeAnnouncements announcements) : IChangeReader
+internal sealed class BlockedClients(NodeAnnouncements announcements, TimeProvider time) : IChangeReader
 {
     private readonly Lock _lock = new();
     private readonly WaitQueues _queues = new();
@@ -77,9 +78,9 @@ internal sealed class BlockedClients(NodeAnnouncements announcements) : IChangeR
 
     private async Task Tick()
     {
-        using var timer = new PeriodicTimer(WaitQueues.TickInterval);
-        while (await timer.WaitForNextTickAsync())
+        while (true)
         {
+            await time.Delay(WaitQueues.TickInterval);
             lock (_lock)
             {
                 _queues.OnTick();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using KvStore.Commands;
 using KvStore.Commands.Objects;
 using KvStore.Commands.Streams;
@@ -9,6 +8,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
+using KvStore.Listeners.Runtime;
 
 namespace KvStore.Listeners.Resp.Blocking;
 
@@ -30,7 +30,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
     private static readonly Problem TooManyWaiting = new(
         "BUSY", "the blocked clients of this node wait for too many different keys; nothing was done, use another node");
 
-    private readonly BlockedClients _clients = new(keys.Spaces.Gateway.Announcements);
+    private readonly BlockedClients _clients = new(keys.Spaces.Gateway.Announcements, keys.Spaces.Gateway.Time);
 
     private KeyValueGateway Gateway => keys.Spaces.Gateway;
 
@@ -61,7 +61,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
         // The ordinary path explains the refusal.
         if (move is not null && !runner.HasReservations(bucket)) return await keys.Run(request);
         var wait = new PopWait(Gateway, request, bucket, pop) { Move = move is null ? null : () => runner.Move(bucket, move) };
-        return await Run(request, wait, Stopwatch.GetTimestamp());
+        return await Run(request, wait, Gateway.Time.GetTimestamp());
     }
 
     private async ValueTask<RespResult> Read(RespRequest request)
@@ -77,7 +77,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
     /// <summary>Resolves <c>$</c> once, so that every look asks for the entries after the same ID.</summary>
     private async Task<RespReply> Run(RespRequest request, StreamRead read, BucketDefinition bucket)
     {
-        var (ids, began, connection) = (read.Ids.ToArray(), Stopwatch.GetTimestamp(), request.Blocking!);
+        var (ids, began, connection) = (read.Ids.ToArray(), Gateway.Time.GetTimestamp(), request.Blocking!);
         foreach (var index in Enumerable.Range(0, ids.Length).Where(read.StartsAtLastId))
         {
             RespReply last;
@@ -85,7 +85,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
                 is RespReply.Error { Code: "TRYAGAIN" or "BUSY" })
             {
                 connection.Block(hasTimeout: read.Timeout > 0);
-                if (await Task.WhenAny(connection.Interrupted, Task.Delay(RetryAfter)) == connection.Interrupted
+                if (await Task.WhenAny(connection.Interrupted, Gateway.Time.Delay(RetryAfter)) == connection.Interrupted
                     || MillisecondsLeft(read.Timeout!.Value, began) <= 0)
                     return connection.GiveUp(RespReply.NullArray);
             }
@@ -95,8 +95,8 @@ internal sealed class BlockingCommands(KeyAccess keys)
         return await Run(request, new StreamWait(Gateway, request, bucket, read.WithIds(ids)), began);
     }
 
-    private static double MillisecondsLeft(long timeout, long began) =>
-        timeout > 0 ? timeout - Stopwatch.GetElapsedTime(began).TotalMilliseconds : double.MaxValue;
+    private double MillisecondsLeft(long timeout, long began) =>
+        timeout > 0 ? timeout - Gateway.Time.GetElapsedTime(began).TotalMilliseconds : double.MaxValue;
 
     private Outcome<BucketDefinition> BucketOf(RespRequest request, IReadOnlyList<ReadOnlyMemory<byte>> names)
     {
@@ -131,11 +131,10 @@ internal sealed class BlockingCommands(KeyAccess keys)
         var connection = request.Blocking!;
         connection.Block(hasTimeout: wait.Timeout > 0);
         _ = connection.Interrupted.ContinueWith(_ => client.Signal.Set(), TaskScheduler.Default);
-        using var timer = new Timer(_ => client.Signal.Set());
+        using var timer = Gateway.Time.CreateTimer(_ => client.Signal.Set());
         for (var hasFailed = !hasLooked; ;)
         {
-            if (hasFailed || wait.Timeout > 0)
-                timer.Change(Math.Max(0, (long)Math.Ceiling(Math.Min(Left(), Pause(hasFailed)))), Timeout.Infinite);
+            if (hasFailed || wait.Timeout > 0) timer.Change(Pause(hasFailed), Timeout.InfiniteTimeSpan);
             await client.Signal.Wait();
             // A write that follows a change of the rights may wake the command before the change has closed its connection.
             request.Session.Login.Review();
@@ -155,6 +154,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
 
         double Left() => MillisecondsLeft(wait.Timeout, began);
 
-        static double Pause(bool hasFailed) => (hasFailed ? RetryAfter : LongestTimer).TotalMilliseconds;
+        TimeSpan Pause(bool hasFailed) => TimeSpan.FromMilliseconds(
+            Math.Ceiling(Math.Clamp(Left(), 0, (hasFailed ? RetryAfter : LongestTimer).TotalMilliseconds)));
     }
 }

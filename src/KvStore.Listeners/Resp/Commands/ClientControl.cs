@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using KvStore.Commands;
 
 namespace KvStore.Listeners.Resp.Commands;
@@ -52,7 +51,7 @@ internal static class ClientControl
                 filter = session => session.Id == number;
                 return isNumber && number > 0 ? null : Error("client-id should be greater than 0");
             case "MAXAGE":
-                filter = session => Stopwatch.GetElapsedTime(session.Activity.ConnectedAt).TotalSeconds >= number;
+                filter = session => session.Runtime.Time.GetElapsedTime(session.Activity.ConnectedAt).TotalSeconds >= number;
                 return !isNumber ? Error("maxage is not an integer or out of range")
                     : number <= 0 ? Error("maxage should be greater than 0")
                     : null;

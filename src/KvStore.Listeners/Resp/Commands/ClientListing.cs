@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using KvStore.Commands;
 using KvStore.Core.PubSub;
@@ -73,7 +72,7 @@ internal static class ClientListing
             + $"resp={(int)session.Version} lib-name={session.Library} lib-ver={session.LibraryVersion}");
 
         int Count(TopicKind kind) => session.Subscriptions?[kind].Count ?? 0;
-    }
 
-    private static long SecondsSince(long timestamp) => (long)Stopwatch.GetElapsedTime(timestamp).TotalSeconds;
+        long SecondsSince(long timestamp) => (long)session.Runtime.Time.GetElapsedTime(timestamp).TotalSeconds;
+    }
 }

@@ -97,7 +97,7 @@ internal static class ListingCommands
                 request.Bucket, page => (keys = [.. Readable(request, page)]).Count == 0, request.Cancelled, share);
         return problem is not null ? RespArguments.Error(problem)
             : keys.Count == 0 ? RespReply.Null
-            : new RespReply.Bulk(keys[Random.Shared.Next(keys.Count)].Memory);
+            : new RespReply.Bulk(keys[request.Session.Runtime.Random.Next(keys.Count)].Memory);
     }
 
     private static async ValueTask<RespResult> Scan(KeySpaces spaces, KeyListing listing, RespRequest request)

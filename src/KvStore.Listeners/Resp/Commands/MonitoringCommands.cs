@@ -1,6 +1,7 @@
 using System.Globalization;
 using KvStore.Commands;
 using KvStore.Listeners.Resp.Pushes;
+using KvStore.Listeners.Runtime;
 using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Listeners.Resp.Commands;
@@ -14,7 +15,7 @@ internal static class MonitoringCommands
     public static IEnumerable<RespCommandInfo> All(RespListener listener) =>
     [
         RespCommandGroup.Server.Sync("TIME", 1, CommandFlags.Fast, "Returns the node's Unix time as seconds and microseconds.",
-            _ => Time()) with { Tips = Varies },
+            _ => Time(listener.Connections.Runtime)) with { Tips = Varies },
         RespCommandGroup.Server.Sync("MONITOR", 1, CommandFlags.ChangesSession,
             "Reports each command that this node's connections send.", Monitor) with { Pushes = PushEffect.Starts },
         RespCommandGroup.Server.Sync("SLOWLOG", -2, CommandFlags.Fast,
@@ -39,9 +40,9 @@ internal static class MonitoringCommands
         },
     ];
 
-    private static RespReply.Array Time()
+    private static RespReply.Array Time(ListenerRuntime runtime)
     {
-        var microseconds = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        var microseconds = runtime.UnixMicroseconds;
         return new RespReply.Array(
         [
             RespReply.OfText((microseconds / 1_000_000).ToString(CultureInfo.InvariantCulture)),

@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using System.Text;
 using KvStore.Commands;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Security;
 
 namespace KvStore.Listeners.Resp.Commands;
 
@@ -96,7 +96,7 @@ internal sealed class SyncCommands(KeySpaces spaces)
                     $"-TRYAGAIN this node is already sending {MaxTransfers} RDB files. Nothing was done. Try another node.\r\n");
                 yield break;
             }
-            var marker = RandomNumberGenerator.GetHexString(MarkerLength, lowercase: true);
+            var marker = NewCredentials.Token(MarkerLength);
             yield return Encoding.ASCII.GetBytes($"$EOF:{marker}\r\n");
             await foreach (var chunk in file.Chunks(cancelled)) yield return chunk;
             yield return Encoding.ASCII.GetBytes(marker);

@@ -17,7 +17,7 @@ internal sealed class InfoCommand(
 
     private static readonly TimeSpan AskedByName = TimeSpan.FromSeconds(2);
 
-    private readonly ProcessSections _process = new();
+    private readonly ProcessSections _process = new(listener.Spaces.Gateway.Runtime);
 
     public RespCommandInfo Define() => RespCommandGroup.Server.Async(
         "INFO", -1, CommandFlags.None, "Returns the node's statistics and the estimated number of keys in each database.",

@@ -1,19 +1,19 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 using KvStore.Listeners.Resp.Scripts;
+using KvStore.Listeners.Runtime;
 
 namespace KvStore.Listeners.Resp.Info;
 
 /// <summary>The sections of INFO that describe the node's process. Immutable.</summary>
-internal sealed class ProcessSections
+internal sealed class ProcessSections(ListenerRuntime runtime)
 {
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
-    private readonly long _startTime = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+    private readonly long _startedAt = runtime.Time.GetTimestamp();
+    private readonly long _startTime = runtime.Time.GetUtcNow().ToUnixTimeSeconds();
     private readonly long _startupMemory = Environment.WorkingSet;
 
     /// <summary>Clients detect a restart by it, and then send their scripts again.</summary>
-    private readonly string _runId = RandomNumberGenerator.GetHexString(40, lowercase: true);
+    private readonly string _runId = runtime.Random.GetHexString(40, lowercase: true);
 
     public static void Cpu(InfoText text)
     {
@@ -25,7 +25,7 @@ internal sealed class ProcessSections
 
     public void Server(InfoText text, RespSession session)
     {
-        var uptime = Stopwatch.GetElapsedTime(_startedAt);
+        var uptime = runtime.Time.GetElapsedTime(_startedAt);
         var (system, multiplexer) = OperatingSystem.IsLinux() ? ("Linux", "epoll")
             : OperatingSystem.IsWindows() ? ("Windows", "iocp")
             : (RuntimeInformation.OSDescription.Split(' ')[0], "kqueue");
@@ -36,7 +36,7 @@ internal sealed class ProcessSections
             .Add("arch_bits", 8 * nint.Size).Add("monotonic_clock", ".NET Stopwatch").Add("multiplexing_api", multiplexer)
             .Add("atomicvar_api", ".NET Interlocked").Add("gcc_version", "0.0.0").Add("process_id", Environment.ProcessId)
             .Add("process_supervised", "no").Add("run_id", _runId).Add("tcp_port", session.LocalAddress?.Port ?? 0)
-            .Add("server_time_usec", (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond)
+            .Add("server_time_usec", runtime.UnixMicroseconds)
             .Add("uptime_in_seconds", (long)uptime.TotalSeconds).Add("uptime_in_days", uptime.Days)
             .Zero("hz configured_hz lru_clock").Add("executable", Environment.ProcessPath ?? "").Add("config_file", "")
             .Zero("io_threads_active").Add("kvstore_version", Release.Version);

@@ -27,7 +27,7 @@ internal static class TrafficSections
 
     public static void Stats(InfoText text, RespConnections connections, PubSubHub pubSub, TrackingTable tracking)
     {
-        var (counted, now, tracked) = (connections.Statistics, Environment.TickCount64, tracking.Counts);
+        var (counted, now, tracked) = (connections.Statistics, connections.Runtime.CoarseMilliseconds, tracking.Counts);
         text.Add("total_connections_received", connections.Accepted).Add("total_commands_processed", counted.Replies.Total)
             .Add("instantaneous_ops_per_sec", counted.Replies.PerSecond(now))
             .Add("total_net_input_bytes", counted.InputBytes.Total).Add("total_net_output_bytes", counted.OutputBytes.Total)

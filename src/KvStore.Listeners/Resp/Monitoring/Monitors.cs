@@ -34,7 +34,7 @@ internal sealed class Monitors
     {
         foreach (var (_, queued) in transaction?.Commands ?? []) OnCommand(session, queued, transaction: null);
         if (IsAdministrative(command)) return;
-        var now = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        var now = session.Runtime.UnixMicroseconds;
         var line = new StringBuilder().Append(
             CultureInfo.InvariantCulture, $"+{now / 1_000_000}.{now % 1_000_000:D6} [{session.Database} {session.Peer}]");
         foreach (var word in LoggedCommand.Words(command, MaxWords, MaxWordBytes)) Quote(line, word);

@@ -58,7 +58,7 @@ internal sealed class SlowLog
         {
             _entries.Enqueue(new RespReply.Array(
             [
-                new RespReply.Integer(_nextId++), new RespReply.Integer(DateTimeOffset.UtcNow.ToUnixTimeSeconds()),
+                new RespReply.Integer(_nextId++), new RespReply.Integer(session.Runtime.Time.GetUtcNow().ToUnixTimeSeconds()),
                 new RespReply.Integer(microseconds), new RespReply.Array(words), RespReply.OfText(session.Peer),
                 RespReply.OfText(name[..Math.Min(name.Length, MaxWordBytes)]),
             ]));

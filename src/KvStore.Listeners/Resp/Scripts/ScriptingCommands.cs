@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Commands.Scripts;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
+using KvStore.Listeners.Runtime;
 using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Listeners.Resp.Scripts;
@@ -43,7 +44,7 @@ internal sealed class ScriptingCommands(KeyAccess keys)
     public async Task<ScriptUsage> Usage(TimeSpan timeout, CancellationToken cancelled)
     {
         var read = _functions.Read(cancelled);
-        await ((Task)read).WaitAsync(timeout, cancelled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await read.WaitAsync(timeout, keys.Spaces.Gateway.Time, cancelled).IgnoringFailure();
         if (read.IsCompletedSuccessfully && (await read).TryGet(out var catalogue, out _)) _reported = catalogue;
         var ((scripts, bytes), libraries) = (_scripts.Usage(), _reported.Libraries);
         return new ScriptUsage(

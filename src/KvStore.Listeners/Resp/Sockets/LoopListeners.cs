@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using KvStore.Listeners.Runtime;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -61,7 +62,7 @@ internal sealed class LoopListeners(EventLoop loop, Func<EndPoint, bool> usesLoo
                 }
                 catch (Exception failure) when (failure is SocketException or IOException)
                 {
-                    if (socket is null) await Task.Delay(Pause, cancellationToken);
+                    if (socket is null) await ListenerRuntime.Machine.Time.Delay(Pause, cancellationToken);
                     else socket.Dispose();
                 }
             }

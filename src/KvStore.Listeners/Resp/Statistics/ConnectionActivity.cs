@@ -1,18 +1,14 @@
-using System.Diagnostics;
-
 namespace KvStore.Listeners.Resp.Statistics;
 
 /// <summary>A connection's activity, for CLIENT LIST. Written by that connection, read by any thread.</summary>
-internal sealed class ConnectionActivity
+internal sealed class ConnectionActivity(long connectedAt)
 {
     private long _unsentReplies;
     private long _unsentBytes;
 
-    public ConnectionActivity() => LastReadAt = ConnectedAt = Stopwatch.GetTimestamp();
+    public long ConnectedAt { get; } = connectedAt;
 
-    public long ConnectedAt { get; }
-
-    public long LastReadAt { get; set; }
+    public long LastReadAt { get; set; } = connectedAt;
 
     /// <summary>Null before the first command, and after an unknown one.</summary>
     public string? LastCommand { get; set; }

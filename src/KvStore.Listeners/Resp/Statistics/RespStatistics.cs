@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using KvStore.Commands;
 using KvStore.Listeners.Resp.Monitoring;
+using KvStore.Listeners.Runtime;
 
 namespace KvStore.Listeners.Resp.Statistics;
 
@@ -9,7 +10,7 @@ namespace KvStore.Listeners.Resp.Statistics;
 /// The counters behind INFO, the slow log and the monitors, for all Redis connections of a node. Thread-safe.
 /// <para>Invariant: its size is bounded, regardless of the command names and error codes that clients produce.</para>
 /// </summary>
-internal sealed class RespStatistics
+internal sealed class RespStatistics(ListenerRuntime? runtime = null)
 {
     /// <summary>A script can return any error code. Codes beyond these limits count only in the total.</summary>
     internal const int MaxErrorCodes = 128, MaxErrorCodeLength = 64;
@@ -17,6 +18,7 @@ internal sealed class RespStatistics
     private readonly ConcurrentDictionary<(string Command, string? Subcommand), CommandStatistics> _commands = new();
     private readonly Dictionary<string, long> _errors = [];
     private readonly Lock _errorLock = new();
+    private readonly ListenerRuntime _runtime = runtime ?? ListenerRuntime.Machine;
     private long _errorReplies;
     private long _reads;
     private long _writes;
@@ -58,13 +60,13 @@ internal sealed class RespStatistics
     internal void RecordRead(long bytes)
     {
         Interlocked.Increment(ref _reads);
-        InputBytes.Add(bytes, Environment.TickCount64);
+        InputBytes.Add(bytes, _runtime.CoarseMilliseconds);
     }
 
     internal void RecordWrite(long bytes)
     {
         Interlocked.Increment(ref _writes);
-        OutputBytes.Add(bytes, Environment.TickCount64);
+        OutputBytes.Add(bytes, _runtime.CoarseMilliseconds);
     }
 
     /// <param name="command">Null for an unknown command.</param>
@@ -72,7 +74,7 @@ internal sealed class RespStatistics
     /// <param name="errorCode">Null unless the reply is an error.</param>
     internal void RecordReply(CommandStatistics? command, TimeSpan? duration, string? errorCode)
     {
-        Replies.Add(1, Environment.TickCount64);
+        Replies.Add(1, _runtime.CoarseMilliseconds);
         if (duration is { } elapsed) command?.RecordCall(elapsed, failed: errorCode is not null);
         else command?.RecordRejection();
         if (errorCode is not null) RecordError(errorCode);

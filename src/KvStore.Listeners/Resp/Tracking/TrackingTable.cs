@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using KvStore.Commands;
 using KvStore.Core.Announcements;
 using KvStore.Core.Identity;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Announcements;
 using KvStore.Wire;
 
@@ -121,12 +121,13 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
         lock (_lock)
         {
             if (!_keys.TryGetValue(key, out var place)) return;
-            var (tracked, due) = (place.Value, Stopwatch.GetElapsedTime(0) + delay);
+            var (tracked, due) = (place.Value, gateway.Time.GetElapsedTime(0) + delay);
             if (delay <= TimeSpan.Zero) Invalidate(place, RequestId.None);
             else if (due < tracked.Due)
             {
                 tracked.Due = due;
-                (tracked.Timer ??= new Timer(_ => InvalidateAfter(key, TimeSpan.Zero))).Change(delay, Timeout.InfiniteTimeSpan);
+                tracked.Timer ??= gateway.Time.CreateTimer(_ => InvalidateAfter(key, TimeSpan.Zero));
+                tracked.Timer.Change(delay, Timeout.InfiniteTimeSpan);
             }
         }
     }
@@ -218,7 +219,7 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
         /// <summary>Completes when the key's interest is in force.</summary>
         public Task Confirmed { get; set; } = Task.CompletedTask;
 
-        public Timer? Timer { get; set; }
+        public ITimer? Timer { get; set; }
 
         public TimeSpan Due { get; set; } = TimeSpan.MaxValue;
     }

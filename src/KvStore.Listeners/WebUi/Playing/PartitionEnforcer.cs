@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
+using KvStore.Listeners.Runtime;
 using KvStore.Node;
 using KvStore.Node.Links;
 
@@ -22,7 +23,7 @@ internal sealed class PartitionEnforcer : IDisposable
     public PartitionEnforcer(KvNode node, PlayFolder folder)
     {
         (_node, _folder) = (node, folder);
-        _timer = TimeProvider.System.CreateTimer(_ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = ListenerRuntime.Machine.Time.CreateTimer(_ => Look());
         Look();
     }
 

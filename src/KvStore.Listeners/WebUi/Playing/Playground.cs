@@ -146,7 +146,9 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
             },
         };
         // Requests run on the socket event threads, which a fork would block.
+#pragma warning disable RS0030 // Starting a process blocks.
         using var kv = await Task.Run(() => Process.Start(start)!);
+#pragma warning restore RS0030
         var said = JsonSerializer.Deserialize<JsonElement>(await kv.StandardOutput.ReadToEndAsync()).GetProperty("message")
             .GetString()!;
         await kv.WaitForExitAsync();

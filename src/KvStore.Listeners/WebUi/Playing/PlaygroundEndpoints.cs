@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using KvStore.Listeners.Http;
+using KvStore.Listeners.Runtime;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.WebUi.Playing;
@@ -41,7 +42,7 @@ internal sealed class PlaygroundEndpoints : IDisposable
     {
         using var request = new HttpRequestMessage(method, AddressOf(node, path));
         request.Headers.Authorization = credentials.ToHeader();
-        using var timeout = new CancellationTokenSource(Glance);
+        using var timeout = new CancellationTokenSource(Glance, ListenerRuntime.Machine.Time);
         try
         {
             using var answer = await _client.SendAsync(request, timeout.Token);

@@ -38,7 +38,9 @@ internal sealed class SlowDisk(PlayFolder folder, NodeId self, TimeProvider time
 
     private Fault Delay(FileCall call)
     {
+#pragma warning disable RS0030 // A slow disk blocks its caller.
         if (call.Operation == FileOperation.Sync && IsSlow) Thread.Sleep(SyncDelay);
+#pragma warning restore RS0030
         return Fault.None;
     }
 
