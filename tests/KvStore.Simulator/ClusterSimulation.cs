@@ -3,6 +3,7 @@ using KvStore.Core.Replication;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Objects;
+using KvStore.Simulator.Redis;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Tables;
 using KvStore.Simulator.Worlds;
@@ -42,6 +43,7 @@ internal static class ClusterSimulation
         };
         if (scenario.HasApplications) return ApplicationSimulation.Run(scenario, options);
         using var world = new World(options);
+        if (scenario.HasRedisClients) return new RedisSimulation(world, scenario).Run(longest ?? Longest);
         var cluster = NewCluster(world, scenario);
         var objects = scenario.HasObjects ? new ObjectClients(world, cluster, scenario) : null;
         var clients = new Clients(world, cluster, Clients, Keys, scenario.HasDeletes);

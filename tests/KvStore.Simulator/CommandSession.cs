@@ -1,27 +1,30 @@
 using System.Text;
-using Akka.Actor;
 using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Listeners.Keys;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
 
 namespace KvStore.Simulator;
 
 /// <summary>
-/// Sends one client's commands, one at a time. Like the listeners, it retries a command with the same id if the leader was lost.
+/// Sends one client's commands, one at a time, through the listeners' request path, which makes the retries. Like an
+/// application, it sends a refused command again as a new one. The session number seeds its choice of nodes.
 /// </summary>
 internal sealed class CommandSession(World world, SimulatedCluster cluster, ulong session)
 {
-    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RepeatsFor = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-    private ulong _settled;
+    private readonly SimulationRandom _random = world.Random.Fork($"session {session}");
 
     /// <summary>The node that receives the commands; null for any node.</summary>
     public int? Node { get; init; }
+
+    public static Invocation InvocationOf(string[] words) =>
+        new(words[0], [.. words.Skip(1).Select(word => Encoding.UTF8.GetBytes(word))]);
 
     /// <summary>Flattens a reply into its strings and numbers, in order.</summary>
     public static string[] TextsOf(Reply answer) => answer switch
@@ -41,35 +44,21 @@ internal sealed class CommandSession(World world, SimulatedCluster cluster, ulon
     public async Task<(RequestResult Result, IReadOnlyList<Reply>? Answers)> Send(
         BucketKey first, params IReadOnlyList<string[]> steps)
     {
-        var (sent, mayHaveRun, id) = (world.Now, false, new RequestId(session, _settled + 1));
-        Invocation[] commands =
-            [.. steps.Select(words => new Invocation(words[0], [.. words.Skip(1).Select(word => Encoding.UTF8.GetBytes(word))]))];
-        var command = InvocationCodec.Encode(commands is [var only] ? only : Transaction.Of([], commands));
-        var request = new ClientProtocol.RunCommand(id, first, command, Budget) { Settled = _settled++ };
-        while (true)
+        var command = steps is [var only] ? InvocationOf(only) : Transaction.Of([], steps.Select(InvocationOf));
+        for (var until = world.Now + RepeatsFor; world.Now < until; await world.Delay(Pause))
         {
-            var answer = cluster.Coordinator(Node ?? world.Random.Next(cluster.Count)) is { } coordinator
-                ? await Ask(coordinator, request with { IsRepeat = mayHaveRun })
-                : new ClientProtocol.CommandDone(id, RequestResult.NotDone, CommandFailure.Unreachable, default);
-            var done = answer as ClientProtocol.CommandDone;
-            if (done?.Result == RequestResult.Done)
-            {
-                if (!ReplyCodec.TryRead(done.Answer, out var said)) return (RequestResult.Done, null);
-                return said is Reply.Error
+            if (cluster.Listener(Node ?? _random.Next(cluster.Count))?.Spaces.Gateway is not { } gateway) continue;
+            var running = gateway.Run(first, command, CancellationToken.None);
+            // A node that has crashed never replies.
+            if (await Task.WhenAny(running, world.Delay(gateway.MaxBudget + Margin)) != running)
+                return (RequestResult.Unknown, null);
+            if (Problems.OfCommand(await running, onlyReads: false).TryGet(out var reply, out var problem))
+                return reply is Reply.Error
                     ? (RequestResult.NotDone, null)
-                    : (RequestResult.Done, steps.Count > 1 ? ((Reply.List)said).Items : [said]);
-            }
-            mayHaveRun |= answer is null || done?.Result == RequestResult.Unknown;
-            if (world.Now - sent > MaxWait || done?.Failure is CommandFailure.Forgotten)
-                return (mayHaveRun ? RequestResult.Unknown : RequestResult.NotDone, null);
-            await world.Delay(Pause);
+                    : (RequestResult.Done, steps.Count > 1 ? ((Reply.List)reply).Items : [reply]);
+            if (await running is ClientProtocol.CommandDone { Result: RequestResult.Done }) return (RequestResult.Done, null);
+            if (problem.Code == "UNKNOWN") return (RequestResult.Unknown, null);
         }
-    }
-
-    /// <summary>Returns the reply, or null on timeout: the node may have crashed after receiving the request.</summary>
-    private async Task<IWireMessage?> Ask(IActorRef coordinator, IWireMessage request)
-    {
-        var answer = coordinator.Ask<IWireMessage>(request, Timeout.InfiniteTimeSpan);
-        return await Task.WhenAny(answer, world.Delay(MaxWait)) == answer ? await answer : null;
+        return (RequestResult.NotDone, null);
     }
 }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using KvStore.Simulator.Applications;
+using KvStore.Simulator.Redis;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 
@@ -15,7 +15,8 @@ internal static class Program
         usage: kv sim [--seed S] [--count N] [--scenario NAME] [--trace]
           --seed S         the first seed (default 1; 0x... for hexadecimal)
           --count N        how many seeds (default 1)
-          --scenario NAME  names, separated by commas, or objects for all that begin so (default: all but objects, tables, apps)
+          --scenario NAME  scenarios, separated by commas, or objects or redis for all that begin so
+                           (default: all that are listed before objects)
           --trace          print every step
         """;
 
@@ -32,6 +33,7 @@ internal static class Program
                 case "--count" when int.TryParse(value, out count) && count > 0: i++; break;
                 case "--scenario" when ScenariosIn(value) is { } named: scenarios = named; i++; break;
                 case "--scenario" when value == ObjectScenarios.Name: scenarios = ObjectScenarios.All; i++; break;
+                case "--scenario" when value == "redis": scenarios = RedisScenarios.All; i++; break;
                 case "--trace": trace = true; break;
                 case "--help" or "-h": return Help();
                 default: return WrongUsage(args[i], value);
@@ -87,8 +89,7 @@ internal static class Program
     {
         Console.WriteLine(Usage);
         Console.WriteLine("scenarios:");
-        foreach (var scenario in Scenario.All.Concat(ObjectScenarios.All).Concat(TableScenarios.All)
-            .Concat(ApplicationScenarios.All))
+        foreach (var scenario in Scenario.Known)
             Console.WriteLine($"  {scenario.Name,-21} {scenario.Description}");
         return 0;
     }

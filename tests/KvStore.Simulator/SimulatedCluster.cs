@@ -12,6 +12,7 @@ using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Simulator.Machines;
+using KvStore.Simulator.Redis;
 using KvStore.Simulator.Worlds;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
@@ -84,6 +85,9 @@ internal sealed class SimulatedCluster
 
     /// <summary>A node that is up; null while it is down or starting.</summary>
     public KvNode? Node(int index) => _nodes[index].Node;
+
+    /// <summary>Returns a node's listener; null while the node is down, starting or stopping.</summary>
+    public SimulatedListener? Listener(int index) => _nodes[index] is { Serves: true } node ? node.Listener : null;
 
     /// <summary>The actor system of a node that was started once.</summary>
     public ActorSystem System(int index) => _nodes[index].System!;
@@ -179,6 +183,7 @@ internal sealed class SimulatedCluster
     {
         var node = _nodes[index];
         node.Machine.Crash(kind);
+        node.Listener?.OnExit();
         node.Files = kind == CrashKind.Reset
             ? node.Files.Clone()
             : node.Files.AfterCrash(new CrashPlan(_world.Random.NextDouble(), pieceBytes: 512, _world.Random.Next(int.MaxValue)));
@@ -192,8 +197,10 @@ internal sealed class SimulatedCluster
     {
         var node = _nodes[index];
         node.Node = null;
+        if (node.Listener is { } listener) await listener.Drain();
         await CoordinatedShutdown.Get(node.System!).Run(CoordinatedShutdown.ClrExitReason.Instance);
         node.Machine.Crash(CrashKind.Reset);
+        node.Listener?.OnExit();
     }
 
     /// <summary>Flips one bit in the middle of the largest table of a node that is down.</summary>
@@ -286,6 +293,7 @@ internal sealed class SimulatedCluster
         node.System = process.Start("kv", config);
         OnProcessStarted?.Invoke(process);
         node.Node = await KvNode.Start(node.System, NodeSettings.Read(config), startup);
+        node.Listener = new SimulatedListener(_world, process, node.Node);
     }
 
     private string Standing(int index)
@@ -341,6 +349,8 @@ internal sealed class SimulatedCluster
         public ActorSystem? System { get; set; }
 
         public KvNode? Node { get; set; }
+
+        public SimulatedListener? Listener { get; set; }
 
         public bool Serves => Machine.IsUp && Node is not null && !System!.WhenTerminated.IsCompleted;
     }

@@ -6,6 +6,7 @@ using KvStore.Core.Placement;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Objects;
+using KvStore.Simulator.Redis;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Scenarios;
@@ -52,6 +53,9 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
 
     /// <summary>Whether clients also use DynamoDB tables.</summary>
     public bool HasTables { get; init; }
+
+    /// <summary>Whether the only clients are those of the Redis listeners.</summary>
+    public bool HasRedisClients { get; init; }
 
     /// <summary>The highest cluster version of the release that the nodes start with.</summary>
     public int Level { get; init; } = ClusterVersion.Highest;
@@ -180,9 +184,11 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         },
     ];
 
-    public static Scenario? Named(string name) =>
-        All.Concat(ObjectScenarios.All).Concat(TableScenarios.All).Concat(ApplicationScenarios.All)
-            .FirstOrDefault(scenario => scenario.Name == name);
+    /// <summary>The scenarios of <see cref="All"/>, and those that run only when they are named.</summary>
+    public static IEnumerable<Scenario> Known =>
+        [.. All, .. ObjectScenarios.All, .. TableScenarios.All, .. ApplicationScenarios.All, .. RedisScenarios.All];
+
+    public static Scenario? Named(string name) => Known.FirstOrDefault(scenario => scenario.Name == name);
 
     private static async Task Partitions(World world, SimulatedCluster cluster)
     {

@@ -1,0 +1,92 @@
+using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Membership;
+using KvStore.Node.Settings;
+using KvStore.Simulator.Applications;
+using KvStore.Simulator.Worlds;
+
+namespace KvStore.Simulator.Redis;
+
+/// <summary>A cluster with default settings and one additional strong bucket, as Redis clients see it.</summary>
+internal sealed class RedisCluster(World world, int nodes)
+{
+    public const string Default = "default", Strong = "strong";
+
+    /// <summary>The settings that <see cref="SimulatedCluster"/> would otherwise change, except for the engine's.</summary>
+    private static readonly string[] Restored =
+    [
+        "cluster.partitions", "quorum.sloppy", "anti-entropy.interval", "anti-entropy.retry-after", "anti-entropy.recheck-after",
+    ];
+
+    public World World => world;
+
+    public SimulatedCluster Nodes { get; } = new(
+        world, nodes,
+        string.Join('\n', Restored.Select(
+            name => $"kv-store.{name} = {ConfigurationFiles.Reference.GetString($"kv-store.{name}")}")))
+    {
+        OnProcessStarted = process => SimulatedSockets.Install(world, process),
+    };
+
+    /// <summary>The time since which the cluster has recovered from all faults, so that no command may fail.</summary>
+    public TimeSpan HealthySince { get; set; } = TimeSpan.MaxValue;
+
+    public async Task Start()
+    {
+        await Nodes.StartAll();
+        await Nodes.Connected();
+        var name = BucketName.Create(Strong);
+        var create = new RingCommands.ChangeBucket(
+            new BucketChange.Create(name, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false))
+            {
+                Placement = KeyPlacement.Tag,
+            });
+        for (; Nodes.Ring(0)!.Buckets.Find(name) is null; await Think(200))
+            await Nodes.Node(0)!.RingOwner.Ask(create, Timeout.InfiniteTimeSpan);
+        await Nodes.Settled();
+    }
+
+    /// <summary>Connects to a node, by default a random one. It waits until one accepts the connection.</summary>
+    public async Task<RedisConnection> Connect(int? node = null, string bucket = Default)
+    {
+        for (; ; await Think(200))
+        {
+            if (Nodes.Listener(node ?? world.Random.Next(Nodes.Count))?.Connect() is not { } connection) continue;
+            if ((await connection.Ask($"KV.USE {bucket}")).Result == RequestResult.Done) return connection;
+            connection.Close();
+        }
+    }
+
+    /// <summary>Sends a command, which must succeed, on a connection of its own.</summary>
+    public async Task<RedisReply> Ask(string bucket, string command)
+    {
+        var connection = await Connect(bucket: bucket);
+        var reply = await connection.Ask(command);
+        connection.Close();
+        return reply.Result == RequestResult.Done ? reply : throw world.Failed($"{command} in {bucket} has failed: {reply}");
+    }
+
+    /// <summary>Runs a client that repeats a step until the end, and reconnects when it has to.</summary>
+    public async Task Repeat(Task end, string bucket, Func<RedisConnection, Task> step, int? node = null)
+    {
+        RedisConnection? connection = null;
+        do
+        {
+            if (connection is not { IsClosed: false }) connection = await Connect(node, bucket);
+            await step(connection);
+        }
+        while (!end.IsCompleted);
+        connection.Close();
+    }
+
+    /// <summary>Returns a command's outcome, and fails the run if a healthy cluster has not done it.</summary>
+    public RequestResult ResultOf(RedisReply reply, TimeSpan sent) => reply.Result == RequestResult.Done || sent < HealthySince
+        ? reply.Result
+        : throw world.Failed($"a command that was sent at {sent}, after the faults, has failed: {reply}");
+
+    public Task Think(int maxMilliseconds) =>
+        world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(maxMilliseconds)));
+}
