@@ -37,13 +37,16 @@ public sealed class KvTestCluster : IAsyncDisposable
     /// <summary>Starts a cluster, and completes when all its nodes have reached each other.</summary>
     /// <param name="nodes">The number of nodes: 1 to <see cref="MaxNodes"/>. From 3 on, one node may fail.</param>
     /// <param name="options">The options of <see cref="Client"/>; null for the defaults.</param>
-    public static Task<KvTestCluster> StartAsync(int nodes = 1, KvClientOptions? options = null)
+    public static Task<KvTestCluster> StartAsync(int nodes = 1, KvClientOptions? options = null) =>
+        StartAsync(nodes, options, TestNode.CreateSystem);
+
+    internal static Task<KvTestCluster> StartAsync(int nodes, KvClientOptions? options, TestNode.SystemFactory createSystem)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(nodes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(nodes, MaxNodes);
         return CallerContext.Without(async () =>
         {
-            var cluster = new KvTestCluster([.. Enumerable.Range(0, nodes).Select(_ => new TestNode())]);
+            var cluster = new KvTestCluster([.. Enumerable.Range(0, nodes).Select(_ => new TestNode(createSystem))]);
             try
             {
                 await Task.WhenAll(cluster._nodes.Select(node => node.Start(cluster._nodes)));

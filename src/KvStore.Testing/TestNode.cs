@@ -11,21 +11,26 @@ using KvStore.Transport;
 namespace KvStore.Testing;
 
 /// <summary>
-/// One node of a <see cref="KvTestCluster"/>, through its restarts. It has no Akka.NET cluster. Not thread-safe.
+/// One node of a <see cref="KvTestCluster"/>, through its restarts. By default it has no Akka.NET cluster. Not thread-safe.
 /// </summary>
 internal sealed class TestNode
 {
     private readonly MemoryFileSystem _files = new();
+    private readonly SystemFactory _createSystem;
     private readonly int _port;
     private ActorSystem? _system;
     private bool _hasData;
 
     /// <summary>Binds a free port, which the member list needs before any node starts.</summary>
-    public TestNode()
+    public TestNode(SystemFactory createSystem)
     {
+        _createSystem = createSystem;
         _system = NewSystem();
         _port = ((ExtendedActorSystem)_system).Provider.DefaultAddress.Port!.Value;
     }
+
+    /// <summary>Creates the actor system for each start of a node.</summary>
+    public delegate ActorSystem SystemFactory(Config config, Setup network);
 
     public NodeId Id { get; } = NodeId.Read(RandomNumberGenerator.GetBytes(NodeId.Size));
 
@@ -35,6 +40,9 @@ internal sealed class TestNode
 
     /// <summary>Null while it is stopped.</summary>
     public KvNode? Node { get; private set; }
+
+    public static ActorSystem CreateSystem(Config config, Setup network) =>
+        ActorSystem.Create("kv", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), network));
 
     public async Task Start(IEnumerable<TestNode> members)
     {
@@ -49,8 +57,9 @@ internal sealed class TestNode
               links.handshake-interval = 250ms
             }
             """).WithFallback(_system.Settings.Config));
+        var isStandalone = ConfigurationFiles.IsStandalone(_system.Settings.Config);
         Node = await KvNode.Start(
-            _system, settings, new NodeStartup(Id) { Init = !_hasData, FileSystem = _files, JoinsByItself = false });
+            _system, settings, new NodeStartup(Id) { Init = !_hasData, FileSystem = _files, JoinsByItself = isStandalone });
         _hasData = true;
     }
 
@@ -74,7 +83,6 @@ internal sealed class TestNode
               coordinated-shutdown { run-by-actor-system-terminate = off, run-by-clr-shutdown-hook = off }
             }
             """).WithFallback(Kv.DefaultConfig());
-        return ActorSystem.Create(
-            "kv", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new StreamFilterSetup(Gate.Wrap)));
+        return _createSystem(config, new StreamFilterSetup(Gate.Wrap));
     }
 }

@@ -45,7 +45,7 @@ public sealed class ClientLifetimeSpec
     [Fact]
     public async Task Early_requests_wait_for_the_node_and_a_lock_is_lost_when_the_node_stops()
     {
-        var port = SmallCluster.FreePorts(1)[0];
+        var port = FreePorts.Next();
         using var system = NewSystem(port, SmallCluster.WithLongTimeouts);
         await using var client = KvClient.Create([$"127.0.0.1:{port}"], SmallCluster.WithLongTimeouts);
         var early = client.Bucket<string>().SetAsync("early", "remote");
@@ -66,7 +66,7 @@ public sealed class ClientLifetimeSpec
     [Fact]
     public async Task The_client_of_an_embedded_node_has_its_setup_and_ends_only_with_its_actor_system()
     {
-        using var system = NewSystem(SmallCluster.FreePorts(1)[0], SmallCluster.WithLongTimeouts with { MaxValueBytes = 100 });
+        using var system = NewSystem(FreePorts.Next(), SmallCluster.WithLongTimeouts with { MaxValueBytes = 100 });
         var client = Kv.Get(system).Client;
         await client.DisposeAsync();
         var (bytes, buffer) = (client.Bucket<byte[]>(), new byte[] { 1 });

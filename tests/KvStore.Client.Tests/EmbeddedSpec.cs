@@ -12,7 +12,7 @@ public sealed class EmbeddedSpec
     public async Task Downing_a_member_in_the_application_does_not_change_the_ring()
     {
         var program = Path.Combine(AppContext.BaseDirectory, "Embedded.dll");
-        var ports = SmallCluster.FreePorts(3).Select(port => $"{port}");
+        var ports = Enumerable.Range(0, 3).Select(_ => $"{FreePorts.Next()}").ToList();
         using var process = Process.Start(new ProcessStartInfo("dotnet", [program, .. ports])
         {
             RedirectStandardOutput = true,

@@ -20,7 +20,7 @@ public sealed class InternalBucketsSpec(SmallCluster cluster) : IClassFixture<Sm
             FunctionBucket.Name, KeyPlacement.Together, BucketPolicy.LastWriterWins, Quorum.OfMajorities(3, sloppy: false));
         Assert.True(created.IsDone, created.Problem);
         // The reply waits only briefly for the other nodes, and not at all for one that is suspected.
-        await SmallCluster.Until(
+        await HangGuard.Until(
             () => Enumerable.Range(0, 3).All(node => cluster.Node(node).Ring.Buckets.Find(FunctionBucket.Name) is not null),
             "every node has the bucket");
         var key = new BucketKey(FunctionBucket.Name, Key.Of("count"));

@@ -1,9 +1,4 @@
 using Akka.Actor;
-using Akka.Configuration;
-using KvStore.Core.Identity;
-using KvStore.Node;
-using KvStore.Node.Settings;
-using KvStore.Storage.Vfs;
 
 namespace KvStore.Client.Tests;
 
@@ -29,24 +24,18 @@ internal sealed class NodeBehindRouter : IAsyncDisposable
     /// <param name="id">The node's id, which also determines the cluster's id.</param>
     public static async Task<NodeBehindRouter> Start(string transport, string id = "6f1d3c5a8e7b4290a1c3e5f708192a3b")
     {
-        var port = SmallCluster.FreePorts(1)[0];
+        var port = FreePorts.Next();
         var router = new OneWayRouter(port);
-        var config = ConfigurationFactory.ParseString(
-            $$"""
+        var system = TestNodes.NewSystem("kv", TestNodes.ConfigOf($$"""
             kv-store {
               node.id = "{{id}}"
-              cluster { members = ["{{id}}@127.0.0.1:{{router.Port}}"], partitions = 64 }
+              cluster.members = ["{{id}}@127.0.0.1:{{router.Port}}"]
               quorum { n = 1, r = 1, w = 1 }
-              storage { directory = "/data", memtable-bytes = 1 MiB, cache-bytes = 4 MiB, reserve-bytes = 0 b }
             }
-            akka {
-              loglevel = OFF, stdout-loglevel = OFF
-              remote.dot-netty.tcp { port = {{port}}, public-port = {{router.Port}}, transport-class = "{{transport}}" }
-            }
-            """).WithFallback(ConfigurationFiles.Reference);
-        var system = ActorSystem.Create("kv", config);
-        await KvNode.Start(
-            system, NodeSettings.Read(config), new NodeStartup(NodeId.None) { Init = true, FileSystem = new MemoryFileSystem() });
+            akka.actor.provider = cluster
+            akka.remote.dot-netty.tcp { port = {{port}}, public-port = {{router.Port}}, transport-class = "{{transport}}" }
+            """));
+        await TestNodes.Start(system);
         return new NodeBehindRouter(router, port, system);
     }
 

@@ -20,7 +20,6 @@ public sealed class OutageSpec : IAsyncLifetime
         // Two of three are a majority: they do not wait for the third.
         await _cluster.Restart(1);
         await _cluster.Restart(2);
-        await _cluster.UntilLinked(1, 2);
 
         await using var after = await KvClient.ConnectAsync([_cluster.ContactPoint(1)], SmallCluster.WithLongTimeouts);
         Assert.Equal("apple", (await after.GetAsync("fruit")).Text);

@@ -48,7 +48,7 @@ public sealed class StoppedEmbeddedNodeSpec() : TestKit(Setup(), "kv")
 
     private static ActorSystemSetup Setup()
     {
-        var (id, port) = (new NodeId(1, 1), SmallCluster.FreePorts(1)[0]);
+        var (id, port) = (new NodeId(1, 1), FreePorts.Next());
         var config = ConfigurationFactory.ParseString($$"""
             kv-store {
               node.id = "{{id}}"

@@ -116,7 +116,7 @@ public sealed class AccessSpec(PortNode node) : IDisposable
     [Fact]
     public async Task A_node_with_a_password_serves_a_key_from_its_creation_until_its_removal()
     {
-        var own = new PortNode { HttpPassword = "password" };
+        var own = new PortNode(httpPassword: "password");
         await own.InitializeAsync();
         try
         {
@@ -140,9 +140,9 @@ public sealed class AccessSpec(PortNode node) : IDisposable
 
     private static async Task<JsonNode> Administer(PortNode own, HttpMethod method, string path)
     {
-        var answer = await own.HttpPort.Send(request =>
+        var answer = await own.HttpEndpoint.Send(request =>
         {
-            (request.Method, request.RequestUri) = (method, new Uri(own.HttpPort.Address, path));
+            (request.Method, request.RequestUri) = (method, new Uri(own.HttpEndpoint.Address, path));
             request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String("default:password"u8));
         });
         Assert.True(answer.Status is >= 200 and < 300, answer.Body);

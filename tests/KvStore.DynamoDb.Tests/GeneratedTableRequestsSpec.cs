@@ -6,6 +6,7 @@ namespace KvStore.DynamoDb.Tests;
 
 /// <summary>Generated table operations, valid and invalid, get the same replies as from dynalite.</summary>
 [Collection(nameof(PortNode))]
+[Trait("Run", "Release")]
 public sealed partial class GeneratedTableRequestsSpec(PortNode node, ITestOutputHelper output)
 {
     private static readonly int Count = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 20_000 : 1_500;

@@ -1,54 +1,31 @@
-using Akka.Actor;
-using KvStore.Listeners;
-using KvStore.Listeners.Settings;
-using KvStore.Node;
-using KvStore.Node.Settings;
-using KvStore.Node.Tests;
 using Microsoft.AspNetCore.Builder;
 
 namespace KvStore.DynamoDb.Tests;
 
 /// <summary>A single-node cluster in memory, with its DynamoDB and HTTP ports on free ports of loopback.</summary>
-public sealed class PortNode : IAsyncLifetime
+public sealed class PortNode : NodeFixture
 {
-    public const string ClusterSecret = "a long random string";
-
-    private readonly ActorSystem _system = ActorSystem.Create(
-        "dynamodb-node", TestNodes.ConfigOf($"{TestNodes.Alone}\nkv-store.cluster.secret = \"{ClusterSecret}\""));
-
     private readonly List<WebApplication> _apps = [];
 
-    internal string HttpPassword { get; init; } = "";
-
-    internal KvNode Node { get; private set; } = null!;
-
-    internal Endpoint Port { get; private set; } = null!;
-
-    internal Endpoint HttpPort { get; private set; } = null!;
-
-    public async Task InitializeAsync()
+    public PortNode()
+        : this(httpPassword: "")
     {
-        Node = await TestNodes.Start(_system);
-        var listeners = Read($$"""
-            kv-store.listeners { http.port = 0, http.password = "{{HttpPassword}}", console.enabled = off }
-            kv-store.listeners.dynamodb { enabled = on, port = 0, wait-for-indexes = on }
-            """);
-        _apps.Add(await new ListenerHost(Node, listeners with { OpensResp = false }, tls: null).Start());
-        (HttpPort, Port) = (new Endpoint(new Uri(_apps[0].Urls.First())), new Endpoint(new Uri(_apps[0].Urls.Last())));
     }
 
-    public async Task DisposeAsync()
+    internal PortNode(string httpPassword) => Settings =
+    [
+        $"kv-store.cluster.secret=\"{ClusterSecret}\"", $"kv-store.listeners.http.password=\"{httpPassword}\"",
+        "kv-store.listeners.dynamodb={ enabled = on, port = 0, wait-for-indexes = on }",
+    ];
+
+    internal Endpoint Port => field ??= new Endpoint(new Uri($"http://127.0.0.1:{PortOf(2)}"));
+
+    internal Endpoint HttpEndpoint => field ??= new Endpoint(Http.BaseAddress!);
+
+    public override async Task DisposeAsync()
     {
         foreach (var app in _apps) await app.DisposeAsync();
-        await _system.Terminate();
-    }
-
-    internal static ListenerSettings Read(string settings)
-    {
-        var reader = new SettingsReader(ConfigurationFiles.Parse(settings).WithFallback(ConfigurationFiles.Reference));
-        var listeners = ListenerSettings.Read(reader);
-        reader.ThrowIfAny();
-        return listeners;
+        await base.DisposeAsync();
     }
 
     /// <summary>Serves an API with other parts than the listener's on another port.</summary>

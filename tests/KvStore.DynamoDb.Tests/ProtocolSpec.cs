@@ -20,14 +20,14 @@ public sealed class ProtocolSpec(PortNode node)
 
     [Fact]
     public void The_port_is_off_by_default_and_then_needs_no_protection() =>
-        Assert.Null(PortNode.Read($"{Section} {{ host = 0.0.0.0, port = 8080 }}").DynamoDb);
+        Assert.Null(TestListeners.Parse($"{Section} {{ host = 0.0.0.0, port = 8080 }}").DynamoDb);
 
     [Theory]
     [InlineData("host = 0.0.0.0", "is not loopback, and this port has no TLS")]
     [InlineData("port = 8080", $"{Section}.port: 8080 is also kv-store.listeners.http.port")]
     public void Unsafe_or_invalid_settings_stop_the_start(string own, string expected)
     {
-        var refusal = Assert.Throws<SettingsException>(() => PortNode.Read($"{Section} {{ enabled = on, {own} }}"));
+        var refusal = Assert.Throws<SettingsException>(() => TestListeners.Parse($"{Section} {{ enabled = on, {own} }}"));
         Assert.Contains(expected, Assert.Single(refusal.Mistakes), StringComparison.Ordinal);
     }
 
@@ -42,12 +42,12 @@ public sealed class ProtocolSpec(PortNode node)
     [InlineData("0.0.0.0", "kv-store.listeners { insecure = on, http.password = p }", false)]
     public void The_port_admits_clients_without_an_access_key_only_where_the_other_ports_need_no_login(
         string host, string other, bool expected) =>
-        Assert.Equal(expected, PortNode.Read($"{other}\n{Section} {{ enabled = on, host = {host} }}").DynamoDb!.AdmitsAnonymous);
+        Assert.Equal(expected, TestListeners.Parse($"{other}\n{Section} {{ enabled = on, host = {host} }}").DynamoDb!.AdmitsAnonymous);
 
     [Fact]
     public void An_open_port_outside_loopback_is_reported()
     {
-        var listeners = PortNode.Read($"{Tls}kv-store.listeners.insecure = on\n{Section} {{ enabled = on, host = 0.0.0.0 }}");
+        var listeners = TestListeners.Parse($"{Tls}kv-store.listeners.insecure = on\n{Section} {{ enabled = on, host = 0.0.0.0 }}");
         Assert.Contains("no authentication", Assert.Single(listeners.Exposed), StringComparison.Ordinal);
     }
 
@@ -65,8 +65,8 @@ public sealed class ProtocolSpec(PortNode node)
     public async Task The_two_ports_do_not_serve_each_other_s_requests()
     {
         Assert.Equal(new Answer(200, "healthy: KvStore"), await Get(node.Port, "/v1/status"));
-        Assert.Contains("node_id", (await Get(node.HttpPort, "/v1/status")).Body, StringComparison.Ordinal);
-        Assert.NotEqual(200, (await node.HttpPort.Send("ListTables", "{}")).Status);
+        Assert.Contains("node_id", (await Get(node.HttpEndpoint, "/v1/status")).Body, StringComparison.Ordinal);
+        Assert.NotEqual(200, (await node.HttpEndpoint.Send("ListTables", "{}")).Status);
     }
 
     [Theory]
@@ -104,7 +104,7 @@ public sealed class ProtocolSpec(PortNode node)
     {
         await node.Port.Refuse("DescribeTable", "{}");
         await node.Port.Refuse("Invented", "{}");
-        var metrics = (await Get(node.HttpPort, "/metrics")).Body;
+        var metrics = (await Get(node.HttpEndpoint, "/metrics")).Body;
         Assert.Matches("kv_dynamodb_request_duration_seconds_count{.*operation=\"DescribeTable\"", metrics);
         Assert.Matches("kv_dynamodb_errors_total{.*error=\"UnknownOperationException\",operation=\"unknown\"", metrics);
         Assert.DoesNotContain("Invented", metrics, StringComparison.Ordinal);

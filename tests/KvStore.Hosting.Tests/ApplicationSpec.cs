@@ -49,7 +49,7 @@ public sealed class ApplicationSpec(SharedHosts shared)
     [Fact]
     public async Task Entities_run_on_their_leaders_and_their_events_pass_the_adapters_into_the_chosen_bucket()
     {
-        await Counter.UntilOnLeaders(_group, _group[0]);
+        await Counter.UntilOnLeaders(_group[0]);
         var states = await Counter.AskAll(_group[1], Counter.Add);
         Assert.Equal(await Counter.Leaders(_group[1]), states.Select(state => state.Host));
         Assert.Equal(3, states.DistinctBy(state => state.Host).Count());
@@ -60,7 +60,7 @@ public sealed class ApplicationSpec(SharedHosts shared)
             .RunWith(Sink.Seq<EventEnvelope>(), system.Materializer());
         Assert.Equal(
             Counter.Ids.Select(Counter.PersistenceIdOf).Order(),
-            (await _group.Within(tagged, "the query ends")).Select(one => one.PersistenceId).Order());
+            (await tagged.WaitAsync(HangGuard.Timeout)).Select(one => one.PersistenceId).Order());
         Assert.Contains((await _group[1].Node()).Ring.Buckets.Definitions, bucket => bucket.Name.Value == "events");
     }
 
@@ -68,20 +68,20 @@ public sealed class ApplicationSpec(SharedHosts shared)
     public async Task The_partition_timers_of_the_nodes_keep_their_state_out_of_the_journal()
     {
         var system = _group[0].System;
-        await _group.Until(
+        await HangGuard.Until(
             async () => (await ClusterSharding.Get(system).ShardRegion(PartitionSharding.TypeName)
-                .Ask<CurrentShardRegionState>(GetShardRegionState.Instance, HostGroup.Patience)).Shards.Count > 0,
+                .Ask<CurrentShardRegionState>(GetShardRegionState.Instance, HangGuard.Timeout)).Shards.Count > 0,
             "a timer is allocated");
         var ids = PersistenceQuery.Get(system).ReadJournalFor<KvReadJournal>(KvReadJournal.Identifier)
             .CurrentPersistenceIds().RunWith(Sink.Seq<string>(), system.Materializer());
         Assert.DoesNotContain(
-            await _group.Within(ids, "the query ends"), id => id.Contains(PartitionSharding.TypeName, StringComparison.Ordinal));
+            await ids.WaitAsync(HangGuard.Timeout), id => id.Contains(PartitionSharding.TypeName, StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task A_singleton_starts_on_one_host_which_holds_its_lease()
     {
-        await _group.Until(() => Task.FromResult(!shared.Singletons.IsEmpty), "the singleton starts");
+        await HangGuard.Until(() => Task.FromResult(!shared.Singletons.IsEmpty), "the singleton starts");
         Assert.Single(shared.Singletons);
         var client = _group[1].Client;
         var lease = Assert.Single(await client.Bucket<string>("our-leases").ListKeysAsync().ToListAsync());

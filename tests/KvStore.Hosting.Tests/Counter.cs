@@ -42,7 +42,7 @@ public sealed class Counter : ReceivePersistentActor
 
     public static Task<CounterState> Ask(TestHost host, string id, string command, TimeSpan? timeout = null) =>
         host.Services.GetRequiredService<ActorRegistry>().Get<Counter>()
-            .Ask<CounterState>(new ShardingEnvelope(id, command), timeout ?? HostGroup.Patience);
+            .Ask<CounterState>(new ShardingEnvelope(id, command), timeout ?? HangGuard.Timeout);
 
     public static Task<CounterState[]> AskAll(TestHost host, string command) =>
         Task.WhenAll(Ids.Select(id => Ask(host, id, command)));
@@ -59,7 +59,7 @@ public sealed class Counter : ReceivePersistentActor
     }
 
     /// <summary>Waits until each entity runs on its leader.</summary>
-    public static Task UntilOnLeaders(HostGroup group, TestHost host) => group.Until(
+    public static Task UntilOnLeaders(TestHost host) => HangGuard.Until(
         async () =>
         {
             try

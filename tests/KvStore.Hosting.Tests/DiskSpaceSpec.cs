@@ -18,14 +18,14 @@ public sealed class DiskSpaceSpec
         group[0].Options!.HttpPort = FreePorts.Next();
         await group.Start();
         var writer = group[0].System.ActorOf(Props.Create(() => new Writer()));
-        for (var written = 0L; written < Events;) written = await writer.Ask<long>("write", HostGroup.Patience);
-        await writer.Ask<SaveSnapshotSuccess>("snapshot", HostGroup.Patience);
+        for (var written = 0L; written < Events;) written = await writer.Ask<long>("write", HangGuard.Timeout);
+        await writer.Ask<SaveSnapshotSuccess>("snapshot", HangGuard.Timeout);
         Assert.InRange(await CompactedBytes(group), Events * EventBytes + SnapshotBytes, long.MaxValue);
 
-        await writer.Ask<DeleteMessagesSuccess>("delete events", HostGroup.Patience);
-        await writer.Ask<DeleteSnapshotsSuccess>("delete snapshots", HostGroup.Patience);
+        await writer.Ask<DeleteMessagesSuccess>("delete events", HangGuard.Timeout);
+        await writer.Ask<DeleteSnapshotsSuccess>("delete snapshots", HangGuard.Timeout);
         // A confirmed batch reaches the rows on disk a little later. The index entries alone would exceed this size.
-        await group.Until(async () => await CompactedBytes(group) < Events * 2, "the space is freed");
+        await HangGuard.Until(async () => await CompactedBytes(group) < Events * 2, "the space is freed");
     }
 
     private static async Task<long> CompactedBytes(HostGroup group)

@@ -38,7 +38,7 @@ public sealed class FormationFaultsSpec
         await group[0].Start();
         await group.UntilLogged($"Closed the connection to tcp://shop@{group[0].Address}: it is node");
         // The join may have arrived before the node had opened its data.
-        await group.Until(
+        await HangGuard.Until(
             () => Task.FromResult(
                 Cluster.Get(fresh.System).State is var state && state.Members.Except(state.Unreachable).Count == 1),
             "the other host is no reachable member");

@@ -3,11 +3,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace KvStore.Hosting.Tests;
 
-/// <summary>The hosts of one application, in this process. A wait that fails shows their log.</summary>
+/// <summary>The hosts of one application, in this process.</summary>
 public sealed class HostGroup : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
-
     private readonly List<TestHost> _hosts = [];
 
     /// <param name="seeds">The number of initial hosts, which are the seed nodes and found the store.</param>
@@ -51,32 +49,14 @@ public sealed class HostGroup : IAsyncDisposable
     public async Task UntilLinked()
     {
         var nodes = await Task.WhenAll(_hosts.Where(host => host.Options is not null).Select(host => host.Node()));
-        await Until(
-            () => Task.FromResult(nodes.All(one => nodes.All(other => one.IsReachable(other.Settings.Id)))),
+        await HangGuard.Until(
+            () => nodes.All(one => nodes.All(other => one.IsReachable(other.Settings.Id))),
             "the nodes reach each other");
     }
 
     public Task Stop() => Task.WhenAll(_hosts.Select(host => host.Stop()));
 
-    public async Task Until(Func<Task<bool>> holds, string what)
-    {
-        using var tooLong = new CancellationTokenSource(Patience);
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!await holds())
-        {
-            if (tooLong.IsCancellationRequested) Assert.Fail($"Not within {Patience.TotalSeconds} s: {what}.\n{Log}");
-            await pace.WaitForNextTickAsync();
-        }
-    }
-
-    public Task UntilLogged(string text) => Until(() => Task.FromResult(Log.Has(text)), $"the log has '{text}'");
-
-    public async Task<T> Within<T>(Task<T> task, string what)
-    {
-        await ((Task)task).WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!task.IsCompleted) Assert.Fail($"Not within {Patience.TotalSeconds} s: {what}.\n{Log}");
-        return await task;
-    }
+    public Task UntilLogged(string text) => HangGuard.Until(() => Log.Has(text), $"the log has '{text}'");
 
     public async ValueTask DisposeAsync()
     {

@@ -34,7 +34,7 @@ internal static class KvCommand
             var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
             await process.StandardInput.WriteAsync(input);
             process.StandardInput.Close();
-            await process.WaitForExitAsync().WaitAsync(HostGroup.Patience);
+            await process.WaitForExitAsync().WaitAsync(HangGuard.Timeout);
             return (process.ExitCode, await output, await errors);
         }
         finally

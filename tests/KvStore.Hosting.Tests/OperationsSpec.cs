@@ -67,7 +67,7 @@ public sealed class OperationsSpec(SharedHosts shared)
     {
         await _group[0].Client.Bucket<string>().SetAsync("saved", "yes");
         var observer = await _group[0].Node();
-        await _group.Until(
+        await HangGuard.Until(
             () => Task.FromResult(observer.Ring.Members.All(member => observer.DescriptionOf(member.Id) is { Http.Length: > 0 })),
             "every node has announced its HTTP port");
         var folder = Path.Combine(_group.Folder, "backup");

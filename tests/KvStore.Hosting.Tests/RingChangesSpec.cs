@@ -12,7 +12,7 @@ public sealed class RingChangesSpec
     {
         await using var group = new HostGroup(3) { Application = (akka, _) => Counter.AddRegion(akka.WithKvStorePersistence()) };
         await group.Start();
-        await Counter.UntilOnLeaders(group, group[0]);
+        await Counter.UntilOnLeaders(group[0]);
         var before = await Counter.AskAll(group[0], Counter.Add);
 
         var late = group.Add();
@@ -28,7 +28,7 @@ public sealed class RingChangesSpec
         late.Options!.JoinAutomatically = true;
         await late.Start();
         await UntilRingIs(group, late, group.Hosts);
-        await Counter.UntilOnLeaders(group, late);
+        await Counter.UntilOnLeaders(late);
         var after = await Counter.AskAll(late, Counter.Read);
         Assert.Contains(after, state => state.Host == late.Address);
         Assert.All(before.Zip(after), one => Assert.True(
@@ -81,7 +81,7 @@ public sealed class RingChangesSpec
     {
         await newest.UntilHealth("kvstore-node", HealthStatus.Healthy);
         var nodes = await Task.WhenAll(members.Select(host => host.Node()));
-        await group.Until(() => Task.FromResult(nodes.All(IsSettled)), "the ring change completes");
+        await HangGuard.Until(() => Task.FromResult(nodes.All(IsSettled)), "the ring change completes");
 
         bool IsSettled(KvNode node) => node is { Ring.IsChanging: false, IncompletePartitions: 0 }
             && node.Ring.Members.Select(member => member.Id).ToHashSet().SetEquals(nodes.Select(one => one.Settings.Id));

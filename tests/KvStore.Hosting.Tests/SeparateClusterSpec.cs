@@ -1,6 +1,5 @@
 using Akka.Cluster.Hosting;
 using KvStore.Client;
-using KvStore.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -13,7 +12,7 @@ public sealed class SeparateClusterSpec
     [Fact]
     public async Task The_client_the_journal_and_the_leases_of_shards_use_a_separate_cluster()
     {
-        await using var store = await KvTestCluster.StartAsync();
+        await using var store = await ClusterFixture.Start(1);
         var cluster = new KvStoreClusterOptions { ContactPoints = store.ContactPoints };
         var lease = new KvStoreLeaseOptions { Cluster = cluster };
         await using var group = new HostGroup(1) { ContactPoints = [.. store.ContactPoints] };
@@ -31,7 +30,7 @@ public sealed class SeparateClusterSpec
     [Fact]
     public async Task A_client_that_is_bound_to_configuration_is_healthy_only_while_its_cluster_answers()
     {
-        await using var store = await KvTestCluster.StartAsync();
+        await using var store = await ClusterFixture.Start(1);
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection([new("ContactPoints:0", store.ContactPoints[0]), new("Client:RequestTimeout", "0:0:2")]);
         await using var services = new ServiceCollection().AddLogging()
@@ -39,7 +38,7 @@ public sealed class SeparateClusterSpec
         var (client, health) = (services.GetRequiredService<KvClient>(), services.GetRequiredService<HealthCheckService>());
         Assert.Equal(TimeSpan.FromSeconds(2), client.Options.RequestTimeout);
         // The client connects in the background, which can take longer than the two seconds of a check.
-        using var tooLong = new CancellationTokenSource(HostGroup.Patience);
+        using var tooLong = new CancellationTokenSource(HangGuard.Timeout);
         while ((await health.CheckHealthAsync()).Status != HealthStatus.Healthy)
             Assert.False(tooLong.IsCancellationRequested, "The client has not become healthy.");
 

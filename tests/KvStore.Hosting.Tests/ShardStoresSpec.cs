@@ -23,7 +23,7 @@ public sealed class ShardStoresSpec
 
         var ids = PersistenceQuery.Get(group[0].System).ReadJournalFor<KvReadJournal>(KvReadJournal.Identifier)
             .CurrentPersistenceIds().RunWith(Sink.Seq<string>(), group[0].System.Materializer());
-        Assert.Equal(expected.Split(' '), (await group.Within(ids, "the query ends")).Order(StringComparer.Ordinal));
+        Assert.Equal(expected.Split(' '), (await ids.WaitAsync(HangGuard.Timeout)).Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -35,8 +35,8 @@ public sealed class ShardStoresSpec
         await group.Start();
 
         var region = group[0].Services.GetRequiredService<ActorRegistry>().Get<Counter>();
-        await group.Until(
-            async () => (await region.Ask<CurrentShardRegionState>(GetShardRegionState.Instance, HostGroup.Patience))
+        await HangGuard.Until(
+            async () => (await region.Ask<CurrentShardRegionState>(GetShardRegionState.Instance, HangGuard.Timeout))
                 .Shards.Any(shard => shard.EntityIds.Contains("a")),
             "the entity runs without a message");
     }

@@ -7,13 +7,14 @@ namespace KvStore.Hosting.Tests;
 /// <summary>Tests <see cref="KvTestCluster"/> as an application's tests use it.</summary>
 public sealed class TestClusterSpec
 {
-    private static readonly KvClientOptions Impatient = new() { RequestTimeout = TimeSpan.FromSeconds(2) };
+    private static readonly KvClientOptions Impatient =
+        new() { ConnectTimeout = HangGuard.Timeout, RequestTimeout = TimeSpan.FromSeconds(2) };
 
     /// <summary>A failover and a stall together can outlast the default timeout. The attempts are the default ones.</summary>
     private static readonly KvClientOptions Patient = new()
     {
-        ConnectTimeout = HostGroup.Patience,
-        RequestTimeout = HostGroup.Patience,
+        ConnectTimeout = HangGuard.Timeout,
+        RequestTimeout = HangGuard.Timeout,
     };
 
     [Theory]
@@ -25,7 +26,7 @@ public sealed class TestClusterSpec
     [Fact]
     public async Task Invalid_calls_are_refused_and_change_nothing()
     {
-        await using var cluster = await KvTestCluster.StartAsync();
+        await using var cluster = await KvTestCluster.StartAsync(options: HangGuard.ClientOptions);
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => cluster.StopAsync(1));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => cluster.RestartAsync(-1));
         await Assert.ThrowsAsync<InvalidOperationException>(() => cluster.RestartAsync(0));

@@ -24,13 +24,6 @@ public sealed class TestHost(HostGroup group, int port)
         akka.remote.retry-gate-closed-for = 500ms
         """;
 
-    /// <summary>A stall, or the JIT compiler at the first requests, can outlast the client's default timeouts.</summary>
-    private static readonly KvClientOptions Patient = new()
-    {
-        RequestTimeout = TimeSpan.FromSeconds(30),
-        AttemptTimeout = TimeSpan.FromSeconds(10),
-    };
-
     private IHost? _host;
 
     public int Port => port;
@@ -41,7 +34,7 @@ public sealed class TestHost(HostGroup group, int port)
     public KvStoreOptions? Options { get; set; } = new()
     {
         DataDirectory = Path.Combine(group.Folder, Path.GetRandomFileName()),
-        Client = Patient,
+        Client = HangGuard.ClientOptions,
     };
 
     public IServiceProvider Services => _host!.Services;
@@ -50,13 +43,13 @@ public sealed class TestHost(HostGroup group, int port)
 
     public IKvClient Client => Services.GetRequiredService<IKvClient>();
 
-    public async Task<KvNode> Node() => await group.Within(Kv.Get(System).Started, $"the node of {Address} starts");
+    public async Task<KvNode> Node() => await Kv.Get(System).Started.WaitAsync(HangGuard.Timeout);
 
     public async Task<HealthReportEntry> Health(string check) =>
         (await Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(one => one.Name == check)).Entries[check];
 
     public Task UntilHealth(string check, HealthStatus status) =>
-        group.Until(async () => (await Health(check)).Status == status, $"{check} of {Address} is {status}");
+        HangGuard.Until(async () => (await Health(check)).Status == status, $"{check} of {Address} is {status}");
 
     public Task Start() => Task.Run(async () =>
     {

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Links;
@@ -11,7 +10,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Tests;
 
 /// <summary>Tests a node's log output while another node is down.</summary>
-public sealed class AkkaLogFilterSpec() : TestKit(ConfigurationFactory.ParseString("""
+public sealed class AkkaLogFilterSpec() : ActorSpec(ConfigurationFactory.ParseString("""
     akka {
       loglevel = INFO
       stdout-loglevel = OFF
@@ -20,7 +19,7 @@ public sealed class AkkaLogFilterSpec() : TestKit(ConfigurationFactory.ParseStri
     }
     """).WithFallback(ConfigurationFiles.Reference), "kv")
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Soon = HangGuard.Timeout;
 
     [Fact]
     public void A_node_that_is_down_is_logged_once_however_many_connection_attempts_fail()

@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -9,18 +8,17 @@ using KvStore.Core.Registers;
 using KvStore.Node.Membership;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests;
 
 /// <summary>
 /// Tests buckets through all actors of one node: their keys are listed while they exist, and are removed with them.
 /// </summary>
-public sealed class BucketsSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+public sealed class BucketsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone))
 {
     private static readonly BucketName Lent = BucketName.Create("lent");
-    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Soon = HangGuard.Timeout;
     private readonly MemoryFileSystem _files = new();
     private KvNode _node = null!;
     private ulong _requests;
@@ -53,7 +51,7 @@ public sealed class BucketsSpec(ITestOutputHelper output) : TestKit(TestNodes.Co
         var after = _files.AfterCrash(new CrashPlan(survivingShare: 1, pieceBytes: 512, seed: 1));
         await Sys.Terminate();
 
-        var again = ActorSystem.Create("kv", TestNodes.ConfigOf(TestNodes.Alone));
+        var again = TestNodes.NewSystem("kv", TestNodes.ConfigOf(TestNodes.Alone));
         try
         {
             _node = await Start(again, init: false, after);

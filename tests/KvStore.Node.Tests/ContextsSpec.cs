@@ -1,19 +1,17 @@
 using System.Text;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests;
 
 /// <summary>Tests the optional parts of a request on one node: a context, a custom quorum and an expiry.</summary>
-public sealed class ContextsSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+public sealed class ContextsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone))
 {
     private static readonly BucketKey Fruit = new(BucketName.Default, Key.Of("fruit"));
-    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(30);
     private ulong _requests;
 
     [Fact]

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Links;
@@ -12,14 +11,14 @@ using KvStore.Wire;
 namespace KvStore.Node.Tests;
 
 /// <summary>An embedded node that must stop reports the reason, and leaves the program's actor system running.</summary>
-public sealed class EmbeddedStopSpec() : TestKit(ConfigurationFactory.ParseString($$"""
+public sealed class EmbeddedStopSpec() : ActorSpec(ConfigurationFactory.ParseString($$"""
     {{TestNodes.Alone}}
     kv-store.cluster.partitions = 64
     kv-store.storage { directory = "/data", memtable-bytes = 1 MiB, cache-bytes = 4 MiB, reserve-bytes = 0 b }
     akka { actor.provider = local, loglevel = OFF, stdout-loglevel = OFF }
     """).WithFallback(Kv.DefaultConfig()), "shop")
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Soon = HangGuard.Timeout;
 
     [Fact]
     public async Task An_embedded_node_stops_alone_when_it_is_removed_from_the_ring()

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
@@ -7,13 +6,12 @@ using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests;
 
 /// <summary>Tests a node whose disk other programs have filled.</summary>
-public sealed class FullDiskSpec(ITestOutputHelper output)
-    : TestKit(TestNodes.ConfigOf($"{TestNodes.Alone}\nkv-store.storage.reserve-bytes = 16 MiB"), "kv", output)
+public sealed class FullDiskSpec()
+    : ActorSpec(TestNodes.ConfigOf($"{TestNodes.Alone}\nkv-store.storage.reserve-bytes = 16 MiB"))
 {
     private const int Old = 20;
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
@@ -59,7 +57,7 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
         ReadOnlyMemory<byte>? bytes = null;
         if (value is not null) bytes = value;
         var put = new ClientProtocol.Put(
-            new RequestId(1, ++_requests), new BucketKey(BucketName.Default, Key.Of(key)), bytes, TimeSpan.FromSeconds(5));
+            new RequestId(1, ++_requests), new BucketKey(BucketName.Default, Key.Of(key)), bytes, TimeSpan.FromSeconds(30));
         return node.Coordinator.Ask<T>(put, Timeout);
     }
 }

@@ -38,7 +38,7 @@ public sealed class HostSettingsSpec
             var listener = system.ActorOf(Props.Create(() => new Listener(unhandled)));
             system.EventStream.Subscribe(listener, typeof(UnhandledMessage));
             var node = await TestNodes.Start(system, init: start == 0, files).WaitAsync(Timeout);
-            var (request, budget) = (new RequestId(1, (ulong)start + 1), TimeSpan.FromSeconds(10));
+            var (request, budget) = (new RequestId(1, (ulong)start + 1), TimeSpan.FromSeconds(30));
             var put = new ClientProtocol.Put(request, Fruit, "apple"u8.ToArray(), budget);
             Assert.Equal(RequestResult.Done, (await node.Coordinator.Ask<ClientProtocol.PutDone>(put, Timeout)).Result);
             var get = new ClientProtocol.Get(request, Fruit, budget);

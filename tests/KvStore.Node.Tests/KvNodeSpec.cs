@@ -1,18 +1,16 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests;
 
 /// <summary>One node with a ring of its own: the actors from the coordinator to the replica, without a network.</summary>
-public sealed class KvNodeSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+public sealed class KvNodeSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone))
 {
     private static readonly BucketKey Fruit = new(BucketName.Default, Key.Of("fruit"));
-    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_put_value_can_be_read_until_it_is_deleted()

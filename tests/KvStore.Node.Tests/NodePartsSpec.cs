@@ -1,19 +1,17 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Pattern;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests;
 
 /// <summary>Tests a node without one of its parts.</summary>
-public sealed class NodePartsSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(Configuration), "kv", output)
+public sealed class NodePartsSpec() : ActorSpec(TestNodes.ConfigOf(Configuration))
 {
     private const string Configuration = $$"""
         kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
@@ -22,7 +20,7 @@ public sealed class NodePartsSpec(ITestOutputHelper output) : TestKit(TestNodes.
         {{JournalSwitch.Configuration}}
         """;
 
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Soon = HangGuard.Timeout;
 
     [Fact]
     public async Task The_ring_owner_actor_votes_again_after_its_journal_has_failed()

@@ -20,13 +20,12 @@ public sealed class NodeRestartSpec : IAsyncLifetime
         kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
         kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
         kv-store.quorum { n = 1, r = 1, w = 1, sloppy = off }
-        akka { loglevel = OFF, stdout-loglevel = OFF }
         """;
 
     /// <summary>The first byte of the engine keys of partitions (docs/formats/node-data.md).</summary>
     private const byte PartitionSpace = 1;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     private readonly List<ActorSystem> _systems = [];
     private MemoryFileSystem _files = new();
@@ -221,7 +220,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
 
     private async Task<KvNode> Start(bool init = false, string more = "", IFileSystem? files = null)
     {
-        var system = ActorSystem.Create(
+        var system = TestNodes.NewSystem(
             "kv", TestNodes.ConfigOf($"{Configuration}\n{more}").WithFallback(ConfigurationFactory.Default()));
         _systems.Add(system);
         return await TestNodes.Start(system, init, files ?? _files).WaitAsync(Timeout);
@@ -242,10 +241,10 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     {
         ReadOnlyMemory<byte>? bytes = null;
         if (value is not null) bytes = System.Text.Encoding.UTF8.GetBytes(value);
-        return new ClientProtocol.Put(new RequestId(1, ++_requests), NameOf(key), bytes, TimeSpan.FromSeconds(5));
+        return new ClientProtocol.Put(new RequestId(1, ++_requests), NameOf(key), bytes, TimeSpan.FromSeconds(30));
     }
 
-    private ClientProtocol.Get GetOf(string key) => new(new RequestId(1, ++_requests), NameOf(key), TimeSpan.FromSeconds(5));
+    private ClientProtocol.Get GetOf(string key) => new(new RequestId(1, ++_requests), NameOf(key), TimeSpan.FromSeconds(30));
 
     private Task<ClientProtocol.PutDone> Put(KvNode node, string key, string? value) =>
         Ask<ClientProtocol.PutDone>(node, PutOf(key, value));

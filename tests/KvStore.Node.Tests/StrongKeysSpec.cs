@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -10,15 +9,14 @@ using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests;
 
 /// <summary>Strong keys on one node: the actors from the coordinator to the log, over a real engine.</summary>
-public sealed class StrongKeysSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone))
 {
     private static readonly BucketKey Lock = new(BucketName.Create("locks"), Key.Of("door"));
-    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(30);
     private readonly MemoryFileSystem _files = new();
     private KvNode _node = null!;
     private ulong _requests;
@@ -52,7 +50,7 @@ public sealed class StrongKeysSpec(ITestOutputHelper output) : TestKit(TestNodes
     public async Task Many_changes_of_one_key_at_once_all_take_effect_one_after_the_other()
     {
         await Start();
-        var timeout = TimeSpan.FromSeconds(40);
+        var timeout = HangGuard.Timeout;
         for (var i = 0; i < 20; i++)
             _node.Coordinator.Tell(
                 new ClientProtocol.DoRegister(Next(), Lock, new RegisterCommand.Put(Bytes($"{i}")), timeout), TestActor);
@@ -101,13 +99,13 @@ public sealed class StrongKeysSpec(ITestOutputHelper output) : TestKit(TestNodes
         var after = _files.AfterCrash(new CrashPlan(survivingShare: 0, pieceBytes: 512, seed: 1));
         await Sys.Terminate();
 
-        var again = ActorSystem.Create("kv", TestNodes.ConfigOf(TestNodes.Alone));
+        var again = TestNodes.NewSystem("kv", TestNodes.ConfigOf(TestNodes.Alone));
         try
         {
             var node = await TestNodes.Start(again, init: false, after, Buckets());
             var answer = await node.Coordinator.Ask<ClientProtocol.RegisterDone>(
                 new ClientProtocol.DoRegister(new RequestId(9, 1), Lock, new RegisterCommand.Get(), Budget),
-                TimeSpan.FromSeconds(10));
+                HangGuard.Timeout);
             Assert.Equal(("anna", 1UL), Shown(answer.Outcome));
         }
         finally
@@ -141,7 +139,7 @@ public sealed class StrongKeysSpec(ITestOutputHelper output) : TestKit(TestNodes
         _node.Coordinator.Tell(
             new ClientProtocol.DoRegister(Next(), Lock, new RegisterCommand.Put(Bytes("anna")), TimeSpan.FromSeconds(1)),
             TestActor);
-        var outcome = ExpectMsg<ClientProtocol.RegisterDone>(TimeSpan.FromSeconds(10)).Outcome;
+        var outcome = ExpectMsg<ClientProtocol.RegisterDone>().Outcome;
         Assert.Equal(new RegisterOutcome.NotDone(RegisterFailure.NoMajority), outcome);
         _node.Disk.IsBehind = false;
         Assert.Equal(("(absent)", 0UL), Done(new RegisterCommand.Get()));
@@ -162,7 +160,7 @@ public sealed class StrongKeysSpec(ITestOutputHelper output) : TestKit(TestNodes
     private RegisterOutcome Do(RegisterCommand command, RequestId? request = null)
     {
         _node.Coordinator.Tell(new ClientProtocol.DoRegister(request ?? Next(), Lock, command, Budget), TestActor);
-        return ExpectMsg<ClientProtocol.RegisterDone>(TimeSpan.FromSeconds(10)).Outcome;
+        return ExpectMsg<ClientProtocol.RegisterDone>().Outcome;
     }
 
     private (string Value, ulong Version) Done(RegisterCommand command) => Shown(Do(command));

@@ -6,7 +6,7 @@ namespace KvStore.Transport.Tests;
 /// </summary>
 public sealed class BadCertificatesSpec : IDisposable
 {
-    private readonly Authority _ours = new("ours"), _strange = new("strange");
+    private readonly TestAuthority _ours = new("ours"), _strange = new("strange");
 
     /// <summary>The defect of a certificate.</summary>
     public enum Fault
@@ -32,12 +32,9 @@ public sealed class BadCertificatesSpec : IDisposable
         await using var here = new TestSystem(settings: _ours.Settings("here"));
         await using var friend = new TestSystem(settings: _ours.Settings("friend"));
         await here.Reaches(friend);
-        int port;
-        await using (var member = new TestSystem(settings: _ours.Settings("member")))
-        {
-            port = member.Port;
+        var port = FreePorts.Next();
+        await using (var member = new TestSystem(port: port, settings: _ours.Settings("member")))
             await here.Reaches(member);
-        }
         await using var impostor = new TestSystem(port: port, settings: Settings(fault));
         Assert.Contains(Words(fault), await here.SaysWhenCalling(impostor, "Closed the connection to"), StringComparison.Ordinal);
         await StaysOut(impostor, here, friend);
@@ -88,8 +85,8 @@ public sealed class BadCertificatesSpec : IDisposable
     {
         Fault.Strange => _strange.Settings("bad", trusts: _ours),
         Fault.Expired => _ours.Settings("bad", ends: DateTimeOffset.UtcNow.AddDays(-1)),
-        Fault.ForClientsAlone => _ours.Settings("bad", uses: Authority.ClientUse),
-        _ => _ours.Settings("bad", uses: Authority.ServerUse),
+        Fault.ForClientsAlone => _ours.Settings("bad", uses: TestAuthority.ClientUse),
+        _ => _ours.Settings("bad", uses: TestAuthority.ServerUse),
     };
 
     private static string Words(Fault fault) => fault switch

@@ -6,7 +6,7 @@ namespace KvStore.Transport.Tests;
 /// <summary>Tests that remoting follows changed certificate files and revocations without a restart.</summary>
 public sealed class CertificateChangesSpec : IDisposable
 {
-    private readonly Authority _old = new("old"), _new = new("new");
+    private readonly TestAuthority _old = new("old"), _new = new("new");
 
     public void Dispose()
     {

@@ -19,7 +19,7 @@ public sealed class DirectConnectionSpec
     [InlineData(true, Kind.OursOnThreadPool, Kind.Ours)]
     public async Task Frames_of_any_size_arrive_in_order_both_ways_beside_Akka_Remote(bool isTls, Kind caller, Kind callee)
     {
-        using var authority = new Authority("ours");
+        using var authority = new TestAuthority("ours");
         var settings = $"akka.remote.dot-netty.tcp.maximum-frame-size = 4 MiB\n{(isTls ? authority.Settings("node") : "")}";
         await using var here = new TestSystem(caller, settings: settings);
         await using var there = new TestSystem(callee, settings: settings);
@@ -43,7 +43,7 @@ public sealed class DirectConnectionSpec
     [InlineData(true)]
     public async Task The_Akka_transport_is_detected_as_lacking_direct_connections_and_keeps_working(bool isTls)
     {
-        using var authority = new Authority("ours");
+        using var authority = new TestAuthority("ours");
         await using var here = new TestSystem(settings: isTls ? authority.Settings("here") : "");
         await using var there = new TestSystem(
             Kind.DotNetty, settings: isTls ? authority.Settings("there", "suppress-validation = on") : "");
@@ -71,8 +71,8 @@ public sealed class DirectConnectionSpec
     [Fact]
     public async Task A_peer_that_shows_no_certificate_of_the_authority_gets_no_connection()
     {
-        using var ours = new Authority("ours");
-        using var strange = new Authority("strange");
+        using var ours = new TestAuthority("ours");
+        using var strange = new TestAuthority("strange");
         await using var here = new TestSystem(settings: ours.Settings("here"));
         await using var stranger = new TestSystem(settings: strange.Settings("stranger"));
         Connector(here).Answer("link", Room, _ => Assert.Fail("a stranger has a line"));

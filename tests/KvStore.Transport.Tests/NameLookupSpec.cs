@@ -7,7 +7,7 @@ namespace KvStore.Transport.Tests;
 public sealed class NameLookupSpec
 {
     private static readonly IPAddress[] Found = [IPAddress.Loopback];
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     [Fact]
     public async Task A_lookup_holds_no_thread_of_the_pool()

@@ -11,7 +11,7 @@ namespace KvStore.Transport.Tests;
 internal sealed class TestSystem : IAsyncDisposable
 {
     /// <summary>The timeout for expected events. No test waits for time to pass.</summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     /// <summary>Settings with which a pause of the machine does not cut the flush of a closing connection short.</summary>
     public const string PatientFlush = "akka.remote { flush-wait-on-shutdown = 30s, shutdown-timeout = 40s }";
@@ -45,6 +45,7 @@ internal sealed class TestSystem : IAsyncDisposable
             throw;
         }
         System.EventStream.Subscribe(System.ActorOf(Props.Create(() => new LogReader(this))), typeof(LogEvent));
+        NodeLog.Current.Follow(System);
         Echo = System.ActorOf(Props.Create(() => new EchoActor()), "echo");
         Order = System.ActorOf(Props.Create(() => new OrderActor()), "order");
     }

@@ -9,7 +9,7 @@ namespace KvStore.Transport.Tests;
 /// <summary>Tests which certificates are trusted, and the messages for those that are not.</summary>
 public sealed class TlsSpec : IDisposable
 {
-    private readonly Authority _ours = new("ours"), _strange = new("strange");
+    private readonly TestAuthority _ours = new("ours"), _strange = new("strange");
 
     public void Dispose()
     {
@@ -106,7 +106,7 @@ public sealed class TlsSpec : IDisposable
         await using var stranger = new TestSystem(settings: _strange.Settings("stranger", "suppress-validation = on"));
         await here.Reaches(stranger);
         const string one = "require-mutual-authentication = off";
-        await using var server = new TestSystem(settings: _ours.Settings("server", one, uses: Authority.ServerUse));
+        await using var server = new TestSystem(settings: _ours.Settings("server", one, uses: TestAuthority.ServerUse));
         await using var client = new TestSystem(settings: _ours.Settings("client", one));
         await client.Reaches(server);
     }
@@ -121,7 +121,7 @@ public sealed class TlsSpec : IDisposable
             {
                 var path = Path.Combine(folder.FullName, name);
                 System.IO.File.WriteAllBytes(
-                    path, new X509Certificate2Collection(all).Export(X509ContentType.Pkcs12, Authority.Password)!);
+                    path, new X509Certificate2Collection(all).Export(X509ContentType.Pkcs12, TestAuthority.Password)!);
                 return path;
             }
 
@@ -139,5 +139,5 @@ public sealed class TlsSpec : IDisposable
     }
 
     private static string Refused(string file, string more = "") => Assert.IsType<ConfigurationException>(
-        StartFailure.Of(Assert.ThrowsAny<Exception>(() => new TestSystem(settings: Authority.SettingsOf(file, more))))).Message;
+        StartFailure.Of(Assert.ThrowsAny<Exception>(() => new TestSystem(settings: TestAuthority.SettingsOf(file, more))))).Message;
 }

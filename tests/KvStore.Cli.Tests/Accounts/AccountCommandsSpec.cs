@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using KvStore.Cli.Output;
 using KvStore.Core.Accounts;
-using KvStore.Server.Tests.Accounts;
 
 namespace KvStore.Cli.Accounts;
 
@@ -159,7 +158,7 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
 
     private async Task<JsonElement> JsonOf(string line) => JsonSerializer.Deserialize<JsonElement>(await Done($"{line} --json"));
 
-    /// <summary>A node whose HTTP port admits kv as <c>default</c>, and that logs nothing to the console.</summary>
+    /// <summary>A node whose HTTP port admits kv as <c>default</c>.</summary>
     public sealed class OpenNode : AccountsFixture
     {
         public OpenNode()
@@ -168,6 +167,6 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
         }
 
         internal OpenNode(string setting) =>
-            Settings = ["kv-store.listeners.http.password=\"\"", "akka.loglevel=OFF", "akka.stdout-loglevel=OFF", setting];
+            Settings = ["kv-store.listeners.http.password=\"\"", setting];
     }
 }

@@ -5,7 +5,6 @@ using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
-using KvStore.Server.Tests.Accounts;
 using KvStore.Tables.Definitions;
 
 namespace KvStore.Cli.TableFiles;

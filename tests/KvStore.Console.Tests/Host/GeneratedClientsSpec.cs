@@ -7,7 +7,7 @@ namespace Petabridge.Cmd.Tests.Host;
 
 /// <summary>Sends arbitrary input to the console port while a valid client must continue to be served.</summary>
 public sealed class GeneratedClientsSpec()
-    : Akka.TestKit.Xunit2.TestKit(ConfigurationFactory.ParseString(Settings), "generated-clients")
+    : ActorSpec(ConfigurationFactory.ParseString(Settings), "generated-clients")
 {
     private const string Settings = """
         akka { loglevel = OFF, stdout-loglevel = OFF, log-dead-letters = off }

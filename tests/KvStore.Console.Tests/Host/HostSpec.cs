@@ -11,7 +11,7 @@ namespace Petabridge.Cmd.Tests.Host;
 /// Tests the console host through a client on a real socket. The host's clock stands still, so that none of its timeouts closes
 /// the connection of a stalled test.
 /// </summary>
-public sealed class HostSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactory.ParseString(Settings), "console-spec")
+public sealed class HostSpec() : ActorSpec(ConfigurationFactory.ParseString(Settings), "console-spec")
 {
     private const string Settings = """
         akka { loglevel = INFO, stdout-loglevel = OFF, loggers = ["Akka.TestKit.TestEventListener, Akka.TestKit"], log-dead-letters = off }
@@ -86,9 +86,9 @@ public sealed class HostSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactor
         Assert.NotEqual(one, other);
         Assert.StartsWith("/user/petabridge.cmd/", one, StringComparison.Ordinal);
 
-        Watch(await Sys.ActorSelection(one).ResolveOne(TimeSpan.FromSeconds(5)));
+        Watch(await Sys.ActorSelection(one).ResolveOne(HangGuard.Timeout));
         first.Dispose();
-        ExpectMsg<Terminated>(TimeSpan.FromSeconds(10));
+        ExpectMsg<Terminated>();
         Assert.Equal(other, (await second.Run("test who")).Lines);
     }
 
@@ -111,7 +111,7 @@ public sealed class HostSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactor
     {
         using var client = await ConsoleClient.Welcomed(await Started());
         await EventFilter.Warning(contains: "bytes unread").ExpectOneAsync(
-            TimeSpan.FromSeconds(20), async () => await client.Say(new ConsoleMessage.Run("test flood")));
+            HangGuard.Timeout, async () => await client.Say(new ConsoleMessage.Run("test flood")));
         ConsoleMessage? heard;
         do heard = await client.Hear();
         while (heard is ConsoleMessage.Output);
@@ -177,7 +177,7 @@ public sealed class HostSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactor
         other.EventStream.Subscribe(errors.Ref, typeof(Error));
         PetabridgeCmd.Get(other).Start();
         Assert.Null(await PetabridgeCmd.Get(other).Bound);
-        var said = errors.ExpectMsg<Error>(TimeSpan.FromSeconds(10)).ToString();
+        var said = errors.ExpectMsg<Error>().ToString();
         Assert.Contains($"could not be bound to [127.0.0.1:{taken.Port}]", said, StringComparison.Ordinal);
         Assert.Contains("works without a console", said, StringComparison.Ordinal);
         Assert.False(other.WhenTerminated.IsCompleted);

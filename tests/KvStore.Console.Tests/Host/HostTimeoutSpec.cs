@@ -44,7 +44,7 @@ public sealed class HostTimeoutSpec : IAsyncLifetime
         var hello = ConsoleCodec.Write(new ConsoleMessage.Hello(ConsoleCodec.Version, ""));
         await client.SayBytes([.. hello, .. ConsoleCodec.Write(new ConsoleMessage.Run("test flood"))]);
 
-        await expired.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await expired.Task.WaitAsync(HangGuard.Timeout);
         ConsoleMessage? heard;
         do heard = await client.Hear();
         while (heard is ConsoleMessage.Welcome or ConsoleMessage.Output);
@@ -53,7 +53,7 @@ public sealed class HostTimeoutSpec : IAsyncLifetime
 
     private async Task<IPEndPoint> Started(string settings)
     {
-        _system = ActorSystem.Create("patience", ConfigurationFactory.ParseString(
+        _system = TestNodes.NewSystem("patience", ConfigurationFactory.ParseString(
             $"akka {{ loglevel = INFO, log-dead-letters = off }}\npetabridge.cmd {{ port = 0, {settings} }}"));
         var cmd = PetabridgeCmd.Get(_system);
         cmd.RegisterCommandPalette(new TestPalette());

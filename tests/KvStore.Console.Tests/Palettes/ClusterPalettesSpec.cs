@@ -12,7 +12,7 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace Petabridge.Cmd.Tests.Palettes;
 
 /// <summary>Tests the responses of the cluster palettes' handlers, in a single-node cluster.</summary>
-public sealed class ClusterPalettesSpec() : Akka.TestKit.Xunit2.TestKit(ConfigurationFactory.ParseString(Settings), "palettes")
+public sealed class ClusterPalettesSpec() : ActorSpec(ConfigurationFactory.ParseString(Settings), "palettes")
 {
     private const string Settings = """
         akka {
@@ -58,7 +58,7 @@ public sealed class ClusterPalettesSpec() : Akka.TestKit.Xunit2.TestKit(Configur
         await Joined();
         var region = await ClusterSharding.Get(Sys).StartAsync(
             "user", Props.Create(() => new Entity()), ClusterShardingSettings.Create(Sys), new Extractor());
-        Assert.Equal("served", await region.Ask<string>("one", TimeSpan.FromSeconds(20)));
+        Assert.Equal("served", await region.Ask<string>("one", HangGuard.Timeout));
         Assert.Equal(["user", "Count: 1 regions", ""], Ask(ClusterShardingCommands.Instance, "list-regions"));
         Assert.Equal([$"{Self} | [store,web] | up |  | 1.2.3 [coordinator](user) | shards: 1 | entities: 1", ""],
             Ask(ClusterShardingCommands.Instance, "region-stats", "-r", "user"));
@@ -76,7 +76,7 @@ public sealed class ClusterPalettesSpec() : Akka.TestKit.Xunit2.TestKit(Configur
         var handler = Sys.ActorOf(RemoteCommands.Instance.HandlerProps);
         following.Send(handler, new Command("remote", "tail", []));
         // The handler has subscribed once it answers a later message.
-        await handler.Ask<ActorIdentity>(new Identify("subscribed"), TimeSpan.FromSeconds(20));
+        await handler.Ask<ActorIdentity>(new Identify("subscribed"), HangGuard.Timeout);
         var other = ActorSystem.Create("other", ConfigurationFactory.ParseString(Settings));
         try
         {
@@ -87,9 +87,9 @@ public sealed class ClusterPalettesSpec() : Akka.TestKit.Xunit2.TestKit(Configur
                     Sys.ActorSelection(new RootActorPath(address) / "user").Tell(new Identify("there"), following.Ref);
                     Assert.Contains($"{address} | to | open", Ask(RemoteCommands.Instance, "show"));
                 },
-                TimeSpan.FromSeconds(20));
+                HangGuard.Timeout);
             var heard = following.FishForMessage<CommandResponse>(
-                response => response.Msg == $"{address} | to | open", TimeSpan.FromSeconds(10));
+                response => response.Msg == $"{address} | to | open", HangGuard.Timeout);
             Assert.False(heard.Final);
         }
         finally
@@ -107,7 +107,7 @@ public sealed class ClusterPalettesSpec() : Akka.TestKit.Xunit2.TestKit(Configur
         var lines = new List<string>();
         while (true)
         {
-            IEnumerable<CommandResponse> said = asking.ExpectMsg<object>(TimeSpan.FromSeconds(20)) switch
+            IEnumerable<CommandResponse> said = asking.ExpectMsg<object>() switch
             {
                 CommandResponse one => [one],
                 IEnumerable<CommandResponse> many => many,
@@ -129,7 +129,7 @@ public sealed class ClusterPalettesSpec() : Akka.TestKit.Xunit2.TestKit(Configur
             () => Task.FromResult(
                 Members.SelfMember.Status == MemberStatus.Up && Members.State.Leader is not null
                 && Members.State.Members.Any(member => member.Status == MemberStatus.Up)),
-            TimeSpan.FromSeconds(20), TimeSpan.FromMilliseconds(10));
+            HangGuard.Timeout, TimeSpan.FromMilliseconds(10));
     }
 
     private sealed class Entity : ReceiveActor

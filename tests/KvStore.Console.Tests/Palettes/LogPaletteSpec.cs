@@ -3,12 +3,11 @@ using Akka.Configuration;
 using Akka.Event;
 using Petabridge.Cmd.Host;
 using Petabridge.Cmd.Protocol;
-using Petabridge.Cmd.Tests.Host;
 
 namespace Petabridge.Cmd.Tests.Palettes;
 
 /// <summary>The log at the console.</summary>
-public sealed class LogPaletteSpec() : Akka.TestKit.Xunit2.TestKit(
+public sealed class LogPaletteSpec() : ActorSpec(
     ConfigurationFactory.ParseString("akka { loglevel = INFO, stdout-loglevel = OFF }\npetabridge.cmd.port = 0"), "log")
 {
     [Fact]
@@ -40,7 +39,7 @@ public sealed class LogPaletteSpec() : Akka.TestKit.Xunit2.TestKit(
 
     /// <summary>An entry passes through the event stream, so it appears with a delay.</summary>
     private Task Until(ConsoleClient client, string line, string words) => AwaitAssertAsync(
-        async () => Assert.Contains(words, (await client.Run(line)).Lines, StringComparison.Ordinal), TimeSpan.FromSeconds(20));
+        async () => Assert.Contains(words, (await client.Run(line)).Lines, StringComparison.Ordinal), HangGuard.Timeout);
 
     private async Task<ConsoleClient> Welcomed()
     {

@@ -8,6 +8,7 @@ namespace KvStore.DynamoDb.Comparison;
 /// Generated item requests get the same replies as from dynalite, except for the <see cref="KnownDifferences"/>.
 /// </summary>
 [Collection(nameof(PortNode))]
+[Trait("Run", "Release")]
 public sealed class SameAsDynaliteSpec(PortNode node, ITestOutputHelper output) : IAsyncLifetime
 {
     private static readonly (int Seeds, int RequestsPerSeed) Size =

@@ -1,12 +1,11 @@
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using KvStore.Node.Accounts;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Node.Tests.Accounts;
 
 /// <summary>Tests the files of the audit log.</summary>
-public sealed class AuditLogSpec : TestKit
+public sealed class AuditLogSpec : ActorSpec
 {
     private static readonly Caller Caller = new(new LoginPort("http", ""), Remote: null);
 

@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Akka.Event;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Accounts;
 using KvStore.Node.Accounts;
 using KvStore.Storage.Vfs;
@@ -12,7 +11,7 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Node.Tests.Accounts;
 
 /// <summary>Tests logins, and how they follow changes of the accounts.</summary>
-public sealed class AuthenticatorSpec() : TestKit(TestClock.Configuration)
+public sealed class AuthenticatorSpec() : ActorSpec(TestClock.Configuration)
 {
     private const string ClusterSecret = "a secret of the cluster";
 

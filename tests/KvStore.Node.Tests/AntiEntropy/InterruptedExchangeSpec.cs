@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
@@ -10,15 +9,14 @@ using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.AntiEntropy;
 
 /// <summary>Work started in a replica completes even if the replica or storage restarts.</summary>
-public sealed class InterruptedExchangeSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone))
 {
     private static readonly PartitionId Partition = new(7);
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Soon = HangGuard.Timeout;
 
     [Fact]
     public async Task A_restarted_replica_reports_that_its_exchanges_have_ended()

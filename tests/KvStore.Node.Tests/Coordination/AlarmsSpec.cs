@@ -1,16 +1,14 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using KvStore.Node.Coordination;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Coordination;
 
-public sealed class AlarmsSpec : TestKit
+public sealed class AlarmsSpec : ActorSpec
 {
     private readonly Alarms _alarms;
 
-    public AlarmsSpec(ITestOutputHelper output) : base(TestClock.Configuration, "kv", output) =>
+    public AlarmsSpec() : base(TestClock.Configuration) =>
         _alarms = new Alarms(Sys.Scheduler);
 
     [Fact]

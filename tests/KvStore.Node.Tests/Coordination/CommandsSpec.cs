@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
@@ -12,7 +11,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Tests.Coordination;
 
 /// <summary>Tests commands that run on the leader of their keys, on a full node.</summary>
-public sealed class CommandsSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)), IAsyncLifetime
+public sealed class CommandsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone)), IAsyncLifetime
 {
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(30);
     private KvNode _node = null!;

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -13,14 +12,13 @@ using KvStore.Node.PartitionLogs;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Coordination;
 
 /// <summary>
 /// Tests the coordinator in isolation, with capacity for two requests. The test plays the replicas and the ring owner.
 /// </summary>
-public sealed class CoordinatorSpec : TestKit
+public sealed class CoordinatorSpec : ActorSpec
 {
     private static readonly BucketName Strong = BucketName.Create("strong");
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(30);
@@ -30,7 +28,7 @@ public sealed class CoordinatorSpec : TestKit
     private readonly RequestContext _context;
     private ulong _requests;
 
-    public CoordinatorSpec(ITestOutputHelper output) : base(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+    public CoordinatorSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
         _settings = NodeSettings.Read(Sys.Settings.Config);
         var (ring, current) = (StaticRing.Of(_settings), new CurrentRing());

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -10,14 +9,13 @@ using KvStore.Node.Coordination;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Coordination;
 
 /// <summary>
 /// Tests the rewrite of a strong key in isolation. The test plays the acceptor, the ring owner and the requester.
 /// </summary>
-public sealed class RegisterRewriteActorSpec : TestKit
+public sealed class RegisterRewriteActorSpec : ActorSpec
 {
     private static readonly BucketKey Origin = new(BucketName.Default, Key.Of("door"));
 
@@ -25,8 +23,8 @@ public sealed class RegisterRewriteActorSpec : TestKit
     private readonly Ring _ring;
     private readonly RequestContext _context;
 
-    public RegisterRewriteActorSpec(ITestOutputHelper output)
-        : base(TestNodes.ConfigOf(TestNodes.Alone).WithFallback(TestClock.Configuration), "kv", output)
+    public RegisterRewriteActorSpec()
+        : base(TestNodes.ConfigOf(TestNodes.Alone).WithFallback(TestClock.Configuration))
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
         var current = new CurrentRing();

@@ -1,16 +1,14 @@
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using KvStore.Node.Coordination;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Coordination;
 
-public sealed class RequestTimersSpec : TestKit
+public sealed class RequestTimersSpec : ActorSpec
 {
     private readonly Alarms _alarms;
     private RequestTimers _timers = new();
 
-    public RequestTimersSpec(ITestOutputHelper output) : base(TestClock.Configuration, "kv", output) =>
+    public RequestTimersSpec() : base(TestClock.Configuration) =>
         _alarms = new Alarms(Sys.Scheduler);
 
     [Theory]

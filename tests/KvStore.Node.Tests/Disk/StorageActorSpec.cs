@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
@@ -10,12 +9,11 @@ using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Storage.Scheduling;
 using KvStore.Storage.Vfs;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Disk;
 
 /// <summary>Tests the storage actor in isolation, on an engine whose syncs the test controls.</summary>
-public sealed class StorageActorSpec : TestKit
+public sealed class StorageActorSpec : ActorSpec
 {
     private static readonly PartitionId Partition = new(3);
     private static readonly Incarnation Tenure = Incarnation.Of(new NodeId(1, 1), 1, 1);
@@ -26,10 +24,10 @@ public sealed class StorageActorSpec : TestKit
     private readonly IActorRef _storage;
     private readonly long _generation;
 
-    public StorageActorSpec(ITestOutputHelper output) : base(TestNodes.ConfigOf("""
+    public StorageActorSpec() : base(TestNodes.ConfigOf("""
         kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
         kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
-        """), "kv", output)
+        """))
     {
         _disk = NodeDisk.Get(Sys);
         _disk.Open(

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Handoff;
@@ -13,12 +12,11 @@ using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Handoff;
 
 /// <summary>Tests one batch of a stream. The test plays its parent and its replica.</summary>
-public sealed class HandoffBatchActorSpec : TestKit
+public sealed class HandoffBatchActorSpec : ActorSpec
 {
     private static readonly NodeId JoiningNode = new(2UL << 56, 1);
 
@@ -27,7 +25,7 @@ public sealed class HandoffBatchActorSpec : TestKit
     private readonly NodeDisk _disk;
     private Ring _ring;
 
-    public HandoffBatchActorSpec(ITestOutputHelper output) : base(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+    public HandoffBatchActorSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
         _disk = NodeDisk.Get(Sys);
         _disk.Open(NodeSettings.Read(Sys.Settings.Config), new NodeStartup(NodeId.None) { FileSystem = new MemoryFileSystem() });

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -14,14 +13,13 @@ using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Handoff;
 
 /// <summary>
 /// An old primary reaffirms its strong keys. The test plays its replicas, the operations on the keys, and the ring owner.
 /// </summary>
-public sealed class ReaffirmActorSpec : TestKit
+public sealed class ReaffirmActorSpec : ActorSpec
 {
     private static readonly BucketName Locks = BucketName.Create("locks");
 
@@ -30,7 +28,7 @@ public sealed class ReaffirmActorSpec : TestKit
     private readonly PartitionId _partition;
     private readonly NodeDisk _disk;
 
-    public ReaffirmActorSpec(ITestOutputHelper output) : base(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+    public ReaffirmActorSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
         _self = settings.Id;

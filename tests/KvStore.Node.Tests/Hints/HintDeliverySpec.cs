@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Hints;
@@ -11,7 +10,6 @@ using KvStore.Node.Hints;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Hints;
 
@@ -19,7 +17,7 @@ namespace KvStore.Node.Tests.Hints;
 /// A fallback delivers a copy to a primary. The test plays the hint actor, and probes play the local replicas and the remote
 /// node.
 /// </summary>
-public sealed class HintDeliverySpec : TestKit
+public sealed class HintDeliverySpec : ActorSpec
 {
     private static readonly NodeId Target = new(7, 1);
     private static readonly NodeId Away = new(7, 2);
@@ -30,7 +28,7 @@ public sealed class HintDeliverySpec : TestKit
     private readonly TestProbe _target;
     private readonly HintContext _context;
 
-    public HintDeliverySpec(ITestOutputHelper output) : base(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+    public HintDeliverySpec() : base(TestNodes.ConfigOf(TestNodes.Alone).WithFallback(TestClock.Configuration))
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
         (_replicas, _target) = (CreateTestProbe(), CreateTestProbe());

@@ -1,14 +1,12 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Node.Links;
 using KvStore.Node.PartitionLogs;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Links;
 
-public sealed class LinkDispatcherSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(""), "kv", output)
+public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
 {
     /// <summary>
     /// The messages that no link routes: replies, which go to the requester; handshake messages; and messages that a client or a

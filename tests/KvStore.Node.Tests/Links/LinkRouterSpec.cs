@@ -9,7 +9,6 @@ using KvStore.Core.Placement;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Transport;
-using KvStore.Transport.Tests;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Links;
@@ -20,7 +19,7 @@ public sealed class LinkRouterSpec : IDisposable
     private const string DotNetty =
         """akka.remote.dot-netty.tcp.transport-class = "Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote" """;
 
-    private readonly Authority _authority = new("nodes");
+    private readonly TestAuthority _authority = new("nodes");
 
     public void Dispose() => _authority.Dispose();
 

@@ -16,7 +16,7 @@ namespace KvStore.Node.Tests.Links;
 /// </summary>
 internal sealed class LinkedNode : IAsyncDisposable
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     public static readonly LinkOptions Options = new() { GreetEvery = TimeSpan.FromMilliseconds(200) };
 
@@ -34,11 +34,11 @@ internal sealed class LinkedNode : IAsyncDisposable
     /// <param name="start">The node's start count.</param>
     public LinkedNode(ulong number, string settings = "", int port = 0, uint start = 1)
     {
+        if (port == 0) port = FreePorts.Next();
         (_id, _start) = (new NodeId(1, number), start);
-        System = ActorSystem.Create("kv", ConfigurationFactory.ParseString(settings).WithFallback(
+        System = TestNodes.NewSystem("kv", ConfigurationFactory.ParseString(settings).WithFallback(
             ConfigurationFactory.ParseString($$"""
             akka {
-              loglevel = OFF, stdout-loglevel = OFF
               actor.provider = remote
               remote { retry-gate-closed-for = 200ms, dot-netty.tcp.port = {{port}} }
             }

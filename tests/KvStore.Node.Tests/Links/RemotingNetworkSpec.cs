@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Links;
@@ -13,9 +12,9 @@ namespace KvStore.Node.Tests.Links;
 /// <summary>
 /// Checks the undocumented behavior of Akka.Remote on which links and clients rely, with two actor systems over loopback.
 /// </summary>
-public sealed class RemotingNetworkSpec : TestKit
+public sealed class RemotingNetworkSpec : ActorSpec
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Soon = HangGuard.Timeout;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
     private static readonly NodeProtocol.IdentityRequest Request = new(new ClusterId(1, 1), new NodeId(1, 1));
 
@@ -26,7 +25,7 @@ public sealed class RemotingNetworkSpec : TestKit
     public RemotingNetworkSpec()
         : base(SettingsOf(port: 0), "kv")
     {
-        _peer = StartPeer(port: 0);
+        _peer = StartPeer(FreePorts.Next());
         _address = AddressOf(_peer);
         _route = new RemotingNetwork(Sys).At(_address, "/user/kv");
     }
@@ -105,7 +104,7 @@ public sealed class RemotingNetworkSpec : TestKit
     /// <summary>Starts a peer in this process whose actor forwards every message to the test.</summary>
     private ActorSystem StartPeer(int port)
     {
-        var peer = ActorSystem.Create("kv", SettingsOf(port));
+        var peer = TestNodes.NewSystem("kv", SettingsOf(port));
         peer.ActorOf(Props.Create(() => new PassingOn(TestActor)), "kv");
         return peer;
     }

@@ -1,15 +1,13 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Node.AntiEntropy;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Maintenance;
 
 /// <summary>A full single-node cluster whose own timers would reap nothing within a year.</summary>
-public sealed class MaintenanceActorSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(Configuration), "kv", output)
+public sealed class MaintenanceActorSpec() : ActorSpec(TestNodes.ConfigOf(Configuration))
 {
     private const string Configuration = """
         kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
@@ -24,7 +22,7 @@ public sealed class MaintenanceActorSpec(ITestOutputHelper output) : TestKit(Tes
         """;
 
     private static readonly BucketKey Fruit = new(BucketName.Default, Key.Of("fruit"));
-    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_partition_timer_triggers_the_reaping_of_deleted_keys()
@@ -39,7 +37,7 @@ public sealed class MaintenanceActorSpec(ITestOutputHelper output) : TestKit(Tes
                 var status = await node.AntiEntropy.Ask<AntiEntropyStatus>(AntiEntropyActor.GetStatus.Instance, Budget);
                 Assert.Equal((1, 0), (status.Reaped, node.Keys));
             },
-            TimeSpan.FromSeconds(40));
+            HangGuard.Timeout);
     }
 
     private void Put(KvNode node, ulong request, byte[]? value)
@@ -47,6 +45,6 @@ public sealed class MaintenanceActorSpec(ITestOutputHelper output) : TestKit(Tes
         ReadOnlyMemory<byte>? bytes = null;
         if (value is not null) bytes = value;
         node.Coordinator.Tell(new ClientProtocol.Put(new RequestId(1, request), Fruit, bytes, Budget), TestActor);
-        Assert.Equal(RequestResult.Done, ExpectMsg<ClientProtocol.PutDone>(TimeSpan.FromSeconds(10)).Result);
+        Assert.Equal(RequestResult.Done, ExpectMsg<ClientProtocol.PutDone>().Result);
     }
 }

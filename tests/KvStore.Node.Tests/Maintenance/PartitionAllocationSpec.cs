@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Identity;
 using KvStore.Node.Maintenance;
 
 namespace KvStore.Node.Tests.Maintenance;
 
-public sealed class PartitionAllocationSpec : TestKit
+public sealed class PartitionAllocationSpec : ActorSpec
 {
     private static readonly NodeId[] Nodes = [.. Enumerable.Range(1, 4).Select(i => new NodeId(0, (ulong)i))];
 

@@ -2,15 +2,14 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Identity;
 using KvStore.Node.Maintenance;
 
 namespace KvStore.Node.Tests.Maintenance;
 
-public sealed class PartitionShardingSpec : TestKit
+public sealed class PartitionShardingSpec : ActorSpec
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Soon = HangGuard.Timeout;
 
     public PartitionShardingSpec()
         : base(ConfigurationFactory.ParseString(

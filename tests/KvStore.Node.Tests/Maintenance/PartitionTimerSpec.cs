@@ -1,13 +1,12 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Identity;
 using KvStore.Node.Maintenance;
 
 namespace KvStore.Node.Tests.Maintenance;
 
-public sealed class PartitionTimerSpec : TestKit
+public sealed class PartitionTimerSpec : ActorSpec
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Soon = HangGuard.Timeout;
 
     [Fact]
     public void A_partition_timer_schedules_a_handoff_an_exchange_and_a_reap_round_in_sequence()

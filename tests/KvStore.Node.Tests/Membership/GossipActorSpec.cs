@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
@@ -8,15 +7,14 @@ using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Membership;
 
 /// <summary>Tests a node's gossip in isolation. The test plays the other member's link and the ring owner.</summary>
-public sealed class GossipActorSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+public sealed class GossipActorSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone))
 {
     private static readonly NodeId Other = new(1, 1);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     [Fact]
     public void After_a_failure_gossip_resumes_its_heartbeat_counter_so_that_peers_accept_it()

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
@@ -12,14 +11,14 @@ namespace KvStore.Node.Tests.Membership;
 /// <summary>
 /// One of two clustered actor systems is killed. It is downed only when the ring has removed it or when it has restarted.
 /// </summary>
-public sealed class RingDowningSpec : TestKit
+public sealed class RingDowningSpec : ActorSpec
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
-    private ActorSystem _other = ActorSystem.Create("pair", SettingsOf(port: 0));
+    private static readonly TimeSpan Soon = HangGuard.Timeout;
+    private ActorSystem _other = TestNodes.NewSystem("pair", SettingsOf(FreePorts.Next()));
     private readonly Ring _ring;
 
     public RingDowningSpec()
-        : base(ActorSystem.Create("pair", SettingsOf(port: 0)))
+        : base(SettingsOf(port: 0), "pair")
     {
         _ring = RingPlanner.Create(new ClusterId(1, 1), [MemberOf(1, Sys), MemberOf(2, _other)], Ring.MinPartitions, replicas: 1);
     }
@@ -63,7 +62,7 @@ public sealed class RingDowningSpec : TestKit
         cluster.Subscribe(
             TestActor, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberRemoved), typeof(ClusterEvent.MemberUp));
 
-        _other = ActorSystem.Create("pair", SettingsOf(address.Port!.Value));
+        _other = TestNodes.NewSystem("pair", SettingsOf(address.Port!.Value));
         await Cluster.Get(_other).JoinAsync(cluster.SelfAddress).WaitAsync(Soon);
 
         Assert.Equal(before, FishForMessage<ClusterEvent.MemberRemoved>(_ => true, Soon).Member.UniqueAddress);

@@ -16,7 +16,7 @@ namespace KvStore.Node.Tests.Membership;
 /// </summary>
 internal sealed class RingOwners : IDisposable
 {
-    public static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Soon = HangGuard.Timeout;
 
     private const string InMemory = """
         akka {
@@ -90,7 +90,7 @@ internal sealed class RingOwners : IDisposable
 
     public sealed class Owner(RingOwners all, RingMember self, Ring? first) : IRingRoutes, IDisposable
     {
-        private readonly ActorSystem _system = ActorSystem.Create("owner", ConfigurationFactory
+        private readonly ActorSystem _system = TestNodes.NewSystem("owner", ConfigurationFactory
             .ParseString(InMemory).WithFallback(ConfigurationFiles.Reference));
         private readonly TaskCompletionSource _excluded = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private IActorRef _listener = ActorRefs.Nobody;

@@ -1,19 +1,17 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Membership;
 
 /// <summary>Tests a node that sends join requests to seeds where nothing listens.</summary>
-public sealed class SeedsSpec(ITestOutputHelper output) : TestKit(ConfigurationFactory.ParseString("""
+public sealed class SeedsSpec() : ActorSpec(ConfigurationFactory.ParseString("""
     akka.persistence.journal.plugin = "akka.persistence.journal.inmem"
     akka.persistence.snapshot-store.plugin = "akka.persistence.snapshot-store.inmem"
-    """), "kv", output)
+    """))
 {
     [Fact]
     public void A_node_that_no_seed_answers_logs_it_at_a_low_rate()
@@ -29,7 +27,7 @@ public sealed class SeedsSpec(ITestOutputHelper output) : TestKit(ConfigurationF
 
         foreach (var asks in new[] { 11, 71 })
         {
-            var warning = FishForMessage<Warning>(_ => true, TimeSpan.FromSeconds(10)).ToString();
+            var warning = FishForMessage<Warning>(_ => true, HangGuard.Timeout).ToString();
             Assert.Contains("none of kv-store.cluster.seeds answers: first:4053, second:4053", warning, StringComparison.Ordinal);
             Assert.True(asked.Times >= asks - 1, $"it was said after {asked.Times} times");
         }

@@ -1,10 +1,9 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Node.Memory;
 
 namespace KvStore.Node.Tests.Memory;
 
-public sealed class LargeRequestsSpec : TestKit
+public sealed class LargeRequestsSpec : ActorSpec
 {
     private const int Limit = 1 << 20;
     private readonly RequestMemory _memory = new(Limit);

@@ -1,9 +1,7 @@
-using Akka.TestKit.Xunit2;
-
 namespace KvStore.Node.Tests.Persistence;
 
 /// <summary>The base of both plugins' specs: an actor system whose journal and snapshots are in a node's data.</summary>
-public abstract class PluginSpec() : TestKit($$"""
+public abstract class PluginSpec() : ActorSpec($$"""
     {{OpenDisk.Configuration}}
     akka {
       loglevel = WARNING
@@ -15,7 +13,7 @@ public abstract class PluginSpec() : TestKit($$"""
     """)
 {
     /// <summary>The timeout for an expected reply on a busy machine.</summary>
-    protected static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
+    protected static readonly TimeSpan Soon = HangGuard.Timeout;
 
     /// <summary>The persistence id, which is unique to each test.</summary>
     protected string Pid { get; } = "pid-" + Guid.NewGuid().ToString("N");

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -13,12 +12,11 @@ using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Replication;
 
 /// <summary>Tests one acceptor in isolation. The test plays storage and controls the clock.</summary>
-public sealed class AcceptorSpec : TestKit
+public sealed class AcceptorSpec : ActorSpec
 {
     private static readonly PartitionId Partition = new(3);
     private static readonly TimeSpan RoundTimeout = new RegisterOptions().RoundTimeout;
@@ -31,11 +29,11 @@ public sealed class AcceptorSpec : TestKit
     private readonly long _life;
     private ulong _rounds;
 
-    public AcceptorSpec(ITestOutputHelper output) : base(TestNodes.ConfigOf("""
+    public AcceptorSpec() : base(TestNodes.ConfigOf("""
         kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
         kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
         kv-store.quorum { n = 1, r = 1, w = 1 }
-        """).WithFallback(TestClock.Configuration), "kv", output)
+        """).WithFallback(TestClock.Configuration))
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
         _disk = NodeDisk.Get(Sys);

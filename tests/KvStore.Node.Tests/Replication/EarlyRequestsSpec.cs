@@ -1,18 +1,16 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Node.Membership;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Replication;
 
 /// <summary>Tests requests that arrive before the ring that they refer to.</summary>
-public sealed class EarlyRequestsSpec(ITestOutputHelper output) : TestKit(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+public sealed class EarlyRequestsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone))
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Soon = HangGuard.Timeout;
     private static readonly PartitionId Partition = new(7);
 
     [Fact]

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -7,18 +6,17 @@ using KvStore.Node.Membership;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Wire;
-using Xunit.Abstractions;
 
 namespace KvStore.Node.Tests.Replication;
 
-public sealed class ReplicaTableSpec : TestKit
+public sealed class ReplicaTableSpec : ActorSpec
 {
     private static readonly PartitionId Held = new(3);
 
     private readonly Ring _ring;
     private readonly ReplicaTable _table;
 
-    public ReplicaTableSpec(ITestOutputHelper output) : base(TestNodes.ConfigOf(TestNodes.Alone), "kv", output)
+    public ReplicaTableSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
         var current = new CurrentRing();
         current.Publish(_ring = StaticRing.Of(NodeSettings.Read(Sys.Settings.Config)));

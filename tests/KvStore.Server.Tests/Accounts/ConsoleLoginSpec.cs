@@ -6,7 +6,6 @@ using KvStore.Node.Accounts;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
 using Petabridge.Cmd.Protocol;
-using Petabridge.Cmd.Tests.Host;
 
 namespace KvStore.Server.Tests.Accounts;
 

@@ -2,7 +2,6 @@ using System.Net;
 using KvStore.Listeners.Palettes;
 using Petabridge.Cmd.Host;
 using Petabridge.Cmd.Protocol;
-using Petabridge.Cmd.Tests.Host;
 
 namespace KvStore.Server.Tests.Accounts;
 

@@ -121,7 +121,7 @@ public sealed partial class EveryRightSpec
     {
         public static readonly (string Bucket, string Key)[] Targets = [("own", "own"), ("own", "other"), ("other", "own")];
 
-        private static readonly TimeSpan Budget = TimeSpan.FromSeconds(20);
+        private static readonly TimeSpan Budget = TimeSpan.FromSeconds(30);
         private static readonly byte[] Value = [.. "7"u8];
         private static readonly Need NodesOnly = new(Role: null), Admin = new(Role.Admin);
         private static ulong _requests;

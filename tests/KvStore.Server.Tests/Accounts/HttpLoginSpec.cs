@@ -15,7 +15,7 @@ namespace KvStore.Server.Tests.Accounts;
 /// <summary>Tests how the HTTP port logs clients in, what it shows them, and how it ends revoked requests.</summary>
 public sealed class HttpLoginSpec(AccountsFixture node) : IClassFixture<AccountsFixture>
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     [Theory]
     [InlineData("default", AccountsFixture.PortPassword, "default")]

@@ -5,7 +5,6 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using KvStore.Core.Accounts;
 using KvStore.Listeners.Security;
-using KvStore.Server.Tests.Security;
 using KvStore.Transport.Tls;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -34,6 +34,6 @@ public sealed class RedisCertificatesSpec : IAsyncLifetime
         await stream.AuthenticateAsClientAsync("localhost", [certificate], checkCertificateRevocation: false);
         await stream.WriteAsync(Encoding.ASCII.GetBytes($"{string.Join("\r\n", lines)}\r\nQUIT\r\n"));
         using var replies = new StreamReader(stream);
-        return (await replies.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(20))).ReplaceLineEndings(" ");
+        return (await replies.ReadToEndAsync().WaitAsync(HangGuard.Timeout)).ReplaceLineEndings(" ");
     }
 }

@@ -15,7 +15,7 @@ namespace KvStore.Server.Tests.Accounts;
 /// <summary>The bucket of the DynamoDB tables is closed to the other ports, whatever the account.</summary>
 public sealed class TableBucketSpec(AccountsFixture node) : IClassFixture<AccountsFixture>
 {
-    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(30);
 
     private static readonly TableDefinition Orders = new(0, "orders", new KeySchema(new("pk", AttributeType.S), null));
 

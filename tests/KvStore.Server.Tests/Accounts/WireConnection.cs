@@ -13,7 +13,7 @@ namespace KvStore.Server.Tests.Accounts;
 /// <summary>A dedicated connection to the fixture's remoting port, on which a spec sends each frame itself.</summary>
 internal sealed class WireConnection(Stream stream) : IDisposable
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     /// <param name="node">The node.</param>
     /// <param name="target">The target's name; null for the node's own client target.</param>

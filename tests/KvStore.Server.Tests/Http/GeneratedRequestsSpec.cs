@@ -45,7 +45,7 @@ public sealed class GeneratedRequestsSpec(HttpNode node) : IClassFixture<HttpNod
 
     [Fact]
     public async Task No_input_from_one_client_keeps_another_from_being_served() => await PortFuzzer.Run(
-        new IPEndPoint(IPAddress.Loopback, node.Client.BaseAddress!.Port),
+        new IPEndPoint(IPAddress.Loopback, node.Http.BaseAddress!.Port),
         [
             .. new[]
             {

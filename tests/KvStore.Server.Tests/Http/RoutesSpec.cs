@@ -3,7 +3,6 @@ using KvStore.Listeners.Http;
 using KvStore.Listeners.Resp;
 using KvStore.Node;
 using KvStore.Node.Accounts;
-using KvStore.Node.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -13,7 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace KvStore.Server.Tests.Http;
 
 /// <summary>Tests the routes of the HTTP listener, on a single-node cluster.</summary>
-public sealed class RoutesSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.ConfigOf(TestNodes.Alone)), IAsyncLifetime
+public sealed class RoutesSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone)), IAsyncLifetime
 {
     private WebApplication _app = null!;
     private List<RouteEndpoint> _routes = null!;

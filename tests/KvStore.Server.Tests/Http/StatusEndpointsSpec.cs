@@ -6,7 +6,6 @@ using KvStore.Listeners.Http;
 using KvStore.Listeners.Resp;
 using KvStore.Node;
 using KvStore.Node.Health;
-using KvStore.Node.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,7 +14,7 @@ using OpenTelemetry.Metrics;
 namespace KvStore.Server.Tests.Http;
 
 /// <summary>Tests what a single-node cluster reports about its health. Metrics are global, so it has its own id.</summary>
-public sealed class StatusEndpointsSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.ConfigOf($"""
+public sealed class StatusEndpointsSpec() : ActorSpec(TestNodes.ConfigOf($"""
     kv-store.node.id = "{Id}"
     kv-store.cluster.members = ["{Id}@127.0.0.1:4053"]
     """))

@@ -42,7 +42,7 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
             Headers = { ContentType = new MediaTypeHeaderValue(type) },
         };
         using (var answer = await node.Send("PUT", "/v1/keys/typed", body)) Assert.Equal(204, (int)answer.StatusCode);
-        Assert.Equal(hex, Convert.ToHexString(await node.Client.GetByteArrayAsync(new Uri("/v1/keys/typed", UriKind.Relative))));
+        Assert.Equal(hex, Convert.ToHexString(await node.Http.GetByteArrayAsync(new Uri("/v1/keys/typed", UriKind.Relative))));
     }
 
     [Fact]
@@ -147,9 +147,9 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     public async Task A_dot_segment_in_a_path_is_not_a_key(string url)
     {
         // A client that leaves the path as it was given.
-        var asked = new Uri($"{node.Client.BaseAddress!.GetLeftPart(UriPartial.Authority)}{url}",
+        var asked = new Uri($"{node.Http.BaseAddress!.GetLeftPart(UriPartial.Authority)}{url}",
             new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
-        using var answer = await node.Client.GetAsync(asked);
+        using var answer = await node.Http.GetAsync(asked);
         Assert.Contains((int)answer.StatusCode, (int[])[400, 404]);
     }
 
@@ -169,7 +169,7 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
         using var body = new ByteArrayContent(new byte[4 * 1024 * 1024 + 1]);
         using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/keys/large") { Content = body };
         request.Headers.TransferEncodingChunked = inChunks;
-        using var answer = await node.Client.SendAsync(request);
+        using var answer = await node.Http.SendAsync(request);
         Assert.Equal(413, (int)answer.StatusCode);
         Assert.Contains("the limit is 4194304 (kv-store.limits.value-bytes); nothing was changed.",
             await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
@@ -181,9 +181,9 @@ public sealed class ValueEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
         using var body = new ByteArrayContent(new byte[4 * 1024 * 1024]);
         using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/keys/largest") { Content = body };
         request.Headers.TransferEncodingChunked = true;
-        using (var answer = await node.Client.SendAsync(request)) Assert.Equal(204, (int)answer.StatusCode);
+        using (var answer = await node.Http.SendAsync(request)) Assert.Equal(204, (int)answer.StatusCode);
         Assert.Equal(4 * 1024 * 1024,
-            (await node.Client.GetByteArrayAsync(new Uri("/v1/keys/largest", UriKind.Relative))).Length);
+            (await node.Http.GetByteArrayAsync(new Uri("/v1/keys/largest", UriKind.Relative))).Length);
     }
 
     private async Task<(int Status, string Body)> Shown(string url) =>

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Listeners;
@@ -10,10 +9,10 @@ using KvStore.Wire;
 namespace KvStore.Server.Tests.Keys;
 
 /// <summary>Tests how a listener interprets a coordinator's replies. The test plays the coordinator.</summary>
-public sealed class KeyValueGatewaySpec : TestKit
+public sealed class KeyValueGatewaySpec : ActorSpec
 {
     private static readonly BucketKey Fruit = new(BucketName.Default, Key.Of("fruit"));
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = HangGuard.Timeout;
 
     [Theory]
     [InlineData(Refusal.Unreachable)]

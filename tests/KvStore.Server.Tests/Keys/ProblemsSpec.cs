@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -17,7 +16,7 @@ namespace KvStore.Server.Tests.Keys;
 /// <summary>
 /// Tests the advice that a client receives when the outcome of its write is unknown, as it is for every write here.
 /// </summary>
-public sealed class ProblemsSpec : TestKit
+public sealed class ProblemsSpec : ActorSpec
 {
     private const string Again = "the write may or may not be applied, writing it again is safe";
     private const string Look = ": read the key to find out";

@@ -2,14 +2,13 @@ using Akka.Actor;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Palettes;
 using KvStore.Node;
-using KvStore.Node.Tests;
 using Microsoft.AspNetCore.Http;
 using Petabridge.Cmd;
 
 namespace KvStore.Server.Tests.Palettes;
 
 /// <summary>Tests the responses of the <c>kv</c> palette's handler, on a single-node cluster.</summary>
-public sealed class KvPaletteSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.ConfigOf(TestNodes.Alone)), IAsyncLifetime
+public sealed class KvPaletteSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone)), IAsyncLifetime
 {
     private const string Id = "6f1d3c5a8e7b4290a1c3e5f708192a3b";
     private KvNode _node = null!;
@@ -117,7 +116,7 @@ public sealed class KvPaletteSpec() : Akka.TestKit.Xunit2.TestKit(TestNodes.Conf
         var lines = new List<string>();
         while (true)
         {
-            var said = asking.ExpectMsg<object>(TimeSpan.FromSeconds(20));
+            var said = asking.ExpectMsg<object>();
             foreach (var response in said as IEnumerable<CommandResponse> ?? [(CommandResponse)said])
             {
                 lines.Add(response.Msg);

@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
@@ -11,10 +10,10 @@ using KvStore.Wire;
 namespace KvStore.Server.Tests.Requests;
 
 /// <summary>Tests how a listener retries a command whose leader was lost. The test plays the coordinator.</summary>
-public sealed class RequestSenderSpec : TestKit
+public sealed class RequestSenderSpec : ActorSpec
 {
     private static readonly BucketKey Hits = new(BucketName.Default, Key.Of("hits"));
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Long = HangGuard.Timeout;
 
     [Fact]
     public async Task A_command_that_did_not_run_is_retried_as_new()

@@ -7,7 +7,7 @@ namespace KvStore.Server.Tests.Resp;
 /// <summary>Sends arbitrary input to the Redis listener while a valid client must continue to be served.</summary>
 public sealed class GeneratedClientsSpec(RespNode node) : IClassFixture<RespNode>
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     [Fact]
     public async Task No_input_from_one_client_keeps_another_from_being_served()

@@ -15,7 +15,7 @@ namespace KvStore.Server.Tests.Resp;
 /// <summary>A Redis listener without a store, with additional commands, whose connections are pipes.</summary>
 internal sealed class PipedListener : IConnectionLifetimeNotificationFeature, IDisposable
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     private readonly ListenerMetrics _metrics = new();
     private readonly CancellationTokenSource _stopping = new();

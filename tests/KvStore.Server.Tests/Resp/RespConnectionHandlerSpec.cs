@@ -16,7 +16,7 @@ namespace KvStore.Server.Tests.Resp;
 /// <summary>One connection from its first byte to its last, without a socket and without a store.</summary>
 public sealed class RespConnectionHandlerSpec : IDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = HangGuard.Timeout;
     private readonly Pipe _toServer = new();
     private readonly Pipe _toClient = new();
     private readonly ListenerMetrics _metrics = new();

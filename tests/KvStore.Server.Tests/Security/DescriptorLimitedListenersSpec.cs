@@ -12,7 +12,7 @@ namespace KvStore.Server.Tests.Security;
 /// <summary>Clients connect until only the file descriptors reserved for the node remain.</summary>
 public sealed class DescriptorLimitedListenersSpec
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     [Theory]
     [InlineData(300, 250, 268)]

@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Configs;
-using Akka.TestKit.Xunit2;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
@@ -12,7 +11,7 @@ using KvStore.Node.Settings;
 namespace KvStore.Server.Tests.Security;
 
 /// <summary>Tests the repeated warnings about weak security.</summary>
-public sealed class SecurityWatchSpec : TestKit
+public sealed class SecurityWatchSpec : ActorSpec
 {
     public SecurityWatchSpec() : base(TestConfigs.TestSchedulerConfig)
     {

@@ -4,7 +4,6 @@ using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
 using KvStore.Server.Settings;
-using KvStore.Server.Tests.Security;
 
 namespace KvStore.Server.Tests.Settings;
 

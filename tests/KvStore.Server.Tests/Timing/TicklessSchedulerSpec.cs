@@ -1,15 +1,10 @@
 using Akka.Actor;
-using Akka.Configuration;
-using Akka.TestKit.Xunit2;
 using KvStore.Server.Timing;
-using Xunit.Abstractions;
 
 namespace KvStore.Server.Tests.Timing;
 
 /// <summary>Tests the guarantees of Akka.NET's documentation and of its own scheduler.</summary>
-public sealed class TicklessSchedulerSpec(ITestOutputHelper output) : TestKit(
-    ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(TicklessScheduler.Settings),
-    "kv", output)
+public sealed class TicklessSchedulerSpec() : ActorSpec(TicklessScheduler.Settings)
 {
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Long = TimeSpan.FromHours(1);

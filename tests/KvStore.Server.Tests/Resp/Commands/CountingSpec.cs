@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
@@ -14,7 +13,6 @@ using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
 using KvStore.Node;
-using KvStore.Node.Tests;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Http;
 using static KvStore.Node.Counting.QuorumCount;
@@ -22,9 +20,9 @@ using static KvStore.Node.Counting.QuorumCount;
 namespace KvStore.Server.Tests.Resp.Commands;
 
 /// <summary>Tests DBSIZE, INFO and the bucket list, with a real node and with a coordinator that the test plays.</summary>
-public sealed class CountingSpec() : TestKit(TestNodes.ConfigOf(TestNodes.Alone)), IAsyncLifetime
+public sealed class CountingSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone)), IAsyncLifetime
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = HangGuard.Timeout;
 
     private readonly ListenerMetrics _metrics = new();
     private BucketName _bucket = BucketName.Default;

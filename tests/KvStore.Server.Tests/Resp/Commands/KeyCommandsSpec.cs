@@ -8,7 +8,6 @@ using KvStore.Core.Identity;
 using KvStore.Listeners;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
-using KvStore.Node.Tests;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 
@@ -17,7 +16,7 @@ public sealed class KeyCommandsSpec : IAsyncLifetime, IDisposable
 {
     private static readonly BucketName Strong = BucketName.Create("strong");
 
-    private readonly ActorSystem _system = ActorSystem.Create("key-commands", TestNodes.ConfigOf(TestNodes.Alone));
+    private readonly ActorSystem _system = TestNodes.NewSystem("key-commands", TestNodes.ConfigOf(TestNodes.Alone));
     private readonly ListenerMetrics _metrics = new();
     private RespListener? _listener;
 

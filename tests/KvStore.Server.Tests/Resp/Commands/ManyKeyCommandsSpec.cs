@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.TestKit.Xunit2;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Causality;
@@ -21,7 +20,7 @@ namespace KvStore.Server.Tests.Resp.Commands;
 /// Commands on many keys read only as many at a time as fit in memory. The test's coordinator returns the same value for every
 /// key.
 /// </summary>
-public sealed class ManyKeyCommandsSpec : TestKit
+public sealed class ManyKeyCommandsSpec : ActorSpec
 {
     private static readonly NodeId Node = new(1, 1);
     private readonly ListenerMetrics _metrics = new();

@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.TestKit;
 
-namespace KvStore.Node.Tests;
+namespace KvStore.TestSupport.InProcess;
 
 /// <summary>Akka.NET's test scheduler, with its free-running monotonic clock replaced by one that the test controls.</summary>
 public sealed class TestClock(Config settings, ILoggingAdapter log) : TestScheduler(settings, log), ITimeProvider

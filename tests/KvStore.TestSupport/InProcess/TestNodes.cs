@@ -1,11 +1,13 @@
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.Configuration;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Node;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 
-namespace KvStore.Node.Tests;
+namespace KvStore.TestSupport.InProcess;
 
 /// <summary>Nodes for tests: real actors and a real engine, small, with their files in memory.</summary>
 internal static class TestNodes
@@ -17,11 +19,12 @@ internal static class TestNodes
         kv-store.quorum { n = 1, r = 1, w = 1 }
         """;
 
+    /// <summary>The timeouts only guard against hangs. The simulator tests the default ones, in virtual time.</summary>
     private static readonly Config Small = ConfigurationFactory.ParseString("""
         kv-store.cluster.partitions = 64
         kv-store.storage { directory = "/data", memtable-bytes = 1 MiB, cache-bytes = 4 MiB, reserve-bytes = 0 b }
+        kv-store.timeouts { request = 30s, replica = 30s }
         akka.actor.provider = local
-        akka.test.single-expect-default = 60s
         """);
 
     /// <summary>
@@ -29,6 +32,16 @@ internal static class TestNodes
     /// </summary>
     public static Config ConfigOf(string text) =>
         ConfigurationFactory.ParseString(text).WithFallback(Small).WithFallback(ConfigurationFiles.Reference);
+
+    /// <summary>Creates an actor system that logs to the <see cref="NodeLog"/> instead of the console.</summary>
+    public static ActorSystem NewSystem(string name, Config config, params Setup[] setups)
+    {
+        var logged = ConfigurationFactory.ParseString("akka { loglevel = INFO, stdout-loglevel = OFF, loggers = [] }");
+        var system = ActorSystem.Create(
+            name, ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(logged.WithFallback(config)), .. setups]));
+        NodeLog.Current.Follow(system);
+        return system;
+    }
 
     /// <summary>Starts a node in a system that was configured with <see cref="ConfigOf"/>.</summary>
     /// <param name="system">The actor system.</param>

@@ -1,13 +1,14 @@
 using System.Net;
 using System.Net.Sockets;
 using Petabridge.Cmd.Protocol;
+using Xunit;
 
-namespace Petabridge.Cmd.Tests.Host;
+namespace KvStore.TestSupport.InProcess;
 
 /// <summary>A console client that sends whatever a test specifies. All waits have a timeout.</summary>
 internal sealed class ConsoleClient : IDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = HangGuard.Timeout;
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp);
     private readonly byte[] _input = new byte[ConsoleCodec.MaxFromHost + 4];
     private int _filled;

@@ -1,13 +1,14 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace KvStore.Transport.Tests;
+namespace KvStore.TestSupport.InProcess;
 
 /// <summary>
-/// A root certificate authority with an intermediate one that signs, and the PKCS #12 files of their certificates. All of it
+/// A root certificate authority with an intermediate one that signs, and the files of their certificates. All of it
 /// lives for one test.
 /// </summary>
-internal sealed class Authority : IDisposable
+internal sealed class TestAuthority : IDisposable
 {
     public const string ServerUse = "1.3.6.1.5.5.7.3.1", ClientUse = "1.3.6.1.5.5.7.3.2", Password = "secret";
 
@@ -15,13 +16,15 @@ internal sealed class Authority : IDisposable
     private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
     private readonly X509Certificate2 _root, _between;
 
-    public Authority(string name)
+    public TestAuthority(string name)
     {
         _root = Sign($"CN={name}", null, isAuthority: true, _now.AddYears(1));
         _between = Sign($"CN={name} below", _root, isAuthority: true, _now.AddMonths(6));
     }
 
     public X509Certificate2 Root => X509CertificateLoader.LoadCertificate(_root.RawData);
+
+    public string Pem => _root.ExportCertificatePem();
 
     public void Dispose()
     {
@@ -38,7 +41,7 @@ internal sealed class Authority : IDisposable
     /// <param name="signedByTheRoot">Whether the root signs it directly, so that its file has no other certificate.</param>
     /// <param name="uses">The certificate's extended key usages.</param>
     public string Settings(
-        string name, string more = "", Authority? trusts = null, DateTimeOffset? ends = null, bool signedByTheRoot = false,
+        string name, string more = "", TestAuthority? trusts = null, DateTimeOffset? ends = null, bool signedByTheRoot = false,
         params string[] uses)
     {
         if (uses.Length == 0) uses = [ServerUse, ClientUse];
@@ -55,7 +58,20 @@ internal sealed class Authority : IDisposable
 
     /// <summary>Issues a certificate with its key, signed directly by the root.</summary>
     public X509Certificate2 Issue(string name) =>
-        Sign($"CN={name}", _root, isAuthority: false, _now.AddDays(30), ServerUse, ClientUse);
+        Sign($"CN={name}", _root, isAuthority: false, _now.AddDays(30), [ServerUse, ClientUse]);
+
+    /// <summary>Writes NAME.pem, NAME.key and NAME.ca.pem. The root signs the certificate, which is for 127.0.0.1.</summary>
+    public void Issue(string folder, string name, int endsInDays = 100, bool isClient = false)
+    {
+        using var signed = Sign(
+            $"CN={name}", _root, isAuthority: false, _now.AddDays(endsInDays), isClient ? [ClientUse] : null, IPAddress.Loopback);
+        using var key = signed.GetECDsaPrivateKey()!;
+        var path = Path.Combine(folder, name);
+        File.WriteAllText($"{path}.pem", signed.ExportCertificatePem());
+        File.WriteAllText($"{path}.ca.pem", Pem);
+        File.WriteAllText($"{path}.key", key.ExportPkcs8PrivateKeyPem());
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode($"{path}.key", UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
 
     /// <summary>Trusts this authority and no other.</summary>
     public X509ChainPolicy Policy()
@@ -79,15 +95,17 @@ internal sealed class Authority : IDisposable
         """;
 
     private X509Certificate2 Sign(
-        string subject, X509Certificate2? by, bool isAuthority, DateTimeOffset ends, params string[] uses)
+        string subject, X509Certificate2? by, bool isAuthority, DateTimeOffset ends, string[]? uses = null,
+        IPAddress? address = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, false, 0, true));
-        if (uses.Length > 0)
+        if (uses is not null)
             request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([.. uses.Select(use => new Oid(use))], false));
         var names = new SubjectAlternativeNameBuilder();
-        names.AddDnsName("localhost");
+        if (address is null) names.AddDnsName("localhost");
+        else names.AddIpAddress(address);
         request.CertificateExtensions.Add(names.Build());
         if (by is null) return request.CreateSelfSigned(_now.AddMonths(-2), ends);
         using var signed = request.Create(by, _now.AddMonths(-1), ends, RandomNumberGenerator.GetBytes(12));

@@ -1,15 +1,9 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
-using Akka.Actor;
-using Akka.Actor.Setup;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Listeners;
-using KvStore.Listeners.Keys;
 using KvStore.Listeners.Palettes;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
@@ -17,27 +11,21 @@ using KvStore.Node;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Server.Settings;
-using KvStore.Server.Tests.Security;
 using Microsoft.AspNetCore.Builder;
+using Xunit;
 
-namespace KvStore.Server.Tests.Accounts;
+namespace KvStore.TestSupport.InProcess;
 
 /// <summary>
 /// A node in this process, with all its ports on loopback and an account for each role and each kind of pattern. Accounts with
 /// patterns may use the buckets <c>default</c> and <c>own*</c>, or the keys or channels <c>own*</c>, and never <c>other</c>.
 /// </summary>
-public class AccountsFixture : IAsyncLifetime
+public class AccountsFixture : NodeFixture
 {
     /// <summary>The password of <c>default</c> at every port.</summary>
     public const string PortPassword = "the port's password";
 
-    public const string ClusterSecret = "a secret of the whole cluster";
-
     private static readonly PatternSet Own = new(["own*"]);
-
-    private readonly Socket _remoting = ReservePort(), _console = ReservePort();
-    private ActorSystem? _system;
-    private WebApplication? _listeners;
 
     /// <summary>The accounts that the node starts with. <see cref="PasswordOf"/> returns their passwords.</summary>
     internal static IReadOnlyDictionary<string, Rights> Accounts { get; } = new Dictionary<string, Rights>
@@ -54,61 +42,30 @@ public class AccountsFixture : IAsyncLifetime
     /// <summary>Holds the data, and with TLS the files <c>node.pem</c>, <c>node.key</c> and <c>node.ca.pem</c>.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("kv-test-accounts-").FullName;
 
-    public KvNode Node { get; private set; } = null!;
+    public int RemotingPort { get; } = FreePorts.Next();
 
-    public int RemotingPort => ((IPEndPoint)_remoting.LocalEndPoint!).Port;
-
-    public int ConsolePort => ((IPEndPoint)_console.LocalEndPoint!).Port;
-
-    public int RedisPort => PortOf(0);
-
-    public int HttpPort => PortOf(1);
+    public int ConsolePort { get; } = FreePorts.Next();
 
     public int RedisClusterPort => PortOf(2);
 
     public bool UsesTls { get; init; }
 
-    /// <summary>Further settings, as <c>path=value</c>.</summary>
-    public IReadOnlyList<string> Settings { get; init; } = [];
-
     /// <summary>Issues the node's certificate, and those of clients.</summary>
     internal TestAuthority Authority { get; } = new("cluster");
 
-    internal IServiceProvider Services => _listeners!.Services;
-
     public static string PasswordOf(string account) => account == Account.DefaultName ? PortPassword : $"password of {account}";
 
-    public virtual async Task InitializeAsync()
+    public override async Task InitializeAsync()
     {
-        var configuration = Configuration();
-        var reader = configuration.NewReader();
-        var (settings, listeners, tls) =
-            (NodeSettings.Read(reader).Under(Folder), ListenerSettings.Read(reader), TlsSettings.Read(reader, Folder));
-        reader.ThrowIfAny();
-        _system = ActorSystem.Create(settings.Cluster.Name, ActorSystemSetup.Create(
-            BootstrapSetup.Create().WithConfig(ConsoleListener.WithPassword(configuration.Settings, listeners)),
-            new KvSetup { Settings = settings, Startup = new NodeStartup(settings.Id) { Init = true } }, Kv.LogFilter()));
-        ConsoleListener.Prepare(_system);
-        Node = await Kv.Get(_system).Started;
-        _listeners = await new ListenerHost(Node, listeners, tls).Start();
+        await base.InitializeAsync();
         foreach (var (name, rights) in Accounts) await Create(name, rights);
-        foreach (var bucket in (string[])["own", "other"])
-        {
-            var change = new BucketChange.Create(BucketName.Create(bucket), BucketPolicy.Siblings, Quorum.Create(1, 1, 1));
-            Assert.Null(await new BucketChanges(Node.RingOwner).Make(change, CancellationToken.None));
-        }
+        foreach (var name in (string[])["own", "other"])
+            await ChangeBuckets(new BucketChange.Create(BucketName.Create(name), BucketPolicy.Siblings, Quorum.Create(1, 1, 1)));
     }
 
-    public virtual async Task DisposeAsync()
+    public override async Task DisposeAsync()
     {
-        if (_listeners is not null)
-        {
-            await _listeners.StopAsync();
-            await _listeners.DisposeAsync();
-        }
-        if (_system is not null) await _system.Terminate();
-        _remoting.Dispose();
-        _console.Dispose();
+        await base.DisposeAsync();
         Authority.Dispose();
         Directory.Delete(Folder, recursive: true);
     }
@@ -128,18 +85,21 @@ public class AccountsFixture : IAsyncLifetime
         Assert.True(answer.Outcome == RingCommands.Outcome.Done, answer.Message);
     }
 
-    /// <summary>
-    /// Linux does not assign a bound port to another socket. The node can still bind it by number, because this socket does not
-    /// listen and .NET sets SO_REUSEADDR.
-    /// </summary>
-    private static Socket ReservePort()
+    /// <summary>Starts the node as the server does, on a real disk and with the remoting port and the console.</summary>
+    protected override async Task<(KvNode Node, WebApplication Listeners)> Start()
     {
-        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return socket;
+        var configuration = Configuration();
+        var reader = configuration.NewReader();
+        var (settings, listeners, tls) =
+            (NodeSettings.Read(reader).Under(Folder), ListenerSettings.Read(reader), TlsSettings.Read(reader, Folder));
+        reader.ThrowIfAny();
+        var system = NewSystem(
+            settings.Cluster.Name, ConsoleListener.WithPassword(configuration.Settings, listeners),
+            new KvSetup { Settings = settings, Startup = new NodeStartup(settings.Id) { Init = true } }, Kv.LogFilter());
+        ConsoleListener.Prepare(system);
+        var node = await Kv.Get(system).Started;
+        return (node, await TestListeners.Open(node, listeners, tls));
     }
-
-    private int PortOf(int listener) => new Uri(_listeners!.Urls.ElementAt(listener)).Port;
 
     private NodeConfiguration Configuration()
     {
@@ -149,7 +109,8 @@ public class AccountsFixture : IAsyncLifetime
         [
             $"kv-store.node.id={id}", $"kv-store.cluster.members=[\"{id}@127.0.0.1:{RemotingPort}\"]",
             "kv-store.cluster.partitions=64", $"kv-store.cluster.secret={ClusterSecret}", "kv-store.storage.directory=data",
-            $"akka.remote.dot-netty.tcp.port={RemotingPort}", $"petabridge.cmd.port={ConsolePort}", "akka.loglevel=WARNING",
+            $"akka.remote.dot-netty.tcp.port={RemotingPort}", $"petabridge.cmd.port={ConsolePort}",
+            "kv-store.timeouts.request=30s", "kv-store.timeouts.replica=30s",
             "kv-store.listeners.resp.port=0", "kv-store.listeners.http.port=0", "kv-store.listeners.resp.cluster.port=0",
             "kv-store.listeners.resp.cluster.enabled=on", $"kv-store.listeners.resp.password={PortPassword}",
             $"kv-store.listeners.http.password={PortPassword}", .. UsesTls ? tls : [], .. Settings,
