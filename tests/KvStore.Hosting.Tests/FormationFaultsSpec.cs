@@ -7,6 +7,7 @@ namespace KvStore.Hosting.Tests;
 public sealed class FormationFaultsSpec
 {
     [Fact]
+    [Trait("Run", "Release")]
     public async Task A_founder_that_crashed_before_it_journaled_its_ring_starts_with_that_ring()
     {
         await using var group = new HostGroup(1);

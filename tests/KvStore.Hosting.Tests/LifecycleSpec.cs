@@ -22,6 +22,7 @@ public sealed class LifecycleSpec
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Hosts_wait_for_the_initial_nodes_and_their_data_survives_a_restart_of_all()
     {
         await using var group = new HostGroup(3);

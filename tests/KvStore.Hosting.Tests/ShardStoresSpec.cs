@@ -27,6 +27,7 @@ public sealed class ShardStoresSpec
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task A_remembered_entity_starts_again_after_a_restart_of_the_cluster()
     {
         await using var group = await Start(new ShardOptions { RememberEntities = true });

@@ -27,6 +27,7 @@ public sealed class BadCertificatesSpec : IDisposable
 
     [Theory]
     [MemberData(nameof(Faults))]
+    [Trait("Run", "Release")]
     public async Task A_bad_certificate_on_the_port_of_a_member_is_refused_by_connecting_peers(Fault fault)
     {
         await using var here = new TestSystem(settings: _ours.Settings("here"));

@@ -42,12 +42,8 @@ public sealed class InteroperabilitySpec
     public async Task A_peer_that_comes_back_at_its_port_is_found_again(Kind one, Kind other)
     {
         await using var here = new TestSystem(one);
-        int port;
-        await using (var there = new TestSystem(other))
-        {
-            port = there.Port;
-            await here.Reaches(there);
-        }
+        var port = FreePorts.Next();
+        await using (var there = new TestSystem(other, port)) await here.Reaches(there);
         await using var again = new TestSystem(other, port);
         await here.Reaches(again);
         await again.Reaches(here);

@@ -6,6 +6,8 @@ namespace KvStore.Commands.Tests.Scripts;
 /// </summary>
 public sealed class ScriptsAsRedisSpec
 {
+    private const int FirstSeeds = 600;
+
     private static readonly int Count = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 4_000 : 60_000;
 
     /// <summary>The file has one script per line; ¶ stands for a line break.</summary>
@@ -15,8 +17,11 @@ public sealed class ScriptsAsRedisSpec
             .Select(line => line.Replace('¶', '\n')));
 
     [Fact]
-    public Task Generated_scripts_give_the_same_replies_as_Redis() =>
-        Compare(Enumerable.Range(0, Count).Select(seed => new GeneratedScripts(new Random(seed)).Next()));
+    public Task Generated_scripts_give_the_same_replies_as_Redis() => Compare(Generated(0, FirstSeeds));
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public Task Further_generated_scripts_give_the_same_replies_as_Redis() => Compare(Generated(FirstSeeds, Count));
 
     [Fact]
     public Task A_function_can_have_200_local_variables()
@@ -50,6 +55,9 @@ public sealed class ScriptsAsRedisSpec
         Assert.Contains(inRedis, redis.Ask("EVAL", script, "0"), StringComparison.Ordinal);
         Assert.Contains(here, new TestKeys().Ask(0, "EVAL", script, "0"), StringComparison.Ordinal);
     }
+
+    private static IEnumerable<string> Generated(int fromSeed, int toSeed) =>
+        Enumerable.Range(fromSeed, toSeed - fromSeed).Select(seed => new GeneratedScripts(new Random(seed)).Next());
 
     private static async Task Compare(IEnumerable<string> scripts)
     {

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Parsers;
 using Petabridge.Cmd.Host;
 using Petabridge.Cmd.Protocol;
+using Petabridge.Cmd.Tests.Host;
 
 namespace Petabridge.Cmd.Tests.Protocol;
 

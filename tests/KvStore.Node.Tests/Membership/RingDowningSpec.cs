@@ -11,6 +11,7 @@ namespace KvStore.Node.Tests.Membership;
 /// <summary>
 /// One of two clustered actor systems is killed. It is downed only when the ring has removed it or when it has restarted.
 /// </summary>
+[Trait("Run", "Release")]
 public sealed class RingDowningSpec : ActorSpec
 {
     private static readonly TimeSpan Soon = HangGuard.Timeout;

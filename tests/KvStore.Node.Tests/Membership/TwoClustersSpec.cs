@@ -1,6 +1,7 @@
 namespace KvStore.Node.Tests.Membership;
 
 /// <summary>Two clusters whose nodes take each other's addresses stay separate, whichever starts first.</summary>
+[Trait("Run", "Release")]
 public sealed class TwoClustersSpec
 {
     /// <summary>A node that looks for its own cluster at the address of one that is down finds the other cluster there.</summary>

@@ -32,6 +32,7 @@ public sealed class AccountAgreementSpec : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task A_node_that_was_down_never_admits_an_account_that_was_dropped_meanwhile()
     {
         await Change(0, Create("app"));

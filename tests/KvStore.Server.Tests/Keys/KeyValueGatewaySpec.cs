@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Configuration;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Listeners;
@@ -73,10 +72,10 @@ public sealed class KeyValueGatewaySpec : ActorSpec
 
     private KeyValueGateway Gateway()
     {
-        var config = ConfigurationFactory.ParseString("""
+        var config = TestNodes.ConfigOf("""
             kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
             kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
             """);
-        return new KeyValueGateway(TestActor, NodeSettings.Read(config.WithFallback(ConfigurationFiles.Reference)));
+        return new KeyValueGateway(TestActor, NodeSettings.Read(config));
     }
 }

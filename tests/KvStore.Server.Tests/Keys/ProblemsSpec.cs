@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Configuration;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -58,11 +57,11 @@ public sealed class ProblemsSpec : ActorSpec
 
     private async Task<RespReply.Error> ErrorOf(string command)
     {
-        var config = ConfigurationFactory.ParseString("""
+        var config = TestNodes.ConfigOf("""
             kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
             kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
             """);
-        var settings = NodeSettings.Read(config.WithFallback(ConfigurationFiles.Reference));
+        var settings = NodeSettings.Read(config);
         var ring = RingPlanner.Create(new ClusterId(1, 1), [RingMember.Of(new NodeId(1, 1), "10.0.0.1:4053")], 64, 1);
         ring = RingSteps.Raise(ring, _ => ClusterVersion.Highest)!;
         var coordinator = Sys.ActorOf(Props.Create(() => new Coordinator()));

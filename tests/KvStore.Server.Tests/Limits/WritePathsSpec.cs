@@ -41,9 +41,6 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
 
     [Theory]
     [InlineData("default", "restore")]
-    [InlineData("default", "import")]
-    [InlineData("strong", "restore")]
-    [InlineData("strong", "import")]
     public async Task Stored_data_of_any_permitted_size_is_restored_and_can_be_read_everywhere(string bucket, string path)
     {
         Assert.Null(await Write(path, bucket, path, RestoreBatch.MaxValueBytes));
@@ -56,6 +53,14 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
         var description = await node.Http.GetStringAsync(new Uri("/v1/restore", UriKind.Relative));
         Assert.Contains($"\"value_bytes\":{RestoreBatch.MaxValueBytes}", description, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("default", "import")]
+    [InlineData("strong", "restore")]
+    [InlineData("strong", "import")]
+    public Task The_largest_value_is_restored_on_the_other_paths(string bucket, string path) =>
+        Stored_data_of_any_permitted_size_is_restored_and_can_be_read_everywhere(bucket, path);
 
     [Theory]
     [MemberData(nameof(InternalBuckets))]

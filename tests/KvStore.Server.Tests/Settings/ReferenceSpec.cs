@@ -39,17 +39,7 @@ public sealed class ReferenceSpec
     /// <summary>Any value is either accepted or listed among the errors.</summary>
     [Theory]
     [InlineData("\"\"")]
-    [InlineData("\"?\"")]
-    [InlineData("-1")]
-    [InlineData("1e999")]
     [InlineData("99999999999999999999")]
-    [InlineData("99999999999999999999 days")]
-    [InlineData("99999999999999999999.5 GiB")]
-    [InlineData("NaN")]
-    [InlineData("null")]
-    [InlineData("[]")]
-    [InlineData("[[1], { a = 1 }]")]
-    [InlineData("{ a = 1 }")]
     public void No_value_of_any_setting_causes_more_than_a_configuration_error(string value)
     {
         var file = Path.GetTempFileName();
@@ -65,6 +55,21 @@ public sealed class ReferenceSpec
         }
         File.Delete(file);
     }
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("\"?\"")]
+    [InlineData("-1")]
+    [InlineData("1e999")]
+    [InlineData("99999999999999999999 days")]
+    [InlineData("99999999999999999999.5 GiB")]
+    [InlineData("NaN")]
+    [InlineData("null")]
+    [InlineData("[]")]
+    [InlineData("[[1], { a = 1 }]")]
+    [InlineData("{ a = 1 }")]
+    public void Further_values_cause_only_configuration_errors(string value) =>
+        No_value_of_any_setting_causes_more_than_a_configuration_error(value);
 
     [Fact]
     public void The_thread_scheduling_setting_has_two_valid_values()

@@ -80,11 +80,7 @@ public sealed class RequestLimitsSpec
     }
 
     [Theory]
-    [InlineData("a<>b", "sets")]
-    [InlineData("size(a)=pk", "sets")]
-    [InlineData("contains(a,pk)", "sets")]
     [InlineData("a[99999]=pk", "list")]
-    [InlineData("contains(a,b)", "text")]
     public void A_condition_that_repeats_a_costly_comparison_is_stopped(string comparison, string values)
     {
         var members = Enumerable.Range(0, 45_000).Select(i => $"'{i:x}'").ToList();
@@ -99,6 +95,15 @@ public sealed class RequestLimitsSpec
         Assert.Equal(TableError.ExpressionTooCostly, result.Error);
         Assert.Same(item, stored);
     }
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("a<>b", "sets")]
+    [InlineData("size(a)=pk", "sets")]
+    [InlineData("contains(a,pk)", "sets")]
+    [InlineData("contains(a,b)", "text")]
+    public void Costly_comparisons_of_sets_and_strings_are_stopped(string comparison, string values) =>
+        A_condition_that_repeats_a_costly_comparison_is_stopped(comparison, values);
 
     [Fact]
     public void An_update_that_repeats_a_costly_path_or_function_is_stopped()

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
 
@@ -14,7 +13,7 @@ internal sealed class NodeLog
 
     private static readonly AsyncLocal<NodeLog> OfCollection = new();
 
-    private readonly ConcurrentQueue<string> _lines = [];
+    private readonly Queue<string> _lines = [];
     private string? _heading;
 
     /// <summary>The log of the calling test and its fixtures.</summary>
@@ -28,16 +27,22 @@ internal sealed class NodeLog
 
     public void Add(string line)
     {
-        if (Interlocked.Exchange(ref _heading, null) is { } heading) Add(heading);
-        _lines.Enqueue(line);
-        if (_lines.Count > MaxLines) _lines.TryDequeue(out _);
+        lock (_lines)
+        {
+            if (Interlocked.Exchange(ref _heading, null) is { } heading) _lines.Enqueue(heading);
+            _lines.Enqueue(line);
+            while (_lines.Count > MaxLines) _lines.Dequeue();
+        }
     }
 
     /// <summary>Records all that the system logs from now on.</summary>
     public void Follow(ActorSystem system) =>
         system.EventStream.Subscribe(new Subscriber(this, ((ExtendedActorSystem)system).Provider), typeof(LogEvent));
 
-    public override string ToString() => string.Join('\n', _lines);
+    public override string ToString()
+    {
+        lock (_lines) return string.Join('\n', _lines);
+    }
 
     /// <summary>Has no mailbox, so that it also records the last lines of a system that terminates.</summary>
     private sealed class Subscriber(NodeLog log, IActorRefProvider provider) : MinimalActorRef

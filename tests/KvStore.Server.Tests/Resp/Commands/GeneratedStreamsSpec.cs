@@ -19,8 +19,6 @@ public sealed class GeneratedStreamsSpec(RespNode node) : IClassFixture<RespNode
 
     [Theory]
     [InlineData("default", "2", 0)]
-    [InlineData("default", "3", 1000)]
-    [InlineData(RespNode.Strong, "2", 2000)]
     [InlineData(RespNode.Strong, "3", 3000)]
     public async Task Generated_commands_match_redis_server_in_replies_and_state(string bucket, string protocol, int firstSeed)
     {
@@ -48,6 +46,13 @@ public sealed class GeneratedStreamsSpec(RespNode node) : IClassFixture<RespNode
                     + $"  here:         {found}";
         }
     }
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("default", "3", 1000)]
+    [InlineData(RespNode.Strong, "2", 2000)]
+    public Task Each_bucket_also_matches_in_the_other_protocol(string bucket, string protocol, int firstSeed) =>
+        Generated_commands_match_redis_server_in_replies_and_state(bucket, protocol, firstSeed);
 
     [Fact]
     public async Task Key_positions_match_redis_server()

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text;
 using Akka.Actor;
-using Akka.Configuration;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Causality;
@@ -71,11 +70,11 @@ public sealed class ManyKeyCommandsSpec : ActorSpec
 
     private async Task<RespReply> Execute(string command, string[] words, int valueBytes)
     {
-        var config = ConfigurationFactory.ParseString("""
+        var config = TestNodes.ConfigOf("""
             kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
             kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
             """);
-        var settings = NodeSettings.Read(config.WithFallback(ConfigurationFiles.Reference));
+        var settings = NodeSettings.Read(config);
         var ring = RingPlanner.Create(new ClusterId(1, 1), [RingMember.Of(Node, "10.0.0.1:4053")], 64, 1);
         var coordinator = Sys.ActorOf(Props.Create(() => new Coordinator(_counts, valueBytes)));
         var spaces = new KeySpaces(

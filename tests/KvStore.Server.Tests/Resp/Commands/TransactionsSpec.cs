@@ -57,6 +57,7 @@ public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, I
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public void A_part_that_exceeds_a_limit_stops_all_parts()
     {
         var appends = string.Concat(Enumerable.Repeat("SETRANGE {two}big 999999 x; ", 300));

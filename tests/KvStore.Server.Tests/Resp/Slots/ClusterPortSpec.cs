@@ -53,11 +53,12 @@ public sealed class ClusterPortSpec
         {
             _there.Remove(away);
             var map = _directory.View()!.Map;
+            var ranges = map.Ranges().ToList();
             Assert.Equal(
                 Enumerable.Range(0, HashSlot.Count),
-                map.Ranges().SelectMany(range => Enumerable.Range(range.First, range.Last - range.First + 1)));
+                ranges.SelectMany(range => Enumerable.Range(range.First, range.Last - range.First + 1)));
             Assert.All(Keys, key => Assert.Equal(
-                Owners(key).First(_there.ContainsKey), map.Ranges().First(range => range.Last >= SlotOf(key)).Leader));
+                Owners(key).First(_there.ContainsKey), ranges.First(range => range.Last >= SlotOf(key)).Leader));
             Assert.Equal(_ring.Partitions, _there.Keys.SelectMany(map.ShareOf).OrderBy(partition => partition.Value));
         }
     }
