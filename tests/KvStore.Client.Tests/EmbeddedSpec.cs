@@ -11,7 +11,7 @@ public sealed class EmbeddedSpec
     [Fact]
     public async Task Downing_a_member_in_the_application_does_not_change_the_ring()
     {
-        var program = Path.Combine(AppContext.BaseDirectory, "Embedded.dll");
+        var program = ExampleProgram.PathOf("Embedded");
         var ports = Enumerable.Range(0, 3).Select(_ => $"{FreePorts.Next()}").ToList();
         using var process = Process.Start(new ProcessStartInfo("dotnet", [program, .. ports])
         {

@@ -228,7 +228,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     [Fact]
     public async Task The_example_program_prints_the_expected_output()
     {
-        var program = Path.Combine(AppContext.BaseDirectory, "QuickStart.dll");
+        var program = ExampleProgram.PathOf("QuickStart");
         using var process = Process.Start(
             new ProcessStartInfo("dotnet", [program, cluster.ContactPoint(1)]) { RedirectStandardOutput = true })!;
         var output = await process.StandardOutput.ReadToEndAsync();

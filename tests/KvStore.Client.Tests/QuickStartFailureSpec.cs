@@ -12,7 +12,7 @@ public sealed class QuickStartFailureSpec(SmallCluster cluster) : IClassFixture<
         Assert.True((await client.Hash("fruit").SetAsync("kind", "plum")).IsDone);
 
         using var process = Process.Start(
-            new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "QuickStart.dll"), cluster.ContactPoint(1)])
+            new ProcessStartInfo("dotnet", [ExampleProgram.PathOf("QuickStart"), cluster.ContactPoint(1)])
             {
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,

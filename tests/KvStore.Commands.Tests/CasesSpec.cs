@@ -1,7 +1,5 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Commands.Tests.Objects;
-using KvStore.Commands.Tests.Streams;
 
 namespace KvStore.Commands.Tests;
 

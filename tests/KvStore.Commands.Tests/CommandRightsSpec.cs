@@ -1,7 +1,5 @@
 using KvStore.Commands.Accounts;
 using KvStore.Commands.Codecs;
-using KvStore.Commands.Tests.Objects;
-using KvStore.Commands.Tests.Streams;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;

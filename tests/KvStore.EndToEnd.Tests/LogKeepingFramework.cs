@@ -1,4 +1,4 @@
-using System.Reflection;
+using KvStore.TestSupport.InProcess;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
@@ -7,27 +7,7 @@ using Xunit.Sdk;
 namespace KvStore.EndToEnd;
 
 /// <summary>Installs the <see cref="LogKeepingBus"/>, because xunit 2 tells neither a test nor a fixture the result.</summary>
-public sealed class LogKeepingFramework(IMessageSink messageSink) : XunitTestFramework(messageSink)
+public sealed class LogKeepingFramework(IMessageSink messageSink) : NodeLogFramework(messageSink)
 {
-    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
-        new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
-
-    private sealed class Executor(AssemblyName name, ISourceInformationProvider sources, IMessageSink diagnostics)
-        : XunitTestFrameworkExecutor(name, sources, diagnostics)
-    {
-        protected override async void RunTestCases(
-            IEnumerable<IXunitTestCase> testCases, IMessageSink executionMessageSink,
-            ITestFrameworkExecutionOptions executionOptions)
-        {
-            using var runner = new Runner(TestAssembly, testCases, DiagnosticMessageSink, executionMessageSink, executionOptions);
-            await runner.RunAsync();
-        }
-    }
-
-    private sealed class Runner(
-        ITestAssembly assembly, IEnumerable<IXunitTestCase> cases, IMessageSink diagnostics, IMessageSink results,
-        ITestFrameworkExecutionOptions options) : XunitTestAssemblyRunner(assembly, cases, diagnostics, results, options)
-    {
-        protected override IMessageBus CreateMessageBus() => new LogKeepingBus(base.CreateMessageBus());
-    }
+    protected override IMessageBus Observe(IMessageBus results) => new LogKeepingBus(results);
 }

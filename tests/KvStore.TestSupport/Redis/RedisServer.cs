@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using KvStore.TestSupport.InProcess;
 using KvStore.TestSupport.Processes;
 
 namespace KvStore.TestSupport.Redis;
@@ -32,8 +33,7 @@ internal sealed class RedisServer : IDisposable
     /// <summary>Starts Redis 8 without persistence, the reference for the RESP listener.</summary>
     public static async Task<RedisServer> Start(params string[] options)
     {
-        using var reserved = ReservePort();
-        var port = ((IPEndPoint)reserved.LocalEndPoint!).Port;
+        var port = FreePorts.Next();
         var server = await Start(Executable(), port, ["--save", "", "--appendonly", "no", .. options]);
         if (server._process.Log.Contains("Redis version=8.", StringComparison.Ordinal)) return server;
         server.Dispose();
@@ -76,17 +76,6 @@ internal sealed class RedisServer : IDisposable
         AppDomain.CurrentDomain.ProcessExit -= OnExit;
         _process.Dispose();
         Directory.Delete(_folder, recursive: true);
-    }
-
-    /// <summary>
-    /// Keeps a port from other tests until the server listens: Linux does not assign a bound port to another socket. The server
-    /// can still bind it by number, because this socket does not listen and both set SO_REUSEADDR.
-    /// </summary>
-    public static Socket ReservePort()
-    {
-        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return socket;
     }
 
     /// <summary>The server that eng/install-test-tools has installed, or else the one on the PATH.</summary>

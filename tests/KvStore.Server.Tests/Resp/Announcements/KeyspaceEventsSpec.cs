@@ -1,4 +1,3 @@
-using KvStore.Commands.Tests.Objects;
 using KvStore.Server.Tests.Resp.Commands;
 
 namespace KvStore.Server.Tests.Resp.Announcements;
@@ -25,8 +24,6 @@ public sealed class KeyspaceEventsSpec(RespNode node) : IClassFixture<RespNode>
 
     [Theory]
     [InlineData("default", "KEA", 0)]
-    [InlineData(RespNode.Strong, "KEAn", 1000)]
-    [InlineData(RespNode.Together, "Eg$n", 2000)]
     public async Task Commands_have_the_events_that_they_have_in_redis_server(string bucket, string classes, int firstSeed)
     {
         using var server = await RedisServer.Start();
@@ -55,8 +52,16 @@ public sealed class KeyspaceEventsSpec(RespNode node) : IClassFixture<RespNode>
         static bool IsSetBit(string announced) => announced.Contains("setbit", StringComparison.Ordinal);
     }
 
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RespNode.Strong, "KEAn", 1000)]
+    [InlineData(RespNode.Together, "Eg$n", 2000)]
+    public Task Other_buckets_have_the_same_events(string bucket, string classes, int firstSeed) =>
+        Commands_have_the_events_that_they_have_in_redis_server(bucket, classes, firstSeed);
+
     /// <summary>The times to live must outlast a pause of the test, so both kinds of bucket share one wait.</summary>
     [Fact]
+    [Trait("Run", "Release")]
     public void An_expiry_is_published_once_even_if_the_key_was_written_before_anybody_subscribed()
     {
         using RawRedis usual = new(node.Port.Port), strong = new(node.Port.Port);

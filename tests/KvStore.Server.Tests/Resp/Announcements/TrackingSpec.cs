@@ -71,6 +71,7 @@ public sealed class TrackingSpec(RespNode node) : IClassFixture<RespNode>
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Redirection_expiry_and_flush_work_as_in_redis_server()
     {
         using var server = await RedisServer.Start();

@@ -1,5 +1,4 @@
 using System.Globalization;
-using KvStore.Commands.Tests.Streams;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

@@ -1,5 +1,3 @@
-using KvStore.Commands.Tests.Objects;
-
 namespace KvStore.Server.Tests.Resp.Commands;
 
 /// <summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text;
 using KvStore.Commands;
 using KvStore.Core.Buckets;
@@ -154,9 +153,8 @@ public sealed class ClusterPortSpec
     [Fact]
     public async Task CLUSTER_INFO_has_the_fields_of_Redis()
     {
-        using var bus = RedisServer.ReservePort();
         using var server = await RedisServer.Start(
-            "--cluster-enabled", "yes", "--cluster-port", $"{((IPEndPoint)bus.LocalEndPoint!).Port}");
+            "--cluster-enabled", "yes", "--cluster-port", $"{FreePorts.Next()}");
         using var redis = new RawRedis(server.Port);
         var ours = Assert.IsType<RespReply.Verbatim>(ClusterCommand.Execute(_directory, ["INFO"u8.ToArray()]));
         // Redis 8.4 added the fields of its slot migration.

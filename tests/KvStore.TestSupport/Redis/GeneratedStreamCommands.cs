@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Tests.Streams;
+namespace KvStore.TestSupport.Redis;
 
 /// <summary>
 /// Generates valid and invalid commands on streams, limited to those whose effect in redis-server is deterministic.

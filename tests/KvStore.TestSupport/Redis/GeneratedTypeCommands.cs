@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Tests.Objects;
+namespace KvStore.TestSupport.Redis;
 
 /// <summary>
 /// Generates valid and invalid commands on keys of every type, limited to those whose effect in redis-server is deterministic.
