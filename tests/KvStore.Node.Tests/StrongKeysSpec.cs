@@ -135,7 +135,12 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
     public async Task While_the_disk_is_behind_a_strong_write_is_reported_as_not_done()
     {
         await Start();
-        _node.Disk.IsBehind = true;
+        // The storage actor clears the flag if it was just submitting a batch. It starts no other while the flag is set.
+        while (!_node.Disk.IsBehind)
+        {
+            _node.Disk.IsBehind = true;
+            await Sys.ActorSelection("/user/kv/storage").ResolveOne(HangGuard.Timeout);
+        }
         _node.Coordinator.Tell(
             new ClientProtocol.DoRegister(Next(), Lock, new RegisterCommand.Put(Bytes("anna")), TimeSpan.FromSeconds(1)),
             TestActor);

@@ -69,8 +69,9 @@ public sealed class BadCertificatesSpec : IDisposable
     {
         for (var i = 0; i < 3; i++)
         {
-            await Assert.ThrowsAsync<Akka.Actor.AskTimeoutException>(() => bad.Asks(here, TimeSpan.FromMilliseconds(300)));
-            await Assert.ThrowsAsync<Akka.Actor.AskTimeoutException>(() => here.Asks(bad, TimeSpan.FromMilliseconds(300)));
+            await Task.WhenAll(
+                Assert.ThrowsAsync<Akka.Actor.AskTimeoutException>(() => bad.Asks(here, TimeSpan.FromMilliseconds(300))),
+                Assert.ThrowsAsync<Akka.Actor.AskTimeoutException>(() => here.Asks(bad, TimeSpan.FromMilliseconds(300))));
             await here.Reaches(friend);
             await friend.Reaches(here);
         }

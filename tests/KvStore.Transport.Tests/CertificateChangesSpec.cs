@@ -17,8 +17,8 @@ public sealed class CertificateChangesSpec : IDisposable
     [Fact]
     public async Task A_revoked_node_loses_its_connections_and_returns_with_a_renewed_certificate()
     {
-        await using var here = new TestSystem(settings: _old.Settings("here"));
-        await using var there = new TestSystem(settings: _old.Settings("there"));
+        await using var here = Start("here");
+        await using var there = Start("there");
         var (connection, peer) = await Connect(here, there);
         await Tls(there).Trusted.OnRevocations(certificate => certificate.SerialNumber == peer.Certificate!.SerialNumber);
         await connection.Read(_ => { }).WaitAsync(TestSystem.Timeout);
@@ -33,8 +33,8 @@ public sealed class CertificateChangesSpec : IDisposable
     [Fact]
     public async Task A_renewed_certificate_replaces_the_old_one_on_open_connections()
     {
-        await using var here = new TestSystem(settings: _old.Settings("here"));
-        await using var there = new TestSystem(settings: _old.Settings("there"));
+        await using var here = Start("here");
+        await using var there = Start("there");
         var (connection, before) = await Connect(here, there);
         _old.Settings("here");
         Tls(here).Watch.Check();
@@ -48,9 +48,9 @@ public sealed class CertificateChangesSpec : IDisposable
     [Fact]
     public async Task A_connection_ends_when_its_authority_is_no_longer_trusted()
     {
-        await using var here = new TestSystem(settings: _old.Settings("here"));
+        await using var here = Start("here");
         var file = _old.FileOf("there");
-        await using var there = new TestSystem(settings: _old.Settings("there"));
+        await using var there = Start("there");
         var (connection, _) = await Connect(here, there);
         _new.Settings("there");
         File.Copy(_new.FileOf("there"), file, overwrite: true);
@@ -62,8 +62,8 @@ public sealed class CertificateChangesSpec : IDisposable
     [Fact]
     public async Task A_damaged_file_or_one_that_does_not_trust_itself_is_reported_and_changes_nothing()
     {
-        await using var here = new TestSystem(settings: _old.Settings("here"));
-        await using var there = new TestSystem(settings: _old.Settings("there"));
+        await using var here = Start("here");
+        await using var there = Start("there");
         await File.WriteAllTextAsync(_old.FileOf("there"), "half a file");
         await ReportsAfterTwoChecks("cannot be read as a PKCS #12 file");
         _old.Settings("there", trusts: _new);
@@ -77,6 +77,9 @@ public sealed class CertificateChangesSpec : IDisposable
             Assert.Equal(PeerKind.Node, (await Connect(here, there)).Peer.Kind);
         }
     }
+
+    /// <summary>These tests leave connections unread, so a shutdown would wait for all of its flush timeout.</summary>
+    private TestSystem Start(string name) => new(settings: $"{_old.Settings(name)}\nakka.remote.flush-wait-on-shutdown = 50ms");
 
     private static SocketTransport Transport(TestSystem system) => SocketTransport.Of(system.System)!;
 

@@ -64,6 +64,7 @@ public sealed class RoundTripProperties
     [InlineData('"')]
     [InlineData('\u0001')]
     [InlineData('\u007f')]
+    [Trait("Run", "Release")]
     public void The_largest_value_survives_a_round_trip(char escaped)
     {
         var row = Of("k", new string(escaped, 8 << 20));

@@ -2,8 +2,6 @@ using System.Net;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Node;
-using Microsoft.AspNetCore.Builder;
 
 namespace KvStore.Server.Tests.Resp;
 
@@ -25,12 +23,5 @@ public sealed class RespNode : NodeFixture
             {
                 Placement = KeyPlacement.Together,
             });
-    }
-
-    /// <summary>Opens the listeners of a cluster's node, and returns its Redis port.</summary>
-    internal static async Task<(WebApplication App, IPEndPoint Port)> Listen(KvNode node)
-    {
-        var app = await TestListeners.Open(node);
-        return (app, new IPEndPoint(IPAddress.Loopback, TestListeners.PortOf(app, 0)));
     }
 }
