@@ -76,7 +76,10 @@ internal sealed class KeyValueGateway(
 
     /// <summary>Returns the context for a command that runs now.</summary>
     public CommandContext CurrentContext() => new(
-        Now, (ulong)Runtime.Random.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes, Runtime.CoarseClock);
+        Now, (ulong)Runtime.Random.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes, Runtime.CoarseClock)
+    {
+        ProcessorTime = ThreadClock.IsSupported ? ThreadClock.Read : null,
+    };
 
     public ClientProtocol.Get Get(BucketKey key) =>
         new(NextRequest(), key, settings.Timeouts.Request) { KnowsObjects = true, KnowsStreams = true };

@@ -1,7 +1,9 @@
 using Akka.Actor;
+using KvStore.Commands;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Listeners;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -64,18 +66,29 @@ public sealed class KeyValueGatewaySpec : ActorSpec
         ExpectNoMsg(0);
     }
 
+    [Fact]
+    public void A_script_that_runs_in_the_listener_is_not_stopped_by_a_pause_of_the_machine()
+    {
+        var readings = 0;
+        var gateway = Gateway(ListenerRuntime.Machine with { CoarseClock = () => TimeSpan.FromMinutes(readings++) });
+        var script = new Invocation("EVAL", ["for i = 1, 1e4 do end return 1"u8.ToArray(), "0"u8.ToArray()]);
+        Assert.True(CommandTable.TryParse(script, out var command, out _));
+        Assert.IsType<Reply.Integer>(new KeyValues().Run(command, script, gateway.CurrentContext()));
+        Assert.IsType<Reply.Error>(new KeyValues().Run(command, script, gateway.CurrentContext() with { ProcessorTime = null }));
+    }
+
     private void Respond(ClientProtocol.Put put, RequestResult result, PutReason reason, Refusal refusal)
     {
         Assert.Equal(put.Request, ExpectMsg<ClientProtocol.Put>(Patience).Request);
         LastSender.Tell(new ClientProtocol.PutDone(put.Request, result, reason, refusal, default, Dot: null));
     }
 
-    private KeyValueGateway Gateway()
+    private KeyValueGateway Gateway(ListenerRuntime? runtime = null)
     {
         var config = TestNodes.ConfigOf("""
             kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
             kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
             """);
-        return new KeyValueGateway(TestActor, NodeSettings.Read(config));
+        return new KeyValueGateway(TestActor, NodeSettings.Read(config), runtime: runtime);
     }
 }
