@@ -13,7 +13,7 @@ namespace KvStore.Simulator.Tests;
 /// <summary>Tests nodes of two releases in one cluster, where the later release supports a higher cluster version.</summary>
 public sealed class MixedVersionSpec
 {
-    private const int Earlier = ClusterVersion.Lowest, Later = ClusterVersion.Highest;
+    private const int Earlier = ClusterVersion.Highest - 1, Later = ClusterVersion.Highest;
     private static readonly BucketKey Key = new(BucketName.Default, Core.Identity.Key.Of("k"));
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
@@ -21,24 +21,25 @@ public sealed class MixedVersionSpec
     private ulong _requests;
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public void Mixed_releases_work_together_and_the_cluster_version_rises_once_the_last_node_supports_it(int seed)
+    [InlineData(1, ClusterVersion.Lowest)]
+    [InlineData(2, ClusterVersion.Lowest)]
+    [InlineData(3, ClusterVersion.Lowest)]
+    [InlineData(1, Earlier)]
+    public void Mixed_releases_work_together_and_the_cluster_version_rises_once_the_last_node_supports_it(int seed, int earlier)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3);
         world.Run(async () =>
         {
-            await Found(cluster, Earlier);
+            await Found(cluster, earlier);
             for (var node = 0; node < 2; node++) await Restart(cluster, node, Later);
             await world.Delay(TimeSpan.FromSeconds(30));
-            Assert.All(Enumerable.Range(0, 3), node => Assert.Equal(Earlier, cluster.Ring(node)!.Level));
+            Assert.All(Enumerable.Range(0, 3), node => Assert.Equal(earlier, cluster.Ring(node)!.Level));
             for (var node = 0; node < 3; node++) await Write(cluster, node);
 
             await cluster.Stop(2);
             await world.Delay(TimeSpan.FromSeconds(30));
-            Assert.Equal(Earlier, cluster.Ring(0)!.Level);
+            Assert.Equal(earlier, cluster.Ring(0)!.Level);
             cluster.Install(2, Later);
             await cluster.Start(2);
             await Risen(world, cluster);
@@ -90,7 +91,7 @@ public sealed class MixedVersionSpec
         var cluster = new SimulatedCluster(world, nodes: 3, settings: "kv-store.timeouts.gossip-interval = 5s");
         world.Run(async () =>
         {
-            await Found(cluster, Earlier);
+            await Found(cluster, ClusterVersion.Lowest);
             cluster.Set(2, held);
             for (var node = 2; node >= 0; node--) await Restart(cluster, node, Later);
             await world.Delay(TimeSpan.FromSeconds(15));
@@ -103,11 +104,11 @@ public sealed class MixedVersionSpec
             cluster.Set(2, "");
             await cluster.Start(2);
             await world.Delay(TimeSpan.FromSeconds(15));
-            Assert.Equal(Earlier, cluster.Ring(0)!.Level);
+            Assert.Equal(ClusterVersion.Lowest, cluster.Ring(0)!.Level);
             cluster.Set(1, held);
             await cluster.Start(1);
             await world.Delay(TimeSpan.FromSeconds(15));
-            Assert.Equal(Earlier, cluster.Ring(0)!.Level);
+            Assert.Equal(ClusterVersion.Lowest, cluster.Ring(0)!.Level);
 
             await cluster.Stop(1);
             cluster.Set(1, "");

@@ -1,25 +1,48 @@
 using System.Formats.Tar;
+using System.Globalization;
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
 
 namespace KvStore.Releases;
 
 /// <summary>The files of a cluster of an earlier release, and that release's replies. README.md describes them.</summary>
-/// <param name="Release">The number of the release.</param>
-/// <param name="Commit">Its commit, which names its folder.</param>
+/// <param name="Release">The number of the release, and what distinguishes a second cluster of it.</param>
+/// <param name="Folder">The folder of the files.</param>
 /// <param name="Nodes">The number of nodes.</param>
-internal sealed record StoredCluster(string Release, string Commit, int Nodes)
+internal sealed record StoredCluster(string Release, string Folder, int Nodes)
 {
     /// <summary>The stored rings have the default ports plus this offset.</summary>
     public const int PortOffset = 19_980;
 
-    public static IReadOnlyList<StoredCluster> All { get; } = [new("0.1.0", "4116f70", 5), new("0.2.0", "534fd6f", 3)];
+    /// <summary>The kv-store.cluster.secret of <see cref="Third"/>. The other clusters have none.</summary>
+    public const string Secret = "secret-of-the-stored-cluster";
+
+    public static StoredCluster Third { get; } = new("0.3.0", "60b50ff4/Data", 3);
+
+    public static StoredCluster Migrating { get; } = new("0.3.0, migrating", "60b50ff4/Data/migration", 3);
+
+    public static IReadOnlyList<StoredCluster> All { get; } =
+        [new("0.1.0", "4116f70/Data", 5), new("0.2.0", "534fd6f/Data", 3), Third, Migrating];
+
+    /// <summary>The settings that are not in the nodes' files, as environment variables.</summary>
+    public string[] Variables => this == Third ? [$"KV_STORE__CLUSTER__SECRET={Secret}"] : [];
 
     /// <summary>The Redis commands of each connection, one per line, and the release's replies.</summary>
-    public IEnumerable<(string Command, string Answer)> Answers =>
-        from block in $"\n{Read("answers").TrimEnd('\n')}".Split("\n> ").Skip(1)
-        let lines = block.Split('\n', 2)
-        select (lines[0].Replace(" ; ", "\n", StringComparison.Ordinal), lines[1]);
+    public IEnumerable<(string Command, string Answer)> Answers => ReadAnswers("answers");
+
+    /// <summary>DynamoDB operations, each with a space and its request, and the release's replies.</summary>
+    public IEnumerable<(string Command, string Answer)> TableAnswers => ReadAnswers("table-answers");
+
+    /// <summary>The access key of the account root, as ID:SECRET.</summary>
+    public string AccessKey => Read("access-key").TrimEnd();
+
+    public DateTimeOffset StoppedAt => DateTimeOffset.Parse(Read("stopped-at"), CultureInfo.InvariantCulture);
+
+    /// <summary>The numbers of acknowledged transactions on each pair of keys, and on each pair of items.</summary>
+    public IEnumerable<(int Pair, int OfKeys, int OfItems)> Transfers =>
+        from line in Read("transfers").TrimEnd().Split('\n')
+        let numbers = Array.ConvertAll(line.Split(' '), number => int.Parse(number, CultureInfo.InvariantCulture))
+        select (numbers[0], numbers[1], numbers[2]);
 
     public static StoredCluster Of(string release) => All.Single(cluster => cluster.Release == release);
 
@@ -37,8 +60,13 @@ internal sealed record StoredCluster(string Release, string Commit, int Nodes)
         TarFile.ExtractToDirectory(archive, Directory.CreateDirectory(directory).FullName, overwriteFiles: true);
     }
 
+    private IEnumerable<(string Command, string Answer)> ReadAnswers(string file) =>
+        from block in $"\n{Read(file).TrimEnd('\n')}".Split("\n> ").Skip(1)
+        let lines = block.Split('\n', 2)
+        select (lines[0].Replace(" ; ", "\n", StringComparison.Ordinal), lines[1]);
+
     private string Read(string file) => File.ReadAllText(PathOf(file));
 
     private string PathOf(string file, [CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, Commit, "Data", file);
+        Path.Combine(Path.GetDirectoryName(here)!, Folder, file);
 }

@@ -1,0 +1,86 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Objects;
+using KvStore.Core.Rows;
+using KvStore.Core.Transactions;
+using KvStore.Data;
+using KvStore.Storage;
+
+namespace KvStore.Compatibility;
+
+/// <summary>Names the kinds of records in a node's engine, by the layouts in docs/formats at cluster version 4.</summary>
+internal static class StoredKinds
+{
+    /// <summary>Returns one name for each record of a known kind.</summary>
+    public static List<string> In(LsmStore store)
+    {
+        var kinds = new List<string?>();
+        using var records = store.NewIterator(new IterateOptions());
+        for (records.SeekToFirst(); records.Valid; records.Next())
+        {
+            var (key, value) = (records.Key.ToArray(), records.Value.ToArray());
+            if (!DataKeys.TryReadState(key, out _, out var name)) kinds.Add(OfRecord(key, value));
+            else if (TransactionKeys.IsReservation(name))
+                kinds.AddRange(Reservation.In(StateOf(value)).Select(reservation => OfReservation(store, reservation)));
+            else kinds.AddRange(StateOf(value).Siblings.ToArray().Select(OfSibling));
+        }
+        return [.. kinds.OfType<string>()];
+    }
+
+    private static SiblingSet StateOf(byte[] value)
+    {
+        Assert.True(SiblingSetCodec.TryRead(value, out var state));
+        return state;
+    }
+
+    private static string OfSibling(Sibling sibling) =>
+        sibling.IsTombstone ? "tombstone" : sibling.IsTotal ? "counter" : sibling.Type.Name();
+
+    private static string OfReservation(LsmStore store, Reservation reservation)
+    {
+        var decision = TransactionKeys.DecisionOf(reservation.Transaction);
+        using var records = store.NewIterator(new IterateOptions());
+        for (records.SeekToFirst(); records.Valid; records.Next())
+        {
+            if (DataKeys.TryReadState(records.Key, out _, out var name) && name == decision)
+                return StateOf(records.Value.ToArray()).Siblings[0].Value.Span is [(byte)StepOutcome.Committed, ..]
+                    ? "committed reservation"
+                    : "ended reservation";
+        }
+        return "undecided reservation";
+    }
+
+    private static string? OfRecord(byte[] key, byte[] value) => key switch
+    {
+        [0x00, 0x10, ..] => "hint",
+        [0x01, _, _, 0x11, ..] => "register",
+        [0x01, _, _, 0x12, ..] => "page",
+        [0x01, _, _, DataKeys.RowArea, 0x01, ..] when value is [3, 6, ..] => "undelivered commit",
+        [0x01, _, _, DataKeys.RowArea, .. var row] when row[0] == RowKeys.BucketSpace =>
+            OfRow(row[BucketRows.OwnerOf(row).Rows.Begin.Length..], value),
+        _ => null,
+    };
+
+    private static string? OfRow(byte[] area, byte[] value) => area switch
+    {
+        [0x01] when value.Length == 0 => "migrated partition",
+        [0x02, ..] => "strong key",
+        [0x03, ..] => "strong page",
+        [0x05, 0, var length, .. var rest] => OfJournalRow(rest.AsSpan(0, length), rest.AsSpan(length)),
+        [0x07, 0x05, .. var table] => table[sizeof(ulong)..] switch
+        {
+            [0x03, 0, 0, 0, 0, ..] => "item",
+            [0x03, ..] => "index entry",
+            [0x04, ..] => "intent",
+            _ => null,
+        },
+        [0x07, 0x0B, .., not 0] => "stream record",
+        _ => null,
+    };
+
+    private static string? OfJournalRow(ReadOnlySpan<byte> partitionKey, ReadOnlySpan<byte> sortKey)
+    {
+        if (partitionKey.StartsWith("tag/"u8)) return "tag";
+        if (!partitionKey.StartsWith("slice/"u8)) return null;
+        return sortKey.StartsWith("e"u8) ? "event" : sortKey.StartsWith("s"u8) ? "snapshot" : null;
+    }
+}

@@ -1,0 +1,105 @@
+using System.Globalization;
+using System.Text;
+using Akka.Actor;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node;
+using KvStore.Releases;
+using KvStore.Simulator.Tables;
+using KvStore.Simulator.Worlds;
+using KvStore.Tables.Streams;
+using KvStore.Wire;
+
+namespace KvStore.Simulator.Tests;
+
+/// <summary>
+/// Current nodes finish the work that release 0.3.0 left when it was killed (tests/Releases). Stream records and the decisions of
+/// transactions expire, so only a simulated clock can test them.
+/// </summary>
+public sealed class StoredClusterSpec
+{
+    private ulong _requests;
+
+    [Fact]
+    public void Open_transactions_end_atomically_and_indexes_and_streams_match_their_tables() =>
+        Run(StoredCluster.Third, async node =>
+        {
+            var service = node.OpenTables(waitsForIndexes: true);
+            var (transfers, things) = (new TableRequests(service, "transfers"), new TableRequests(service));
+            foreach (var (pair, ofKeys, ofItems) in StoredCluster.Third.Transfers)
+            {
+                var (a, b) = ($"a:{pair}", $"b:{pair}");
+                AssertAtomic(ofKeys, [await Number(a), await Number(b)]);
+                // This read fails if an item is still locked.
+                AssertAtomic(ofItems, await transfers.Numbers(TableRequests.Key(a), TableRequests.Key(b)));
+            }
+
+            await things.Update(TableRequests.Key("anna"), "SET g = :v, l = :v", "':v':{'S':'upgraded'}");
+            var items = await things.Scan();
+            Assert.Equal(8, items.Count);
+            foreach (var index in new[] { TableRequests.Local, TableRequests.Global })
+                Assert.Equal(TableRequests.EntriesOf(index, items), TableRequests.Sorted(await things.Scan(index)));
+            await AssertStreamRebuilds(things);
+            await AssertStreamRebuilds(transfers);
+
+            async Task<long> Number(string key) => long.Parse((await Get(node, "transfers", key))!, CultureInfo.InvariantCulture);
+        });
+
+    [Fact]
+    public void An_interrupted_migration_ends_with_the_latest_value_of_every_key() => Run(StoredCluster.Migrating, async node =>
+    {
+        Assert.False(node.Ring.IsMigrating);
+        for (var key = 1; key <= 500; key++) Assert.Equal($"value:{key}", await Get(node, "locks", $"key:{key}"));
+        Assert.Equal("new", await Get(node, "locks", "replaced"));
+        Assert.Equal("101", await Get(node, "locks", "counter"));
+        Assert.Null(await Get(node, "locks", "deleted"));
+        Assert.Null(await Get(node, "locks", "gone"));
+    });
+
+    /// <summary>Runs a test at the last node, once recovery is due to have ended.</summary>
+    private static void Run(StoredCluster stored, Func<KvNode, Task> test)
+    {
+        using var world = new World(SimulationOptions.Draw(1, "stored"));
+        world.Run(async () =>
+        {
+            var nodes = await StoredNodes.Start(world, stored);
+            await world.Delay(TimeSpan.FromSeconds(70));
+            Assert.All(nodes, node => Assert.Equal(ClusterVersion.Highest, node.Ring.Level));
+            await test(nodes[^1]);
+        });
+    }
+
+    /// <summary>A pair's client had at most one transaction in flight.</summary>
+    private static void AssertAtomic(long acknowledged, long[] pair)
+    {
+        Assert.Equal(pair[0], pair[1]);
+        Assert.InRange(pair[0], acknowledged, acknowledged + 1);
+    }
+
+    private static async Task AssertStreamRebuilds(TableRequests table)
+    {
+        var stream = StreamId.Of((await table.Find())!);
+        var mirror = new StreamMirror(stream);
+        foreach (var (shard, _) in stream.Shards.Index())
+        {
+            for (var hasMore = true; hasMore;)
+                hasMore = mirror.Apply(shard, await mirror.Read(table.Service, shard, limit: 1000));
+        }
+        Assert.Empty(mirror.Violations);
+        Assert.Equal(TableRequests.Sorted(await table.Scan()), TableRequests.Sorted(mirror.Items));
+    }
+
+    private async Task<string?> Get(KvNode node, string bucket, string key)
+    {
+        var request = new ClientProtocol.RunCommand(
+            new RequestId(9, ++_requests), new BucketKey(BucketName.Create(bucket), Key.Of(key)),
+            InvocationCodec.Encode(new Invocation("GET", [Encoding.UTF8.GetBytes(key)])), TimeSpan.FromSeconds(5));
+        var done = await node.Coordinator.Ask<ClientProtocol.CommandDone>(request, Timeout.InfiniteTimeSpan);
+        Assert.Equal(RequestResult.Done, done.Result);
+        Assert.True(ReplyCodec.TryRead(done.Answer, out var reply));
+        return reply is Reply.Nothing ? null : Encoding.UTF8.GetString(Assert.IsType<Reply.Bytes>(reply).Value.Span);
+    }
+}

@@ -1,0 +1,90 @@
+using Akka.Actor;
+using Akka.Configuration;
+using KvStore.Core.Identity;
+using KvStore.Node;
+using KvStore.Node.Links;
+using KvStore.Node.Settings;
+using KvStore.Releases;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Worlds;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Simulator.Tests;
+
+/// <summary>Starts simulated nodes with the settings and the data of an earlier release's nodes.</summary>
+internal static class StoredNodes
+{
+    private const int Port = 4053;
+
+    /// <summary>The clocks continue a minute after the cluster stopped, so its data never ages.</summary>
+    public static async Task<KvNode[]> Start(World world, StoredCluster stored)
+    {
+        var directory = Directory.CreateTempSubdirectory("kv-stored-").FullName;
+        try
+        {
+            stored.UnpackTo(directory);
+            var machines = Enumerable.Range(1, stored.Nodes).Select(node => world.AddMachine($"n{node}")).ToList();
+            foreach (var machine in machines) machine.ClockOffset += stored.StoppedAt.AddMinutes(1) - World.Epoch;
+            return await Task.WhenAll(
+                machines.Select(machine => Start(world, machine.Process, Path.Combine(directory, $"{machine.Index + 1}"))));
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+    }
+
+    private static Task<KvNode> Start(World world, SimulatedProcess process, string folder)
+    {
+        var files = new MemoryFileSystem();
+        files.CreateDirectory("/data");
+        foreach (var file in Directory.GetFiles(Path.Combine(folder, "data")).Order(StringComparer.Ordinal))
+            files.Put($"/data/{Path.GetFileName(file)}", File.ReadAllBytes(file));
+        var config = ConfigurationFactory.ParseString($$"""
+            {{File.ReadAllText(Path.Combine(folder, "node.conf"))}}
+            kv-store.cluster { partitions = 64, secret = "{{StoredCluster.Secret}}" }
+            kv-store.storage { directory = "/data", memtable-bytes = 1 MiB, cache-bytes = 1 MiB, reserve-bytes = 0 b }
+            """).WithFallback(ConfigurationFiles.Reference).WithFallback(ConfigurationFactory.Default());
+        return KvNode.Start(process.Start("kv", config), NodeSettings.Read(config), new NodeStartup(NodeId.None)
+        {
+            StartTimeout = Timeout.InfiniteTimeSpan,
+            FileSystem = files,
+            Scheduler = () => new SimulatedEngineScheduler(process),
+            Network = _ => new Loopback(world, process.Machine, world.Network.RouteOf(process, Port)),
+        });
+    }
+
+    /// <summary>The stored ring tells nodes apart by their ports, and the simulated network by their hosts.</summary>
+    private sealed class Loopback(World world, SimulatedMachine machine, IPeerNetwork network) : IPeerNetwork
+    {
+        private const int FirstPort = Port + StoredCluster.PortOffset;
+
+        public Address Self => network.Self.WithHost("127.0.0.1").WithPort(FirstPort + machine.Index);
+
+        public void Introduce(ClusterId cluster, NodeId node, bool restrictsNonMembers) =>
+            network.Introduce(cluster, node, restrictsNonMembers);
+
+        public void Admit(Address address) => network.Admit(Simulated(address));
+
+        public IActorRef At(Address address, string path) => network.At(Simulated(address), path);
+
+        public bool IsConnected(Address address) => network.IsConnected(Simulated(address));
+
+        public void Disconnect(Address address) => network.Disconnect(Simulated(address));
+
+        public Task DisconnectIfSilent(Address address) => network.DisconnectIfSilent(Simulated(address));
+
+        public void OpenConnection(Address address, string name, IActorRef link) =>
+            network.OpenConnection(Simulated(address), name, link);
+
+        public void Answer(string name, IActorRef link) => network.Answer(name, link);
+
+        public void Leave(string name) => network.Leave(name);
+
+        public void TellAfterOthers(IActorRef link, object message) => network.TellAfterOthers(link, message);
+
+        private Address Simulated(Address address) => address.Port is int port and >= FirstPort
+            ? address.WithHost(world.Machines[port - FirstPort].Host).WithPort(Port)
+            : address;
+    }
+}

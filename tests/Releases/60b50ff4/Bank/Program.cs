@@ -1,0 +1,72 @@
+// One node of a bank. README.md shows how to run three.
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Hosting;
+using Akka.Persistence.Query;
+using Akka.Remote.Hosting;
+using Akka.Streams.Dsl;
+using Bank;
+using KvStore.Client;
+using KvStore.Hosting;
+using KvStore.Persistence;
+using KvStore.Persistence.Query;
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
+
+// The defaults put three nodes on one machine. Configuration overrides them, for example --KvStore:DataDirectory=/var/bank.
+var node = builder.Configuration.GetValue("node", 1);
+var remoting = new RemoteOptions { HostName = "127.0.0.1", Port = 4052 + node };
+var store = new KvStoreOptions { DataDirectory = $"bank-data/{node}", HttpPort = 8079 + node, ConsolePort = 9109 + node };
+var seeds = builder.Configuration.GetValue("seeds", "127.0.0.1:4053,127.0.0.1:4054,127.0.0.1:4055").Split(',');
+builder.Configuration.Bind("Remoting", remoting);
+builder.Configuration.Bind("KvStore", store);
+builder.Configuration["urls"] ??= $"http://127.0.0.1:{5000 + node}";
+
+var lease = new KvStoreLeaseOptions();
+builder.Services.AddKvStoreClient();
+builder.Services.AddAkka("bank", akka =>
+{
+    akka.WithRemoting(remoting)
+        .WithClustering(new ClusterOptions { SeedNodes = [.. seeds.Select(seed => $"akka.tcp://bank@{seed}")] })
+        .WithKvStore(store);
+
+    // A backup is restored into a store that the application has not used yet.
+    if (builder.Configuration.GetValue<bool>("store-only")) return;
+
+    akka.WithKvStorePersistence()
+        .WithKvStoreLease(lease)
+        .WithKvStoreShardRegion<Account>(
+            "account", (_, _, _) => id => Props.Create(() => new Account(id)),
+            KvSharding.Extractor(message => (message as IAccountCommand)?.Account, Account.PersistenceIdOf))
+        .WithSingleton<TotalsProjection>(
+            "totals", (_, _, services) => services.Props<TotalsProjection>(),
+            new ClusterSingletonOptions { LeaseImplementation = lease }, createProxyToo: false);
+});
+
+var app = builder.Build();
+app.MapHealthChecks("/health");
+app.MapPut("/accounts/{account}/deposits/{id}", (string account, string id, long amount, IRequiredActor<Account> accounts) =>
+    amount > 0
+        ? Ask(accounts, new Deposit(account, id, amount))
+        : Task.FromResult(Results.BadRequest("The amount must be positive.")));
+app.MapGet("/accounts/{account}", (string account, IRequiredActor<Account> accounts) => Ask(accounts, new GetBalance(account)));
+app.MapGet("/accounts/{account}/deposits", (string account, ActorSystem system) => PersistenceQuery.Get(system)
+    .ReadJournalFor<KvReadJournal>(KvReadJournal.Identifier)
+    .CurrentEventsByPersistenceId(Account.PersistenceIdOf(account), 0, long.MaxValue)
+    .Select(envelope => (Deposited)envelope.Event)
+    .RunWith(Sink.Seq<Deposited>(), system));
+app.MapGet("/totals", (IKvClient client) => TotalsProjection.Read(client));
+await app.RunAsync();
+
+static async Task<IResult> Ask(IRequiredActor<Account> accounts, IAccountCommand command)
+{
+    try
+    {
+        return Results.Ok(await (await accounts.GetAsync()).Ask<Balance>(command, TimeSpan.FromSeconds(5)));
+    }
+    catch (AskTimeoutException)
+    {
+        return Results.Problem("The account did not answer. Send the same request again.", statusCode: 503);
+    }
+}
