@@ -1,14 +1,13 @@
-using System.Text.RegularExpressions;
+using static KvStore.EndToEnd.EarlierProgram;
 
 namespace KvStore.EndToEnd;
 
 /// <summary>
 /// Checks that programs written for an earlier release (tests/Releases) behave the same when built against the current sources.
 /// </summary>
-public sealed partial class EarlierProgramsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
+[Trait("Run", "Release")]
+public sealed class EarlierProgramsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
-    private const string First = "4116f70", Second = "534fd6f";
-
     [Fact]
     public async Task Client_programs_of_the_first_release_still_work_and_handle_objects()
     {
@@ -20,8 +19,29 @@ public sealed partial class EarlierProgramsSpec(ThreeNodes nodes) : SharedCluste
     [Fact]
     public Task An_earlier_client_with_objects_still_works() => PrintsWhatItDid(Second, "Objects", Cluster.Contact(1));
 
+    [Fact]
+    public Task The_quick_start_of_the_third_release_still_works() => PrintsWhatItDid(Third, "QuickStart", Cluster.Contact(1));
+
+    [Fact]
+    public async Task An_earlier_application_with_hosting_sharding_and_a_projection_still_works()
+    {
+        var url = $"http://127.0.0.1:{Cluster.RespPort(4)}";
+        using var bank = new EarlierProgram(Third, "Bank").Start(
+            Cluster.Folder, $"--urls={url}", $"--seeds={Cluster.Contact(4)}", $"--Remoting:Port={Cluster.RemotingPort(4)}",
+            "--KvStore:InitialNodes=1", $"--KvStore:DataDirectory={Cluster.Folder}/bank",
+            $"--KvStore:HttpPort={Cluster.HttpPort(4)}", $"--KvStore:ConsolePort={Cluster.ConsolePort(4)}");
+
+        // The requests and replies of that release's README. Its deposits can be repeated safely.
+        await Replies("PUT", "accounts/anna/deposits/d1?amount=50", """{"amount":50,"deposits":1}""");
+        await Replies("GET", "accounts/anna/deposits", """[{"id":"d1","amount":50}]""");
+        await Replies("GET", "totals", """{"offset":1,"deposits":1,"amount":50}""");
+
+        Task Replies(string method, string path, string reply) => bank.Until(
+            async () => (await Programs.Run("curl", ["-s", "-X", method, $"{url}/{path}"])).Output == reply,
+            $"{method} {path} returns {reply}");
+    }
+
     [Theory]
-    [Trait("Run", "Release")]
     [InlineData(First)]
     [InlineData(Second)]
     public Task An_earlier_program_with_an_embedded_store_still_works(string release) =>
@@ -40,7 +60,7 @@ public sealed partial class EarlierProgramsSpec(ThreeNodes nodes) : SharedCluste
     public async Task An_earlier_program_with_its_own_console_commands_still_works()
     {
         var port = Cluster.ConsolePort(4);
-        await using var shop = new EarlierShop(ProgramOf(First, "Palette"), port);
+        using var shop = new EarlierProgram(First, "Palette").Start(Cluster.Folder, $"{port}");
         Task<Ended> Ask(params string[] command) => Programs.Kv(["console", $"127.0.0.1:{port}", "shop", .. command]);
         await Waiting.Until(async () => (await Ask("list")).ExitCode == 0, "the console answers");
 
@@ -53,7 +73,7 @@ public sealed partial class EarlierProgramsSpec(ThreeNodes nodes) : SharedCluste
     private async Task MeetObjects()
     {
         await Waiting.Until(async () => await Cluster.Redis(1, "HSET", "fruit", "kind", "plum") == "1", "types work");
-        var ended = await Programs.Run("dotnet", [ProgramOf(First, "QuickStart"), Cluster.Contact(1)]);
+        var ended = await new EarlierProgram(First, "QuickStart").Run(Cluster.Contact(1));
         Assert.StartsWith("overwrite: WrongType: The key holds a hash", ended.Output, StringComparison.Ordinal);
         Assert.Contains("The key holds a hash, not a single value. Nothing was changed.", ended.Errors, StringComparison.Ordinal);
         if (TestLength.IsLong) await MeetObjects(await NodeBuild.BeforeObjects());
@@ -76,24 +96,6 @@ public sealed partial class EarlierProgramsSpec(ThreeNodes nodes) : SharedCluste
         foreach (var key in (string[])["gone", "past"]) Assert.Equal(5, (await Cluster.KvOf(build, "get", key)).ExitCode);
     }
 
-    private static async Task PrintsWhatItDid(string release, string program, params string[] arguments)
-    {
-        var ended = await Programs.Run("dotnet", [ProgramOf(release, program), .. arguments]);
-        Assert.Equal((0, ""), (ended.ExitCode, ended.Errors));
-        var expected = await File.ReadAllTextAsync(Path.Combine(Programs.Root, "tests", "Releases", release, program, "output"));
-        Assert.Equal(OwnWords(expected.TrimEnd('\n')), OwnWords(ended.Output));
-    }
-
-    private static string ProgramOf(string release, string name) => Path.Combine(
-        Programs.Root, "artifacts", "releases", release, "bin", name, Path.GetFileName(AppContext.BaseDirectory.TrimEnd('/')),
-        $"{name}.dll");
-
-    /// <summary>
-    /// Removes the number of primaries that replied in time, and Akka.NET's log lines about closed connections, which that
-    /// release printed too.
-    /// </summary>
-    private static string OwnWords(string output) => OthersWords().Replace(output, "");
-
-    [GeneratedRegex(@", says primaries .*|\n?\[ERROR\].*(\n(Cause:| +at ).*)*")]
-    private static partial Regex OthersWords();
+    private static Task PrintsWhatItDid(string release, string program, params string[] arguments) =>
+        new EarlierProgram(release, program).PrintsWhatItDid(arguments);
 }

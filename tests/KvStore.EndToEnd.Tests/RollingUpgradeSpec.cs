@@ -6,14 +6,14 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Upgrades three nodes from release 0.2.0 to the current build under load, one at a time, each when kv upgrade --check allows
+/// Upgrades three nodes from release 0.3.0 to the current build under load, one at a time, each when kv upgrade --check allows
 /// it.
 /// </summary>
 [Trait("Run", "Release")]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
-    /// <summary>The highest cluster version of release 0.2.0.</summary>
-    private const int Released = ClusterVersion.Objects;
+    /// <summary>The highest cluster version of release 0.3.0.</summary>
+    private const int Released = ClusterVersion.V4;
 
     private NodeBuild _earlier = null!;
     private NodeGroup _group = null!;
@@ -49,11 +49,12 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [Theory]
+    [Trait("Run", "Long")]
     [InlineData(ClusterVersion.First)]
     [InlineData(ClusterVersion.Commands)]
     public async Task A_new_node_waits_and_can_be_rolled_back_while_the_cluster_is_held_below_version_3(int version)
     {
-        var held = (await NodeBuild.LastRelease()).HeldAt(version);
+        var held = (await NodeBuild.SecondRelease()).HeldAt(version);
         await Up(held);
         // Only the earlier release runs so far. Its first write can time out on a busy machine, while its code is compiled.
         await Waiting.Until(async () => await Ask(1, "SET", "k", "before") == "+OK", "the earlier release has stored a key");
@@ -205,7 +206,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         [
             ("HSET h a 1", ":1"), ("HINCRBY h a 4", ":5"), ("RPUSH l a b", ":2"), ("LPOP l", "$a"), ("SADD s a b", ":2"),
             ("SREM s a", ":1"), ("ZADD z 2 a 1 b", ":2"), ("ZRANGE z 0 -1", "[$b, $a]"), ("HGETALL h", "[$a, $5]"),
-            ("DEL h l s z", ":4"),
+            ("XADD x 1-1 a 1", "$1-1"), ("XLEN x", ":1"), ("DEL h l s z x", ":5"),
         ];
         foreach (var (index, (command, reply)) in commands.Index())
         {
@@ -243,7 +244,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         Assert.NotEqual(0, await node.Ended());
         var why = build.MaxLevel is { } held
             ? $"kv-store.node.max-cluster-version holds this node at version {held}"
-            : $"The cluster is at level {ClusterVersion.Highest}, and this release of KvStore can do level {Released} at most";
+            : $"The cluster version is {ClusterVersion.Highest}, and this release of KvStore supports version {Released}";
         Assert.True(node.Log[logged..].Contains(why, StringComparison.Ordinal), node.Log[logged..]);
         Assert.NotEqual(0, DataDumps.AssertAlike([before, await DataDumps.Of(node.Data)], replicas: 2));
     }

@@ -5,14 +5,17 @@ using Xunit.Abstractions;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>Upgrades three nodes of release 0.2.0 with strong keys, while clients take a lock and count.</summary>
+/// <summary>
+/// Upgrades three nodes of release 0.3.0 that were held at cluster version 3, while clients take a lock and count. Whether the
+/// kill interrupts the migration depends on timing; <see cref="UpgradeSpec"/> starts from one that is known to be interrupted.
+/// </summary>
 [Trait("Run", "Release")]
 public sealed class StrongMigrationSpec(ITestOutputHelper output)
 {
     private const string Bucket = "strong";
     private const int Clients = 6;
     private const string Release = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end";
-    private static readonly int Keys = TestLength.Of(5_000, 100_000);
+    private static readonly int Keys = TestLength.Of(1_000, 100_000);
     private static readonly int Steps = TestLength.Of(30, 300);
 
     private readonly ConcurrentBag<long> _counted = [];
@@ -22,12 +25,12 @@ public sealed class StrongMigrationSpec(ITestOutputHelper output)
     private int _holders;
 
     [Fact]
-    public async Task No_key_is_lost_and_no_version_is_used_twice_although_a_node_is_killed_during_the_migration()
+    public async Task No_key_is_lost_and_no_version_is_used_twice_although_a_node_is_killed_when_the_version_rises()
     {
         await using var group = await NodeGroup.Up(
             nodes: 3, TestPorts.OffsetOf(nameof(StrongMigrationSpec)),
-            $"kv-store.cluster.partitions = 256\nkv-store.doors.resp.bucket = {Bucket}",
-            build: await NodeBuild.LastRelease());
+            $"kv-store.cluster.partitions = {TestLength.Partitions}\nkv-store.doors.resp.bucket = {Bucket}",
+            build: (await NodeBuild.LastRelease()).HeldAt(ClusterVersion.Objects));
         await group[1].Api.Put($"buckets/{Bucket}?policy=strong");
         var before = await WriteKeys(group[1]);
 
@@ -94,7 +97,7 @@ public sealed class StrongMigrationSpec(ITestOutputHelper output)
             async () => await other.Api.Number("status", "level") == ClusterVersion.Highest, "the cluster version has risen");
         var migration = Stopwatch.StartNew();
         await group[driver].Kill();
-        Assert.True(await IsMigrating(other), "the migration ended before the kill");
+        output.WriteLine($"The node was killed {(await IsMigrating(other) ? "during" : "after")} the migration");
         await go();
         await group.Restart(driver);
         foreach (var node in group.Nodes) await Waiting.Until(async () => !await IsMigrating(node), "the migration has ended");

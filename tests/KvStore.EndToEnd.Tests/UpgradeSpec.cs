@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using KvStore.Core.Placement;
 using KvStore.Releases;
@@ -8,6 +9,9 @@ namespace KvStore.EndToEnd;
 [Trait("Run", "Release")]
 public sealed partial class UpgradeSpec : IAsyncLifetime
 {
+    /// <summary>The bucket and the table in which release 0.3.0 left transactions open.</summary>
+    private const string Transfers = "transfers";
+
     private RealCluster _cluster = null!;
 
     public static TheoryData<string> Releases => [.. StoredCluster.All.Select(stored => stored.Release)];
@@ -35,19 +39,25 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         await RingChanges.UntilSettled(_cluster.Api(1));
         await Waiting.Until(
             async () => await _cluster.Api(1).Number("status", "level") == ClusterVersion.Highest, "the level has risen");
+        await Waiting.Until(
+            async () => !(await _cluster.Api(1).Get("status")).GetProperty("migrating").GetBoolean(), "the migration has ended");
         await Waiting.UntilHintsAreDelivered(nodes.Select(_cluster.Api));
         await Waiting.UntilTreesAreEqual(nodes.Select(_cluster.Api));
         foreach (var node in nodes.TakeLast(2)) await RepliesAre(stored.Answers, through: node);
 
+        if (stored == StoredCluster.Third) await AccountsTablesAndTheJournalAreIntact(stored, through: 3);
         await ContextsAndVersionsThatClientsHoldAreGood(stored);
         await ThePrimariesHoldAlike(nodes);
     }
 
-    [Fact]
-    public async Task A_backup_of_release_0_2_0_is_verified_and_restored()
+    [Theory]
+    [InlineData("0.2.0")]
+    [InlineData("0.3.0")]
+    public async Task A_backup_of_an_earlier_release_is_verified_and_restored(string release)
     {
-        var stored = StoredCluster.Of("0.2.0");
-        _cluster = await RealCluster.Up(nodes: 1, StoredCluster.PortOffset);
+        var stored = StoredCluster.Of(release);
+        _cluster = await RealCluster.UpWithSetting(
+            nodes: 1, StoredCluster.PortOffset, [RealCluster.TestPartitions, .. stored.Variables]);
         var backup = Path.Combine(_cluster.Folder, "backup");
         stored.UnpackBackupTo(backup);
 
@@ -58,6 +68,57 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         static string Values(string reply) => reply.Split("\"context\"")[0];
         foreach (var (command, answer) in stored.Answers)
             Assert.Equal((command, Values(answer)), (command, Values(await Ask(1, command))));
+        if (stored != StoredCluster.Third) return;
+
+        Assert.Equal(0, (await _cluster.Kv("restore", backup, "--accounts", "--yes")).ExitCode);
+        await AccountsTablesAndTheJournalAreIntact(stored, through: 1);
+        await TransfersAreRestoredWithoutTheirLocks(stored);
+    }
+
+    private async Task AccountsTablesAndTheJournalAreIntact(StoredCluster stored, int through)
+    {
+        Assert.StartsWith(
+            "OK\n\"round:2\"\n(error) NOPERM", await Ask(through, "AUTH shop password-of-shop\nGET string\nGET counter"),
+            StringComparison.Ordinal);
+        Assert.Contains("WRONGPASS", await Ask(through, "AUTH former password-of-former"), StringComparison.Ordinal);
+
+        foreach (var (command, answer) in stored.TableAnswers)
+        {
+            async Task<bool> IsAsBefore() =>
+                JsonNode.DeepEquals(JsonNode.Parse(answer), JsonNode.Parse(await AskTables(stored, through, command)));
+            // A global index is only eventually consistent.
+            if (command.Contains("\"global\"", StringComparison.Ordinal)) await Waiting.Until(IsAsBefore, command);
+            else Assert.True(await IsAsBefore(), command);
+        }
+
+        var journal = new EarlierProgram(EarlierProgram.Third, "Journal");
+        await journal.PrintsWhatItDid(_cluster.Contact(through));
+        Assert.Equal(new Ended(0, "anna: event 6\nben: event 6", ""), await journal.Run(_cluster.Contact(through), "figs"));
+    }
+
+    /// <summary>The values of a pair may differ: a transaction that ran during a backup can be restored in part.</summary>
+    private async Task TransfersAreRestoredWithoutTheirLocks(StoredCluster stored)
+    {
+        var names = stored.Transfers.SelectMany(transfer => (string[])[$"a:{transfer.Pair}", $"b:{transfer.Pair}"]).ToList();
+        Assert.Equal($"OK\n(integer) {names.Count}", await Ask(1, $"KV.USE {Transfers}\nDEL {string.Join(' ', names)}"));
+        var deletes = string.Join(',', names.Select(name => $$"""
+            { "Delete": { "TableName": "{{Transfers}}", "Key": { "pk": { "S": "{{name}}" }, "sk": { "N": "0" } },
+              "ConditionExpression": "attribute_exists(n)" } }
+            """));
+        Assert.Equal("{}", await AskTables(stored, 1, $$"""TransactWriteItems { "TransactItems": [{{deletes}}] }"""));
+    }
+
+    private async Task<string> AskTables(StoredCluster stored, int node, string command)
+    {
+        var words = command.Split(' ', 2);
+        var asked = await Programs.Run("curl",
+        [
+            "-sS", "--aws-sigv4", "aws:amz:local:dynamodb", "--user", stored.AccessKey, "-d", words[1],
+            "-H", $"X-Amz-Target: DynamoDB_20120810.{words[0]}", "-H", "Content-Type: application/x-amz-json-1.0",
+            _cluster.DynamoDbEndpoint(node),
+        ]);
+        Assert.True(asked.ExitCode == 0, asked.Errors);
+        return asked.Output;
     }
 
     private async Task RepliesAre(IEnumerable<(string Command, string Answer)> answers, int through)
@@ -93,9 +154,15 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
 
         await _cluster.Down();
         var dumps = new Dictionary<string, ILookup<int, string>>();
-        foreach (var (node, id) in ids) dumps[id] = await DataDumps.Of(_cluster.DataOf(node));
+        foreach (var (node, id) in ids) dumps[id] = WithoutTransactions(await DataDumps.Of(_cluster.DataOf(node)));
         DataDumps.AssertAlike(DataDumps.WithoutReaped(dumps, primaries, IsDeletedOrExpired), primaries);
     }
+
+    /// <summary>Their recovery may still be running. The simulator's StoredClusterSpec checks its result.</summary>
+    private static ILookup<int, string> WithoutTransactions(ILookup<int, string> dump) => dump
+        .SelectMany(lines => lines, (lines, line) => (Partition: lines.Key, Line: line))
+        .Where(key => key.Line.Split('\t')[1] is not ("kv.transactions" or Transfers))
+        .ToLookup(key => key.Partition, key => key.Line);
 
     /// <summary>The stored keys that have expired are named "passes".</summary>
     private static bool IsDeletedOrExpired(string line) => DataDumps.IsDeleted(line)

@@ -15,8 +15,11 @@ internal sealed record NodeBuild(string Name, string Server, string Cli)
 
     public string Settings => MaxLevel is { } clusterVersion ? $"kv-store.node.max-level = {clusterVersion}" : "";
 
-    /// <summary>Release 0.2.0, whose highest cluster version is 3.</summary>
-    public static Task<NodeBuild> LastRelease() => Of("534fd6f");
+    /// <summary>Release 0.3.0, whose highest cluster version is 4. Only long tests may build any other commit.</summary>
+    public static Task<NodeBuild> LastRelease() => Of("60b50ff4");
+
+    /// <summary>Release 0.2.0, the last that can be held below cluster version 3.</summary>
+    public static Task<NodeBuild> SecondRelease() => Of("534fd6f");
 
     /// <summary>A build whose client does not support hashes, lists or sets.</summary>
     public static Task<NodeBuild> BeforeObjects() => Of("3482e5a");
@@ -50,9 +53,12 @@ internal sealed record NodeBuild(string Name, string Server, string Cli)
         await Run("git", "-C", Programs.Root, "archive", "--output", archive, commit);
         await Run("tar", "-xf", archive, "-C", folder);
         File.Delete(archive);
-        await Run(
-            "dotnet", "build", Path.Combine(folder, "eng", "kv.slnf"), "-c", "Release", "-v", "quiet", "--disable-build-servers",
-            "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false", $"-p:SourceRevisionId={commit}");
+        foreach (var project in (string[])["KvStore.Server", "KvStore.Cli"])
+        {
+            await Run(
+                "dotnet", "build", Path.Combine(folder, "src", project), "-c", "Release", "-v", "quiet", "-nodeReuse:false",
+                "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false", $"-p:SourceRevisionId={commit}");
+        }
         await File.WriteAllTextAsync(stamp, "");
     }
 
