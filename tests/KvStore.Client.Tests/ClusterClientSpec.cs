@@ -8,6 +8,7 @@ using KvStore.Wire;
 namespace KvStore.Client.Tests;
 
 /// <summary>Akka's cluster client while a node other than its contact point is dead.</summary>
+[Trait("Run", "Release")]
 public sealed class ClusterClientSpec(SmallCluster cluster) : TestKit(KvClient.Configuration), IClassFixture<SmallCluster>
 {
     private const string Coordinator = "/user/kv/coordinator";

@@ -10,7 +10,8 @@ using KvStore.Wire;
 namespace KvStore.Client.Tests;
 
 /// <summary>Internal buckets in a cluster, where a command is forwarded to the leader of its key.</summary>
-public sealed class InternalBucketsSpec(SmallCluster cluster) : IClassFixture<SmallCluster>
+[Collection(nameof(SharedNodes))]
+public sealed class InternalBucketsSpec(SmallCluster cluster)
 {
     [Fact]
     public async Task The_store_writes_through_every_node_and_a_client_through_none()

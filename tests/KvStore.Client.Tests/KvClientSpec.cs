@@ -116,6 +116,7 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task A_session_reads_what_it_has_written_a_thousand_times()
     {
         var session = new KvSession();

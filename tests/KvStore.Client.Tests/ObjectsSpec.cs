@@ -121,6 +121,7 @@ public sealed class ObjectsSpec(SmallCluster cluster) : IClassFixture<SmallClust
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Large_elements_survive_a_round_trip_and_an_oversized_request_is_not_sent()
     {
         var (list, large) = (_client.List("large"), new KvValue(new byte[1 << 20]));

@@ -7,6 +7,7 @@ namespace KvStore.Client.Tests;
 /// opens ports meanwhile.
 /// </summary>
 [Collection(nameof(NonParallel))]
+[Trait("Run", "Release")]
 public sealed class OutboundOnlyClientSpec
 {
     private static readonly KvClientOptions WithLongTimeouts = new()
@@ -27,7 +28,6 @@ public sealed class OutboundOnlyClientSpec
     }
 
     [Theory]
-    [Trait("Run", "Release")]
     [InlineData(NodeBehindRouter.Ours)]
     [InlineData(NodeBehindRouter.DotNetty)]
     public async Task Connections_that_the_router_drops_are_reopened(string transport)
@@ -42,7 +42,6 @@ public sealed class OutboundOnlyClientSpec
     }
 
     [Theory]
-    [Trait("Run", "Release")]
     [InlineData(NodeBehindRouter.Ours)]
     [InlineData(NodeBehindRouter.DotNetty)]
     public async Task No_request_gets_to_another_cluster_that_has_the_address_now(string transport)

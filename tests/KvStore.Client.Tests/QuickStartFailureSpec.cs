@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace KvStore.Client.Tests;
 
 /// <summary>examples/QuickStart as a process of its own, when a request fails.</summary>
+[Trait("Run", "Release")]
 public sealed class QuickStartFailureSpec(SmallCluster cluster) : IClassFixture<SmallCluster>
 {
     [Fact]

@@ -5,7 +5,8 @@ using KvStore.Core.Identity;
 namespace KvStore.Client.Tests;
 
 /// <summary>Increments and conditions of the client, many at once, on three nodes.</summary>
-public sealed class UpdatesSpec(SmallCluster cluster) : IClassFixture<SmallCluster>, IAsyncLifetime
+[Collection(nameof(SharedNodes))]
+public sealed class UpdatesSpec(SmallCluster cluster) : IAsyncLifetime
 {
     private KvClient _client = null!;
 
@@ -52,13 +53,13 @@ public sealed class UpdatesSpec(SmallCluster cluster) : IClassFixture<SmallClust
     [Fact]
     public async Task A_new_sibling_fails_a_condition_and_a_context_of_all_siblings_replaces_them_all()
     {
-        var first = await _client.PutIfUnchangedAsync("cart", "milk", (await _client.GetAsync("cart")).Context);
-        await _client.PutAsync("cart", "tea");
-        Assert.Equal(WriteStatus.Mismatch, (await _client.DeleteIfUnchangedAsync("cart", first.Context)).Status);
-        var both = await _client.GetAsync("cart");
+        var first = await _client.PutIfUnchangedAsync("basket", "milk", (await _client.GetAsync("basket")).Context);
+        await _client.PutAsync("basket", "tea");
+        Assert.Equal(WriteStatus.Mismatch, (await _client.DeleteIfUnchangedAsync("basket", first.Context)).Status);
+        var both = await _client.GetAsync("basket");
         Assert.Equal(2, both.Siblings.Count);
-        Assert.True((await _client.PutIfUnchangedAsync("cart", "milk,tea", both.Context)).IsDone);
-        Assert.Single((await _client.GetAsync("cart")).Siblings);
+        Assert.True((await _client.PutIfUnchangedAsync("basket", "milk,tea", both.Context)).IsDone);
+        Assert.Single((await _client.GetAsync("basket")).Siblings);
     }
 
     [Fact]
