@@ -42,12 +42,14 @@ public sealed class ProtocolSpec(PortNode node)
     [InlineData("0.0.0.0", "kv-store.listeners { insecure = on, http.password = p }", false)]
     public void The_port_admits_clients_without_an_access_key_only_where_the_other_ports_need_no_login(
         string host, string other, bool expected) =>
-        Assert.Equal(expected, TestListeners.Parse($"{other}\n{Section} {{ enabled = on, host = {host} }}").DynamoDb!.AdmitsAnonymous);
+        Assert.Equal(
+            expected, TestListeners.Parse($"{other}\n{Section} {{ enabled = on, host = {host} }}").DynamoDb!.AdmitsAnonymous);
 
     [Fact]
     public void An_open_port_outside_loopback_is_reported()
     {
-        var listeners = TestListeners.Parse($"{Tls}kv-store.listeners.insecure = on\n{Section} {{ enabled = on, host = 0.0.0.0 }}");
+        var listeners =
+            TestListeners.Parse($"{Tls}kv-store.listeners.insecure = on\n{Section} {{ enabled = on, host = 0.0.0.0 }}");
         Assert.Contains("no authentication", Assert.Single(listeners.Exposed), StringComparison.Ordinal);
     }
 

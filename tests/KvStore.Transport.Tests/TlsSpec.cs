@@ -139,5 +139,6 @@ public sealed class TlsSpec : IDisposable
     }
 
     private static string Refused(string file, string more = "") => Assert.IsType<ConfigurationException>(
-        StartFailure.Of(Assert.ThrowsAny<Exception>(() => new TestSystem(settings: TestAuthority.SettingsOf(file, more))))).Message;
+        StartFailure.Of(
+            Assert.ThrowsAny<Exception>(() => new TestSystem(settings: TestAuthority.SettingsOf(file, more))))).Message;
 }
