@@ -33,7 +33,7 @@ public sealed partial class ReplyFieldsSpec(RespNode node) : IClassFixture<RespN
     [InlineData("INFO commandstats cpu")]
     public void INFO_has_every_section_and_field(string command)
     {
-        foreach (var setup in new[] { "SET k v", "INCR k", "CLIENT ID" }) Both(setup);
+        foreach (var setup in new[] { "PING", "SET k v", "INCR k", "CLIENT ID" }) Both(setup);
         // Counts the keys with the longer timeout, so that the count is ready for the next command.
         Ask(_ours, "INFO keyspace");
         var (theirs, ours) = Both(command);
