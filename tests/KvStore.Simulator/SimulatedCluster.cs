@@ -320,6 +320,8 @@ internal sealed class SimulatedCluster
 
     private Config ConfigOf(Member node) => ConfigurationFactory.ParseString($$"""
         kv-store.node.id = "{{node.Id}}"
+        # The default follows the real machine's memory, on which the steps of a seed must not depend.
+        kv-store.limits.memory-bytes = 5 GiB
         kv-store.cluster.members = [{{(node.IsFounder ? _members : "")}}]
         kv-store.cluster.seeds = ["{{_nodes[0].Machine.Host}}:{{Port}}"]
         kv-store.cluster { partitions = 64, insecure = on }

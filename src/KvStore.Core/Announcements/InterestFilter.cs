@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 
 namespace KvStore.Core.Announcements;
 
@@ -39,5 +41,7 @@ internal sealed class InterestFilter
 
     public void Clear() => (_counts, _inAnyBucket, _inExpiries, _total) = (null, 0, 0, 0);
 
-    private static int SlotOf(BucketKey key) => key.GetHashCode() & (Slots - 1);
+    /// <summary>A false positive causes a message, so a hash that differs per process would break a seed's replay.</summary>
+    private static int SlotOf(BucketKey key) =>
+        (int)(StableHash.Of(key.Key.Span, StableHash.Of(MemoryMarshal.AsBytes(key.Bucket.Value.AsSpan()))) % Slots);
 }
