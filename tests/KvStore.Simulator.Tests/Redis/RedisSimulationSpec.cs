@@ -20,6 +20,11 @@ public sealed class RedisSimulationSpec
         Assert.All(names, name => Assert.Contains(Check(name, seed: 2), other));
     }
 
+    [Fact]
+    [Trait("Run", "Long")]
+    public void No_fresh_seed_shows_a_violation() =>
+        SimulatorProcess.Check(RedisScenarios.All, LongForm.FirstSeed, LongForm.FirstSeed + 49);
+
     /// <summary>Returns the line that <c>kv sim</c> prints for the run.</summary>
     private static string Check(string scenario, ulong seed = 1)
     {
