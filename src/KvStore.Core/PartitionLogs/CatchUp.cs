@@ -15,6 +15,12 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     private bool _holdsBudget;
     private long _replyStore;
 
+    /// <summary>A member other than the source that was ahead, and its slot.</summary>
+    private (NodeId Node, ulong Slot) _alternative;
+
+    /// <summary>The time from which an unanswered request for batches goes to the alternative; null once it has.</summary>
+    private TimeSpan? _redirectAt;
+
     /// <summary>The member that is asked next. It was ahead of this one when it was last heard from.</summary>
     public NodeId Source { get; private set; }
 
@@ -30,9 +36,21 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     /// <summary>The time since which the member has been behind, or null.</summary>
     public TimeSpan? BehindSince { get; private set; }
 
-    public TimeSpan? NextTick => IsFetching || (!_holdsBudget && (IsBehind || IsDamaged)) ? _nextAt : null;
+    /// <summary>Whether the member lacks only one batch, and has asked for it.</summary>
+    public bool AwaitsLastBatch => IsFetching && _target == member.State.Applied.Slot + 1;
+
+    public TimeSpan? NextTick =>
+        Times.Earliest(IsFetching || (!_holdsBudget && (IsBehind || IsDamaged)) ? _nextAt : null, RedirectAt);
+
+    private TimeSpan? RedirectAt =>
+        IsFetching && CopyFrom is null && _alternative.Slot > member.State.Applied.Slot && _alternative.Node != Source
+            ? _redirectAt
+            : null;
 
     private byte[]? CopyFrom => member.State.CopyFrom ?? (IsDamaged ? [] : null);
+
+    /// <summary>Whether the member has been behind for so long that its calls should stop waiting.</summary>
+    public bool IsOverdue(TimeSpan now) => now - BehindSince >= options.RelayAfter;
 
     /// <summary>Records that another member has applied a slot.</summary>
     public void OnAhead(NodeId node, ulong slot)
@@ -40,6 +58,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         if (node == output.Self || slot <= member.State.Applied.Slot) return;
         if (!IsFetching && !IsBehind) _nextAt = TimeSpan.Zero;
         if (!IsFetching && slot >= _target) Source = node;
+        if (node != Source) _alternative = (node, slot);
         _target = Math.Max(_target, slot);
     }
 
@@ -73,6 +92,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
             (IsFetching, _nextAt, _timeout) = (false, view.Now, options.Doubled(_timeout));
             ChooseNextSource(view);
         }
+        if (view.Now >= RedirectAt) Redirect(view);
         if (!IsFetching && member.Stores.Completed >= _replyStore) Release();
         if (_holdsBudget || !(IsBehind || IsDamaged) || view.Now < _nextAt) return;
         if (Source.IsNone || !view.IsReachable(Source)) ChooseNextSource(view);
@@ -81,7 +101,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         else if (member.IsDiskBehind(view) || !budget.TryTake()) _nextAt = view.Now + options.ResendAfter / 5;
         else
         {
-            (IsFetching, _holdsBudget, _nextAt) = (true, true, view.Now + _timeout);
+            (IsFetching, _holdsBudget, _nextAt, _redirectAt) = (true, true, view.Now + _timeout, view.Now + options.RelayAfter);
             output.Send(Source, new LogMessage.Fetch(member.State.Applied, CopyFrom));
         }
     }
@@ -91,6 +111,17 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     {
         if (_holdsBudget) budget.Release();
         _holdsBudget = false;
+    }
+
+    /// <summary>Repeats the request at the alternative. A late reply of the former source is still applied.</summary>
+    private void Redirect(in LogView view)
+    {
+        if (view.IsHealthy(_alternative.Node))
+        {
+            (Source, _redirectAt, _nextAt) = (_alternative.Node, null, view.Now + _timeout);
+            output.Send(Source, new LogMessage.Fetch(member.State.Applied, CopyFrom));
+        }
+        _alternative = default;
     }
 
     private void ChooseNextSource(in LogView view)

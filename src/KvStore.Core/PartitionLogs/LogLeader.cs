@@ -14,15 +14,15 @@ namespace KvStore.Core.PartitionLogs;
 /// before its batch is chosen or confirmed; (4) a ballot is used only under the ring of its epoch.</para>
 /// </summary>
 internal sealed class LogLeader(
-    LogMember member, PeerProgress peers, BallotSource ballots, OutboxRelay outbox, HeldReplies held, LogOptions options,
-    LogOutput output)
+    LogMember member, CatchUp catchUp, PeerProgress peers, BallotSource ballots, OutboxRelay outbox, HeldReplies held,
+    LogOptions options, LogOutput output)
 {
     private static readonly TimeSpan ShortestBackoff = TimeSpan.FromMilliseconds(5);
 
     /// <summary>The end of a stall of the engine is no event, so it is polled.</summary>
     private static readonly TimeSpan DiskPause = TimeSpan.FromMilliseconds(20);
 
-    private readonly List<LogMessage.Promise> _promises = [];
+    private readonly Dictionary<NodeId, LogMessage.Promise> _promises = [];
     private Stage _stage;
     private Ballot _ballot;
     private Ballot _highest;
@@ -33,7 +33,7 @@ internal sealed class LogLeader(
     private TimeSpan _backoff;
     private TimeSpan _preparedAt;
 
-    /// <summary>The highest slot that the promises for this ballot report as applied or open.</summary>
+    /// <summary>The highest slot that the majority for this ballot reports as applied or open.</summary>
     private ulong _inheritedSlot;
 
     /// <summary>The last slot that was proposed with this ballot.</summary>
@@ -68,10 +68,9 @@ internal sealed class LogLeader(
 
     public void OnPromise(NodeId from, LogMessage.Promise promise)
     {
-        if (_stage != Stage.Preparing || promise.Ballot != _ballot) return;
-        _promises.Add(promise);
-        _inheritedSlot = Math.Max(_inheritedSlot, promise.Applied.Slot + (promise.OpenBallot.IsNone ? 0u : 1u));
-        if (_round!.Vote(from)) (_stage, _round) = (Stage.Recovering, null);
+        if (_stage is not (Stage.Preparing or Stage.Recovering) || promise.Ballot != _ballot) return;
+        _promises[from] = promise;
+        if (_stage == Stage.Preparing && _round!.Vote(from)) (_stage, _round) = (Stage.Recovering, null);
     }
 
     public void OnAccepted(NodeId from, LogMessage.Accepted accepted, in LogView view)
@@ -206,11 +205,18 @@ internal sealed class LogLeader(
         Begin(Stage.Preparing, new LogMessage.Prepare(_ballot), LogQuorums.ToPrepare(view), bytes: 0, view);
     }
 
+    /// <summary>
+    /// Waits for the slots that the promises report. If that takes long, their member may have stalled, and a majority that is
+    /// not ahead is enough: it has the missing batch in its open slot.
+    /// </summary>
     private void Recover(in LogView view)
     {
         var applied = member.State.Applied.Slot;
-        if (!member.State.IsComplete || _promises.Exists(promise => promise.Applied.Slot > applied)) return;
-        var open = _promises.Where(promise => promise.Applied.Slot == applied).MaxBy(promise => promise.OpenBallot)?.Open;
+        var voters = _promises.Keys.Where(node => _promises[node].Applied.Slot <= applied).ToHashSet();
+        if (!member.State.IsComplete || !LogQuorums.ToPrepare(view).IsMajority(voters)) return;
+        if (voters.Count < _promises.Count && !catchUp.IsOverdue(view.Now)) return;
+        _inheritedSlot = voters.Max(node => _promises[node].Applied.Slot + (_promises[node].OpenBallot.IsNone ? 0u : 1u));
+        var open = _promises.Values.Where(promise => promise.Applied.Slot == applied).MaxBy(promise => promise.OpenBallot)?.Open;
         _promises.Clear();
         _stage = Stage.Ready;
         if (open is not null) Propose(open, view);

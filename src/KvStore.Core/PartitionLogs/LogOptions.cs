@@ -17,7 +17,7 @@ internal sealed record LogOptions
     /// </summary>
     public TimeSpan TakeOverAfter { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a member catches up before it relays its calls.</summary>
+    /// <summary>How long a member catches up before it relays its calls, or turns to the other members.</summary>
     public TimeSpan RelayAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The shortest time between two sweeps that finish their work.</summary>

@@ -44,7 +44,7 @@ internal sealed class PartitionLog
         _outbox = new OutboxRelay(_member, options, _output);
         _held = new HeldReplies(_outbox, options, _output);
         _reads = new DetachedReads(_member, options, _output);
-        _leader = new LogLeader(_member, _peers, ballots, _outbox, _held, options, _output);
+        _leader = new LogLeader(_member, _catchUp, _peers, ballots, _outbox, _held, options, _output);
         _duties = new LogDuties(_member, _leader, _peers, options, _output);
         _checksums = new ChecksumVote(ballots.Node);
         // Either this member or another may have missed batches while this node was down.
@@ -257,8 +257,14 @@ internal sealed class PartitionLog
 
     /// <summary>Returns the member that should run this one's calls, or null if they can run here soon.</summary>
     private NodeId? RelayTarget(in LogView view) =>
-        (_catchUp.IsDamaged || !State.IsComplete || view.Now - _catchUp.BehindSince >= _options.RelayAfter)
+        (_catchUp.IsDamaged || !State.IsComplete || IsSourceFaster(view))
         && !_catchUp.Source.IsNone && view.IsReachable(_catchUp.Source)
             ? _catchUp.Source
             : null;
+
+    /// <summary>
+    /// A relayed call cannot be taken back if the source stalls. The leader can recover a single batch without the source.
+    /// </summary>
+    private bool IsSourceFaster(in LogView view) =>
+        _catchUp.IsOverdue(view.Now) && !_catchUp.AwaitsLastBatch && !_catchUp.Source.IsNone && view.IsHealthy(_catchUp.Source);
 }
