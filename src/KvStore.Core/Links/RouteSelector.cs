@@ -57,6 +57,14 @@ internal sealed class RouteSelector<TRoute>(TRoute remoting)
     public bool OnDirectUnsupported()
     {
         _isConnecting = false;
+        return UseRemoting();
+    }
+
+    /// <summary>
+    /// Adds remoting for a process that is known to accept no direct connections. Returns false if a route is up already.
+    /// </summary>
+    public bool UseRemoting()
+    {
         if (_up.Count > 0)
             return false;
         _up.Add(remoting);

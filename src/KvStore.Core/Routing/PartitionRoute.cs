@@ -15,7 +15,8 @@ namespace KvStore.Core.Routing;
 /// an unknown outcome, the next one has a higher term, in which the earlier one can no longer take effect; (3) an attempt is
 /// abandoned only when there is another route, so a slow cluster is not slowed further by repetitions; (4) an attempt whose
 /// repetition would have an unknown outcome, because the primaries have just changed, is abandoned only at an unreachable
-/// node.</para>
+/// node; (5) where fallbacks could accept it, no call runs without a term until no election has been possible for
+/// <see cref="ReconnectGrace"/>.</para>
 /// </summary>
 internal sealed class PartitionRoute
 {
@@ -35,6 +36,12 @@ internal sealed class PartitionRoute
     public static readonly TimeSpan ActiveFor = TimeSpan.FromSeconds(10);
 
     public static readonly TimeSpan IdleLookupDelay = TimeSpan.FromMilliseconds(240);
+
+    /// <summary>
+    /// How long calls wait for a majority to return. While one primary is down, a reconnect between the other two would otherwise
+    /// let both lead, each with fallbacks.
+    /// </summary>
+    public static readonly TimeSpan ReconnectGrace = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The number of lookups after which their interval doubles, up to <see cref="MaxLookupInterval"/>.</summary>
     private const int FastLookups = 8;
@@ -62,6 +69,9 @@ internal sealed class PartitionRoute
     private TimeSpan _nextLookup;
     private TimeSpan _nextIdleLookup;
     private TimeSpan _activeUntil;
+
+    /// <summary>The end of the <see cref="ReconnectGrace"/> after the last candidate was lost; null once one is back.</summary>
+    private TimeSpan? _graceUntil;
 
     /// <summary>The primaries cannot prove that a call from before this time had no effect.</summary>
     private TimeSpan _provableFrom = TimeSpan.MinValue;
@@ -122,13 +132,19 @@ internal sealed class PartitionRoute
     {
         LookUpSoon();
         _nextIdleLookup = view.Now + IdleLookupDelay;
+        if (Preferred(view) is not null) _graceUntil = null;
         RescueStuck(view);
         Advance(view, effects, releaseWaiting: true);
     }
 
     public void OnPrimariesChanged(TimeSpan now) => _provableFrom = now + UnprovableFor;
 
-    public void OnTick(in PartitionView view, List<RouteEffect> effects) => Advance(view, effects, releaseWaiting: true);
+    public void OnTick(in PartitionView view, List<RouteEffect> effects)
+    {
+        // The candidates may have declined only because they were reconnecting to each other.
+        if (view.Now < _graceUntil) _declinedUntil.Clear();
+        Advance(view, effects, releaseWaiting: true);
+    }
 
     private bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsReachable(_via);
 
@@ -189,7 +205,10 @@ internal sealed class PartitionRoute
         while (_sent.TryPeek(out var head) && (!head.Call.IsOpen(head.Attempt) || head.Call.Deadline <= view.Now))
             _sent.Dequeue();
         var preferred = Preferred(view);
-        if (releaseWaiting || preferred is null) ReleaseWaiting(hasCandidate: preferred is not null, view, effects);
+        if (preferred is null) _graceUntil ??= view.Now + (view.Plan.Fallbacks.IsEmpty ? TimeSpan.Zero : ReconnectGrace);
+        else if (_graceUntil is not null && IsUsable(view)) _graceUntil = null;
+        var mayElect = preferred is not null || view.Now < _graceUntil;
+        if (releaseWaiting || !mayElect) ReleaseWaiting(mayElect, view, effects);
         var isSettled = IsUsable(view) && _via == preferred && _term.Leader == preferred;
         var hasCalls = _sent.Count + _waiting.Count > 0;
         var needsLookup = !isSettled && preferred is not null
@@ -214,14 +233,14 @@ internal sealed class PartitionRoute
         return interval < MaxLookupInterval ? interval : MaxLookupInterval;
     }
 
-    private void ReleaseWaiting(bool hasCandidate, in PartitionView view, List<RouteEffect> effects)
+    private void ReleaseWaiting(bool mayElect, in PartitionView view, List<RouteEffect> effects)
     {
         var isUsable = IsUsable(view);
         for (var left = _waiting.Count; left > 0; left--)
         {
             var call = _waiting.Dequeue();
             if (call.Deadline <= view.Now) effects.Add(new RouteEffect.Fail(call));
-            else if (!hasCandidate) effects.Add(new RouteEffect.NoLeader(call));
+            else if (!mayElect) effects.Add(new RouteEffect.NoLeader(call));
             else if (isUsable && call.NotBefore <= view.Now) Send(call, effects);
             else _waiting.Enqueue(call);
         }

@@ -23,6 +23,9 @@ internal sealed class LinkRouter
     private readonly RemotingCheck _check;
     private readonly HashSet<PeerConnection> _connections = [];
 
+    /// <summary>The peer's process, if the link was last open through Akka.Remote.</summary>
+    private ulong? _remotingProcess;
+
     /// <param name="self">The identity to send in handshakes.</param>
     /// <param name="peer">The peer and its address.</param>
     /// <param name="network">The network that provides the routes.</param>
@@ -79,16 +82,21 @@ internal sealed class LinkRouter
         if (RouteOf(sender) == _remote) _network.Admit(sender.Path.Address);
     }
 
-    public void OnOpened(IActorRef sender) => _routes.OnOpened(RouteOf(sender));
+    public void OnOpened(IActorRef sender, ulong process)
+    {
+        _routes.OnOpened(RouteOf(sender));
+        _remotingProcess = RouteOf(sender) == _remote ? process : null;
+    }
 
     public void OnReceived(IActorRef sender) => _routes.OnReceived(RouteOf(sender));
 
     public void OnClosed() => _routes.OnClosed();
 
     /// <summary>Records a reply to a handshake, and returns whether it came on a route that the link may send on.</summary>
-    public bool OnAnswered(IActorRef sender)
+    public bool OnAnswered(IActorRef sender, ulong process)
     {
         if (RouteOf(sender) == _remote) _check.OnAnswer();
+        if (RouteOf(sender) == _remote && process == _remotingProcess) _routes.UseRemoting();
         return _routes.Counts(RouteOf(sender));
     }
 
@@ -153,7 +161,13 @@ internal sealed class LinkRouter
     }
 
     /// <summary>Like <see cref="On(ConnectionEvent)"/>, for Akka.Remote.</summary>
-    public bool On(AssociationEvent lost) => lost.RemoteAddress.Equals(_peer.Address) && _routes.OnLost(_remote);
+    public bool On(AssociationEvent lost)
+    {
+        if (!lost.RemoteAddress.Equals(_peer.Address) || !_routes.OnLost(_remote)) return false;
+        // The event names only an address, so it may concern an earlier process while the present one still answers.
+        if (_routes.Active == _remote) SendHello(_remote);
+        return true;
+    }
 
     /// <summary>Gives up all routes, and returns whether a direct connection was closed.</summary>
     public bool Disconnect()

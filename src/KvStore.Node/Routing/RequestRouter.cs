@@ -70,9 +70,10 @@ internal sealed class RequestRouter(
     {
         foreach (var partition in context.Ring.Partitions)
         {
-            if (_routes[partition.Value] is not { } route) continue;
             var view = ViewOf(partition);
-            route.OnAvailabilityChanged(view, _effects);
+            // An unused route notes the loss of its majority too, so that a later call does not wait for a reconnect.
+            if (_routes[partition.Value] is null && view.ReachesMajority) continue;
+            (_routes[partition.Value] ??= new PartitionRoute()).OnAvailabilityChanged(view, _effects);
             Perform(partition, view.Now);
         }
     }

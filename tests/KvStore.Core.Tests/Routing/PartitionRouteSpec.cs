@@ -267,8 +267,25 @@ public sealed class PartitionRouteSpec
         var waiting = Call();
         _view = _view with { IsReachable = Without(A, B) };
         var next = Call();
+        Assert.Equal((0, true), (_effects.Count, _route.NeedsTick));
+        Tick(PartitionRoute.ReconnectGrace.TotalSeconds);
         Assert.Equal([new RouteEffect.NoLeader(waiting), new RouteEffect.NoLeader(next)], _effects);
         Assert.False(_route.NeedsTick);
+        Assert.Equal(new RouteEffect.NoLeader(Call()), Assert.Single(_effects));
+    }
+
+    [Fact]
+    public void Candidates_that_decline_during_a_reconnect_are_asked_again()
+    {
+        _view = _view with { IsReachable = Without(C) };
+        var call = Call();
+        Result(A, A, new ElectionResult(Candidacy.Declined));
+        Result(B, B, new ElectionResult(Candidacy.Declined));
+        Assert.Empty(_effects);
+        Tick(seconds: 0.04);
+        Assert.Equal([A], Candidates());
+        Leads(OfA);
+        Assert.Equal([call], Sent());
     }
 
     [Fact]
