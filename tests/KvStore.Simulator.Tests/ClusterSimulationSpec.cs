@@ -1,6 +1,8 @@
+using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
+using KvStore.Storage;
 
 namespace KvStore.Simulator.Tests;
 
@@ -9,44 +11,64 @@ public sealed class ClusterSimulationSpec
     /// <summary>The cluster version for bugs in the path without an elected leader, which terms would mask.</summary>
     private const int WithoutTerms = ClusterVersion.Objects;
 
-    private static readonly bool IsLong = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1";
+    public static TheoryData<string> Scenarios => [.. Names];
 
-    /// <summary>The scenarios that a second process repeats. All of them would double the time of this class.</summary>
-    private static readonly string[] Repeated = [.. Scenario.All.Where((_, i) => IsLong || i % 5 == 0).Select(one => one.Name)];
+    private static IEnumerable<string> Names => Scenario.All.Select(scenario => scenario.Name);
 
-    private static readonly Lazy<string[]> TracesOfAnotherProcess =
-        new(() => SimulatorProcess.Run("--seed", "1", "--scenario", string.Join(',', Repeated)).Split('\n'));
-
-    public static TheoryData<string> Scenarios => [.. Scenario.All.Select(scenario => scenario.Name)];
-
-    /// <summary>Also, a seed takes the same steps in any process, and other seeds take other steps.</summary>
     [Theory]
     [MemberData(nameof(Scenarios))]
-    public void Whatever_fails_no_acknowledged_write_is_lost_and_nothing_is_invented(string name)
+    public void Whatever_fails_no_acknowledged_write_is_lost_and_nothing_is_invented(string name) => Check(name, seed: 1);
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [MemberData(nameof(Scenarios))]
+    public void A_second_seed_shows_no_violation(string name) => Check(name, seed: 2);
+
+    /// <summary>Schedules change with the code, so <see cref="ReconnectSpec"/> scripts what this seed found.</summary>
+    [Fact]
+    public void A_seed_that_once_had_two_leaders_shows_no_violation() => Check("commands-away", seed: 0x1c4);
+
+    /// <summary>The other process has not run the earlier tests, so state that outlives a run shows too.</summary>
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_seed_takes_the_same_steps_in_any_process_and_another_seed_takes_others()
     {
-        var traces = new List<string>();
-        for (ulong seed = 1; seed <= (ulong)SeedsOf(MovesRing(name)); seed++)
-        {
-            var result = ClusterSimulation.Run(Scenario.Named(name)!, seed);
-            Assert.True(
-                result.Violations.Count == 0,
-                $"{string.Join('\n', result.Violations)}\n./kv sim --seed {seed} --scenario {name}");
-            Assert.NotEmpty(result.History.Writes);
-            Assert.NotEmpty(result.History.Reads);
-            if (MovesRing(name)) Assert.NotNull(result.History.Reads.Last().State);
-            traces.Add($"{name}: {result.Steps} steps, trace {result.TraceHash:x16}");
-        }
-        // The other process has not run the earlier tests, so state that outlives a run shows too.
-        if (Repeated.Contains(name)) Assert.Contains(traces[0], TracesOfAnotherProcess.Value);
-        Assert.Distinct(traces);
+        var names = Names.Where((_, i) => LongForm.IsOn || i % 5 == 0).ToList();
+        var traces = SimulatorProcess.Run("--seed", "1", "--scenario", string.Join(',', names)).Split('\n');
+        Assert.All(names, name => Assert.Contains(Check(name, seed: 1), traces));
+        Assert.DoesNotContain(Check(names[0], seed: 2), traces);
     }
 
     [Theory]
     [Trait("Run", "Long")]
     [InlineData(false, 500)]
     [InlineData(true, 50)]
-    public void No_further_seed_shows_a_violation(bool movesRing, int lastSeed) => SimulatorProcess.Check(
-        Scenario.All.Where(scenario => MovesRing(scenario.Name) == movesRing), SeedsOf(movesRing) + 1, lastSeed);
+    public void No_further_seed_shows_a_violation(bool movesRing, int seeds) =>
+        SimulatorProcess.CheckFreshSeeds(Scenario.All.Where(scenario => MovesRing(scenario.Name) == movesRing), seeds);
+
+    /// <summary>With compression, the stored bytes decide the sizes of blocks, and so which reads reach the disk.</summary>
+    [Fact]
+    public void A_seed_stores_the_same_bytes_in_every_run()
+    {
+        Assert.Equal(Records(), Records());
+
+        static List<string> Records()
+        {
+            using var world = new World(new SimulationOptions());
+            var (cluster, found) = (new SimulatedCluster(world, nodes: 1), new List<string>());
+            world.Run(async () =>
+            {
+                await cluster.StartAll();
+                // Enough ring changes for a snapshot of the ring log.
+                for (var i = 0; i < 32; i++) await cluster.Flush(0, BucketName.Default);
+                using var records = cluster.Node(0)!.Disk.Store.NewIterator(new IterateOptions());
+                for (records.SeekToFirst(); records.Valid; records.Next())
+                    found.Add($"{Convert.ToHexString(records.Key)} {Convert.ToHexString(records.Value)}");
+            });
+            Assert.NotEmpty(found);
+            return found;
+        }
+    }
 
     [Fact]
     public void A_run_that_does_not_end_fails_and_says_what_it_waits_for()
@@ -98,6 +120,15 @@ public sealed class ClusterSimulationSpec
 
     private static bool MovesRing(string scenario) => scenario.EndsWith("change", StringComparison.Ordinal);
 
-    /// <summary>A move of a whole ring takes ten times the steps of the other scenarios.</summary>
-    private static int SeedsOf(bool movesRing) => movesRing ? 1 : 2;
+    /// <summary>Checks one run, and returns its trace as <c>kv sim</c> prints it.</summary>
+    private static string Check(string name, ulong seed)
+    {
+        var result = ClusterSimulation.Run(Scenario.Named(name)!, seed);
+        Assert.True(
+            result.Violations.Count == 0, $"{string.Join('\n', result.Violations)}\n./kv sim --seed {seed} --scenario {name}");
+        Assert.NotEmpty(result.History.Writes);
+        Assert.NotEmpty(result.History.Reads);
+        if (MovesRing(name)) Assert.NotNull(result.History.Reads.Last().State);
+        return $"{name}: {result.Steps} steps, trace {result.TraceHash:x16}";
+    }
 }

@@ -96,6 +96,29 @@ public sealed class CrossPartitionSpec : IDisposable
             foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(A, KeyOf(key))).Done());
         });
 
+    /// <summary>
+    /// Shows a known defect (docs/concepts/transactions.md, "Limits of the guarantee"): every key should end at 2. Recovery runs
+    /// the part again under a new dot, so the two increments merge as concurrent ones. The leader need not crash for this: it
+    /// also discards its commit if the one primary that has stored it crashes before acknowledging it.
+    /// </summary>
+    [Fact]
+    public void A_part_is_applied_twice_if_the_only_primary_with_its_commit_is_unreachable_during_recovery() => Run(async () =>
+    {
+        var keys = await CrashLeaderAfterOneCopy(part: 1, reached: B, missed: C);
+        _cluster.HealAll();
+        _cluster.Isolate(B);
+        await _cluster.Start(A);
+        while (HasReservation(A) || HasReservation(C)) await Wait(0.1);
+        Assert.Equal(["2", "2", "2", "2"], await Values());
+
+        _cluster.HealAll();
+        Assert.Empty(await Convergence.Check(_world, _cluster, keys.Select(KeyOf)));
+        Assert.Equal(["2", "2", "3", "3"], await Values());
+
+        async Task<IEnumerable<string>> Values() =>
+            (await Task.WhenAll(keys.Select(key => _client.Run(A, KeyOf(key), "GET")))).SelectMany(read => read.Done());
+    });
+
     [Fact]
     public void A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit() => Run(async () =>
     {
@@ -233,7 +256,7 @@ public sealed class CrossPartitionSpec : IDisposable
             await _world.Delay(ReservationRecovery.MaxWait + TimeSpan.FromSeconds(10));
             Assert.Empty((await _client.Get(coordinator[1], KeyOf(reserved))).Done());
         },
-        nodes: 5);
+        nodes: 5, settings: "kv-store.quorum.sloppy = off");
 
     [Fact]
     public void Scripts_that_each_discover_the_key_of_the_other_both_finish() => Run(async () =>
@@ -287,9 +310,9 @@ public sealed class CrossPartitionSpec : IDisposable
 
     private long Batches => Enumerable.Range(0, _cluster.Count).Sum(node => _cluster.Node(node)!.Requests.Started);
 
-    private void Run(Func<Task> test, int nodes = 3)
+    private void Run(Func<Task> test, int nodes = 3, string settings = "")
     {
-        _cluster = new SimulatedCluster(_world, nodes);
+        _cluster = new SimulatedCluster(_world, nodes, settings);
         (_client, _session) = (new SingleAttempts(_world, _cluster), new CrossPartitionSession(_world, _cluster));
         _world.Run(async () =>
         {

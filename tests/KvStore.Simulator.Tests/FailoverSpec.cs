@@ -135,7 +135,7 @@ public sealed class FailoverSpec : IDisposable
             await Wait(10);
             Assert.Equal(["2"], (await _client.Run(fallback, key, "INCR")).Done());
         },
-        nodes: 5, settings: "kv-store.quorum.sloppy = on");
+        nodes: 5);
 
     [Fact]
     public void One_lost_link_starts_no_duel_and_the_third_primary_relays() => Run(async () =>

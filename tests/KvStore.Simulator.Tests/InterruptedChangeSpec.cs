@@ -34,7 +34,7 @@ public sealed class InterruptedChangeSpec
     {
         get
         {
-            if (Environment.GetEnvironmentVariable("KV_TEST_LONG") is null)
+            if (!LongForm.IsOn)
             {
                 return new()
                 {

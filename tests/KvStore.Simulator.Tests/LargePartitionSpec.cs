@@ -126,15 +126,15 @@ public sealed class LargePartitionSpec : IDisposable
         Assert.InRange(Enumerable.Range(0, keys).Count(key => !IsReadable(KeyOf(key))), 1, keys / 4);
         await _world.Delay(TimeSpan.FromMinutes(2));
         Assert.All(Enumerable.Range(0, keys), key => Assert.True(IsReadable(KeyOf(key))));
-    }, settings: "kv-store.storage.compression = by-level");
+    });
 
     public void Dispose() => _world.Dispose();
 
     private static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"{{tag}}{number}"));
 
-    private void Run(Func<Task> test, int version = ClusterVersion.Highest, string settings = "")
+    private void Run(Func<Task> test, int version = ClusterVersion.Highest)
     {
-        _cluster = new SimulatedCluster(_world, nodes: 3, settings)
+        _cluster = new SimulatedCluster(_world, nodes: 3)
         {
             ReplicaOptions = new ReplicaOptions { IndexedFromKeys = IndexedFrom },
         };

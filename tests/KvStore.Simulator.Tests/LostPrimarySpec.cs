@@ -35,7 +35,7 @@ public sealed class LostPrimarySpec
         int nodes, bool isReplaced, int seed)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "lost owner"));
-        var cluster = new SimulatedCluster(world, nodes, "kv-store.quorum.sloppy = on");
+        var cluster = new SimulatedCluster(world, nodes);
         var (before, after, copies) = (0L, 0L, 0L);
         world.Run(async () =>
         {

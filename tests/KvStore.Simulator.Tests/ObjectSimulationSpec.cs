@@ -16,7 +16,11 @@ public sealed class ObjectSimulationSpec
 
     private static readonly BucketKey Hash = new(ObjectClients.Bucket, Key.Of("h"));
 
-    public static TheoryData<string> Scenarios => [.. ObjectScenarios.All.Select(scenario => scenario.Name)];
+    private static readonly string[] Basic = ["objects-outage", "objects-away", "objects-fetch"];
+
+    public static TheoryData<string> Scenarios => [.. Basic];
+
+    public static TheoryData<string> OtherScenarios => [.. ObjectScenarios.All.Select(scenario => scenario.Name).Except(Basic)];
 
     [Theory]
     [MemberData(nameof(Scenarios))]
@@ -28,9 +32,15 @@ public sealed class ObjectSimulationSpec
             $"{string.Join('\n', result.Violations)}\n./kv sim --seed {FirstSeed} --scenario {name}");
     }
 
+    [Theory]
+    [Trait("Run", "Release")]
+    [MemberData(nameof(OtherScenarios))]
+    public void No_other_fault_shows_a_violation(string name) =>
+        Whatever_fails_no_member_is_lost_doubled_or_brought_back_and_the_primaries_agree(name);
+
     [Fact]
     [Trait("Run", "Long")]
-    public void No_further_seed_shows_a_violation() => SimulatorProcess.Check(ObjectScenarios.All, FirstSeed + 1, FirstSeed + 24);
+    public void No_further_seed_shows_a_violation() => SimulatorProcess.CheckFreshSeeds(ObjectScenarios.All, count: 24);
 
     [Fact]
     public void The_same_seed_replays_the_same_run() =>

@@ -18,18 +18,15 @@ public sealed class RetirementSpec
 
     private ulong _requests;
 
-    public static TheoryData<int> Seeds => Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? [1, 2, 3] : [1];
+    public static TheoryData<int> Seeds => [1, .. LongForm.Seeds(LongForm.IsOn ? 2 : 0)];
 
     [Theory]
     [Trait("Run", "Release")]
     [MemberData(nameof(Seeds))]
     public void A_tombstone_that_names_a_fallback_is_reaped(int seed)
     {
-        using var world = new World(SimulationOptions.Draw((ulong)seed, "retirement"));
-        var cluster = new SimulatedCluster(world, nodes: 5, """
-            kv-store.quorum.sloppy = on
-            kv-store.anti-entropy { interval = 8s, reap-interval = 6s }
-            """);
+        using var world = new World(SimulationOptions.Draw((ulong)seed, "retirement") with { ReplayLine = LongForm.Replay });
+        var cluster = new SimulatedCluster(world, nodes: 5, "kv-store.anti-entropy { interval = 8s, reap-interval = 6s }");
         var (reaped, tombstones, kept) = (0L, 0L, 0L);
         world.Run(async () =>
         {

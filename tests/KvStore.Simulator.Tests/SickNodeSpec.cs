@@ -13,7 +13,7 @@ public sealed class SickNodeSpec
 
     [Theory]
     [MemberData(nameof(Faults))]
-    public void No_request_fails_or_takes_a_second_on_three_nodes(string fault) => Serve(fault, nodes: 3, seed: 6);
+    public void No_request_fails_or_takes_a_second_on_three_nodes(string fault) => Serve(fault, nodes: 3, seed: 1);
 
     [Fact]
     public void No_request_fails_or_takes_a_second_on_five_nodes() => Serve("frozen", nodes: 5, seed: 1);
@@ -23,7 +23,7 @@ public sealed class SickNodeSpec
     [MemberData(nameof(Faults))]
     public void No_request_fails_or_takes_a_second_with_further_seeds(string fault)
     {
-        for (ulong seed = 2; seed <= 5; seed++) Serve(fault, nodes: seed % 2 == 0 ? 5 : 3, seed);
+        foreach (var seed in LongForm.Seeds(4)) Serve(fault, nodes: seed % 2 == 0 ? 5 : 3, seed);
     }
 
     [Theory]
@@ -47,17 +47,17 @@ public sealed class SickNodeSpec
     [Fact]
     public void False_failovers_produce_no_second_winner_and_no_doubled_change()
     {
-        for (ulong seed = 1; seed <= 4; seed++) FailOverFalsely(seed);
+        for (int seed = 1; seed <= 4; seed++) FailOverFalsely(seed);
     }
 
     [Fact]
     [Trait("Run", "Long")]
     public void False_failovers_are_safe_with_further_seeds()
     {
-        for (ulong seed = 5; seed <= 100; seed++) FailOverFalsely(seed);
+        foreach (var seed in LongForm.Seeds(96)) FailOverFalsely(seed);
     }
 
-    private static void Serve(string fault, int nodes, ulong seed) => Run(nodes, seed, "", async (world, cluster, load) =>
+    private static void Serve(string fault, int nodes, int seed) => Run(nodes, seed, "", async (world, cluster, load) =>
     {
         int[] healthy = [.. Enumerable.Range(1, nodes - 1)];
         await load.RunUntil(world.Delay(2 * Second), healthy);
@@ -76,7 +76,7 @@ public sealed class SickNodeSpec
     });
 
     /// <summary>The shortest limit makes every hiccup a failover. The sick nodes have clients too.</summary>
-    private static void FailOverFalsely(ulong seed) =>
+    private static void FailOverFalsely(int seed) =>
         Run(nodes: 3, seed, "kv-store.timeouts.slow-node = 50ms", async (world, cluster, load) =>
         {
             await load.RunUntil(Sickness.Many(world, cluster), [0, 1, 2]);
@@ -87,9 +87,10 @@ public sealed class SickNodeSpec
                 Enumerable.Range(0, 3).Sum(node => cluster.Node(node)!.Requests.Elections) > cluster.Ring(0)!.PartitionCount);
         });
 
-    private static void Run(int nodes, ulong seed, string settings, Func<World, SimulatedCluster, MixedLoad, Task> test)
+    private static void Run(int nodes, int seed, string settings, Func<World, SimulatedCluster, MixedLoad, Task> test)
     {
-        using var world = new World(new SimulationOptions { Seed = seed, MaxSteps = 5_000_000 });
+        using var world = new World(
+            new SimulationOptions { Seed = (ulong)seed, MaxSteps = 5_000_000, ReplayLine = LongForm.Replay });
         var cluster = new SimulatedCluster(world, nodes, settings, Scenario.Named("strong")!.Buckets);
         world.Run(async () =>
         {

@@ -8,6 +8,10 @@ namespace KvStore.Simulator.Tests;
 /// </summary>
 internal static class SimulatorProcess
 {
+    /// <summary>Checks the seeds of the long form. A failure prints the command that replays its seed.</summary>
+    public static void CheckFreshSeeds(IEnumerable<Scenario> scenarios, int count) =>
+        Check(scenarios, LongForm.FirstSeed, LongForm.FirstSeed + count - 1);
+
     /// <summary>
     /// Checks a range of seeds, with one process for each core. Each process runs all the scenarios, because a new process spends
     /// as long in the JIT compiler as in forty runs.

@@ -48,7 +48,7 @@ public sealed class TableSimulationSpec : IDisposable
 
     [Fact]
     [Trait("Run", "Long")]
-    public void No_further_seed_shows_a_violation_in_tables() => SimulatorProcess.Check(TableScenarios.All, 3, 60);
+    public void No_further_seed_shows_a_violation_in_tables() => SimulatorProcess.CheckFreshSeeds(TableScenarios.All, count: 58);
 
     [Theory]
     [Trait("Run", "Planted")]

@@ -90,7 +90,7 @@ internal static class ClusterSimulation
             }));
         violations.AddRange(HistoryChecker.Check(clients.History, scenario.IsSloppy ? healed : TimeSpan.Zero));
         violations.AddRange(RegisterChecker.Check(strong?.History ?? []));
-        violations.AddRange(TransferChecker.Check(transfers?.History ?? [], scenario.SpansPartitions));
+        violations.AddRange(TransferChecker.Check(transfers?.History ?? [], scenario.MayRepeatPart));
         if (transfers?.History.TrueForAll(call => call.Balances is null) == true) violations.Add("no transfer was answered");
         if (strong?.History.TrueForAll(call => call.Value is null) == true)
             violations.Add("no operation on a strong key was answered");

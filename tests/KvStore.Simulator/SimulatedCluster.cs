@@ -318,6 +318,7 @@ internal sealed class SimulatedCluster
             && rings[0].Members.All(member => _nodes.Any(node => node.Node?.Settings.Id == member.Id));
     }
 
+    /// <summary>Only sizes differ from the default settings, unless the scenario changes more. The network has no TLS.</summary>
     private Config ConfigOf(Member node) => ConfigurationFactory.ParseString($$"""
         kv-store.node.id = "{{node.Id}}"
         # The default follows the real machine's memory, on which the steps of a seed must not depend.
@@ -325,13 +326,9 @@ internal sealed class SimulatedCluster
         kv-store.cluster.members = [{{(node.IsFounder ? _members : "")}}]
         kv-store.cluster.seeds = ["{{_nodes[0].Machine.Host}}:{{Port}}"]
         kv-store.cluster { partitions = 64, insecure = on }
-        kv-store.quorum.sloppy = off
-        kv-store.anti-entropy { interval = 5m, retry-after = 1s, recheck-after = 500ms }
-        # Akka.Persistence stores a random writer id, whose compressed size would decide what the block cache evicts.
-        kv-store.storage.compression = none
         {{_settings}}
         {{node.Settings}}
-        kv-store.storage { directory = "/data", memtable-bytes = 64 KiB, cache-bytes = 256 KiB, reserve-bytes = 0 b, readers = 1 }
+        kv-store.storage { directory = "/data", memtable-bytes = 64 KiB, cache-bytes = 256 KiB, reserve-bytes = 0 b }
         """).WithFallback(ConfigurationFiles.Reference).WithFallback(ConfigurationFactory.Default());
 
     private sealed class Member(SimulatedMachine machine, string id)

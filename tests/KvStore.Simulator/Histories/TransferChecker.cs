@@ -24,10 +24,10 @@ internal sealed record TransferCall(
 internal static class TransferChecker
 {
     /// <param name="history">The calls of all clients.</param>
-    /// <param name="spansPartitions">Whether the accounts are in different partitions.</param>
-    public static IEnumerable<string> Check(IEnumerable<TransferCall> history, bool spansPartitions = false) =>
+    /// <param name="mayRepeatPart">Whether to tolerate the defect that <see cref="WithoutRepeatedPart"/> describes.</param>
+    public static IEnumerable<string> Check(IEnumerable<TransferCall> history, bool mayRepeatPart = false) =>
         history.GroupBy(call => call.Bank).SelectMany(calls =>
-            CheckBank(spansPartitions ? WithoutRepeatedPart([.. calls]) : [.. calls])
+            CheckBank(mayRepeatPart ? WithoutRepeatedPart([.. calls]) : [.. calls])
                 .Select(text => $"bank {calls.Key}: {text}"));
 
     /// <summary>

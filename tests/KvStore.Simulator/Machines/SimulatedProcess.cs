@@ -56,7 +56,9 @@ internal sealed class SimulatedProcess
         BeingStarted[number] = this;
         try
         {
-            return System = ActorSystem.Create(name, RuntimeSettings.For(number, _world.Options.Throughput).WithFallback(config));
+            System = ActorSystem.Create(name, RuntimeSettings.For(number, _world.Options.Throughput).WithFallback(config));
+            SeededWriterIds.Install(System, _world.Fork($"writers/{_identity}"));
+            return System;
         }
         finally
         {

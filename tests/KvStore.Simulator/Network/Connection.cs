@@ -40,9 +40,6 @@ internal sealed class Connection(World world, SimulatedNetwork network, Simulate
     /// <summary>The process that accepted the connection; null before that and after the connection breaks.</summary>
     public SimulatedProcess? To { get; private set; }
 
-    /// <summary>Whether the sender is dead, and its last messages or the end of the stream are still on their way.</summary>
-    public bool IsStale => From.IsDead && _isPlanned && To is { IsDead: false };
-
     /// <summary>Whether one end is a dead process whose kernel has not closed the connection.</summary>
     private bool IsHalfDead => To is { IsDead: true } || (From.IsDead && !_isClosed);
 
@@ -144,8 +141,9 @@ internal sealed class Connection(World world, SimulatedNetwork network, Simulate
     private void CloseLate()
     {
         _notBefore = world.Now + network.DrawLinger();
-        Enqueue(frame: null);
+        // A dead sender's connection is silent until it is closed, and a silent one schedules no arrival.
         _isClosed = true;
+        Enqueue(frame: null);
     }
 
     /// <param name="frame">The frame, or null for the end of the stream.</param>

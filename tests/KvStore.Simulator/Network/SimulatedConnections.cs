@@ -44,6 +44,13 @@ internal sealed class SimulatedConnections(World world, SimulatedNetwork network
     /// <summary>Breaks every connection, as a middlebox does when it loses its state.</summary>
     public void BreakAll() => Each(end => end.Break());
 
+    public void Break(SimulatedProcess one, SimulatedProcess other) => Each(end =>
+    {
+        if (end.Process != one || end.Other.Process != other) return;
+        end.Break();
+        end.Other.Break();
+    });
+
     public void Forget(ConnectionEndpoint end) => _ends.Remove(end);
 
     public void OnConnectionChanged() => Each(end => end.PlanArrival());

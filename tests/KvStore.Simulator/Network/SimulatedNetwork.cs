@@ -41,9 +41,6 @@ internal sealed class SimulatedNetwork
         Each(connection => connection.OnConnectionChanged());
     }
 
-    /// <summary>Whether a crashed process has an Akka.Remote connection whose end is still on its way to the peer.</summary>
-    public bool HasStaleAssociation() => _connections.Exists(connection => connection.IsStale);
-
     /// <summary>Blocks the traffic from one machine to others, but not the reverse.</summary>
     public void CutOneWay(SimulatedMachine from, IEnumerable<SimulatedMachine> others)
     {
@@ -57,6 +54,13 @@ internal sealed class SimulatedNetwork
     {
         _world.TraceFault(-1, "lines break");
         Connections.BreakAll();
+    }
+
+    /// <summary>Like <see cref="BreakConnections()"/>, between two machines only.</summary>
+    public void BreakConnections(SimulatedMachine one, SimulatedMachine other)
+    {
+        _world.TraceFault(one.Index, "connections break");
+        Connections.Break(one.Process, other.Process);
     }
 
     /// <summary>Heals every network partition.</summary>

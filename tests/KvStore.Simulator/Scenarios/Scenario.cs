@@ -20,10 +20,13 @@ namespace KvStore.Simulator.Scenarios;
 internal sealed record Scenario(string Name, string Description, int Nodes, Func<World, SimulatedCluster, Task> Faults)
 {
     /// <summary>
-    /// Whether fallbacks count towards quorums. If so, only reads after all faults are healed are checked, because earlier ones
-    /// guarantee little.
+    /// Whether fallbacks take part in quorums, as they do by default with more than three nodes. If so, only reads after all
+    /// faults are healed are checked, because earlier ones guarantee little.
     /// </summary>
     public bool IsSloppy { get; init; }
+
+    /// <summary>Whether sloppy quorums are turned off, so that every read can be checked although there are fallbacks.</summary>
+    public bool HasStrictQuorums { get; init; }
 
     /// <summary>
     /// Whether the cluster recovers fully. A node that lost its identity does not recover until it is replaced.
@@ -45,6 +48,12 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     /// <summary>Whether the only clients are .NET applications on machines of their own.</summary>
     public bool HasApplications { get; init; }
 
+    /// <summary>
+    /// Whether the checker tolerates one part of a transaction that was applied twice. That is a known defect, which needs
+    /// a commit that reaches one primary, and a fault of that primary during recovery (docs/concepts/transactions.md).
+    /// </summary>
+    public bool MayRepeatPart { get; init; }
+
     /// <summary>Whether clients also increment counters.</summary>
     public bool HasCommands { get; init; }
 
@@ -65,7 +74,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
 
     /// <summary>The settings that this scenario adds to those of all simulated nodes.</summary>
     public string Settings =>
-        (IsSloppy ? "kv-store.quorum.sloppy = on\n" : "")
+        (HasStrictQuorums ? "kv-store.quorum.sloppy = off\n" : "")
         + (HasDeletes ? "kv-store.anti-entropy { interval = 8s, reap-interval = 6s }\n" : "");
 
     public static IReadOnlyList<Scenario> All { get; } =
@@ -85,8 +94,10 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         },
         new("emptied", "one node is repeatedly killed and restarts without its replicas", 3, Emptyings),
         new("restart", "nodes stop gracefully and restart, one at a time", 3, Restarts),
-        new("change", "a node joins, then an original node leaves", 3, (_, cluster) => Changes(cluster)) { Heals = false },
-        new("crashing-change", "a node joins while others crash and restart", 3, CrashingChanges) { Heals = false },
+        new("change", "a node joins, then an original node leaves", 3, (_, cluster) => Changes(cluster))
+            { HasStrictQuorums = true, Heals = false },
+        new("crashing-change", "a node joins while others crash and restart", 3, CrashingChanges)
+            { HasStrictQuorums = true, Heals = false },
         new("grow", "the cluster grows from one node to three while nodes crash, then shrinks to one", 1, Grows)
         {
             HasStrongKeys = true,
@@ -97,9 +108,10 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
             HasStrongKeys = true,
         },
         new("strong-change", "strong keys are changed while a node joins, others crash, and one leaves", 3, StrongChanges)
-            { HasStrongKeys = true, Heals = false },
+            { HasStrictQuorums = true, HasStrongKeys = true, Heals = false },
         new("strong-split", "strong keys are changed while network partitions repeatedly divide five nodes", 5, Splits)
         {
+            HasStrictQuorums = true,
             HasStrongKeys = true,
         },
         new("strong-pause", "strong keys are changed while nodes pause and resume", 3, Pauses) { HasStrongKeys = true },
@@ -123,6 +135,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         },
         new("split-strict", "network partitions repeatedly divide five nodes; only primaries count towards quorums", 5, Splits)
         {
+            HasStrictQuorums = true,
             HasDeletes = true,
         },
         new("away", "one or two of five nodes are unreachable for a while; fallbacks accept their writes", 5, Absences)
@@ -158,11 +171,13 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
             "commands-sick-change", "counters are incremented while a node joins, one leaves, and leaders fail over", 3,
             (world, cluster) => Task.WhenAll(Changes(cluster), Sickness.Many(world, cluster)))
         {
+            HasStrictQuorums = true,
             HasCommands = true,
             Heals = false,
         },
         new("transactions", "transactions span partitions during crashes and network partitions", 3, CrashesAndPartitions)
         {
+            MayRepeatPart = true,
             SpansPartitions = true,
         },
         new("transactions-sick", "transactions span partitions while nodes stall and leaders fail over", 3, Sickness.Many)
@@ -171,11 +186,13 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         },
         new("transactions-change", "transactions span partitions while a node joins and others crash", 3, CrashingChanges)
         {
+            HasStrictQuorums = true,
             SpansPartitions = true,
             Heals = false,
         },
         new("deletes-sick", "keys are deleted and reaped while nodes stall and leaders fail over", 5, Sickness.Many)
         {
+            HasStrictQuorums = true,
             HasDeletes = true,
         },
         new("deletes", "keys are deleted and reaped during crashes and network partitions", 3, CrashesAndPartitions)
@@ -363,7 +380,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     {
         var create = new BucketChange.Create(RegisterClients.Bucket, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false));
         Invariant.Check(
-            BucketCatalogue.New(Quorum.Create(3, 2, 2, sloppy: false))
+            BucketCatalogue.New(Quorum.Create(3, 2, 2, sloppy: !HasStrictQuorums))
                 .Apply(create, RingEpoch.First, replicas: 3, out var buckets) is null);
         var banks = create with { Name = TransferClients.Bucket, Placement = KeyPlacement.Tag };
         Invariant.Check(!HasTransfers || buckets!.Apply(banks, RingEpoch.First, replicas: 3, out buckets) is null);
@@ -372,10 +389,9 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
 
     private BucketCatalogue WithObjects()
     {
-        var create = new BucketChange.Create(ObjectClients.Bucket, BucketPolicy.Siblings, Quorum.OfMajorities(3, IsSloppy))
-        {
-            Placement = KeyPlacement.Tag,
-        };
+        var quorum = Quorum.OfMajorities(3, sloppy: !HasStrictQuorums);
+        var create =
+            new BucketChange.Create(ObjectClients.Bucket, BucketPolicy.Siblings, quorum) { Placement = KeyPlacement.Tag };
         Invariant.Check(WithStrong().Apply(create, RingEpoch.First, replicas: 3, out var buckets) is null);
         return buckets!;
     }
@@ -416,8 +432,6 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         for (var round = 0; round < 3; round++)
         {
             await world.Delay(world.Random.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1)));
-            // Akka.Remote reports a disconnect by address only, so a late one briefly disconnects the restarted node.
-            while (world.Network.HasStaleAssociation()) await world.Delay(TimeSpan.FromSeconds(1));
             await cluster.Connected();
             var victim = world.Random.Next(cluster.Count);
             cluster.Crash(victim, CrashKind.Reset);

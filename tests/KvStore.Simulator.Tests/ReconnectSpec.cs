@@ -1,0 +1,84 @@
+using Akka.Actor;
+using Akka.Remote;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Worlds;
+
+namespace KvStore.Simulator.Tests;
+
+/// <summary>A connection that ends between two running nodes is not a network partition.</summary>
+public sealed class ReconnectSpec
+{
+    private static readonly SimulationOptions Direct = new() { MaxSteps = 1_000_000 };
+    private static readonly SimulationOptions Remoting = Direct with { NoDirectConnectionsProbability = 1 };
+
+    /// <summary>Each of the two remaining primaries is briefly without a majority, and has fallbacks.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_reconnect_while_the_third_primary_is_down_creates_no_second_leader(bool usesRemoting) =>
+        Run(usesRemoting ? Remoting : Direct, nodes: 5, async (world, cluster) =>
+        {
+            var (client, key) = (new SingleAttempts(world, cluster), SingleAttempts.KeyOf("counter"));
+            var primaries = cluster.Ring(0)!.PreferenceList(key, 3).Primaries
+                .Select(id => Enumerable.Range(0, 5).Single(node => cluster.Node(node)!.Settings.Id == id)).ToArray();
+            var (leader, follower) = (primaries[0], primaries[1]);
+            cluster.Crash(primaries[2], CrashKind.Reset);
+            await world.Delay(TimeSpan.FromSeconds(1));
+            Assert.Equal(["1"], (await client.Run(leader, key, "INCR")).Done());
+            Assert.Equal(["2"], (await client.Run(follower, key, "INCR")).Done());
+
+            world.Network.ExtraDelay = TimeSpan.FromMilliseconds(10);
+            if (usesRemoting) ReportStaleDisconnect(cluster, at: follower, of: leader);
+            else world.Network.BreakConnections(cluster.Machine(leader), cluster.Machine(follower));
+            while (Reaches(cluster, follower, leader)) await world.Delay(TimeSpan.FromMilliseconds(1));
+            world.Network.ExtraDelay = TimeSpan.Zero;
+            var replies = await Task.WhenAll(client.Run(leader, key, "INCR"), client.Run(follower, key, "INCR"));
+
+            Assert.Equal(["3", "4"], replies.SelectMany(reply => reply.Done()).Order(StringComparer.Ordinal));
+        });
+
+    [Fact]
+    public void A_link_resumes_after_a_stale_disconnect_although_new_connections_are_slow() =>
+        Run(Remoting with { OvertakeProbability = 1, MaxLateness = TimeSpan.FromSeconds(2) }, nodes: 3, async (world, cluster) =>
+        {
+            ReportStaleDisconnect(cluster, at: 1, of: 0);
+            await world.Delay(TimeSpan.FromMilliseconds(20));
+            Assert.True(Reaches(cluster, 1, 0));
+        });
+
+    [Fact]
+    public void The_simulated_network_ends_the_idle_association_of_a_killed_process() =>
+        Run(Remoting, nodes: 3, async (world, cluster) =>
+        {
+            var associations = world.Network.With(cluster.Machine(1).Process, AddressOf(cluster, 0));
+            Assert.NotEmpty(associations);
+            cluster.Crash(0, CrashKind.Reset);
+            await world.Delay(TimeSpan.FromMilliseconds(100));
+            Assert.Empty(associations);
+        });
+
+    /// <summary>Akka.Remote reports the end of an earlier process's association by its address only.</summary>
+    private static void ReportStaleDisconnect(SimulatedCluster cluster, int at, int of) =>
+        cluster.System(at).EventStream.Publish(
+            new DisassociatedEvent(AddressOf(cluster, at), AddressOf(cluster, of), inbound: true));
+
+    private static Address AddressOf(SimulatedCluster cluster, int node) =>
+        new("akka.tcp", cluster.System(node).Name, cluster.Machine(node).Host, 4053);
+
+    private static bool Reaches(SimulatedCluster cluster, int from, int to) =>
+        cluster.Node(from)!.IsReachable(cluster.Node(to)!.Settings.Id);
+
+    private static void Run(SimulationOptions options, int nodes, Func<World, SimulatedCluster, Task> test)
+    {
+        using var world = new World(options);
+        var cluster = new SimulatedCluster(world, nodes);
+        world.Run(async () =>
+        {
+            await cluster.StartAll();
+            await cluster.Connected();
+            // A leader counts no fallbacks during its first five seconds.
+            await world.Delay(TimeSpan.FromSeconds(6.5));
+            await test(world, cluster);
+        });
+    }
+}
