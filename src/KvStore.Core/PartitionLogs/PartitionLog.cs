@@ -174,6 +174,7 @@ internal sealed class PartitionLog
                 break;
             case LogMessage.Prepare prepare:
                 _duties.OnLeaderHeard();
+                _peers.AnnounceTo(from);
                 if (!_member.Rejects(from, prepare.Ballot, view) && !_member.IsDiskBehind(view))
                     _member.Promise(from, prepare.Ballot);
                 break;

@@ -59,6 +59,14 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
 
     public void AnnounceAt(TimeSpan time) => (NextTick, _pause) = (time, options.ResendAfter);
 
+    /// <summary>Brings a pending announcement forward for a new leader, which then need not fetch the last batch.</summary>
+    public void AnnounceTo(NodeId peer)
+    {
+        var slot = member.State.Applied.Slot;
+        if (NextTick is not null && !member.ChosenAt.IsNone && peer != output.Self && !HasApplied(peer, slot))
+            output.Send(peer, new LogMessage.Commit(slot, member.ChosenAt));
+    }
+
     public void Advance(in LogView view)
     {
         if (!(view.Now >= NextTick)) return;

@@ -29,7 +29,7 @@ public sealed class StalledSourceSpec
         _world.Drops = (_, to, message) =>
         {
             if (to == former.Id && message is LogMessage.Fetch) _world.Isolate(former);
-            return false;
+            return message is LogMessage.Commit;
         };
 
         var sentAt = _world.Now;
