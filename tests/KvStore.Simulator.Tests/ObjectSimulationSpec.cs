@@ -43,9 +43,21 @@ public sealed class ObjectSimulationSpec
     public void No_further_seed_shows_a_violation() => SimulatorProcess.CheckFreshSeeds(ObjectScenarios.All, count: 24);
 
     [Fact]
-    public void The_same_seed_replays_the_same_run() =>
-        Assert.Single(
-            Enumerable.Range(0, 2).DistinctBy(_ => ClusterSimulation.Run(Scenario.Named("objects-restart")!, 7).TraceHash));
+    public void The_same_seed_replays_the_same_run()
+    {
+        var (first, second) = (Trace(), Trace());
+        var same = first.AsSpan().CommonPrefixLength(second);
+        Assert.True(first.SequenceEqual(second), $"The runs diverge:\n{Around(first)}\n\n{Around(second)}");
+
+        string Around(string[] lines) => string.Join('\n', lines.Skip(same - 5).Take(10));
+
+        static string[] Trace()
+        {
+            using var trace = new StringWriter();
+            ClusterSimulation.Run(Scenario.Named("objects-restart")!, 7, trace);
+            return trace.ToString().Split('\n');
+        }
+    }
 
     [Theory]
     [Trait("Run", "Planted")]

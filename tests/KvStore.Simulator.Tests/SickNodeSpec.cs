@@ -45,9 +45,13 @@ public sealed class SickNodeSpec
         });
 
     [Fact]
-    public void False_failovers_produce_no_second_winner_and_no_doubled_change()
+    public void False_failovers_produce_no_second_winner_and_no_doubled_change() => FailOverFalsely(seed: 1);
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void False_failovers_are_safe_with_three_more_seeds()
     {
-        for (int seed = 1; seed <= 4; seed++) FailOverFalsely(seed);
+        for (var seed = 2; seed <= 4; seed++) FailOverFalsely(seed);
     }
 
     [Fact]

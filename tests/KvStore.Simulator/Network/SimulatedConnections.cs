@@ -22,6 +22,9 @@ internal sealed class SimulatedConnections(World world, SimulatedNetwork network
         if (network.RefusesDirectConnections()) _without.Add(process);
     }
 
+    /// <summary>Makes a process accept no direct connections. Call it before the process starts.</summary>
+    public void Refuse(SimulatedProcess process) => _without.Add(process);
+
     public bool Takes(SimulatedProcess process) => !_without.Contains(process);
 
     public void Answer(SimulatedProcess process, string name, IActorRef link) => _names[(process, name)] = link;
