@@ -18,6 +18,9 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     private readonly Dictionary<StoreTicket, PendingKey> _stores = [];
     private long _lastTicket;
 
+    /// <summary>Whether a key was found damaged after it was loaded, so that the tree may or may not contain it.</summary>
+    private bool _isTreeUncertain;
+
     public IPageStore? Pages { get; set; }
 
     public ProposalQueue Proposals { get; } = new();
@@ -199,10 +202,13 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     {
         Invariant.Check(_stores.ContainsKey(ticket), "a discarded proposal is never stored");
         state.Tree.Grow(state.Role, effects);
+        _isTreeUncertain = false;
         var fallbackFor = last.FallbackFor;
         foreach (var other in last.StoredWith)
             effects.Add(StoreOf(ticket, other, fallbackFor) with { HasMoreInBatch = true });
         effects.Add(StoreOf(ticket, last, fallbackFor));
+        if (_isTreeUncertain)
+            state.Tree.Rebuild(state.Role, effects);
     }
 
     private ReplicaEffect.Store StoreOf(StoreTicket ticket, PendingKey pending, IReadOnlyList<NodeId> fallbackFor)
@@ -211,6 +217,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         var pages = ToStoredForm(pending, ref next, wasDamaged: before is null);
         pending.Storing = next;
         state.Tree.Update(pending.Key, pending.StoredState!.Hash, next.Hash);
+        _isTreeUncertain |= before is null && !pending.StoredState.IsEmpty;
         return new ReplicaEffect.Store(ticket, pending.Key, next, fallbackFor) { Before = before, Pages = pages };
     }
 

@@ -301,6 +301,18 @@ public sealed class ReplicaSpec
     }
 
     [Fact]
+    public void The_tree_is_rebuilt_after_the_store_of_a_key_that_was_found_damaged_while_it_was_loaded()
+    {
+        var replica = Ready();
+        replica.OnMerge(NextCall(), Epoch, SomeKey, Single(B, 5), null, Now, _effects);
+        replica.OnLoaded(SomeKey, new LoadResult(SiblingSet.Empty), Now, _effects);
+        replica.OnMerge(NextCall(), Epoch, SomeKey, Single(B, 6), null, Now, _effects);
+        replica.OnDamageFound(SomeKey, _effects);
+        StoreAll(replica);
+        Assert.IsType<ReplicaEffect.RebuildTree>(_effects.Last(last => last is ReplicaEffect.Store or ReplicaEffect.RebuildTree));
+    }
+
+    [Fact]
     public void A_stream_does_not_make_a_replica_complete_that_has_lost_a_streamed_key()
     {
         var replica = Ready(isWhole: false);
