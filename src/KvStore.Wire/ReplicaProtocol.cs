@@ -88,6 +88,9 @@ internal static class ReplicaProtocol
         /// <summary>The ids of commands that may already have run, whose remembered replies are requested.</summary>
         public ImmutableArray<RequestId> Repeats { get; init; } = [];
 
+        /// <summary>The id of a plain write that may already have run. Sent from <see cref="ClusterVersion.V5"/>.</summary>
+        public RequestId RepeatedWrite { get; init; }
+
         /// <summary>The leader's term, which the replica promises before it replies; none for a client's read.</summary>
         public Term Term { get; init; }
     }
@@ -113,6 +116,9 @@ internal static class ReplicaProtocol
     {
         /// <summary>The replies that the replica remembers for the requested commands.</summary>
         public ImmutableArray<CachedReply> Answers { get; init; } = [];
+
+        /// <summary>The dot that the replica remembers for <see cref="ReadReplica.RepeatedWrite"/>, or null.</summary>
+        public Dot? EarlierDot { get; init; }
 
         /// <summary>The time for which the replica has lost no reply; zero if none were requested.</summary>
         public TimeSpan IntactFor { get; init; }

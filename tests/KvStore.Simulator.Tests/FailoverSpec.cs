@@ -112,6 +112,28 @@ public sealed class FailoverSpec : IDisposable
     });
 
     [Fact]
+    public void A_repeated_write_does_not_undo_a_later_one_that_the_new_leader_has_missed() => Run(async () =>
+    {
+        var (key, budget) = (KeyOfA(), TimeSpan.FromSeconds(5));
+        var next = IndexOf(_cluster.Ring(A)!.PreferenceList(key, 3).Primaries[1]);
+        var put = new ClientProtocol.Put(new RequestId(99, 1), key, "1"u8.ToArray(), budget);
+        await _cluster.Stop(next);
+        await Wait(5);
+        var first = await _cluster.Coordinator(A)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan);
+        (await _client.Set(A, key, "2")).Done();
+        var earlier = await PromisedBy(A, key);
+        await _cluster.Stop(A);
+        await _cluster.Start(next);
+        await Wait(5);
+        (await _client.Run(next, key, "STRLEN")).Done();
+
+        var repeat = new LeaderProtocol.RoutedRequest(await PromisedBy(next, key), [earlier.Leader], budget, budget, put);
+        var second = await _cluster.Coordinator(next)!.Ask<ClientProtocol.PutDone>(repeat, Timeout.InfiniteTimeSpan);
+        Assert.Equal((RequestResult.Done, first.Dot), (second.Result, second.Dot));
+        Assert.Equal(["2"], (await _client.Get(next, key)).Done());
+    });
+
+    [Fact]
     public void A_bucket_that_needs_no_majority_is_writable_on_a_single_node() => Run(
         async () =>
         {

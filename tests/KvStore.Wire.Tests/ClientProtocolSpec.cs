@@ -45,6 +45,16 @@ public sealed class ClientProtocolSpec
         Assert.Equal(new RequestId(7, 8), Assert.Single(asked.Repeats));
     }
 
+    [Fact]
+    public void The_id_and_the_dot_of_a_repeated_write_survive_a_round_trip()
+    {
+        var (node, id) = (new NodeId(1, 1), new RequestId(7, 8));
+        var dot = new Dot(Incarnation.Of(node, 1, 1), 9);
+        var read = new ReplicaProtocol.ReadReplica(default, default, Fruit, default) { RepeatedWrite = id };
+        Assert.Equal(id, RoundTrip(read).RepeatedWrite);
+        Assert.Equal(dot, RoundTrip(new ReplicaProtocol.ReplicaRead(node, ReadReply.NotFound) { EarlierDot = dot }).EarlierDot);
+    }
+
     private static T RoundTrip<T>(T message) where T : IWireMessage =>
         Assert.IsType<T>(WireCodec.Decode(WireCodec.ManifestOf(message), WireCodec.Encode(message)));
 }

@@ -26,9 +26,10 @@ public sealed class LaterReleaseSpec
         // A release that appends a field also writes the empty fields before it, which this release omits.
         var omitted = new byte[message switch
         {
-            ReplicaProtocol.StoreReplica { Term.IsNone: true } or ReplicaProtocol.ReadReplica { Term.IsNone: true } =>
-                1 + NodeId.Size,
-            ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 2 : 1,
+            ReplicaProtocol.StoreReplica { Term.IsNone: true } => 1 + NodeId.Size,
+            ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 2,
+            ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 3 : 2,
+            ReplicaProtocol.ReplicaRead => 1,
             _ => 0,
         }];
         var decoded =

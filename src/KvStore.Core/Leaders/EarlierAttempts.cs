@@ -38,7 +38,7 @@ internal sealed record EarlierAttempts(ImmutableArray<NodeId> EarlierLeaders, Ti
         EarlierLeaders is [var leader] && !view.Plan.IsMoving
         && view.Plan.Primaries.All(node => node == leader || view.IsHealthy(node))
             ? view.Plan.Primaries.Remove(leader)
-            : [.. view.Plan.Primaries.Where(view.IsHealthy)];
+            : [.. view.Plan.AllPrimaries.Where(view.IsHealthy)];
 }
 
 /// <summary>A primary that has promised the batch's term, and has reported its cached replies to the repeated commands.</summary>

@@ -27,6 +27,8 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
             _fastest.Observe(stamp, time.Now);
     }
 
+    public Dot? RememberedDot(RequestId request) => _recent.TryFind(request, out var dot) ? dot : null;
+
     /// <summary>Clears the remembered requests, because their writes may not have been stored.</summary>
     public void ClearRecentRequests() => _recent.Clear();
 
@@ -51,6 +53,8 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         if (write.Restored is { Part: null } restored)
             return Restore(restored, held, incarnation, time, out dot, out after);
         after = held;
+        if (write.EarlierDot is { } reported)
+            _recent.Add(write.Request, reported, time.Now);
         if (IsRepeated(write.Request, held, out dot))
             return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOff;
         if (time.Now > write.StartBy)

@@ -21,6 +21,8 @@ internal sealed class RecentRequests(RequestTable table)
     /// <summary>Clears all entries, because their writes may not have been stored.</summary>
     public void Clear() => _owner = table.NewOwner();
 
+    public void Add(RequestId request, Dot dot, TimeSpan now) => table.Add(_owner, request, dot, now);
+
     public void Remove(RequestId request) => table.Remove(_owner, request);
 
     /// <summary>Remembers the operations of all versions in a state.</summary>

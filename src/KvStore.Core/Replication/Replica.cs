@@ -202,6 +202,10 @@ internal sealed class Replica
     /// <summary>Returns this replica's reply to a read.</summary>
     public ReadReply ReadReplyOf(BucketKey key, SiblingSet held) => _state.ReplyTo(key, held);
 
+    /// <summary>Returns the dot of a recent write that the stored state contains or has superseded, or null.</summary>
+    public Dot? DotOf(RequestId request, SiblingSet held) =>
+        _writes.RememberedDot(request) is { } dot && (held.Context.Covers(dot) || Meta.Watermarks.Covers(dot)) ? dot : null;
+
     /// <summary>Reads a key. Replies with Answered or Refused.</summary>
     public void OnRead(CallId call, RingEpoch epoch, BucketKey key, ReplicaTime time, List<ReplicaEffect> effects)
     {

@@ -21,6 +21,9 @@ internal sealed record WriteRequest
     /// <summary>The client operation; a repeated one is applied once.</summary>
     public RequestId Request { get; init; }
 
+    /// <summary>The dot of an earlier attempt that a primary has reported. The write then gets no new one.</summary>
+    public Dot? EarlierDot { get; init; }
+
     /// <summary>The value; ignored for a delete.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 

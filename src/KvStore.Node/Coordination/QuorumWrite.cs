@@ -31,15 +31,15 @@ internal sealed class QuorumWrite(
             Start(_put.Budget);
             return;
         }
-        _read = new RepeatedWriteRead(Node, Plan, _put, mandate, earlier);
-        _read.Start(new TaggedRef(Self, tag: 0));
+        _read = new RepeatedWriteRead(Node, Plan, _put, mandate, new TaggedRef(Self, tag: 0));
+        _read.Start(earlier);
         WriteIfRead(_read);
     }
 
     public override void OnMessage(object message)
     {
         if (message is not Tagged { Tag: 0 } tagged) base.OnMessage(message);
-        else if (_read is { IsDone: false } read)
+        else if (_read is { MayWrite: null } read)
         {
             read.OnMessage(tagged.Answer);
             WriteIfRead(read);
@@ -87,12 +87,18 @@ internal sealed class QuorumWrite(
 
     private void WriteIfRead(RepeatedWriteRead read)
     {
-        if (read.IsDone) Start(TimeSpan.FromTicks(Math.Max(0, (_began + _put.Budget - Now).Ticks)));
+        if (read.MayWrite == true) Start(TimeSpan.FromTicks(Math.Max(0, (_began + _put.Budget - Now).Ticks)));
+        else if (read.MayWrite == false)
+        {
+            Reply(new PutOutcome(RequestResult.NotDone, PutReason.Refused, Refusal.Unreachable, default, Dot: null, State: null));
+            IsFinished = true;
+        }
     }
 
     private WriteRequest Request() => new()
     {
         Request = _put.Request,
+        EarlierDot = _read?.EarlierDot,
         Term = Term,
         Deadline = _began + _put.Budget,
         Value = _put.Value ?? default,

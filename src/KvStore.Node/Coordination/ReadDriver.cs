@@ -98,9 +98,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     /// <param name="quorum">The required numbers of replies.</param>
     /// <param name="initialFanout">The number of replicas to query first.</param>
     /// <param name="monotonic">Whether to repair before replying.</param>
-    /// <param name="isUsable">Selects the nodes that may be queried; null for all reachable ones.</param>
-    protected void StartRead(
-        IActorRef self, Quorum quorum, int initialFanout, bool monotonic, Func<NodeId, bool>? isUsable = null)
+    protected void StartRead(IActorRef self, Quorum quorum, int initialFanout, bool monotonic)
     {
         var options = new ReadOptions
         {
@@ -112,7 +110,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
             Monotonic = monotonic,
             IsSlow = context.IsSlow,
         };
-        (Self, _operation) = (self, new GetOperation(Plan, quorum, isUsable ?? context.Reaches, options));
+        (Self, _operation) = (self, new GetOperation(Plan, quorum, context.Reaches, options));
         _effects.Clear();
         _operation.Start(_effects);
         Perform();

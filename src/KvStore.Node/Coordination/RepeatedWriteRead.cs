@@ -1,66 +1,64 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
-using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
+using KvStore.Node.Membership;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
 
-/// <summary>
-/// Precedes a plain write that is repeated after a failover. If another primary has the earlier attempt, it is merged into the
-/// local replica, which then recognizes the request instead of giving it a second dot. Owned by a <see cref="QuorumWrite"/>.
-/// </summary>
+/// <summary>Runs an <see cref="EarlierWriteSearch"/>. Owned by a <see cref="QuorumWrite"/>.</summary>
 internal sealed class RepeatedWriteRead(
-    RequestContext context, PreferenceList plan, ClientProtocol.Put put, Mandate mandate, EarlierAttempts earlier)
-    : ReadDriver(context, plan, put.Key, context.Timeouts.Replica)
+    RequestContext context, PreferenceList plan, ClientProtocol.Put put, Mandate mandate, IActorRef self)
 {
-    private ImmutableArray<NodeId> _needed;
+    private readonly TimeSpan _deadline = context.Alarms.Now + put.Budget;
+    private EarlierWriteSearch _search = null!;
     private Alarm? _review;
 
-    /// <summary>Whether the write may begin. It does so even if the read has failed, and then fails by itself.</summary>
-    public bool IsDone { get; private set; }
+    /// <summary>Whether the write may begin; null while replies are awaited.</summary>
+    public bool? MayWrite { get; private set; }
 
-    protected override Mandate Mandate => mandate;
+    public Dot? EarlierDot => _search.Found?.Dot;
 
-    private PartitionView View => new(Plan, Node.IsReachable, Node.IsSlow, Node.Alarms.Now);
+    private PartitionView View => new(plan, context.Reaches, context.IsSlow, context.Alarms.Now);
 
-    /// <summary>Reads more than a majority if necessary, because the earlier attempt may have reached only one node.</summary>
-    public void Start(IActorRef self)
+    public void Start(EarlierAttempts earlier)
     {
-        var needed = _needed = earlier.PrimariesToRead(View);
-        var quorum = Quorum.Create(Plan.N, Math.Max(1, needed.Length), Plan.N, sloppy: false).ReadingMajority;
-        ScheduleReview(self);
-        StartRead(self, quorum, quorum.R, monotonic: false, isUsable: needed.Length < quorum.R ? null : needed.Contains);
+        _search = new EarlierWriteSearch(put.Request, earlier, View, context.Timeouts.Replica);
+        var read = new ReplicaProtocol.ReadReplica(plan.Epoch, plan.Partition, put.Key, put.Budget)
+        {
+            Term = mandate.Term,
+            RepeatedWrite = context.Ring.Level >= ClusterVersion.V5 ? put.Request : default,
+        };
+        foreach (var node in _search.Targets) context.ReplicaOf(node, plan.Partition, plan.Epoch).Tell(read, self);
+        Review();
     }
 
-    /// <summary>Starts again if a needed primary has become unhealthy, because the read would wait for it in vain.</summary>
-    public override bool OnMessage(object message)
+    public void OnMessage(object message)
     {
-        if (message != _review) return base.OnMessage(message);
-        if (_needed.All(View.IsHealthy)) ScheduleReview(Self);
-        else Start(Self);
-        return true;
+        if (message is ReplicaProtocol.ReplicaRead read) _search.OnAnswer(read.Node, read.Answer.Set, read.EarlierDot);
+        else if (message is ReplicaProtocol.ReplicaRefused refused)
+        {
+            if (refused.Refusal == Refusal.StaleTerm) mandate.Revoke();
+            if (refused.Refusal == Refusal.StaleEpoch)
+                context.RingOwner.Tell(new RingCommands.EpochSeen(refused.Node, refused.Epoch));
+            _search.OnRefused(refused.Node);
+        }
+        Review();
     }
 
-    public override void Stop()
-    {
-        base.Stop();
-        Node.Alarms.Cancel(_review);
-    }
+    public void Stop() => context.Alarms.Cancel(_review);
 
-    protected override void OnOutcome(GetOutcome outcome)
+    /// <summary>Also runs periodically, because a primary that becomes unhealthy sends no refusal.</summary>
+    private void Review()
     {
-        if (States.FirstOrDefault(state => SiblingView.FindRequest(state, put.Request) is not null) is { } applied)
-            Node.ReplicaOf(Node.Self, Plan.Partition, Plan.Epoch).Tell(
-                new ReplicaProtocol.StoreReplica(Plan.Epoch, Plan.Partition, put.Key, applied, FallbackFor: null, put.Budget),
-                Self);
-        IsDone = true;
-        Stop();
+        MayWrite = context.Alarms.Now > _deadline ? false : _search.MayWrite(View);
+        if (MayWrite is null) context.Alarms.Set(ref _review, context.Timeouts.SlowNode / 5, self);
+        else if (_search.Found is { State: { IsEmpty: false } state })
+            context.ReplicaOf(context.Self, plan.Partition, plan.Epoch).Tell(
+                new ReplicaProtocol.StoreReplica(plan.Epoch, plan.Partition, put.Key, state, FallbackFor: null, put.Budget),
+                self);
     }
-
-    private void ScheduleReview(IActorRef self) => Node.Alarms.Set(ref _review, Node.Timeouts.SlowNode / 5, self);
 }

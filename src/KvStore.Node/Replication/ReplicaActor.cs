@@ -227,7 +227,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void OnRead(ReplicaProtocol.ReadReplica m)
     {
         if (!Admits(m, isWrite: false) || !AdmitsTerm(m)) return;
-        if (m.Repeats.IsEmpty && Replica.CanReadDirectly(m.Epoch, m.Key) && _disk.TryRead(m.Key) is { } held)
+        if (m.Repeats.IsEmpty && m.RepeatedWrite.IsNone && Replica.CanReadDirectly(m.Epoch, m.Key)
+            && _disk.TryRead(m.Key) is { } held)
         {
             Sender.Tell(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.ReadReplyOf(m.Key, held)));
             return;
@@ -235,6 +236,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         var call = _calls.Add(Sender);
         if (!m.Repeats.IsEmpty && !Replica.CachedReplies.RecentConflicts.Contains(m.Key, Now.Now))
             _calls.AddRepeats(call, m.Repeats);
+        if (!m.RepeatedWrite.IsNone) _calls.AddRepeatedWrite(call, m.RepeatedWrite);
         Replica.OnRead(call, m.Epoch, m.Key, Now, Effects);
         Perform();
     }

@@ -16,6 +16,7 @@ internal sealed class ReplicaCalls
     private readonly Dictionary<CallId, IActorRef> _callers = [];
     private readonly Dictionary<CallId, Action<ReplicaEffect>> _callbacks = [];
     private readonly Dictionary<CallId, ImmutableArray<RequestId>> _repeats = [];
+    private readonly Dictionary<CallId, RequestId> _repeatedWrites = [];
     private long _last;
 
     public CallId Add(IActorRef caller)
@@ -35,6 +36,11 @@ internal sealed class ReplicaCalls
     /// <summary>Records the retried commands whose cached replies a read must return.</summary>
     public void AddRepeats(CallId read, ImmutableArray<RequestId> repeats) => _repeats.Add(read, repeats);
 
+    /// <summary>Records the retried plain write whose dot a read must return.</summary>
+    public void AddRepeatedWrite(CallId read, RequestId write) => _repeatedWrites.Add(read, write);
+
+    public RequestId RepeatedWriteOf(CallId read) => _repeatedWrites.GetValueOrDefault(read);
+
     /// <summary>Sends an intermediate reply. The call remains in flight.</summary>
     public void Notify(CallId call, object message) => _callers[call].Tell(message);
 
@@ -50,6 +56,7 @@ internal sealed class ReplicaCalls
     public void Reply(CallId call, object reply)
     {
         if (_repeats.Count > 0) _repeats.Remove(call);
+        if (_repeatedWrites.Count > 0) _repeatedWrites.Remove(call);
         if (_callers.Remove(call, out var caller)) caller.Tell(reply);
     }
 

@@ -205,6 +205,7 @@ internal sealed class ReplicaDriver(
                 calls.Reply(read.Call, new ReplicaProtocol.ReplicaRead(context.Self, read.Answer)
                 {
                     Answers = calls.CachedReplies(read.Call, Replica.CachedReplies),
+                    EarlierDot = Replica.DotOf(calls.RepeatedWriteOf(read.Call), read.Answer.Set),
                     IntactFor = calls.HasRepeats(read.Call) && !Replica.Promised.IsNone
                         ? Replica.CachedReplies.IntactFor(Now.Now)
                         : TimeSpan.Zero,

@@ -38,12 +38,14 @@ internal static class ReplicaFormats
                 writer.Key(message.Key);
                 writer.Budget(message.Budget);
                 writer.LaterRequests(message.Repeats);
-                writer.LaterTerm(message.Term);
+                if (!message.Term.IsNone || !message.RepeatedWrite.IsNone) writer.Term(message.Term);
+                if (!message.RepeatedWrite.IsNone) writer.Request(message.RepeatedWrite);
             },
             static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Budget())
             {
                 Repeats = reader.LaterRequests(),
                 Term = reader.LaterTerm(),
+                RepeatedWrite = reader.HasMore ? reader.Request() : default,
             }),
         new MessageFormat<ReplicaProtocol.ReplicaStored>(
             3,
@@ -53,20 +55,7 @@ internal static class ReplicaFormats
                 writer.Flag(message.Durable);
             },
             static (ref WireReader reader) => new(reader.Node(), reader.Flag())),
-        new MessageFormat<ReplicaProtocol.ReplicaRead>(
-            4,
-            static (writer, message) =>
-            {
-                writer.Node(message.Node);
-                writer.Byte((byte)message.Answer.Kind);
-                writer.Flag(message.Answer.Provisional);
-                writer.State(message.Answer.Set);
-                writer.LaterReplies(message.Answers);
-                var reservedBy = message.Answer.ReservedBy;
-                if (message.IntactFor > TimeSpan.Zero || !reservedBy.IsEmpty) writer.Duration(message.IntactFor);
-                if (!reservedBy.IsEmpty) writer.List(reservedBy, static (target, record) => target.Key(record));
-            },
-            ReadRead),
+        new MessageFormat<ReplicaProtocol.ReplicaRead>(4, WriteRead, ReadRead),
         new MessageFormat<ReplicaProtocol.ReplicaRefused>(
             5,
             static (writer, message) =>
@@ -214,13 +203,28 @@ internal static class ReplicaFormats
         };
     }
 
+    private static void WriteRead(WireWriter writer, ReplicaProtocol.ReplicaRead message)
+    {
+        writer.Node(message.Node);
+        writer.Byte((byte)message.Answer.Kind);
+        writer.Flag(message.Answer.Provisional);
+        writer.State(message.Answer.Set);
+        writer.LaterReplies(message.Answers);
+        var hasMore = !message.Answer.ReservedBy.IsEmpty || message.EarlierDot is not null;
+        if (message.IntactFor > TimeSpan.Zero || hasMore) writer.Duration(message.IntactFor);
+        if (hasMore) writer.List(message.Answer.ReservedBy, static (target, record) => target.Key(record));
+        if (message.EarlierDot is not { } dot) return;
+        writer.Flag(true);
+        writer.Dot(dot);
+    }
+
     private static ReplicaProtocol.ReplicaRead ReadRead(ref WireReader reader)
     {
         var (node, kind, provisional, state) = (reader.Node(), reader.Choice<ReadReplyKind>(), reader.Flag(), reader.State());
         var (answers, intactFor) = (reader.LaterReplies(), reader.HasMore ? reader.Duration() : TimeSpan.Zero);
         return new(node, new ReadReply(kind, state, provisional) { ReservedBy = reader.HasMore ? reader.Keys() : [] })
         {
-            Answers = answers, IntactFor = intactFor,
+            Answers = answers, IntactFor = intactFor, EarlierDot = reader.HasMore && reader.Flag() ? reader.Dot() : null,
         };
     }
 }
