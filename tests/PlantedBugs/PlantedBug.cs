@@ -1,4 +1,7 @@
 using System.Reflection;
+using KvStore.Core;
+using KvStore.Core.Cells;
+using Xunit.Sdk;
 
 namespace KvStore.PlantedBugs;
 
@@ -16,7 +19,8 @@ internal sealed class PlantedBug : IDisposable
     {
     }
 
-    public static PlantedBug Enable(string name)
+    /// <summary>Enables a bug. With null, it only keeps other tests from enabling theirs.</summary>
+    public static PlantedBug Enable(string? name)
     {
         Assert.True(Switch is not null, "This test needs the patched source. Run it with eng/plant-bugs.");
         Gate.Enter();
@@ -26,6 +30,11 @@ internal sealed class PlantedBug : IDisposable
 
     /// <summary>For the few bugs that also need a simulated driver to misbehave.</summary>
     public static bool IsEnabled(string name) => _enabled == name;
+
+    /// <summary>Whether a failure comes from an assertion or from a check in the product, and not from an accident.</summary>
+    public static bool IsDetectedBy(Exception? failure) =>
+        failure is XunitException or InvariantViolationException or CellsException
+        || (failure?.InnerException is { } cause && IsDetectedBy(cause));
 
     public void Dispose()
     {

@@ -7,27 +7,25 @@ namespace KvStore.Core.Tests.Announcements;
 /// <summary>Runs a cache and blocked commands on an <see cref="AnnouncingCluster"/>, with seeded faults.</summary>
 public sealed class AnnouncementModelSpec
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 200 : 20_000;
-
     private static readonly object Reader = new();
 
     [Fact]
     public void No_cache_stays_stale_whatever_changes_its_keys() =>
-        Assert.DoesNotContain(Enumerable.Range(0, Seeds), seed => EndsStale(seed, reportsStores: true));
+        Seeds.Run(0, 200, fresh: 20_000, seed => Assert.False(EndsStale(seed, reportsStores: true)));
 
     [Fact]
     public void The_announcements_of_leaders_alone_would_leave_caches_stale() =>
-        Assert.Contains(Enumerable.Range(0, Seeds), seed => EndsStale(seed, reportsStores: false));
+        Assert.Contains(Enumerable.Range(0, 200), seed => EndsStale(seed, reportsStores: false));
 
     [Fact]
     public void No_command_sleeps_beside_an_element_even_without_periodic_looks()
     {
-        for (var seed = 0; seed < Seeds; seed++)
+        Seeds.Run(0, 200, fresh: 20_000, seed =>
         {
             var queues = new Queues(new Random(seed));
             for (var step = 0; step < 300; step++) queues.Step(hasFaults: seed % 2 == 0);
-            Assert.True(queues.SettleAndCheck(), $"seed {seed}");
-        }
+            Assert.True(queues.SettleAndCheck());
+        });
     }
 
     [Fact]

@@ -71,15 +71,15 @@ public sealed class LinearizabilitySpec
     public void Both_checkers_agree_on_random_histories()
     {
         var violations = 0;
-        for (var seed = 0; seed < 2_000; seed++)
+        var runs = Seeds.Run(0, 2_000, fresh: 20_000, seed =>
         {
             var history = RandomHistory(new Random(seed));
             var verdict = WglChecker.Check(history);
-            Assert.True(verdict == ZoneChecker.Check(history), $"seed {seed}");
+            Assert.True(verdict == ZoneChecker.Check(history));
             violations += verdict == LinearizabilityVerdict.Violation ? 1 : 0;
-        }
+        });
 
-        Assert.InRange(violations, 200, 1_800);
+        Assert.InRange(violations, runs / 10, runs * 9 / 10);
     }
 
     private static List<RegisterCall> RandomHistory(Random random)

@@ -18,15 +18,15 @@ public sealed class HandoffSpec
     public void A_filled_receiver_has_every_key_on_its_disk_whatever_was_lost_or_crashed()
     {
         var filled = 0;
-        for (var seed = 0; seed < 500; seed++)
+        var runs = Seeds.Run(0, 500, fresh: 5_000, seed =>
         {
             var world = Run(seed);
-            Assert.True(!world.IsFilled || world.HasAll, $"seed {seed}");
-            Assert.True(world.HasAllItClaims, $"seed {seed}: {world.Seen}");
+            Assert.True(!world.IsFilled || world.HasAll);
+            Assert.True(world.HasAllItClaims, $"{world.Seen}");
             filled += world.IsFilled ? 1 : 0;
-        }
+        });
 
-        Assert.True(filled > 450, $"only {filled} of 500 streams came to an end");
+        Assert.True(filled > runs * 0.9, $"only {filled} of {runs} streams came to an end");
     }
 
     [Fact]

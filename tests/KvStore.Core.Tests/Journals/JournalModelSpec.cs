@@ -8,7 +8,6 @@ namespace KvStore.Core.Tests.Journals;
 /// <summary>Runs random appends and deletes, with requests and deliveries that come late or twice, against a model.</summary>
 public sealed class JournalModelSpec
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 500 : 12;
     private static readonly Key[] Ids = [.. Enumerable.Range(0, 8).Select(number => Key.Of($"id-{number}"))];
     private static readonly Key[] Tags = [Key.Of("red"), Key.Of("green")];
 
@@ -75,12 +74,12 @@ public sealed class JournalModelSpec
 
     private static void ForEachSeed(Action<History> check, bool deletes = true)
     {
-        for (var seed = 0; seed < Seeds; seed++)
+        Seeds.Run(0, 12, fresh: 500, seed =>
         {
             var history = new History(new Random(seed));
             for (var step = 0; step < 80; step++) history.Step(deletes);
             check(history);
-        }
+        });
     }
 
     private sealed class History(Random random)

@@ -12,8 +12,8 @@ public sealed class LeaderQueuesSpec
     [Fact]
     public void Each_call_ends_once_in_its_order_at_every_key_and_no_key_is_in_two_batches()
     {
-        for (var seed = 1; seed <= 500; seed++)
-            Assert.True(Run(seed) == 0, $"seed {seed}: calls wait for ever");
+        Seeds.Run(1, 500, fresh: 5_000, seed =>
+            Assert.True(Run(seed) == 0, "calls wait for ever"));
     }
 
     [Theory]

@@ -17,12 +17,12 @@ public sealed class LeaderSpec
     [MemberData(nameof(Cuts))]
     public void Competing_leaders_never_run_batches_at_once_and_every_call_gets_a_batch(string cut)
     {
-        for (var seed = 1; seed <= 300; seed++)
+        Seeds.Run(1, 300, fresh: 3_000, seed =>
         {
             var world = new LeaderWorld(seed, CutOf(cut));
-            Assert.True(world.Run(calls: 40), $"seed {seed}: {world.Open} calls wait for ever");
-            Assert.True(world.MaxConcurrentBatches == 1, $"seed {seed}: two homes at once");
-        }
+            Assert.True(world.Run(calls: 40), $"{world.Open} calls wait for ever");
+            Assert.True(world.MaxConcurrentBatches == 1, "two homes at once");
+        });
     }
 
     [Fact]
@@ -35,12 +35,12 @@ public sealed class LeaderSpec
     [Fact]
     public void Connections_that_break_and_are_made_again_let_no_two_run_batches_at_once()
     {
-        for (var seed = 1; seed <= 1000; seed++)
+        Seeds.Run(1, 1_000, fresh: 10_000, seed =>
         {
             var world = new LeaderWorld(seed, cut: null, breaks: true);
-            Assert.True(world.Run(calls: 40), $"seed {seed}: {world.Open} calls wait for ever");
-            Assert.True(world.MaxConcurrentBatches == 1, $"seed {seed}: two homes at once");
-        }
+            Assert.True(world.Run(calls: 40), $"{world.Open} calls wait for ever");
+            Assert.True(world.MaxConcurrentBatches == 1, "two homes at once");
+        });
     }
 
     [Theory]

@@ -310,7 +310,7 @@ public sealed class PeerLinkSpec
     [Fact]
     public void Each_request_ends_once_with_its_own_reply_and_none_is_delivered_after_it_timed_out_or_failed()
     {
-        for (var seed = 1; seed <= 200; seed++)
+        Seeds.Run(1, 200, fresh: 2_000, seed =>
         {
             var world = new LinkWorld(seed, new LinkOptions { MaxBatchBytes = 4_000, MaxAsks = 200, MaxBytes = 100_000 });
             world.Left.Start();
@@ -320,14 +320,14 @@ public sealed class PeerLinkSpec
             {
                 Assert.All(requester.Fates, outcome => Assert.True(
                     outcome.Value is [] or ["answered"] or ["lost"] or ["undone"] or ["overload"] or ["Busy"] or ["Unreachable"],
-                    $"seed {seed}: {outcome.Key}: {string.Join(", ", outcome.Value)}"));
+                    $"{outcome.Key}: {string.Join(", ", outcome.Value)}"));
                 var heard = hearer.Heard.Select(question => question.Ask).ToList();
                 Assert.Equal(heard.Distinct().Count(), heard.Count);
                 Assert.DoesNotContain(heard, ask => requester.Fates[ask] is ["undone"] or ["Busy"] or ["Unreachable"]);
                 Assert.Equal(0, requester.Link.Asks);
                 Assert.Equal(0, requester.Link.Unanswered);
             }
-        }
+        });
     }
 
     private static void RunFaults(LinkWorld world)

@@ -133,14 +133,14 @@ public sealed class BootstrapVoteSpec
     public void Two_nodes_never_form_a_cluster_at_the_same_time()
     {
         var founded = 0;
-        for (var seed = 0; seed < 300; seed++)
+        var runs = Seeds.Run(0, 300, fresh: 3_000, seed =>
         {
             var found = Run(new Random(seed), Five);
-            Assert.True(found <= 1, $"seed {seed}: {found} clusters");
+            Assert.True(found <= 1, $"{found} clusters");
             founded += found;
-        }
+        });
 
-        Assert.InRange(founded, 100, 300);
+        Assert.InRange(founded, runs / 3, runs);
     }
 
     private static int Run(Random random, Ring ring)

@@ -12,7 +12,7 @@ public sealed class FormationSpec
     public void No_node_is_a_founder_of_two_clusters_whatever_each_sees_and_one_forms_once_all_agree()
     {
         var contested = 0;
-        for (var seed = 0; seed < 500; seed++)
+        Seeds.Run(0, 500, fresh: 5_000, seed =>
         {
             var random = new Random(seed);
             var nodes = Enumerable.Range(1, random.Next(Initial, 6)).Select(number => new Host(number)).ToArray();
@@ -26,7 +26,7 @@ public sealed class FormationSpec
             }
             for (var round = 0; round < 4; round++) Array.ForEach(nodes, host => host.Round(nodes, _ => null));
             Assert.InRange(Assert.Single(nodes, node => node.Founders is not null).Founders!.Count, Initial, nodes.Length);
-        }
+        });
         Assert.True(contested > 100, $"only {contested} steps had two claimants");
     }
 

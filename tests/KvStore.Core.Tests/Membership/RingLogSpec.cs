@@ -29,15 +29,15 @@ public sealed class RingLogSpec
     public void Never_are_two_rings_decided_for_one_epoch_and_the_history_of_proposals_is_linearizable()
     {
         var (epochs, proposals) = (0, 0);
-        for (var seed = 0; seed < 300; seed++)
+        Seeds.Run(0, 300, fresh: 3_000, seed =>
         {
             var world = new RingLogWorld(seed);
             world.Run(steps: 1_500);
-            Assert.True(world.Decided.Values.All(rings => rings.Count == 1), $"seed {seed}");
-            Assert.True(WglChecker.Check(world.History) == LinearizabilityVerdict.Linearizable, $"seed {seed}");
+            Assert.True(world.Decided.Values.All(rings => rings.Count == 1));
+            Assert.True(WglChecker.Check(world.History) == LinearizabilityVerdict.Linearizable);
             epochs += world.Decided.Count;
             proposals += world.History.Count(call => !call.IsUnknown);
-        }
+        });
 
         Assert.True(epochs > 1_500, $"only {epochs} rings were decided");
         Assert.True(proposals > 1_000, $"only {proposals} proposers learnt that they had won");

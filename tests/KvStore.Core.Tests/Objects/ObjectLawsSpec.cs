@@ -12,12 +12,8 @@ namespace KvStore.Core.Tests.Objects;
 /// </summary>
 public sealed class ObjectLawsSpec
 {
-    private static IEnumerable<Random> Seeds =>
-        Enumerable.Range(1, Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 500 : 30)
-            .Select(seed => new Random(seed));
-
     [Fact]
-    public void Merging_is_commutative_associative_and_idempotent() => Assert.All(Seeds, random =>
+    public void Merging_is_commutative_associative_and_idempotent() => ForEachSeed(fresh: 500, random =>
     {
         var states = History(random, new TestReplicaSet(int.MaxValue));
         for (var i = 0; i < 30; i++)
@@ -32,7 +28,7 @@ public sealed class ObjectLawsSpec
     });
 
     [Fact]
-    public void Pages_changes_and_fetches_equal_a_merge_of_full_states() => Assert.All(Seeds, random =>
+    public void Pages_changes_and_fetches_equal_a_merge_of_full_states() => ForEachSeed(fresh: 500, random =>
     {
         var primaries = new TestReplicaSet(Any(random, [TestReplicaSet.Paged, 300, 3000]));
         History(random, primaries);
@@ -40,7 +36,7 @@ public sealed class ObjectLawsSpec
     });
 
     [Fact]
-    public void A_field_has_the_latest_value_that_no_write_or_removal_has_seen() => Assert.All(Seeds, random =>
+    public void A_field_has_the_latest_value_that_no_write_or_removal_has_seen() => ForEachSeed(fresh: 500, random =>
     {
         var primaries = new TestReplicaSet(Any(random, [TestReplicaSet.Paged, 60, TestReplicaSet.Usual]));
         var heard = primaries.All.ToDictionary(primary => primary, _ => new HashSet<(string Field, int Value)>());
@@ -66,7 +62,7 @@ public sealed class ObjectLawsSpec
     });
 
     [Fact]
-    public void A_counter_is_the_sum_of_the_increments_that_no_delete_has_seen() => Assert.All(Seeds, random =>
+    public void A_counter_is_the_sum_of_the_increments_that_no_delete_has_seen() => ForEachSeed(fresh: 500, random =>
     {
         var primaries = new TestReplicaSet();
         var heard = primaries.All.ToDictionary(primary => primary, _ => new HashSet<(int Step, int Amount)>());
@@ -96,7 +92,7 @@ public sealed class ObjectLawsSpec
     });
 
     [Fact]
-    public void A_list_keeps_its_order_wherever_elements_are_put() => Assert.All(Seeds, random =>
+    public void A_list_keeps_its_order_wherever_elements_are_put() => ForEachSeed(fresh: 500, random =>
     {
         var (list, model, index) = (Members.Empty(ObjectType.List), new List<string>(), 0);
         for (var step = 0; step < 500; step++)
@@ -116,7 +112,7 @@ public sealed class ObjectLawsSpec
     });
 
     [Fact]
-    public void Damaged_bytes_are_refused_or_decode_to_a_state_that_can_be_encoded_again() => Assert.All(Seeds.Take(30), random =>
+    public void Damaged_bytes_are_refused_or_decode_to_a_state_that_can_be_encoded_again() => ForEachSeed(fresh: 30, random =>
     {
         var primary = new TestReplicaSet(Any(random, [TestReplicaSet.Paged, TestReplicaSet.Usual])).All[0];
         for (var i = 0; i < 60; i++)
@@ -127,6 +123,8 @@ public sealed class ObjectLawsSpec
             if (SiblingSetCodec.TryRead(bytes, out var read)) Assert.True(SiblingSetCodec.TryRead(Encode(read), out _));
         }
     });
+
+    private static void ForEachSeed(int fresh, Action<Random> test) => Seeds.Run(1, 30, fresh, seed => test(new Random(seed)));
 
     /// <summary>Returns all states that were sent. Each merge is compared with the merge of the full states.</summary>
     private static List<SiblingSet> History(Random random, TestReplicaSet primaries)

@@ -7,8 +7,6 @@ namespace KvStore.Core.Tests.PartitionLogs;
 /// <summary>Tests that calls succeed while two members have some, as they do when the leadership moves.</summary>
 public sealed class CompetingLeadersSpec
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 100 : 3;
-
     private readonly List<LogResult> _results = [];
     private LogWorld _world = null!;
     private ulong _sessions;
@@ -24,20 +22,20 @@ public sealed class CompetingLeadersSpec
     public void A_busy_leader_does_not_starve_the_calls_of_another(int clientsOfFirst, int clientsOfSecond, bool settles)
     {
         _settles = settles;
-        for (var seed = 1; seed <= Seeds; seed++)
+        Seeds.Run(1, 3, fresh: 100, seed =>
         {
             Begin(seed);
             for (var i = 0; i < clientsOfFirst; i++) KeepCalling(_world.Members[0], ++_sessions, sequence: 1);
             for (var i = 0; i < clientsOfSecond; i++) KeepCalling(_world.Members[1], ++_sessions, sequence: 1);
             _world.Run(3);
             AssertEachCallRanOnce();
-        }
+        });
     }
 
     [Fact]
     public void Calls_succeed_although_new_ones_arrive_at_both_leaders_more_often_than_a_disk_syncs()
     {
-        for (var seed = 1; seed <= Seeds; seed++)
+        Seeds.Run(1, 3, fresh: 100, seed =>
         {
             Begin(seed);
             foreach (var member in _world.Members) member.MaxDiskDelay = TimeSpan.FromMilliseconds(60);
@@ -49,13 +47,13 @@ public sealed class CompetingLeadersSpec
             }
             AssertEachCallRanOnce();
             Assert.Equal(300, _results.Count);
-        }
+        });
     }
 
     [Fact]
     public void The_member_that_receives_the_requests_leads_once_the_other_has_no_more()
     {
-        for (var seed = 1; seed <= Seeds; seed++)
+        Seeds.Run(1, 3, fresh: 100, seed =>
         {
             Begin(seed);
             var (former, successor) = (_world.Members[0], _world.Members[1]);
@@ -67,7 +65,7 @@ public sealed class CompetingLeadersSpec
             _world.Run(1);
             Assert.Equal(relayed, former.RelayedCalls);
             AssertEachCallRanOnce();
-        }
+        });
     }
 
     [Fact]

@@ -10,27 +10,18 @@ namespace KvStore.Core.Tests.PartitionLogs;
 /// </summary>
 public sealed class LogHistorySpec
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 5_000 : 150;
-
     [Fact]
     public void Every_history_is_linearizable_and_ends_with_equal_members_and_an_empty_outbox()
     {
         var (calls, copies, moves) = (0, 0, 0UL);
-        for (var seed = 0; seed < Seeds; seed++)
+        var runs = Seeds.Run(0, 150, fresh: 5_000, seed =>
         {
-            try
-            {
-                var (world, history) = Run(seed);
-                (calls, copies, moves) =
-                    (calls + history, copies + world.Nodes.Sum(node => node.Copies), moves + world.Ring.Epoch.Number);
-            }
-            catch (Exception failure)
-            {
-                throw new InvalidOperationException($"seed {seed}", failure);
-            }
-        }
+            var (world, history) = Run(seed);
+            (calls, copies, moves) =
+                (calls + history, copies + world.Nodes.Sum(node => node.Copies), moves + world.Ring.Epoch.Number);
+        });
         Assert.True(
-            calls > Seeds * 50 && copies > Seeds && moves > (ulong)Seeds * 5, $"{calls} calls, {copies} copies, {moves} epochs");
+            calls > runs * 50 && copies > runs && moves > (ulong)runs * 5, $"{calls} calls, {copies} copies, {moves} epochs");
     }
 
     [Theory]
@@ -49,7 +40,7 @@ public sealed class LogHistorySpec
     public void A_planted_bug_is_caught(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
-        Assert.Contains(Enumerable.Range(0, 3_000), seed => Record.Exception(() => Run(seed)) is not null);
+        Assert.Contains(Enumerable.Range(0, 3_000), seed => PlantedBug.IsDetectedBy(Record.Exception(() => Run(seed))));
     }
 
     private static (LogWorld World, int Calls) Run(int seed)

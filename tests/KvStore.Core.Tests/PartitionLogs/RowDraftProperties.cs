@@ -7,7 +7,7 @@ public sealed class RowDraftProperties
     [Fact]
     public void A_draft_reads_as_the_rows_do_after_its_writes()
     {
-        for (var seed = 0; seed < 300; seed++)
+        Seeds.Run(0, 300, fresh: 3_000, seed =>
         {
             var random = new Random(seed);
             byte[] AnyKey() => [.. Enumerable.Range(0, random.Next(1, 3)).Select(_ => (byte)random.Next(4))];
@@ -30,7 +30,7 @@ public sealed class RowDraftProperties
                 Assert.Equal(model.Scan(range, descending).Select(Text), draft.Scan(range, descending).Select(Text));
             }
             Assert.Equal(model.Listing, below.With(draft.ToWrites()).Listing);
-        }
+        });
     }
 
     private static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexString(bytes.Span);

@@ -14,26 +14,25 @@ public sealed class RingPlannerProperties
 
     [Fact]
     public void Primaries_stay_within_one_partition_of_their_share_and_no_more_move_than_must() =>
-        Prop.ForAll(Arb.From(Cases(maxNodes: IsLong ? 200 : 50)), input => Walk(input, step => step.CheckPrimaries()))
-            .Check(Seeded(cases: 15));
+        Check(maxNodes: IsLong ? 200 : 50, cases: 15, step => step.CheckPrimaries());
 
     [Fact]
+    [Trait("Run", "Release")]
     public void Each_epoch_of_each_change_has_N_distinct_primaries_and_only_filled_ones_are_read() =>
-        Prop.ForAll(Arb.From(Cases(maxNodes: 12)), input => Walk(input, step => step.CheckEpochs()))
-            .Check(Seeded(cases: 15));
+        Check(maxNodes: 12, cases: 15, step => step.CheckEpochs());
 
     [Fact]
     public void Acknowledged_writes_stay_on_W_primaries_and_overlap_R_after_each_change_even_with_fewer_than_N() =>
-        Prop.ForAll(Arb.From(Cases(maxNodes: 6)), input => Walk(input, step => step.CheckCopies()))
-            .Check(Seeded(cases: 100));
+        Check(maxNodes: 6, cases: 100, step => step.CheckCopies());
 
     [Fact]
+    [Trait("Run", "Release")]
     public void The_same_input_gives_the_same_plan() =>
-        Prop.ForAll(Arb.From(Cases(maxNodes: 40)), input => Walk(input, step => step.CheckDeterministic()))
-            .Check(Seeded(cases: 15));
+        Check(maxNodes: 40, cases: 15, step => step.CheckDeterministic());
 
-    private static Config Seeded(int cases) =>
-        Config.QuickThrowOnFailure.WithMaxTest(IsLong ? 3 * cases : cases).WithReplay(seed: 1, gamma: 3);
+    private static void Check(int maxNodes, int cases, Action<PlannerStep> check) => Seeds.Run(1, 1, fresh: 2, seed =>
+        Prop.ForAll(Arb.From(Cases(maxNodes)), input => Walk(input, check))
+            .Check(Config.QuickThrowOnFailure.WithMaxTest(IsLong ? 3 * cases : cases).WithReplay((ulong)seed, gamma: 3)));
 
     private static Gen<PlannerCase> Cases(int maxNodes) =>
         from nodes in Gen.Choose(1, maxNodes)

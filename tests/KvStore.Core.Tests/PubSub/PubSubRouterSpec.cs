@@ -5,8 +5,6 @@ namespace KvStore.Core.Tests.PubSub;
 
 public sealed class PubSubRouterSpec
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 20_000 : 300;
-
     private static readonly Topic News = Channel(1);
 
     private static readonly Topic[] Channels =
@@ -20,11 +18,7 @@ public sealed class PubSubRouterSpec
     [Fact]
     public void With_loss_reordering_restarts_and_joins_messages_are_lost_only_as_counted_and_the_counts_converge()
     {
-        for (var seed = 0; seed < Seeds; seed++)
-        {
-            var failure = Record.Exception(() => Run(new Random(seed)));
-            Assert.True(failure is null, $"seed {seed}: {failure}");
-        }
+        Seeds.Run(0, 300, fresh: 20_000, seed => Run(new Random(seed)));
     }
 
     [Fact]

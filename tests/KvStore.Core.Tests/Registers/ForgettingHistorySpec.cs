@@ -10,20 +10,18 @@ namespace KvStore.Core.Tests.Registers;
 /// </summary>
 public sealed class ForgettingHistorySpec
 {
-    private const int Seeds = 500;
-
     [Fact]
     public void Every_history_is_linearizable_and_no_version_comes_twice()
     {
         var begunAgain = 0;
-        for (var seed = 0; seed < Seeds; seed++)
+        var runs = Seeds.Run(0, 500, fresh: 5_000, seed =>
         {
             var run = Run(seed);
-            Assert.True(run is { Verdict: LinearizabilityVerdict.Linearizable, RepeatsVersion: false }, $"seed {seed}: {run}");
+            Assert.True(run is { Verdict: LinearizabilityVerdict.Linearizable, RepeatsVersion: false }, $"{run}");
             begunAgain += run.BegunAgain;
-        }
+        });
 
-        Assert.True(begunAgain > Seeds / 5, $"only {begunAgain} puts on version 0 met a key that was forgotten");
+        Assert.True(begunAgain > runs / 5, $"only {begunAgain} puts on version 0 met a key that was forgotten");
     }
 
     [Theory]
@@ -33,7 +31,7 @@ public sealed class ForgettingHistorySpec
     public void A_planted_bug_breaks_linearizability(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
-        Assert.Contains(Enumerable.Range(0, 20 * Seeds), seed => Run(seed).Verdict == LinearizabilityVerdict.Violation);
+        Assert.Contains(Enumerable.Range(0, 10_000), seed => Run(seed).Verdict == LinearizabilityVerdict.Violation);
     }
 
     [Theory]
@@ -42,7 +40,7 @@ public sealed class ForgettingHistorySpec
     public void Without_a_version_floor_a_version_is_reused(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
-        Assert.Contains(Enumerable.Range(0, 20 * Seeds), seed => Run(seed).RepeatsVersion);
+        Assert.Contains(Enumerable.Range(0, 10_000), seed => Run(seed).RepeatsVersion);
     }
 
     private static (LinearizabilityVerdict Verdict, bool RepeatsVersion, int BegunAgain) Run(int seed)

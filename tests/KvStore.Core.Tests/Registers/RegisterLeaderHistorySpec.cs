@@ -9,20 +9,18 @@ namespace KvStore.Core.Tests.Registers;
 /// </summary>
 public sealed class RegisterLeaderHistorySpec
 {
-    private const int Seeds = 500;
-
     [Fact]
     public void Every_history_of_commands_is_linearizable()
     {
         var calls = 0;
-        for (var seed = 0; seed < Seeds; seed++)
+        var runs = Seeds.Run(0, 500, fresh: 5_000, seed =>
         {
             var world = Run(seed);
             calls += world.History.Count(call => !call.IsUnknown);
-            Assert.True(WglChecker.Check(world.History) == LinearizabilityVerdict.Linearizable, $"seed {seed}");
-        }
+            Assert.True(WglChecker.Check(world.History) == LinearizabilityVerdict.Linearizable);
+        });
 
-        Assert.True(calls > Seeds * 15, $"only {calls} operations came to an end");
+        Assert.True(calls > runs * 15, $"only {calls} operations came to an end");
     }
 
     [Theory]
@@ -39,7 +37,7 @@ public sealed class RegisterLeaderHistorySpec
     public void A_planted_bug_is_caught(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
-        var caught = Enumerable.Range(0, 20 * Seeds)
+        var caught = Enumerable.Range(0, 10_000)
             .Any(seed => WglChecker.Check(Run(seed).History) == LinearizabilityVerdict.Violation);
         Assert.True(caught, $"{bug} went unnoticed");
     }

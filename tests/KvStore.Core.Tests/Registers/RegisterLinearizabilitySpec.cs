@@ -8,20 +8,18 @@ namespace KvStore.Core.Tests.Registers;
 /// </summary>
 public sealed class RegisterLinearizabilitySpec
 {
-    private const int Seeds = 500;
-
     [Fact]
     public void Every_history_of_a_strong_key_is_linearizable()
     {
         var calls = 0;
-        for (var seed = 0; seed < Seeds; seed++)
+        var runs = Seeds.Run(0, 500, fresh: 5_000, seed =>
         {
             var world = Run(seed);
             calls += world.History.Count(call => !call.IsUnknown);
-            Assert.True(Verdict(world) == LinearizabilityVerdict.Linearizable, $"seed {seed}");
-        }
+            Assert.True(Verdict(world) == LinearizabilityVerdict.Linearizable);
+        });
 
-        Assert.True(calls > Seeds * 15, $"only {calls} operations came to an end");
+        Assert.True(calls > runs * 15, $"only {calls} operations came to an end");
     }
 
     [Theory]
@@ -34,7 +32,7 @@ public sealed class RegisterLinearizabilitySpec
     public void A_planted_bug_is_caught(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
-        var caught = Enumerable.Range(0, 20 * Seeds).Any(seed => Verdict(Run(seed)) == LinearizabilityVerdict.Violation);
+        var caught = Enumerable.Range(0, 10_000).Any(seed => Verdict(Run(seed)) == LinearizabilityVerdict.Violation);
         Assert.True(caught, $"{bug} went unnoticed");
     }
 

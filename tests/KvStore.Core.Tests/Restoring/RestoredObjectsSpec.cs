@@ -23,7 +23,7 @@ public sealed class RestoredObjectsSpec
     [InlineData(100)]
     public void Merged_copies_equal_the_result_of_anti_entropy(int smallBytes)
     {
-        for (var seed = 0; seed < 100; seed++)
+        Seeds.Run(0, 100, fresh: 1_000, seed =>
         {
             var (random, saved, leader) = (new Random(seed), new TestReplicaSet(smallBytes), new TestReplicaSet().All[0]);
             for (var step = 0; step < 20; step++)
@@ -36,7 +36,7 @@ public sealed class RestoredObjectsSpec
             }
             foreach (var part in PartsOf(saved)) Write(leader, part);
             Assert.Equal((seed, saved.Heal(), saved.All[0].Content.ExpiresAt), (seed, leader.Shown, leader.Content.ExpiresAt));
-        }
+        });
     }
 
     [Fact]

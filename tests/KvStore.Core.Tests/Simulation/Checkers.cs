@@ -18,6 +18,7 @@ internal static class Checkers
     public static IReadOnlyList<string> Check(SimWorld world)
     {
         var found = new List<string>(world.History.Violations);
+        found.AddRange(world.Terms.FindAppliedTwice());
         CheckConvergence(world, found);
         foreach (var read in world.History.Reads)
         {
@@ -31,13 +32,17 @@ internal static class Checkers
         CheckMonotonic(world.History, found);
         if (world.Options.Strong && WglChecker.Check(world.History.Registers) != LinearizabilityVerdict.Linearizable)
             found.Add($"Linearizability: {string.Join("; ", world.History.Registers)}");
+        if (world.Options.Terms && !world.IsWritable())
+            found.Add("I4: the healed cluster takes no write");
         return found;
     }
 
     /// <summary>Whether a primary still stores a key that has been deleted or expired for a minute, by all clocks.</summary>
+    /// <remarks>As after a crash, the keys of an interrupted incarnation may keep their tombstones.</remarks>
     public static bool IsAnythingDead(SimWorld world) => world.Keys.Any(key =>
-        world.Node(world.Ring.List.Primaries[0]).Disk.Durable(key)
-            .IsDeadAt((long)(world.Now - TimeSpan.FromMinutes(1)).TotalMilliseconds));
+        world.Node(world.Ring.List.Primaries[0]).Disk.Durable(key) is var state
+        && state.IsDeadAt((long)(world.Now - TimeSpan.FromMinutes(1)).TotalMilliseconds)
+        && !state.Context.Entries.ToArray().Any(dot => world.History.Interrupted.Contains(dot.Incarnation)));
 
     /// <summary>Checks that every primary knows every acknowledged write, without any scheduled anti-entropy.</summary>
     public static void CheckHintsDelivered(SimWorld world)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Xunit.Abstractions;
 
 namespace KvStore.Core.Tests.Simulation;
@@ -8,12 +7,6 @@ namespace KvStore.Core.Tests.Simulation;
 /// </summary>
 public sealed class GrowingRingSpec(ITestOutputHelper output)
 {
-    /// <summary>
-    /// A twentieth of the runs of <see cref="SimulationSpec"/>, because these are longer. KV_SIM_RUNS overrides the number here
-    /// too.
-    /// </summary>
-    private static readonly int Runs = SimulationSpec.RunsOf(usual: 250);
-
     [Fact]
     public void No_acknowledged_write_is_missed_while_nodes_join_one_another() => FindNothing(Growing);
 
@@ -37,11 +30,11 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     [InlineData(4326)]
     [InlineData(9270)]
     public void A_read_that_began_before_a_primary_left_misses_no_write_that_only_that_one_had(int seed) =>
-        Assert.Empty(SimulationSpec.Run(WithNumbers(seed, r: 3, w: 1)));
+        Assert.Empty(SimRuns.Run(WithNumbers(seed, r: 3, w: 1) with { Terms = false }));
 
     [Fact]
     public void A_wiped_primary_does_not_become_complete_from_the_stream_of_a_departing_primary() =>
-        Assert.Empty(SimulationSpec.Run(Growing(seed: 1248)));
+        Assert.Empty(SimRuns.Run(Growing(seed: 1248) with { Terms = false }));
 
     [Fact]
     public void A_strong_key_stays_linearizable_while_one_primary_becomes_two_and_three() => FindNothing(GrowingStrong);
@@ -50,14 +43,15 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     [Trait("Run", "Planted")]
     [InlineData("OnlyOldPrimariesCounted")]
     [InlineData("FilledTooEarly")]
-    public void A_planted_bug_in_ring_growth_is_caught(string bug) => PlantedBugSpec.Catch(bug, Growing, output);
+    public void A_planted_bug_in_ring_growth_is_caught(string bug, int firstSeed = 1) =>
+        SimRuns.Catch(bug, Growing, output, firstSeed);
 
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("OneElectorateWhileMoving")]
     [InlineData("ReadNewBeforeReaffirmed")]
-    public void A_planted_bug_in_ring_growth_that_affects_strong_keys_is_caught(string bug) =>
-        PlantedBugSpec.Catch(bug, GrowingStrong, output);
+    public void A_planted_bug_in_ring_growth_that_affects_strong_keys_is_caught(string bug, int firstSeed = 1) =>
+        SimRuns.Catch(bug, GrowingStrong, output, firstSeed);
 
     private static SimOptions Growing(int seed) =>
         SimOptions.Draw(seed) with
@@ -76,20 +70,5 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     private static SimOptions GrowingStrong(int seed) =>
         Growing(seed) with { Strong = true, Clients = 1, OperationsPerClient = 1 };
 
-    private void FindNothing(Func<int, SimOptions> draw)
-    {
-        var failures = new ConcurrentBag<string>();
-        Parallel.For(SimulationSpec.First, SimulationSpec.First + Runs, (seed, loop) =>
-        {
-            var found = SimulationSpec.Run(draw(seed));
-            if (found.Count == 0)
-                return;
-            failures.Add($"seed {seed}: {found[0]} (+{found.Count - 1})\n{draw(seed)}");
-            if (failures.Count > 20)
-                loop.Stop();
-        });
-        foreach (var failure in failures)
-            output.WriteLine(failure);
-        Assert.Empty(failures);
-    }
+    private void FindNothing(Func<int, SimOptions> draw) => SimRuns.AssertSound(100, fresh: 10_000, draw, output);
 }

@@ -1,6 +1,7 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Replication;
 using KvStore.Core.Tests.Checking;
 
 namespace KvStore.Core.Tests.Simulation;
@@ -64,10 +65,14 @@ internal sealed class History
 {
     private readonly Dictionary<Dot, RequestId> _dots = [];
     private readonly Dictionary<(NodeId Node, BucketKey Key), HashSet<Dot>> _reached = [];
+    private int _discards;
 
     public Dictionary<RequestId, WriteRecord> Writes { get; } = [];
 
     public List<ReadRecord> Reads { get; } = [];
+
+    /// <summary>The incarnations that ended because a leader discarded a proposal that another primary may have.</summary>
+    public HashSet<Incarnation?> Interrupted { get; } = [];
 
     public List<string> Violations { get; } = [];
 
@@ -110,15 +115,31 @@ internal sealed class History
     {
         var (node, write) = (at.Id, Writes[request]);
         write.Minters.Add(node);
-        write.Mints.Add((dot, (node, at.Life), after));
+        // An attempt that is recognized as a repetition replaces nothing more.
+        var first = write.Mints.FindIndex(mint => mint.Dot == dot);
+        write.Mints.Add((dot, (node, at.Life), first < 0 ? after : write.Mints[first].After));
         _dots.TryAdd(dot, request);
-        if (write.Supersedes)
+        if (write.Supersedes && first < 0)
         {
             var gone = ReachedAt(node, key).Where(other => WriteRecord.IsGone(other, after));
             write.Past.UnionWith(gone.Select(other => _dots[other]).Where(other => other != request));
         }
 
         ReachedAt(node, key).Add(dot);
+    }
+
+    /// <summary>Records that a leader has discarded a proposed state. Its process no longer knows the write's dot.</summary>
+    public void OnDiscarded(NodeId leader, RequestId request, Dot dot, Proposal proposal)
+    {
+        var mints = Writes[request].Mints;
+        var index = mints.FindLastIndex(mint => mint.Dot == dot && mint.By.Node == leader);
+        if (!proposal.MayHaveSpread)
+        {
+            mints.RemoveAt(index);
+            return;
+        }
+        mints[index] = mints[index] with { By = (NodeId.None, ++_discards) };
+        Interrupted.Add(proposal.Incarnation);
     }
 
     private HashSet<Dot> ReachedAt(NodeId node, BucketKey key) =>

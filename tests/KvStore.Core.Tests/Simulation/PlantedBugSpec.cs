@@ -8,8 +8,6 @@ namespace KvStore.Core.Tests.Simulation;
 /// </summary>
 public sealed class PlantedBugSpec(ITestOutputHelper output)
 {
-    private const int MaxRuns = 20_000;
-
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("AckCountedTwice")]
@@ -29,7 +27,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     [InlineData("FilledTooEarly")]
     [InlineData("RetiredUnseen")]
     [InlineData("ExpiredHintForgotten")]
-    public void The_checkers_catch_each_planted_bug(string bug) => Catch(bug, SimOptions.Draw, output);
+    public void The_checkers_catch_each_planted_bug(string bug) => CatchWith(bug, options => options);
 
     /// <summary>
     /// Delays rings and increases the load. Otherwise a stale epoch occurs only once in tens of thousands of runs.
@@ -71,8 +69,7 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("PhaseBeforeFence")]
-    public void A_phase_that_begins_before_all_have_fenced_the_one_before_is_caught(string bug) =>
-        Catch(bug, seed => Busy(SimOptions.Draw(seed)), output, firstSeed: 3_124);
+    public void A_phase_that_begins_before_all_have_fenced_the_one_before_is_caught(string bug) => CatchWith(bug, Busy);
 
     [Theory]
     [Trait("Run", "Planted")]
@@ -100,45 +97,30 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     /// <summary>The conditions that expose those bugs must cause no violation by themselves.</summary>
     [Fact]
     [Trait("Run", "Release")]
-    public void Without_a_defect_nothing_is_found() => Assert.All(Seeds(1_000), seed =>
-        Assert.Empty(SimulationSpec.Run(
-            SimOptions.Draw(seed) with { Strong = true, Moves = true, Strict = true, Nodes = 5, OperationsPerClient = 40 })));
+    public void Without_a_defect_nothing_is_found() => SimRuns.AssertSound(
+        200, fresh: 1_000,
+        seed => SimOptions.Draw(seed) with { Strong = true, Moves = true, Strict = true, Nodes = 5, OperationsPerClient = 40 },
+        output);
 
     [Fact]
     [Trait("Run", "Release")]
     public void Without_a_defect_nothing_is_found_however_busy_the_primaries_are() =>
-        Assert.All(Seeds(300), seed => Assert.Empty(SimulationSpec.Run(Busy(SimOptions.Draw(seed)))));
+        SimRuns.AssertSound(60, fresh: 300, seed => Busy(SimOptions.Draw(seed)), output);
 
     [Fact]
     [Trait("Run", "Release")]
     public void Without_a_defect_nothing_is_found_however_many_messages_are_lost() =>
-        Assert.All(Seeds(1_000), seed => Assert.Empty(SimulationSpec.Run(Lossy(SimOptions.Draw(seed)))));
+        SimRuns.AssertSound(200, fresh: 1_000, seed => Lossy(SimOptions.Draw(seed)), output);
 
-    /// <summary>Enables a bug and tries seeds until a checker reports a violation.</summary>
-    /// <remarks><paramref name="firstSeed"/> is a seed that is known to expose the bug. After a protocol change other seeds do,
-    /// and the search only takes longer.</remarks>
-    internal static void Catch(string bug, Func<int, SimOptions> draw, ITestOutputHelper log, int firstSeed = 1)
-    {
-        using var planted = PlantedBug.Enable(bug);
-        string? caught = null;
-        Parallel.For(firstSeed, firstSeed + MaxRuns, (seed, loop) =>
-        {
-            var found = SimulationSpec.Run(draw(seed));
-            if (found.Count == 0)
-                return;
-            Interlocked.CompareExchange(ref caught, $"seed {seed}: {found[0]}", null);
-            loop.Stop();
-        });
-        Assert.True(caught is not null, $"{bug} went unnoticed");
-        log.WriteLine($"{bug}: {caught}");
-    }
-
-    /// <summary>All of the seeds in the long form, and otherwise the first fifth.</summary>
-    private static ParallelQuery<int> Seeds(int count) =>
-        Enumerable.Range(1, Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? count : count / 5).AsParallel();
-
+    /// <summary>These bugs do not depend on terms, and show sooner if any replica coordinates writes.</summary>
     private void CatchWith(string bug, Func<SimOptions, SimOptions> change) =>
-        Catch(bug, seed => change(SimOptions.Draw(seed)), output);
+        SimRuns.Catch(bug, seed => change(SimOptions.Draw(seed) with { Terms = false }), output, FirstSeedOf(bug));
+
+    private static int FirstSeedOf(string bug) => bug switch
+    {
+        "PhaseBeforeFence" => 3_124,
+        _ => 1,
+    };
 
     /// <summary>A lost hint shows only if no later write, delete or crash covers it up.</summary>
     private static SimOptions Lossy(SimOptions options) => options with

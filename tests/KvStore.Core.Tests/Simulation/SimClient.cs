@@ -1,5 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 
@@ -22,6 +23,9 @@ internal sealed class SimClient(SimWorld world, ulong session, TimeSpan end)
 
     /// <summary>Reads one key after all faults are healed. The read must receive a reply.</summary>
     public void FinalRead(BucketKey key) => Read(key, Quorum.Create(3, 2, 2, sloppy: false), final: true, () => { });
+
+    public WriteRecord FinalWrite(BucketKey key) =>
+        Write(key, isDelete: false, CausalContext.None, [], () => { }, WriteMode.Overwrite);
 
     private TimeSpan Pause() => end * (world.Random.NextDouble() / (world.Options.Hot ? 100 : world.Options.OperationsPerClient));
 
@@ -67,7 +71,7 @@ internal sealed class SimClient(SimWorld world, ulong session, TimeSpan end)
         world.After(TimeSpan.FromSeconds(8), () => Reply(new GetOutcome(GetResult.Timeout, SiblingSet.Empty, default)));
     }
 
-    private void Write(
+    private WriteRecord Write(
         BucketKey key, bool isDelete, CausalContext context, HashSet<RequestId> past, Action then,
         WriteMode mode = WriteMode.WithContext)
     {
@@ -91,17 +95,18 @@ internal sealed class SimClient(SimWorld world, ulong session, TimeSpan end)
             ExpiresAt = record.ExpiresAt,
         };
         Try(record, write, tries: 1, then);
+        return record;
     }
 
     private void Try(WriteRecord record, WriteRequest write, int tries, Action then)
     {
         var answered = false;
-        void Reply(PutOutcome? outcome)
+        void Reply(RequestResult result)
         {
             if (answered)
                 return;
             answered = true;
-            switch (outcome?.Result)
+            switch (result)
             {
                 case RequestResult.Done:
                     record.Acked ??= world.Now;
@@ -123,11 +128,23 @@ internal sealed class SimClient(SimWorld world, ulong session, TimeSpan end)
             then();
         }
 
-        var origin = Origin();
-        var to = origin is null ? null : Coordinator(origin);
-        if (to is { } coordinator)
-            Forward(origin!, coordinator, record.Key, write, Reply);
-        world.After(TimeSpan.FromSeconds(8), () => Reply(null));
+        if (Origin() is { } origin)
+            Submit(origin, record.Key, write, Reply);
+        world.After(TimeSpan.FromSeconds(8), () => Reply(RequestResult.Unknown));
+    }
+
+    private void Submit(SimNode origin, BucketKey key, WriteRequest write, Action<RequestResult> reply)
+    {
+        if (!Mandate.IsRequired(origin.Ring, origin.List, Quorum))
+        {
+            Forward(origin, key, write, reply);
+            return;
+        }
+        origin.Router.Route(new SimCall(origin, key, write, Quorum)
+        {
+            Reply = result => world.After(world.Milliseconds(1, 20), () => reply(result)),
+            RunWithoutTerm = () => Forward(origin, key, write, reply),
+        });
     }
 
     /// <summary>Chooses the first reachable node, or sometimes any reachable one, as load-spreading listeners do.</summary>
@@ -142,8 +159,10 @@ internal sealed class SimClient(SimWorld world, ulong session, TimeSpan end)
     /// <summary>
     /// A forwarded write is started once, and not after its deadline, whatever the network does to the message.
     /// </summary>
-    private void Forward(SimNode origin, NodeId coordinator, BucketKey key, WriteRequest write, Action<PutOutcome?> reply)
+    private void Forward(SimNode origin, BucketKey key, WriteRequest write, Action<RequestResult> reply)
     {
+        if (Coordinator(origin) is not { } coordinator)
+            return;
         var deadline = world.Now + TimeSpan.FromSeconds(2);
         var started = false;
         world.Send(origin.Id, coordinator, node =>
@@ -151,7 +170,7 @@ internal sealed class SimClient(SimWorld world, ulong session, TimeSpan end)
             if (started || world.Now > deadline)
                 return;
             started = true;
-            node.ClientPut(key, write, Quorum, outcome => world.After(world.Milliseconds(1, 20), () => reply(outcome)));
+            node.ClientPut(key, write, Quorum, outcome => world.After(world.Milliseconds(1, 20), () => reply(outcome.Result)));
         });
     }
 

@@ -15,7 +15,7 @@ internal static class SimFaults
         }
 
         if (options.Crashes)
-            Strew(random.Next(1, 6), () => Crash(world));
+            Strew(random.Next(1, 6), () => Crash(world, Pick(world)));
         if (options.Partitions)
             Strew(random.Next(1, 4), () => Cut(world));
         if (options.Moves)
@@ -29,15 +29,48 @@ internal static class SimFaults
         Strew(40, () => Pick(world).DeliverHints());
     }
 
+    /// <summary>Faults at random times rarely meet a write in flight, so some follow a proposal by milliseconds.</summary>
+    public static void OnProposal(SimWorld world, SimNode leader)
+    {
+        if (world.Random.NextDouble() < world.Options.Failovers)
+            world.After(world.Milliseconds(0, 60), () => Disturb(world, world.Random.Next(4) == 0 ? PickPrimary(world) : leader));
+    }
+
+    private static void Disturb(SimWorld world, SimNode node)
+    {
+        if (world.Healed)
+            return;
+        var duration = world.Milliseconds(200, 3_000);
+        switch (world.Random.Next(5))
+        {
+            case 0 when world.Options.Crashes:
+                Crash(world, node, maxDowntime: 1_000);
+                break;
+            case 1 when world.Options.Partitions:
+                world.Cut([node.Id], oneWay: world.Random.Next(2) == 0);
+                world.After(duration, world.Uncut);
+                break;
+            case 2:
+                node.StalledUntil = world.Now + duration;
+                world.NoticeFaults();
+                world.After(duration, world.NoticeFaults);
+                break;
+            default:
+                var isSlow = world.Random.Next(2) == 0;
+                foreach (var observer in world.Nodes.Where(observer => observer.IsUp && world.Random.Next(5) > 0))
+                    observer.Health.Suspect(node.Id, isSlow, duration);
+                break;
+        }
+    }
+
     private static SimNode Pick(SimWorld world) => world.Nodes[world.Random.Next(world.Nodes.Length)];
 
-    private static void Crash(SimWorld world)
+    private static void Crash(SimWorld world, SimNode node, int maxDowntime = 15_000)
     {
-        var node = Pick(world);
         if (!node.IsUp || world.Healed)
             return;
         node.Stop(clean: world.Random.Next(4) == 0);
-        world.After(world.Milliseconds(100, 15_000), () =>
+        world.After(world.Milliseconds(100, maxDowntime), () =>
         {
             if (!node.IsUp)
                 node.Start(isNew: false);
@@ -58,8 +91,8 @@ internal static class SimFaults
     {
         var victim = PickPrimary(world);
         var key = world.Keys.ElementAt(world.Random.Next(world.Options.Keys));
-        if (MayLose(world, victim, [key]) && !victim.Disk.Durable(key).IsEmpty)
-            victim.Disk.Damaged.Add(key);
+        if (MayLose(world, victim, [key]) && !victim.Disk.Durable(key).IsEmpty && victim.Disk.Damaged.Add(key))
+            victim.Disk.Losses++;
     }
 
     private static void Wipe(SimWorld world)

@@ -2,6 +2,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Deletes;
+using KvStore.Core.Elections;
 using KvStore.Core.Handoff;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
@@ -16,6 +17,10 @@ namespace KvStore.Core.Tests.Simulation;
 /// </summary>
 internal sealed class SimNode(SimWorld world, NodeId id)
 {
+    /// <summary>What a link reports for a request whose connection broke.</summary>
+    public static readonly ReplicaEffect.Refused Lost = new(CallId.None, Refusal.Unreachable, RingEpoch.None);
+
+    private readonly Queue<Action> _mailbox = new();
     private readonly Dictionary<CallId, Action<ReplicaEffect>> _calls = [];
     private readonly List<StoreTicket> _unsynced = [];
     private readonly List<ReplicaEffect> _effects = [];
@@ -39,6 +44,22 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     public SimRetirement Retirement { get; private set; } = null!;
 
     public SimRegisters Registers { get; private set; } = null!;
+
+    public SimHealth Health { get; private set; } = null!;
+
+    public SimRouter Router { get; private set; } = null!;
+
+    public SimCandidacy Candidacy { get; private set; } = null!;
+
+    public PartitionView View => new(List, Health.IsReachable, Health.IsSlow, World.Now);
+
+    public TimeSpan StalledUntil { get; set; }
+
+    /// <summary>The time for which the disk still hangs.</summary>
+    public TimeSpan Stall => StalledUntil > World.Now ? StalledUntil - World.Now : TimeSpan.Zero;
+
+    /// <summary>Rises whenever the node loses its memory or stored data.</summary>
+    public int Losses => Life + Disk.Losses;
 
     public bool IsUp { get; private set; }
 
@@ -66,6 +87,8 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         var options = new ReplicaOptions { LeaseBlock = 8 };
         Replica = new Replica(List.Partition, meta, !isNew && _stoppedClean, new HashTree(1, isComplete: false), options);
         (_antiEntropy, _handoff, _hints) = (new SimAntiEntropy(this), new SimHandoff(this), new SimHints(this));
+        (Health, Router, Candidacy) = (new SimHealth(this), new SimRouter(this), new SimCandidacy(this));
+        World.NoticeFaults();
         Registers = new SimRegisters(this, meta.Fence);
         Retirement = new SimRetirement(this);
         if (!isNew && !_stoppedClean && meta.Tenure is { } earlier && Disk.HighestOf(earlier) is > 0 and var counter)
@@ -78,6 +101,8 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     /// <summary>Ends the process: cleanly, or as a power cut does.</summary>
     public void Stop(bool clean)
     {
+        // A shutdown waits for the replica's proposals, and is not clean if it gives up.
+        clean &= !Replica!.HasProposals;
         World.Trace(Id, () => clean ? "stops" : "crashes");
         (IsUp, _stoppedClean) = (false, clean);
         Life++;
@@ -85,6 +110,8 @@ internal sealed class SimNode(SimWorld world, NodeId id)
             Disk.Sync();
         else
             Disk.Crash(World.Random.Next());
+        World.NoticeFaults();
+        _mailbox.Clear();
         _calls.Clear();
         _unsynced.Clear();
         _effects.Clear();
@@ -191,7 +218,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     {
         World.Trace(Id, () => "is wiped");
         Stop(clean: false);
-        Disk.Wipe(ReplicaMeta.ToBeFilled with { Fence = Replica!.ConfirmedFence });
+        Disk.Wipe(ReplicaMeta.ToBeFilled with { Fence = Replica!.ConfirmedFence, Term = Replica.Promised });
         Start(isNew: false);
     }
 
@@ -217,6 +244,45 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         })));
     }
 
+    /// <summary>Sends a request as a link does: it arrives at most once, and a broken connection may be reported.</summary>
+    public void AskOnce<T>(NodeId to, Action<SimNode, Action<T>> question, Action<T> answer, T ifLost)
+    {
+        var (deliveries, answers) = (0, 0);
+        Ask<T>(to, (node, reply) =>
+        {
+            if (deliveries++ == 0)
+                question(node, reply);
+        }, AnswerOnce);
+        if (to != Id && !World.Healed && World.Random.Next(4) > 0)
+            Later(World.Milliseconds(150, 2_000), () => AnswerOnce(ifLost));
+
+        void AnswerOnce(T result)
+        {
+            if (answers++ == 0)
+                answer(result);
+        }
+    }
+
+    /// <summary>Runs an action soon, after those that were posted before it, like a message to another actor.</summary>
+    public void Post(Action action)
+    {
+        _mailbox.Enqueue(action);
+        Later(World.Milliseconds(0, 3), () => _mailbox.Dequeue()());
+    }
+
+    /// <summary>Promises a term. Replies with the replica's promise, which may be higher.</summary>
+    public void Promise(Term term, Action<Term> done)
+    {
+        var call = Call(effect =>
+        {
+            var promised = ((ReplicaEffect.Promised)effect).Term;
+            if (promised == term)
+                World.Terms.OnPromised(Id, term);
+            Post(() => done(promised));
+        });
+        Tell((replica, effects) => replica.OnPromise(call, term, effects));
+    }
+
     /// <summary>A node that encounters a newer epoch first learns that ring.</summary>
     public void CatchUp(RingEpoch epoch)
     {
@@ -226,14 +292,20 @@ internal sealed class SimNode(SimWorld world, NodeId id)
 
     /// <summary>Merges a state from another node. Replies with the resulting state or the reason for rejection.</summary>
     public void Merge(
-        RingEpoch epoch, BucketKey key, SiblingSet set, NodeId? fallbackFor, Action<ReplicaEffect, SiblingSet?> done)
+        RingEpoch epoch, BucketKey key, SiblingSet set, NodeId? fallbackFor, Action<ReplicaEffect, SiblingSet?> done,
+        Term term = default)
     {
         CatchUp(epoch);
         World.History.OnReached(Id, key, set);
         if (fallbackFor is { } primary)
             _hints.OnFallbackFor(primary, key);
-        var call = Call(effect => done(effect, effect is ReplicaEffect.Stored stored ? stored.Held ?? set : null));
-        Replica!.OnMerge(call, epoch, key, set, fallbackFor, Time, _effects);
+        var call = Call(effect =>
+        {
+            if (effect is ReplicaEffect.Stored && !term.IsNone)
+                World.Terms.OnAcknowledged(this, term, set);
+            done(effect, effect is ReplicaEffect.Stored stored ? stored.Held ?? set : null);
+        });
+        Replica!.OnMerge(call, epoch, key, set, fallbackFor, Time, _effects, new Replicated(term, []));
         Perform();
     }
 
@@ -315,7 +387,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         switch (effect)
         {
             case ReplicaEffect.Load load:
-                Later(World.Milliseconds(0, World.Options.LoadMilliseconds), () => Tell((replica, effects) =>
+                Later(World.Milliseconds(0, World.LoadMilliseconds), () => Tell((replica, effects) =>
                     replica.OnLoaded(load.Key, Disk.Load(load.Key), Time, effects)));
                 break;
             case ReplicaEffect.Store store:
@@ -335,6 +407,9 @@ internal sealed class SimNode(SimWorld world, NodeId id)
                 break;
             case ReplicaEffect.SaveFence fence:
                 SaveSynced(meta => meta, (replica, effects) => replica.OnFenceSaved(fence.Epoch, effects));
+                break;
+            case ReplicaEffect.SaveTerm save:
+                SaveSynced(meta => meta, (replica, effects) => replica.OnTermSaved(save.Term, effects));
                 break;
             case ReplicaEffect.RebuildTree rebuild:
                 var keys = Disk.TreeEntries();
@@ -358,6 +433,9 @@ internal sealed class SimNode(SimWorld world, NodeId id)
             case ReplicaEffect.Refused refused:
                 Answer(refused.Call, refused, isLast: true);
                 break;
+            case ReplicaEffect.Promised promised:
+                Answer(promised.Call, promised, isLast: true);
+                break;
             case ReplicaEffect.Fenced fenced:
                 Answer(fenced.Call, fenced, isLast: true);
                 break;
@@ -367,6 +445,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     private void Store(ReplicaEffect.Store store)
     {
         World.History.OnStored(store.Key, store.Set);
+        World.Terms.OnStored(store.Set);
         Disk.Store(store.Key, store.Set, store.FallbackFor, World.Now);
         foreach (var primary in store.FallbackFor)
             _hints.OnStored(primary, store.Key);
@@ -375,7 +454,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         if (_syncing)
             return;
         _syncing = true;
-        Later(World.Milliseconds(1, World.Options.SyncMilliseconds), () =>
+        Later(Stall + World.Milliseconds(1, World.Options.SyncMilliseconds), () =>
         {
             _syncing = false;
             SyncNow();
@@ -383,7 +462,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     }
 
     private void SaveSynced(Func<ReplicaMeta, ReplicaMeta> change, Action<Replica, List<ReplicaEffect>> told) =>
-        Later(World.Milliseconds(1, 10), () =>
+        Later(Stall + World.Milliseconds(1, 10), () =>
         {
             Disk.SaveMeta(change(Replica!.Meta));
             SyncNow();

@@ -76,6 +76,12 @@ internal sealed record SimOptions
     /// <summary>Whether clients of a strong key run as well.</summary>
     public required bool Strong { get; init; }
 
+    /// <summary>Whether the cluster has the highest version, and so has terms, rather than the lowest that is served.</summary>
+    public required bool Terms { get; init; }
+
+    /// <summary>The share of proposals during which their leader fails or is suspected.</summary>
+    public required double Failovers { get; init; }
+
     public static SimOptions Draw(int seed)
     {
         var random = new Random(seed);
@@ -108,6 +114,8 @@ internal sealed record SimOptions
             Expiries = Chance(0.25) ? random.NextDouble() * 0.5 : 0,
             ClockSkew = Chance(0.3) ? 3_000 : 0,
             Strong = Chance(0.25),
+            Terms = Chance(0.7),
+            Failovers = Chance(0.7) ? random.NextDouble() * 0.5 : 0,
         };
     }
 }

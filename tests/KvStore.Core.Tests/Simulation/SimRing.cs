@@ -150,7 +150,10 @@ internal sealed class SimRing
         ImmutableArray<RingMember> members = [.. Members.Order().Select(id => RingMember.Of(id, "node"))];
         var phases = new MovePhase[Ring.MinPartitions];
         phases[Partition.Value] = phase;
-        return new Ring(new ClusterId(7, 7), epoch, 3, members, Around(_order), Around(next), [.. phases]);
+        return new Ring(new ClusterId(7, 7), epoch, 3, members, Around(_order), Around(next), [.. phases])
+        {
+            Level = _world.Options.Terms ? ClusterVersion.Highest : ClusterVersion.Lowest,
+        };
     }
 
     private static ImmutableArray<NodeId> Around(NodeId[] order) =>

@@ -17,6 +17,7 @@ internal static class SimText
         ReplicaEffect.Answered answered =>
             $"answers {answered.Answer.Kind} {Of(answered.Answer.Set)}{(answered.Answer.Provisional ? " provisional" : "")}",
         ReplicaEffect.Refused refused => $"refuses {refused.Refusal} {refused.Fence}",
+        ReplicaEffect.Promised promised => $"promised {promised.Term.Number}@{promised.Term.Leader.Low}",
         ReplicaEffect.Fenced fenced => $"fenced {fenced.Epoch}",
         ReplicaEffect.Damaged damaged => $"damaged {damaged.Key.Key}",
         _ => effect.GetType().Name,
@@ -35,9 +36,11 @@ internal static class SimText
         _ => $"{message.Step} {message.GetType().Name}",
     };
 
+    public static string Of(RequestId request) => $"{request.Session}.{(uint)request.Sequence}";
+
     public static string Of(SiblingSet set) =>
         "[" + string.Join(" ", set.Siblings.ToArray().Select(sibling =>
-            $"{Of(sibling.Dot)}{(sibling.IsTombstone ? "x" : "=")}{sibling.Request.Session}.{(uint)sibling.Request.Sequence}"))
+            $"{Of(sibling.Dot)}{(sibling.IsTombstone ? "x" : "=")}{Of(sibling.Request)}"))
         + "] " + Of(set.Context);
 
     private static string Of(ReplicaMeta meta) =>
@@ -46,6 +49,6 @@ internal static class SimText
 
     private static string Of(VersionVector vector) => "{" + string.Join(" ", vector.Entries.ToArray().Select(Of)) + "}";
 
-    private static string Of(Dot dot) =>
+    public static string Of(Dot dot) =>
         $"{dot.Incarnation.Node.Low}/{dot.Incarnation.Start}.{(uint)dot.Incarnation.Tenure}:{dot.Counter}";
 }

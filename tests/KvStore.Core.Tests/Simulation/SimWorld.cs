@@ -24,7 +24,8 @@ internal sealed class SimWorld
     public SimWorld(SimOptions options, Action<string>? trace = null)
     {
         (Options, Random, _trace) = (options, new Random(options.Seed ^ 0x5EED), trace);
-        History = new History();
+        LoadMilliseconds = options.LoadMilliseconds;
+        (History, Terms) = (new History(), new TermChecker(this));
         Ring = new SimRing(this, Enumerable.Range(1, options.Nodes).Select(number => new NodeId(7, (ulong)number)));
         Nodes = [.. Ring.Members.Select(id => new SimNode(this, id))];
         foreach (var node in Nodes)
@@ -37,9 +38,13 @@ internal sealed class SimWorld
 
     public History History { get; }
 
+    public TermChecker Terms { get; }
+
     public SimRing Ring { get; }
 
     public SimNode[] Nodes { get; }
+
+    public int LoadMilliseconds { get; private set; }
 
     public TimeSpan Now { get; private set; }
 
@@ -88,6 +93,16 @@ internal sealed class SimWorld
             client.GiveUp();
     }
 
+    /// <summary>Checks that the healed cluster elects a leader and takes a write. Called after all other checks.</summary>
+    public bool IsWritable()
+    {
+        // Two of the slowest loads in a row would exceed the request's timeout.
+        LoadMilliseconds = Math.Min(LoadMilliseconds, 200);
+        var write = new SimClient(this, 1001, Now).FinalWrite(Keys.First());
+        RunUntil(Now + TimeSpan.FromSeconds(25));
+        return write.Acked is not null;
+    }
+
     public void Trace(NodeId node, Func<string> what) => _trace?.Invoke($"{Now:mm\\:ss\\.fff} {node.Low} {what()}");
 
     /// <summary>Schedules an action after a delay.</summary>
@@ -117,8 +132,23 @@ internal sealed class SimWorld
     /// <summary>Returns a node's view of whether another is reachable. It is mostly correct, but lags by a few seconds.</summary>
     public bool CanReach(NodeId from, NodeId to)
     {
+        if (Options.Terms)
+            return Node(from).Health.IsReachable(to);
         var truth = from == to || (Node(to).IsUp && !_believedCuts.Contains((from, to)) && !_believedCuts.Contains((to, from)));
         return Healed || from == to || Random.NextDouble() >= 0.05 ? truth : !truth;
+    }
+
+    public bool IsConnected(NodeId from, NodeId to) =>
+        Node(to).IsUp && !_cuts.Contains((from, to)) && !_cuts.Contains((to, from));
+
+    /// <summary>Has each node's <see cref="SimHealth"/> notice the present faults, after its own delay.</summary>
+    public void NoticeFaults()
+    {
+        if (!Options.Terms || Now == TimeSpan.Zero)
+            return;
+        var longest = Random.Next(3) == 0 ? 3_000 : 300;
+        foreach (var node in Nodes.Where(node => node.IsUp))
+            node.Later(Milliseconds(10, longest), node.Health.Refresh);
     }
 
     public void Cut(IEnumerable<NodeId> side, bool oneWay)
@@ -145,6 +175,7 @@ internal sealed class SimWorld
 
     private void NoticeCuts()
     {
+        NoticeFaults();
         var cuts = _cuts.ToHashSet();
         After(Milliseconds(0, 6_000), () => _believedCuts = Healed ? [] : cuts);
     }
@@ -172,6 +203,7 @@ internal sealed class SimWorld
     {
         Healed = true;
         _cuts.Clear();
+        NoticeFaults();
         _believedCuts.Clear();
         foreach (var node in Nodes.Where(node => !node.IsUp))
             node.Start(isNew: false);

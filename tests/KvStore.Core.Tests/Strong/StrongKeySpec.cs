@@ -101,7 +101,7 @@ public sealed class StrongKeySpec
     [Fact]
     public void Objects_of_any_size_match_a_model_and_leave_no_pages()
     {
-        for (var seed = 0; seed < 20; seed++)
+        Seeds.Run(0, 20, fresh: 200, seed =>
         {
             var (random, rows) = (new Random(seed), new StrongRows());
             SortedSet<string>[] model = [new(StringComparer.Ordinal), new(StringComparer.Ordinal)];
@@ -118,7 +118,7 @@ public sealed class StrongKeySpec
             }
             rows.Run(new Edit(["x", "y"], _ => [default(StrongValue), default(StrongValue)]));
             Assert.All(["x", "y"], (string name) => Assert.Empty(rows.Disk.Scan(rows.Bucket.Pages(LogWorld.KeyOf(name).Key))));
-        }
+        });
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class TransactionCoordinatorSpec
     public void All_parts_run_once_or_none_runs_and_the_outcome_says_which()
     {
         var outcomes = new HashSet<Type>();
-        for (var seed = 0; seed < 3000; seed++)
+        Seeds.Run(0, 3_000, fresh: 30_000, seed =>
         {
             var world = new Leaders(new Random(seed));
             var outcome = world.Run();
@@ -30,9 +30,9 @@ public sealed class TransactionCoordinatorSpec
                     TransactionOutcome.Unknown => runs <= 1,
                     _ => runs == 0,
                 },
-                $"seed {seed}: {outcome} after {runs} runs");
+                $"{outcome} after {runs} runs");
             outcomes.Add(outcome.GetType());
-        }
+        });
 
         Assert.Equal(4, outcomes.Count);
     }

@@ -1,0 +1,69 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Tests.Simulation;
+
+/// <summary>
+/// Checks the guarantees of docs/concepts/leaders.md: T1 a term is won at most once, T2 a replica acknowledges no write below its
+/// promise, T3 a request is not applied twice by the attempts of its origin.
+/// <para>T3 has the documented exception: each other primary that accepted the first attempt was, at the repetition, unhealthy
+/// as the new leader saw it, or was no longer a primary, or had lost its record of the attempt.</para>
+/// </summary>
+internal sealed class TermChecker(SimWorld world)
+{
+    private readonly HashSet<Term> _won = [];
+    private readonly Dictionary<NodeId, Term> _promised = [];
+    private readonly Dictionary<Dot, SimAttempt?> _mintedBy = [];
+    private readonly HashSet<Dot> _stored = [];
+    private readonly List<(NodeId Node, int Losses, Term Term, SiblingSet Set)> _acknowledged = [];
+    private readonly Dictionary<SimAttempt, (NodeId Node, int Losses, SiblingSet Held)[]> _healthyAtRepeat = [];
+
+    public int Elections => _won.Count;
+
+    public int Repeats => _healthyAtRepeat.Count;
+
+    public void OnWon(Term term)
+    {
+        if (!_won.Add(term))
+            world.History.Violations.Add($"T1: term {term} was won twice");
+    }
+
+    public void OnPromised(NodeId node, Term term) => _promised[node] = Term.Max(term, _promised.GetValueOrDefault(node));
+
+    public void OnAcknowledged(SimNode node, Term term, SiblingSet set)
+    {
+        _acknowledged.Add((node.Id, node.Losses, term, set));
+        if (term < _promised.GetValueOrDefault(node.Id))
+            world.History.Violations.Add($"T2: {node.Id} acknowledged a write of term {term} after a higher promise");
+    }
+
+    public void OnMinted(Dot dot, SimAttempt? attempt) => _mintedBy.TryAdd(dot, attempt);
+
+    public void OnStored(SiblingSet set)
+    {
+        foreach (var sibling in set.Siblings)
+            _stored.Add(sibling.Dot);
+    }
+
+    /// <summary>Records the healthy primaries when a leader decides on a repeated request.</summary>
+    public void OnRepeat(SimAttempt attempt) => _healthyAtRepeat[attempt] =
+    [
+        .. attempt.Plan.AllPrimaries.Where(attempt.View.IsHealthy).Select(world.Node).Select(node =>
+            (node.Id, node.Losses, node.Disk.Losses == 0 ? node.Disk.Durable(attempt.Call.Key) : SiblingSet.Empty)),
+    ];
+
+    public IEnumerable<string> FindAppliedTwice() =>
+        from mint in _mintedBy
+        where mint.Value is not null && _stored.Contains(mint.Key)
+        group (Dot: mint.Key, Attempt: mint.Value!) by mint.Value!.Call into versions
+        from first in versions
+        from second in versions
+        where first.Dot != second.Dot && first.Attempt.Mandate.Term <= second.Attempt.Mandate.Term
+            && CouldHaveFound(second.Attempt, first.Dot, first.Attempt.Mandate.Term)
+        select $"T3: {SimText.Of(versions.Key.Write.Request)} has the dots {SimText.Of(first.Dot)} and {SimText.Of(second.Dot)}";
+
+    private bool CouldHaveFound(SimAttempt attempt, Dot dot, Term term) =>
+        !_healthyAtRepeat.TryGetValue(attempt, out var healthy) || attempt.Mandate.Term == term
+        || _acknowledged.Exists(ack => ack.Term == term && ack.Set.Contains(dot)
+            && healthy.Any(then => then.Node == ack.Node && (then.Losses <= ack.Losses || then.Held.Contains(dot))));
+}
