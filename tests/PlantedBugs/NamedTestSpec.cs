@@ -1,0 +1,55 @@
+using System.Reflection;
+
+namespace KvStore.PlantedBugs;
+
+/// <summary>
+/// Runs the ordinary tests that <c>fails</c> lines name, all in one process. eng/plant-bugs lists those of this project in
+/// KV_PLANTED_TESTS, as <c>Bug=Test</c>.
+/// </summary>
+public sealed class NamedTestSpec
+{
+    public static TheoryData<string, string> Listed()
+    {
+        var (rows, list) = (new TheoryData<string, string>(), Environment.GetEnvironmentVariable("KV_PLANTED_TESTS") ?? "");
+        foreach (var pair in list.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(entry => entry.Split('=')))
+            rows.Add(pair[0], pair[1]);
+        return rows;
+    }
+
+    [Theory]
+    [Trait("Run", "Planted")]
+    [MemberData(nameof(Listed), DisableDiscoveryEnumeration = true)]
+    public void The_test_fails_only_with_its_bug(string bug, string test)
+    {
+        var method = Assert.Single(
+            typeof(NamedTestSpec).Assembly.ExportedTypes.SelectMany(type => type.GetMethods()), found => found.Name == test);
+        RunWith(bug: null, method);
+        var failure = Record.Exception(() => RunWith(bug, method));
+        Assert.True(PlantedBug.IsDetectedBy(failure), $"{test} does not detect {bug}. {failure}");
+    }
+
+    /// <summary>Blocks, because the thread that enables a bug must also disable it.</summary>
+    private static void RunWith(string? bug, MethodInfo test)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        var rows = test.GetCustomAttributes<InlineDataAttribute>().SelectMany(data => data.GetData(test));
+        foreach (var arguments in rows.DefaultIfEmpty([]))
+            Task.Run(() => Run(test, arguments)).GetAwaiter().GetResult();
+    }
+
+    private static async Task Run(MethodInfo test, object[] arguments)
+    {
+        var spec = Activator.CreateInstance(test.ReflectedType!);
+        using var disposable = spec as IDisposable;
+        var lifetime = spec as IAsyncLifetime;
+        if (lifetime is not null) await lifetime.InitializeAsync();
+        try
+        {
+            if (test.Invoke(spec, arguments) is Task running) await running;
+        }
+        finally
+        {
+            if (lifetime is not null) await lifetime.DisposeAsync();
+        }
+    }
+}
