@@ -31,6 +31,13 @@ public sealed class EarlierAttemptsSpec
     }
 
     [Fact]
+    public void A_repeated_plain_write_waits_for_the_old_and_the_new_primaries_of_a_move()
+    {
+        var view = new PartitionView(Moving(2, MovePhase.WriteBothReadOld), AllReachable, _ => false, Now.Now);
+        Assert.Equal<NodeId>(view.Plan.AllPrimaries, FromA.PrimariesToRead(view));
+    }
+
+    [Fact]
     public void A_repeated_plain_write_does_not_wait_for_its_old_leader_if_all_other_primaries_can_be_read()
     {
         var view = new PartitionView(Settled(), AllReachable, _ => false, Now.Now);

@@ -119,6 +119,13 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     private static int FirstSeedOf(string bug) => bug switch
     {
         "PhaseBeforeFence" => 3_124,
+        "OnlyOldPrimariesCounted" => 209,
+        "LeaseJumpAfterLoss" => 2_126,
+        "DotReused" => 671,
+        "EmptyReplicaVotes" => 1_076,
+        "ReadNewBeforeReaffirmed" => 1_423,
+        "SnapshotBeforeFence" => 1_221,
+        "FenceNotDrained" => 529,
         _ => 1,
     };
 

@@ -121,9 +121,15 @@ internal sealed class SimPut(SimNode node, BucketKey key, WriteRequest write, Qu
             return;
         }
         if (effect is ReplicaEffect.Stored)
+        {
+            if (_attempt is not null && _minted is not null)
+                node.World.Terms.OnStoredByLeader(node, _minted.Dot);
             EndTermCheck(isCurrent: true);
+        }
         else if (_minted?.Proposal is { } discarded)
+        {
             node.World.History.OnDiscarded(node.Id, write.Request, _minted.Dot, discarded);
+        }
         if (_attempt is null)
             OnReplica(node.Id, effect);
         else

@@ -5,7 +5,8 @@ namespace KvStore.Core.Tests.Simulation;
 
 /// <summary>
 /// Checks the guarantees of docs/concepts/leaders.md: T1 a term is won at most once, T2 a replica acknowledges no write below its
-/// promise, T3 a request is not applied twice by the attempts of its origin.
+/// promise, T3 a request is not applied twice by the attempts of its origin, T4 in a strict quorum a leader stores a write
+/// only after another primary has.
 /// <para>T3 has the documented exception: each other primary that accepted the first attempt was, at the repetition, unhealthy
 /// as the new leader saw it, or was no longer a primary, or had lost its record of the attempt.</para>
 /// </summary>
@@ -38,6 +39,13 @@ internal sealed class TermChecker(SimWorld world)
     }
 
     public void OnMinted(Dot dot, SimAttempt? attempt) => _mintedBy.TryAdd(dot, attempt);
+
+    public void OnStoredByLeader(SimNode leader, Dot dot)
+    {
+        if (_mintedBy[dot] is { Call.Quorum.Sloppy: false } && dot.Incarnation == leader.Replica!.CurrentIncarnation
+            && dot.Incarnation.Start == leader.Disk.Starts && !_acknowledged.Exists(ack => ack.Set.Context.Covers(dot)))
+            world.History.Violations.Add($"T4: only its leader has stored {SimText.Of(dot)}");
+    }
 
     public void OnStored(SiblingSet set)
     {
