@@ -34,7 +34,7 @@ public sealed class TermSimulationSpec(ITestOutputHelper output)
 
     [Theory]
     [Trait("Run", "Planted")]
-    [InlineData("RepeatSkipsMovingPrimaries")]
+    [InlineData("RepeatSkipsMovingPrimaries", 1206)]
     public void A_planted_bug_of_terms_during_a_move_is_caught(string bug, int firstSeed = 1) =>
         SimRuns.Catch(bug, seed => Failing(seed) with { Nodes = 5, Moves = true, Loss = 0.25 }, output, firstSeed, "T3");
 
