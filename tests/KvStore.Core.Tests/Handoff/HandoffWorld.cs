@@ -69,7 +69,7 @@ internal sealed class HandoffWorld
     private void WriteAtSource(int number)
     {
         var name = Name($"key-{number:d3}");
-        if (_source.TryAdd(name, HandoffItem.Of(name, SiblingSet.Empty)))
+        if (!_events.Contains(name) && _source.TryAdd(name, HandoffItem.Of(name, SiblingSet.Empty)))
             _events.Add(name);
     }
 
