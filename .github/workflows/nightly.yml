@@ -1,0 +1,36 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  release-tests:
+    uses: ./.github/workflows/suite.yml
+    with:
+      arguments: --release
+
+  projects:
+    runs-on: ubuntu-24.04
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5
+      - id: list
+        working-directory: tests
+        run: echo "names=$(jq -cn '$ARGS.positional' --args -- *.Tests)" >> "$GITHUB_OUTPUT"
+
+  # A job is limited to six hours, so each project has its own.
+  long:
+    needs: projects
+    strategy:
+      fail-fast: false
+      matrix:
+        project: ${{ fromJSON(needs.projects.outputs.names) }}
+    uses: ./.github/workflows/suite.yml
+    with:
+      arguments: --long ${{ matrix.project }}
