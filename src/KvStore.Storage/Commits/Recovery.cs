@@ -154,19 +154,21 @@ internal sealed class Recovery(StoreContext context) : IDisposable
             _next = first + (ulong)count;
             if (_next <= LastSequence + 1)
                 continue;
-            Apply(first, count, operations, number, path, at);
+            Apply(bytes.Span, first, count, operations, number, path, at);
             any = true;
         }
 
-        Load();
+        Load(bytes.Span);
         return new LogScan(number, reader.Offset, reader.End, any, reader.EarlierAreDurable) { Dropped = drop };
     }
 
-    private void Apply(SequenceNumber first, int count, ReadOnlySpan<byte> operations, FileNumber log, string path, long at)
+    private void Apply(
+        ReadOnlySpan<byte> segment, SequenceNumber first, int count, ReadOnlySpan<byte> operations, FileNumber log, string path,
+        long at)
     {
         if (_memtables.Count == 0 || _memtables[^1].UsedBytes + _load.Bytes >= context.Options.MemtableBytes)
         {
-            Load();
+            Load(segment);
             _memtables.Add(new MemTable(context.Arenas, log, context.Options.MemtableBytes));
         }
 
@@ -177,9 +179,9 @@ internal sealed class Recovery(StoreContext context) : IDisposable
             if (kind == ValueKind.RangeDelete)
                 _memtables[^1].Add(first + (ulong)i, kind, key, value);
             else
-                _load.Add(first + (ulong)i, kind, key, value);
+                _load.Add(first + (ulong)i, kind, segment, segment.RangeOf(key), segment.RangeOf(value));
             if (_load.IsFull)
-                Load();
+                Load(segment);
         }
 
         LastSequence = first + (ulong)(count - 1);
@@ -189,10 +191,10 @@ internal sealed class Recovery(StoreContext context) : IDisposable
     /// Moves the buffered entries into the newest memtable. Must run before a new memtable starts, and before the segment's bytes
     /// are freed.
     /// </summary>
-    private void Load()
+    private void Load(ReadOnlySpan<byte> segment)
     {
         if (_load.Count > 0)
-            _memtables[^1].Take(_load);
+            _memtables[^1].Take(_load, segment);
     }
 
     /// <summary>

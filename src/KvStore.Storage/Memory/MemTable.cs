@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using KvStore.Storage.CommitLog;
 using KvStore.Storage.Format;
 using KvStore.Storage.Iterators;
@@ -80,13 +78,13 @@ internal sealed unsafe class MemTable
     /// <summary>
     /// Adds all entries of a load. Range tombstones go through <see cref="Add"/>. REQUIRES: there are no readers yet.
     /// </summary>
-    internal void Take(SortedLoad load)
+    internal void Take(SortedLoad load, ReadOnlySpan<byte> source)
     {
         if (load.Count == 0)
             return;
         Count += load.Count;
         LastSequence = load.LastSequence > LastSequence ? load.LastSequence : LastSequence;
-        load.MoveTo(_entries, _index);
+        load.MoveTo(_entries, _index, source);
     }
 
     /// <param name="lookupKey">An internal key of kind <see cref="ValueKind.Lookup"/>.</param>
@@ -140,8 +138,9 @@ internal sealed unsafe class MemTable
         int count = 0;
         fixed (byte* pinned = operations)
         {
-            while (count < PrefetchedKeys && Operations.TryRead(ref operations, out _, out var key, out _))
-                searches[count++] = new SkipList.Search((byte*)Unsafe.AsPointer(ref MemoryMarshal.GetReference(key)), key.Length);
+            ReadOnlySpan<byte> rest = operations;
+            while (count < PrefetchedKeys && Operations.TryRead(ref rest, out _, out var key, out _))
+                searches[count++] = new SkipList.Search(pinned + operations.RangeOf(key).Start.Value, key.Length);
             if (count > 1)
                 _entries.Prefetch(searches[..count]);
         }

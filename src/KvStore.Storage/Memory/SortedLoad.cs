@@ -8,8 +8,8 @@ namespace KvStore.Storage.Memory;
 
 /// <summary>
 /// Bulk-loads a memtable during recovery. It sorts the entries first, so that each is inserted next to the previous one;
-/// inserting them in log order would search the whole list, in cold memory, every time. Holds pointers to keys and values, not
-/// copies. Not thread-safe.
+/// inserting them in log order would search the whole list, in cold memory, every time. Holds the offsets of keys and values in
+/// the caller's buffer, so nothing is copied and the buffer may move between calls. Not thread-safe.
 /// <para>It radix-sorts on the eight bytes after the prefix that all keys share, and breaks ties by comparison.</para>
 /// </summary>
 internal sealed unsafe class SortedLoad : IDisposable
@@ -22,6 +22,9 @@ internal sealed unsafe class SortedLoad : IDisposable
     private readonly Slot* _slots = (Slot*)NativeMemory.Alloc(2 * Capacity, (nuint)sizeof(Slot));
     private int _shared;
 
+    /// <summary>The buffer, while <see cref="MoveTo"/> has it pinned.</summary>
+    private byte* _source;
+
     /// <summary>The approximate size that the buffered entries will have in the memtable.</summary>
     internal long Bytes { get; private set; }
 
@@ -33,41 +36,28 @@ internal sealed unsafe class SortedLoad : IDisposable
     internal SequenceNumber LastSequence => new(_entries[Count - 1].Trailer >> 8);
 
     /// <summary>
-    /// Buffers an entry, whose bytes must stay in place until <see cref="MoveTo"/>. Sequence numbers must increase.
+    /// Adds an entry. REQUIRES: sequence numbers increase, and all calls up to <see cref="MoveTo"/> pass the same source.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    internal void Add(SequenceNumber sequence, ValueKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    internal void Add(SequenceNumber sequence, ValueKind kind, ReadOnlySpan<byte> source, Range key, Range value)
     {
         Entry* entry = _entries + Count;
-        entry->Key = (byte*)Unsafe.AsPointer(ref MemoryMarshal.GetReference(key));
-        entry->Value = (byte*)Unsafe.AsPointer(ref MemoryMarshal.GetReference(value));
-        entry->KeyLength = key.Length;
-        entry->ValueLength = value.Length;
+        (entry->Key, entry->KeyLength) = key.GetOffsetAndLength(source.Length);
+        (entry->Value, entry->ValueLength) = value.GetOffsetAndLength(source.Length);
         entry->Trailer = InternalKey.Pack(sequence, kind);
-        _shared = Count == 0 ? key.Length : Math.Min(_shared, key.CommonPrefixLength(_entries->KeySpan));
+        _shared = Count == 0 ? entry->KeyLength : source[key].CommonPrefixLength(source.Slice(_entries->Key, _shared));
         Count++;
-        Bytes += key.Length + value.Length + NodeOverhead;
+        Bytes += entry->KeyLength + entry->ValueLength + NodeOverhead;
     }
 
     /// <summary>Inserts all entries into a list and empties the load.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    internal void MoveTo(SkipList list, PointIndex index)
+    internal void MoveTo(SkipList list, PointIndex index, ReadOnlySpan<byte> source)
     {
-        Slot* sorted = Sort();
-        SkipList.Node* before = null;
-        for (int i = 0; i < Count; i++)
+        fixed (byte* pinned = source)
         {
-            if (i + (2 * Ahead) < Count)
-                BlockMemory.Prefetch(_entries + sorted[i + (2 * Ahead)].Index);
-            if (i + Ahead < Count)
-                PrefetchBytes(_entries + sorted[i + Ahead].Index);
-            Entry* entry = _entries + sorted[i].Index;
-            SkipList.Node* node = list.InsertNext(
-                entry->KeySpan, entry->Trailer, new ReadOnlySpan<byte>(entry->Value, entry->ValueLength));
-            // Among equal keys the newest comes first, and only that one is indexed.
-            if (before == null || !SkipList.Node.Key(before).SequenceEqual(entry->KeySpan))
-                index.Set(KeyHash.Of(entry->KeySpan), node);
-            before = node;
+            _source = pinned;
+            Insert(list, index);
+            _source = null;
         }
 
         Count = 0;
@@ -80,10 +70,33 @@ internal sealed unsafe class SortedLoad : IDisposable
         NativeMemory.Free(_slots);
     }
 
-    private static void PrefetchBytes(Entry* entry)
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private void Insert(SkipList list, PointIndex index)
     {
-        BlockMemory.Prefetch(entry->Key);
-        BlockMemory.Prefetch(entry->Value + Math.Max(0, entry->ValueLength - 1));
+        Slot* sorted = Sort();
+        SkipList.Node* before = null;
+        for (int i = 0; i < Count; i++)
+        {
+            if (i + (2 * Ahead) < Count)
+                BlockMemory.Prefetch(_entries + sorted[i + (2 * Ahead)].Index);
+            if (i + Ahead < Count)
+                PrefetchBytes(_entries + sorted[i + Ahead].Index);
+            Entry* entry = _entries + sorted[i].Index;
+            SkipList.Node* node = list.InsertNext(
+                KeyOf(entry), entry->Trailer, new ReadOnlySpan<byte>(_source + entry->Value, entry->ValueLength));
+            // Among equal keys the newest comes first, and only that one is indexed.
+            if (before == null || !SkipList.Node.Key(before).SequenceEqual(KeyOf(entry)))
+                index.Set(KeyHash.Of(KeyOf(entry)), node);
+            before = node;
+        }
+    }
+
+    private ReadOnlySpan<byte> KeyOf(Entry* entry) => new(_source + entry->Key, entry->KeyLength);
+
+    private void PrefetchBytes(Entry* entry)
+    {
+        BlockMemory.Prefetch(_source + entry->Key);
+        BlockMemory.Prefetch(_source + entry->Value + Math.Max(0, entry->ValueLength - 1));
     }
 
     // The input is newest first and each pass is stable, so equal keys come out newest first.
@@ -139,30 +152,28 @@ internal sealed unsafe class SortedLoad : IDisposable
 
     private int Compare(Slot left, Slot right)
     {
-        int order = _entries[left.Index].KeySpan.SequenceCompareTo(_entries[right.Index].KeySpan);
+        int order = KeyOf(_entries + left.Index).SequenceCompareTo(KeyOf(_entries + right.Index));
         return order != 0 ? order : right.Index.CompareTo(left.Index);
     }
 
-    private static ulong Digits(Entry* entry, int from)
+    private ulong Digits(Entry* entry, int from)
     {
         int length = entry->KeyLength - from;
         if (length >= sizeof(ulong))
-            return BinaryPrimitives.ReverseEndianness(Unsafe.ReadUnaligned<ulong>(entry->Key + from));
+            return BinaryPrimitives.ReverseEndianness(Unsafe.ReadUnaligned<ulong>(_source + entry->Key + from));
         ulong digits = 0;
         for (int i = 0; i < length; i++)
-            digits |= (ulong)entry->Key[from + i] << (56 - (8 * i));
+            digits |= (ulong)_source[entry->Key + from + i] << (56 - (8 * i));
         return digits;
     }
 
     private struct Entry
     {
-        internal byte* Key;
-        internal byte* Value;
+        internal int Key;
+        internal int Value;
         internal int KeyLength;
         internal int ValueLength;
         internal ulong Trailer;
-
-        internal readonly ReadOnlySpan<byte> KeySpan => new(Key, KeyLength);
     }
 
     private struct Slot

@@ -42,12 +42,15 @@ public class PointIndexProperties
     {
         using var pool = new ArenaPool(1 << 16, 4);
         var memtable = new MemTable(pool, new FileNumber(1), expectedBytes: 4096);
-        byte[][] keys = [.. Enumerable.Range(0, 300).Select(i => KeyOf(i % 100))];
+        byte[] source = [.. Enumerable.Range(0, 300).SelectMany(i => KeyOf(i % 100).Concat(BitConverter.GetBytes(i + 1L)))];
         using (var load = new SortedLoad())
         {
-            for (int i = 0; i < keys.Length; i++)
-                load.Add(new SequenceNumber((ulong)i + 1), ValueKind.Put, keys[i], BitConverter.GetBytes((ulong)i + 1));
-            memtable.Take(load);
+            for (int i = 0, at = 0; at < source.Length; i++, at += 16)
+                load.Add(new SequenceNumber((ulong)i + 1), ValueKind.Put, source, at..(at + 8), (at + 8)..(at + 16));
+            // The garbage collector may move the buffer at any time, and reuse its memory.
+            byte[] moved = [.. source];
+            Array.Clear(source);
+            memtable.Take(load, moved);
         }
 
         Assert.All(Enumerable.Range(0, 100), key => Assert.Equal((ulong)key + 201, Read(memtable, key, at: 1_000)));

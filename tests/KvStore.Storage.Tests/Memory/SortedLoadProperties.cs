@@ -42,19 +42,16 @@ public class SortedLoadProperties
         ulong sequence = 0;
         foreach (byte[][] run in runs)
         {
-            // Like a segment, use one buffer that stays pinned until the run is loaded.
-            byte[] bytes = GC.AllocateUninitializedArray<byte>(run.Sum(key => key.Length), pinned: true);
+            byte[] bytes = [.. run.SelectMany(key => key)];
             int at = 0;
             foreach (byte[] key in run)
             {
-                key.CopyTo(bytes, at);
-                ReadOnlySpan<byte> kept = bytes.AsSpan(at, key.Length);
-                load.Add(new SequenceNumber(++sequence), KindOf(sequence), kept, kept);
+                Range range = at..(at + key.Length);
+                load.Add(new SequenceNumber(++sequence), KindOf(sequence), bytes, range, range);
                 at += key.Length;
             }
 
-            memtable.Take(load);
-            GC.KeepAlive(bytes);
+            memtable.Take(load, bytes);
         }
 
         return memtable;
