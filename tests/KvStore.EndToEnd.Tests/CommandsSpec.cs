@@ -9,6 +9,7 @@ namespace KvStore.EndToEnd;
 public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
+    [Trait("Run", "Smoke")]
     public async Task Get_returns_a_put_value_and_not_a_deleted_one()
     {
         Assert.Equal("OK", (await Done("put", "fruit", "apple")).Output);

@@ -4,6 +4,7 @@ namespace KvStore.EndToEnd;
 public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
+    [Trait("Run", "Smoke")]
     public async Task One_command_shows_the_cluster_and_says_whether_it_was_done()
     {
         await Waiting.UntilAkkaMembersAreUp(Cluster.ConsolePort(2), 3);

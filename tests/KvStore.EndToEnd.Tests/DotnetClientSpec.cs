@@ -18,6 +18,7 @@ public sealed class DotnetClientSpec(ThreeNodes nodes) : SharedClusterSpec(nodes
     }
 
     [Fact]
+    [Trait("Run", "Smoke")]
     public async Task A_Redis_client_reads_what_the_dotnet_client_writes()
     {
         await Runs(Cluster.Contact(2));

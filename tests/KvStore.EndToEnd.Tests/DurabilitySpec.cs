@@ -14,6 +14,7 @@ public sealed class DurabilitySpec : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
+    [Trait("Run", "Smoke")]
     public async Task Acknowledged_writes_survive_kill_9_of_all_nodes_and_the_replicas_agree()
     {
         for (var i = 0; i < Keys; i++) Assert.Equal("OK", await _cluster.Redis(1 + i % 3, "SET", $"k{i}", $"v{i}"));

@@ -32,7 +32,7 @@ public sealed class DynamoDbPortsSpec
     }
 
     [Fact]
-    [Trait("Run", "Release")]
+    [Trait("Run", "Smoke")]
     public async Task A_deleted_table_is_restored_from_a_backup()
     {
         const string Item = """{"id":{"S":"a"}}""";

@@ -5,10 +5,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Job queues written for Redis keep working while the node that leads their queues is killed, and a new node joins in its place.
 /// Their processes are connected to the other two nodes, so each library's promise for an intact connection to Redis applies.
-/// <para>It runs alone: beside another cluster, its twenty processes starve the nodes for longer than the libraries wait.</para>
 /// </summary>
-[Collection(nameof(JobQueuesSpec))]
-[CollectionDefinition(nameof(JobQueuesSpec), DisableParallelization = true)]
 public sealed class JobQueuesSpec(ITestOutputHelper output)
 {
     private static readonly int Jobs = TestLength.Of(100, 10_000);

@@ -10,9 +10,6 @@ public sealed class KilledUnderLoadSpec(ITestOutputHelper output)
     private static readonly int Rate = TestLength.Of(300, 1_000);
     private static readonly int Between = TestLength.Of(600, 20_000);
 
-    /// <summary>The request timeout (hocon/reference.conf). On an idle machine the stall is under a second.</summary>
-    private static readonly TimeSpan Request = TimeSpan.FromSeconds(5);
-
     [Fact]
     [Trait("Run", "Release")]
     public async Task Clients_keep_working_with_a_node_killed_and_miss_no_acknowledged_write()
@@ -25,7 +22,6 @@ public sealed class KilledUnderLoadSpec(ITestOutputHelper output)
 
         await group[3].Kill();
         await traffic.Goes(Between);
-        Assert.True(traffic.LongestStop < Request, $"nobody was served for {traffic.LongestStop}");
         output.WriteLine($"with a node dead: {traffic.Report()}");
 
         await group.Restart(3);

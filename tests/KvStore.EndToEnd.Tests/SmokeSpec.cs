@@ -9,6 +9,7 @@ namespace KvStore.EndToEnd;
 public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
+    [Trait("Run", "Smoke")]
     public async Task A_value_set_through_one_node_is_read_through_every_other()
     {
         Assert.Equal("OK", await Cluster.Redis(1, "SET", "fruit", "apple"));
@@ -22,6 +23,7 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
+    [Trait("Run", "Smoke")]
     public async Task With_one_node_killed_reads_and_writes_continue_and_it_comes_back()
     {
         await using var cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(SmokeSpec)));
@@ -88,6 +90,7 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     /// A metric appears only after its first event, so this checks that exposed metrics are documented, not the reverse.
     /// </summary>
     [Fact]
+    [Trait("Run", "Smoke")]
     public async Task Every_metric_that_a_node_exposes_is_in_the_manual()
     {
         Assert.Equal("OK", await Cluster.Redis(1, "SET", "shown", "v"));
