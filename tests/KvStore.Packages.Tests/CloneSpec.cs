@@ -10,11 +10,11 @@ public sealed class CloneSpec
         var folder = freshUser.NewFolder("clone");
         await freshUser.Does(folder, $"git clone --quiet 'file://{FreshUser.Repository}' kvstore");
         var checkout = Path.Combine(folder, "kvstore");
-        // The analyzers already checked these sources in the tests' own build, and would double the time.
         var (_, progress) = await Shell.Run(
-            checkout, $"RunAnalyzers=false ./kv up --nodes 1 --detach --port-offset {Readme.PortOffset + 200}", freshUser.SetUp);
+            checkout, $"./kv up --nodes 1 --detach --port-offset {Readme.PortOffset + 200}", freshUser.SetUp);
         Assert.Equal("1 nodes stopped", await freshUser.Does(checkout, "./kv down"));
         Assert.Matches(@"(?s)building\n.* KvStore.Server\n.*precompiling", progress);
+        Assert.DoesNotContain("KvStore.Hosting", progress, StringComparison.Ordinal);
         using var node = File.OpenRead(Path.Combine(checkout, "artifacts", "app", "KvStore.Server.dll"));
         Assert.NotEqual(PrecompiledSpec.Portable, PrecompiledSpec.TargetOf(node));
     }

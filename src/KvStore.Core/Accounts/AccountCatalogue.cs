@@ -78,6 +78,11 @@ internal sealed class AccountCatalogue
             _ => throw new ArgumentOutOfRangeException(nameof(change)),
         };
         if (changed.Problem() is { } problem) return problem;
+        if (change is AccountChange.Alter { AllowsAnonymous: false } && !Default.Passwords.IsEmpty
+            && changed.Default is { IsEnabled: true, Passwords.IsEmpty: true })
+            return Conflict(
+                "Without a password, account 'default' would admit clients that do not log in. To lock it, disable it "
+                + "(ACL SETUSER default off). To open it, use ACL SETUSER default nopass.");
         next = changed;
         return null;
     }

@@ -16,6 +16,9 @@ internal abstract record AccountChange
 
         /// <summary>Returns a sentence that says why the account cannot be edited, or null if it can.</summary>
         public Func<Account, string?>? Precondition { get; init; }
+
+        /// <summary>Whether the admin has explicitly asked that <c>default</c> needs no password.</summary>
+        public bool AllowsAnonymous { get; init; }
     }
 
     /// <summary>Drops all of the accounts or none.</summary>

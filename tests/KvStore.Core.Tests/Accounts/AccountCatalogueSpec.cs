@@ -18,7 +18,7 @@ public sealed class AccountCatalogueSpec
         Assert.Equal(Rights.All, Assert.Single(_catalogue.All).Rights);
         Done(new AccountChange.Alter("default", account => account with { Passwords = [Hash(1)] }));
         Assert.False(_catalogue.IsEmpty);
-        Done(new AccountChange.Alter("default", account => account with { Passwords = [] }));
+        Done(new AccountChange.Alter("default", account => account with { Passwords = [] }) { AllowsAnonymous = true });
         Assert.True(_catalogue.IsEmpty);
         Refused(new AccountChange.Drop(["default"]), "cannot be dropped");
         Refused(new AccountChange.Create(Account.Default), "exists already");

@@ -29,6 +29,7 @@ internal sealed class AclChanges(RespAccounts accounts)
         var change = new AccountChange.Alter(name, _ => after)
         {
             IfMissing = AclRules.Blank(name),
+            AllowsAnonymous = AclRules.AsksForNoPassword(rules),
             Precondition = found => found == before ? null : "Another client has changed the account meanwhile. Try again.",
         };
         return await Make(change, RespReply.Ok);

@@ -35,6 +35,11 @@ internal static class AclRules
 
     public static bool IsPassword(ReadOnlyMemory<byte> rule) => rule.Span is [(byte)'>' or (byte)'<', ..];
 
+    /// <summary>Whether the rules have <c>nopass</c>, and no later rule that cancels it in Redis.</summary>
+    public static bool AsksForNoPassword(IEnumerable<ReadOnlyMemory<byte>> rules) =>
+        rules.Select(rule => RespArguments.Text(rule).ToLowerInvariant())
+            .LastOrDefault(rule => rule is "nopass" or "resetpass" or "reset" or ['>', ..]) == "nopass";
+
     /// <summary>Whether a rule may appear in an error or a log. Whatever does not look like a rule may be a password.</summary>
     public static bool IsPublic(ReadOnlyMemory<byte> rule) =>
         RespArguments.Text(rule) is var text
