@@ -20,7 +20,17 @@ public sealed class ClusterClientsSpec
     private static readonly RedisKey[] Keys = [.. Enumerable.Range(0, KeysOfEach).Select(i => (RedisKey)$"dotnet:{i}")];
 
     [Fact]
-    [Trait("Run", "Release")]
+    [Trait("Run", "Smoke")]
+    public async Task Redis_cli_follows_the_redirections_of_the_cluster_port()
+    {
+        await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(ClusterClientsSpec)), Settings);
+        await UntilAllKnow(group);
+        for (var node = 1; node <= 3; node++)
+            Assert.Equal($"{node}", (await Programs.RedisCli(group[node].ClusterPort, "-c", "INCR", "visits")).Output);
+        Assert.Equal("3", await group.Redis(1, "GET", "visits"));
+    }
+
+    [Fact]
     public async Task Cluster_clients_follow_a_node_that_joins_and_one_that_is_killed_while_the_Redis_port_stays_as_it_was()
     {
         await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(ClusterClientsSpec)), Settings);

@@ -27,7 +27,7 @@ internal sealed partial class StageCosts(Dictionary<(string Metric, string Stage
 
     public double Messages(string stage) => totals[("messages", stage)];
 
-    public double Bytes(params string[] stages) => stages.Sum(stage => totals[("allocated_bytes", stage)]);
+    public double Bytes(string stage) => totals[("allocated_bytes", stage)];
 
     [GeneratedRegex(@"^kv_stage_(\w+)_total\{.*stage=""(\w+)"".*\} (\S+)", RegexOptions.Multiline)]
     private static partial Regex Row();

@@ -15,8 +15,11 @@ internal static class StageMeter
     [ThreadStatic]
     private static (Stage Stage, long Nanoseconds, long Bytes) _entered;
 
-    /// <summary>Starts measuring. Call it once, before the loop has work.</summary>
-    public static void Start()
+    /// <summary>The stage of the calling thread.</summary>
+    public static Stage Current => _entered.Stage;
+
+    /// <summary>Measures until the result is disposed. Call it before the loop has work.</summary>
+    public static IDisposable Start()
     {
         var meter = new Meter("KvStore.Stages");
         Publish("kv.stage.time", "s", "Processor time of the event loop, by stage", costs => costs.Nanoseconds / 1e9);
@@ -24,10 +27,13 @@ internal static class StageMeter
         Publish("kv.stage.messages", "{message}", "Actor messages handled, by stage", costs => costs.Messages);
         Publish("kv.stage.system_calls", "{call}", "Polls, socket calls and log writes, by stage", costs => costs.SystemCalls);
         _meter = meter;
+        return new Measuring();
 
         void Publish(string name, string unit, string description, Func<Costs, double> read) => meter.CreateObservableCounter(
             name, () => ByStage.Select(costs => new Measurement<double>(read(costs), costs.Label)), unit, description);
     }
+
+    public static (long Messages, long Bytes) TotalsOf(Stage stage) => (ByStage[(int)stage].Messages, ByStage[(int)stage].Bytes);
 
     public static void Enter(Stage stage)
     {
@@ -55,6 +61,11 @@ internal static class StageMeter
         Interlocked.Add(ref left.Nanoseconds, nanoseconds - _entered.Nanoseconds);
         Interlocked.Add(ref left.Bytes, bytes - _entered.Bytes);
         _entered = (stage, nanoseconds, bytes);
+    }
+
+    private sealed class Measuring : IDisposable
+    {
+        public void Dispose() => Interlocked.Exchange(ref _meter, null)?.Dispose();
     }
 
     private sealed class Costs(Stage stage)

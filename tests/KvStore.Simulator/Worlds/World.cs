@@ -1,6 +1,7 @@
 using System.Globalization;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Network;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Simulator.Worlds;
 
@@ -148,6 +149,7 @@ internal sealed class World : IDisposable
         _trace.Step(Now, step.Process?.Machine.Index ?? -1, step.Kind, step.Name);
         if (Steps > Options.MaxSteps) throw Failed($"the run has no end: more than {Options.MaxSteps} steps");
         step.Run();
+        StageMeter.Enter(Stage.Other);
         return true;
     }
 }

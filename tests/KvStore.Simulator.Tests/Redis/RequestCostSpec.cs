@@ -1,0 +1,68 @@
+using KvStore.Simulator.Redis;
+using KvStore.Transport.Loop;
+using Xunit.Abstractions;
+using static KvStore.Simulator.Tests.Redis.RedisScript;
+
+namespace KvStore.Simulator.Tests.Redis;
+
+/// <summary>
+/// Limits the messages and allocations of a request on three nodes. Timers also allocate, and only on virtual time is their share
+/// the same on every machine. One request at a time is the most expensive load, because no cost of a batch is shared.
+/// </summary>
+public sealed class RequestCostSpec(ITestOutputHelper output)
+{
+    private const int Requests = 500, Keys = 50;
+
+    private static readonly string Value = new('v', 100);
+    private static readonly Stage[] Stages = [.. Enum.GetValues<Stage>().Except([Stage.Other, Stage.Loop])];
+
+    /// <summary>The bytes include the copies that the simulated network and disks make.</summary>
+    [Theory]
+    [InlineData("GET", 1, 3, 2, 0, 2, 9_000)]
+    [InlineData("SET", 2, 5, 7, 6, 5, 19_000)]
+    public void A_request_stays_within_its_budget(
+        string command, int coordinator, int quorum, int replica, int storage, int remote, int bytes) =>
+        Run(async (world, cluster) =>
+        {
+            var connection = await cluster.Connect(0);
+            // The first requests elect the leaders, and fill the pools.
+            await Send(connection, "SET", 2 * Keys);
+            await Send(connection, command, Keys);
+            await world.Delay(Second);
+            using var meter = StageMeter.Start();
+            var before = TotalsOf(cluster);
+
+            await Send(connection, command, Requests);
+
+            var cost = TotalsOf(cluster).ToDictionary(total => total.Key, total => (total.Value - before[total.Key]) / Requests);
+            output.WriteLine(string.Join(' ', cost));
+            Assert.Equal(1, cost["operations"]);
+            // The upper margin is for timers and forwarding. The lower one is for the last write, which is still in flight.
+            Assert.InRange(cost[nameof(Stage.Coordinator)], 1, coordinator + 0.9);
+            Assert.InRange(cost[nameof(Stage.Quorum)], quorum - 0.1, quorum + 0.9);
+            Assert.InRange(cost[nameof(Stage.Replica)], replica - 0.1, replica + 0.9);
+            Assert.InRange(cost[nameof(Stage.Storage)], storage - 0.1, storage + 0.9);
+            Assert.InRange(cost["remote items"], remote, remote + 0.9);
+            // A batch without return traffic is acknowledged in a separate message.
+            Assert.InRange(cost["remote messages"], 2, 2 * remote);
+            Assert.InRange(cost["bytes"], 1_000, bytes);
+        });
+
+    private static async Task Send(RedisConnection connection, string command, int count)
+    {
+        var (value, reply) = command == "GET" ? ("", $"${Value}") : ($" {Value}", "+OK");
+        for (var i = 0; i < count; i++) await connection.Expect($"{command} k{i % Keys}{value}", reply);
+    }
+
+    private static Dictionary<string, double> TotalsOf(RedisCluster cluster)
+    {
+        var nodes = Enumerable.Range(0, cluster.Nodes.Count).Select(index => cluster.Nodes.Node(index)!).ToList();
+        return new(Stages.ToDictionary(stage => $"{stage}", stage => (double)StageMeter.TotalsOf(stage).Messages))
+        {
+            ["bytes"] = Stages.Sum(stage => StageMeter.TotalsOf(stage).Bytes),
+            ["operations"] = nodes.Sum(node => node.Requests.Started),
+            ["remote items"] = nodes.Sum(node => node.Links.Items),
+            ["remote messages"] = nodes.Sum(node => node.Links.Messages),
+        };
+    }
+}
