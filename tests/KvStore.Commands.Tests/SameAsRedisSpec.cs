@@ -12,6 +12,7 @@ public sealed class SameAsRedisSpec
     private static readonly int Sequences = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 3_000 : 300_000;
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Generated_commands_give_the_same_replies_and_state_as_Redis()
     {
         using var server = await RedisServer.Start();

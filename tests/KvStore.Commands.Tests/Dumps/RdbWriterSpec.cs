@@ -17,6 +17,7 @@ public sealed class RdbWriterSpec : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Keys_of_Redis_return_to_it_unchanged()
     {
         using var source = await RedisServer.Start("--sanitize-dump-payload", "yes");
@@ -43,6 +44,7 @@ public sealed class RdbWriterSpec : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task A_damaged_stream_is_refused_or_is_one_that_Redis_accepts()
     {
         using var server = await RedisServer.Start("--sanitize-dump-payload", "yes", "--rdbcompression", "no");

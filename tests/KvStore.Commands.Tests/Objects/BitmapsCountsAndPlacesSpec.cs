@@ -3,6 +3,7 @@ using System.Globalization;
 namespace KvStore.Commands.Tests.Objects;
 
 /// <summary>Compares bitmaps, HyperLogLogs and geospatial indexes with a real redis-server, and tests their limits.</summary>
+[Trait("Run", "Release")]
 public sealed class BitmapsCountsAndPlacesSpec : IAsyncLifetime, IDisposable
 {
     private static readonly int Scale = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 1 : 30;

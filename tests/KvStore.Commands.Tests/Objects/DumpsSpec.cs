@@ -18,6 +18,7 @@ public sealed class DumpsSpec
     private const string TextScores = "03" + "016103312E35" + "0162FE" + "0163FF";
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Each_restores_what_the_other_has_dumped_in_every_encoding()
     {
         using var server = await RedisServer.Start();
@@ -47,6 +48,7 @@ public sealed class DumpsSpec
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task A_damaged_payload_with_a_right_checksum_makes_a_valid_key_or_none()
     {
         using var server = await RedisServer.Start();

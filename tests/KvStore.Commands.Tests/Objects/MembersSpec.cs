@@ -30,6 +30,7 @@ public sealed class MembersSpec
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Numbers_of_any_size_are_added_and_printed_as_by_redis_server()
     {
         using var server = await RedisServer.Start();
@@ -45,6 +46,7 @@ public sealed class MembersSpec
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Scores_of_any_magnitude_are_printed_as_by_redis_server()
     {
         using var server = await RedisServer.Start();

@@ -6,24 +6,22 @@ namespace KvStore.Commands.Tests.Scripts;
 /// </summary>
 public sealed class ScriptsAsRedisSpec
 {
-    private const int FirstSeeds = 600;
-
     private static readonly int Count = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 4_000 : 60_000;
 
     /// <summary>The file has one script per line; ¶ stands for a line break.</summary>
     [Fact]
+    [Trait("Run", "Release")]
     public Task Chosen_scripts_give_the_same_replies_as_Redis() =>
         Compare(File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Scripts", "alike.txt"))
             .Select(line => line.Replace('¶', '\n')));
 
     [Fact]
-    public Task Generated_scripts_give_the_same_replies_as_Redis() => Compare(Generated(0, FirstSeeds));
+    [Trait("Run", "Release")]
+    public Task Generated_scripts_give_the_same_replies_as_Redis() =>
+        Compare(Enumerable.Range(0, Count).Select(seed => new GeneratedScripts(new Random(seed)).Next()));
 
     [Fact]
     [Trait("Run", "Release")]
-    public Task Further_generated_scripts_give_the_same_replies_as_Redis() => Compare(Generated(FirstSeeds, Count));
-
-    [Fact]
     public Task A_function_can_have_200_local_variables()
     {
         var locals = string.Concat(Enumerable.Range(1, 200).Select(i => $"local v{i} = {i} "));
@@ -32,6 +30,7 @@ public sealed class ScriptsAsRedisSpec
 
     /// <summary>Each is valid Lua 5.1 or fails in Redis, and docs/clients/scripts.md lists the difference.</summary>
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("local goto = 1 return goto", ":1", "-ERR Error compiling")]
     [InlineData("local _ENV = 5 return type(_ENV)", "number", "attempt to index")]
     [InlineData("return (function(...) return arg.n end)(1, 2)", ":2", "nonexistent global variable 'arg'")]
@@ -55,9 +54,6 @@ public sealed class ScriptsAsRedisSpec
         Assert.Contains(inRedis, redis.Ask("EVAL", script, "0"), StringComparison.Ordinal);
         Assert.Contains(here, new TestKeys().Ask(0, "EVAL", script, "0"), StringComparison.Ordinal);
     }
-
-    private static IEnumerable<string> Generated(int fromSeed, int toSeed) =>
-        Enumerable.Range(fromSeed, toSeed - fromSeed).Select(seed => new GeneratedScripts(new Random(seed)).Next());
 
     private static async Task Compare(IEnumerable<string> scripts)
     {

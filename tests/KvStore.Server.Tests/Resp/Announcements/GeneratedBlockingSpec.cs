@@ -28,6 +28,7 @@ public sealed class GeneratedBlockingSpec(RespNode node) : IClassFixture<RespNod
     ];
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("default", "2", 0)]
     [InlineData("default", "3", 1000)]
     [InlineData(RespNode.Strong, "2", 2000)]
@@ -83,6 +84,7 @@ public sealed class GeneratedBlockingSpec(RespNode node) : IClassFixture<RespNod
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("2")]
     [InlineData("3")]
     public async Task Changes_of_type_moves_and_transactions_affect_blocked_clients_as_in_redis_server(string protocol)

@@ -23,7 +23,10 @@ public sealed class KeyspaceEventsSpec(RespNode node) : IClassFixture<RespNode>
     ];
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("default", "KEA", 0)]
+    [InlineData(RespNode.Strong, "KEAn", 1000)]
+    [InlineData(RespNode.Together, "Eg$n", 2000)]
     public async Task Commands_have_the_events_that_they_have_in_redis_server(string bucket, string classes, int firstSeed)
     {
         using var server = await RedisServer.Start();
@@ -52,13 +55,6 @@ public sealed class KeyspaceEventsSpec(RespNode node) : IClassFixture<RespNode>
         static bool IsSetBit(string announced) => announced.Contains("setbit", StringComparison.Ordinal);
     }
 
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData(RespNode.Strong, "KEAn", 1000)]
-    [InlineData(RespNode.Together, "Eg$n", 2000)]
-    public Task Other_buckets_have_the_same_events(string bucket, string classes, int firstSeed) =>
-        Commands_have_the_events_that_they_have_in_redis_server(bucket, classes, firstSeed);
-
     /// <summary>The times to live must outlast a pause of the test, so both kinds of bucket share one wait.</summary>
     [Fact]
     [Trait("Run", "Release")]
@@ -83,6 +79,7 @@ public sealed class KeyspaceEventsSpec(RespNode node) : IClassFixture<RespNode>
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task The_setting_is_shown_as_by_redis_server_and_key_misses_are_refused()
     {
         using var server = await RedisServer.Start();

@@ -16,6 +16,7 @@ public sealed class TrackingSpec(RespNode node) : IClassFixture<RespNode>
     ];
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Generated_commands_cause_the_invalidations_that_they_cause_in_redis_server()
     {
         using var server = await RedisServer.Start();
@@ -51,6 +52,7 @@ public sealed class TrackingSpec(RespNode node) : IClassFixture<RespNode>
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("2")]
     [InlineData("3")]
     public async Task The_subcommands_reply_as_in_redis_server(string protocol)

@@ -17,7 +17,10 @@ public sealed class GeneratedStreamsSpec(RespNode node) : IClassFixture<RespNode
     private static readonly string[] OtherFields = ["radix-tree-", "idmp-", "pids-", "iids-", "nacked-"];
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("default", "2", 0)]
+    [InlineData("default", "3", 1000)]
+    [InlineData(RespNode.Strong, "2", 2000)]
     [InlineData(RespNode.Strong, "3", 3000)]
     public async Task Generated_commands_match_redis_server_in_replies_and_state(string bucket, string protocol, int firstSeed)
     {
@@ -46,14 +49,8 @@ public sealed class GeneratedStreamsSpec(RespNode node) : IClassFixture<RespNode
         }
     }
 
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData("default", "3", 1000)]
-    [InlineData(RespNode.Strong, "2", 2000)]
-    public Task Each_bucket_also_matches_in_the_other_protocol(string bucket, string protocol, int firstSeed) =>
-        Generated_commands_match_redis_server_in_replies_and_state(bucket, protocol, firstSeed);
-
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Key_positions_match_redis_server()
     {
         using var server = await RedisServer.Start();
@@ -66,6 +63,7 @@ public sealed class GeneratedStreamsSpec(RespNode node) : IClassFixture<RespNode
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task An_approximate_trim_of_small_entries_removes_the_same_blocks_as_redis_server()
     {
         using var server = await RedisServer.Start();

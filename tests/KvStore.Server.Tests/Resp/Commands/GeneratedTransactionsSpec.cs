@@ -24,7 +24,11 @@ public sealed class GeneratedTransactionsSpec(RespNode node) : IClassFixture<Res
     private static readonly string[] Values = ["0", "7", "-3", "abc", "9223372036854775807"];
 
     [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("default", "2")]
     [InlineData("default", "3", 3)]
+    [InlineData(RespNode.Together, "3")]
+    [InlineData(RespNode.Strong, "2")]
     public async Task Generated_transactions_give_the_same_replies_as_redis_server(string bucket, string protocol, int tags = 1)
     {
         using var server = await RedisServer.Start();
@@ -42,14 +46,6 @@ public sealed class GeneratedTransactionsSpec(RespNode node) : IClassFixture<Res
                 $"seed {seed}: {string.Join("; ", commands.Select(command => string.Join(' ', command)))}\n{expected}\n{found}");
         }
     }
-
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData("default", "2")]
-    [InlineData(RespNode.Together, "3")]
-    [InlineData(RespNode.Strong, "2")]
-    public Task Transactions_in_one_partition_match_redis_server(string bucket, string protocol, int tags = 1) =>
-        Generated_transactions_give_the_same_replies_as_redis_server(bucket, protocol, tags);
 
     private static string[] Fill(string line, Random random, string prefix, int tags)
     {

@@ -12,7 +12,10 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
     private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 10 : 200;
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("default", "2", 0)]
+    [InlineData("default", "3", 1000)]
+    [InlineData(RespNode.Strong, "2", 2000)]
     [InlineData(RespNode.Strong, "3", 3000)]
     public async Task Generated_commands_match_redis_server_in_replies_and_state(string bucket, string protocol, int firstSeed)
     {
@@ -42,14 +45,8 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
         }
     }
 
-    [Theory]
-    [Trait("Run", "Release")]
-    [InlineData("default", "3", 1000)]
-    [InlineData(RespNode.Strong, "2", 2000)]
-    public Task Each_bucket_also_matches_in_the_other_protocol(string bucket, string protocol, int firstSeed) =>
-        Generated_commands_match_redis_server_in_replies_and_state(bucket, protocol, firstSeed);
-
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Arities_and_key_positions_match_redis_server()
     {
         using var server = await RedisServer.Start();

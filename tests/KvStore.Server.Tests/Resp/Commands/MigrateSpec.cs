@@ -25,6 +25,7 @@ public sealed class MigrateSpec(RespNode node) : IClassFixture<RespNode>, IDispo
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task A_key_that_is_too_large_is_named_and_the_rest_of_the_batch_arrives()
     {
         using var server = await RedisServer.Start();

@@ -8,6 +8,7 @@ namespace KvStore.Server.Tests.Resp.Commands;
 public sealed partial class OperatorCommandsSpec(RespNode node) : IClassFixture<RespNode>
 {
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("CLIENT KILL;CLIENT KILL x;CLIENT KILL ID 0;CLIENT KILL ID x;CLIENT KILL MAXAGE 0;CLIENT KILL MAXAGE x;"
         + "CLIENT KILL USER x;CLIENT KILL SKIPME x;CLIENT KILL TYPE x;CLIENT KILL a b;CLIENT KILL ID 1 x;"
         + "CLIENT KILL MAXAGE 9999;CLIENT KILL TYPE master USER default;CLIENT KILL LADDR x;CLIENT UNBLOCK;CLIENT UNBLOCK x;"
@@ -26,6 +27,7 @@ public sealed partial class OperatorCommandsSpec(RespNode node) : IClassFixture<
     });
 
     [Fact]
+    [Trait("Run", "Release")]
     public Task CLIENT_KILL_closes_the_matching_connections() => AssertSame(port =>
     {
         using RawRedis caller = new(port), subscriber = new(port), other = new(port);
@@ -40,6 +42,7 @@ public sealed partial class OperatorCommandsSpec(RespNode node) : IClassFixture<
     });
 
     [Fact]
+    [Trait("Run", "Release")]
     public Task MONITOR_reports_commands_without_secrets() => AssertSame(port =>
     {
         using RawRedis monitor = new(port), client = new(port);
@@ -50,6 +53,7 @@ public sealed partial class OperatorCommandsSpec(RespNode node) : IClassFixture<
     });
 
     [Fact]
+    [Trait("Run", "Release")]
     public Task SLOWLOG_keeps_the_latest_slow_commands_abbreviated_and_without_secrets() => AssertSame(port =>
     {
         using var client = new RawRedis(port);
@@ -65,6 +69,7 @@ public sealed partial class OperatorCommandsSpec(RespNode node) : IClassFixture<
     });
 
     [Fact]
+    [Trait("Run", "Release")]
     public Task INFO_counts_the_keys_that_reads_find_and_miss() => AssertSame(port =>
     {
         using var client = new RawRedis(port);

@@ -5,6 +5,7 @@ using KvStore.Server.Tests.Resp.Announcements;
 namespace KvStore.Server.Tests.Resp.Commands;
 
 /// <summary>Replies that clients parse have the fields of a real redis-server, with values of the same types.</summary>
+[Trait("Run", "Release")]
 public sealed partial class ReplyFieldsSpec(RespNode node) : IClassFixture<RespNode>, IAsyncLifetime, IDisposable
 {
     private readonly RawRedis _ours = new(node.Port.Port);

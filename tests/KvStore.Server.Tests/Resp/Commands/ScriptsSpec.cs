@@ -75,6 +75,7 @@ public sealed class ScriptsSpec(RespNode node) : IClassFixture<RespNode>, IDispo
     public void Dispose() => _redis.Dispose();
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("2")]
     [InlineData("3")]
     public async Task The_commands_are_answered_as_by_redis_server(string protocol)

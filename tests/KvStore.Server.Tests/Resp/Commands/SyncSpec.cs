@@ -17,6 +17,7 @@ public sealed class SyncSpec(RespNode node) : IClassFixture<RespNode>, IDisposab
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task Redis_loads_every_type_and_database_from_the_file()
     {
         string[] writes =

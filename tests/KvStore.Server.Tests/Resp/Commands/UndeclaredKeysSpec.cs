@@ -18,6 +18,7 @@ public sealed class UndeclaredKeysSpec(RespNode node) : IClassFixture<RespNode>
     ];
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("default")]
     [InlineData(RespNode.Together)]
     [InlineData(RespNode.Strong)]
@@ -36,6 +37,7 @@ public sealed class UndeclaredKeysSpec(RespNode node) : IClassFixture<RespNode>
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("default")]
     [InlineData(RespNode.Strong)]
     public async Task Generated_sorts_with_patterns_give_the_same_replies_as_redis_server(string bucket)

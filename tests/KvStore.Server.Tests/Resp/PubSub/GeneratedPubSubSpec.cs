@@ -26,6 +26,7 @@ public sealed class GeneratedPubSubSpec(RespNode node) : IClassFixture<RespNode>
     private static readonly string[] Channels = ["a", "ab", "b"], Patterns = ["a*", "?", "[ab]b"];
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("2")]
     [InlineData("3")]
     public async Task Generated_commands_give_the_same_replies_and_messages_as_redis_server(string protocol)

@@ -6,6 +6,7 @@ public sealed class ScriptPublishingSpec(RespNode node) : IClassFixture<RespNode
     private const string Publish = "redis.call('PUBLISH', 'news', ARGV[1])";
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("default")]
     [InlineData(RespNode.Together)]
     [InlineData(RespNode.Strong)]

@@ -151,6 +151,7 @@ public sealed class ClusterPortSpec
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task CLUSTER_INFO_has_the_fields_of_Redis()
     {
         using var server = await RedisServer.Start(
