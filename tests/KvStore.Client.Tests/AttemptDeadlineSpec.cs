@@ -138,6 +138,19 @@ public sealed class AttemptDeadlineSpec
     }
 
     [Fact]
+    public void A_command_stays_unknown_if_a_repeat_was_interrupted()
+    {
+        var run = Started(repeatsAreLookups: true);
+        var interrupted = new ClientProtocol.CommandDone(Id, RequestResult.Unknown, CommandFailure.TooFewPrimaries, default);
+        run.OnDue(At(100), _effects);
+
+        run.OnReply(ReplyVerdict.Of(interrupted)!, Two, At(101), _effects);
+        run.OnReply(Expired, One, At(102), _effects);
+
+        Assert.True(run.MayBeApplied);
+    }
+
+    [Fact]
     public void A_slow_node_is_not_tried_a_second_time()
     {
         var run = Started();

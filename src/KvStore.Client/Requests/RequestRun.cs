@@ -94,9 +94,10 @@ internal sealed class RequestRun(
         var index = from is { } node ? _open.FindIndex(attempt => attempt.Node == node) : -1;
         var late = from is { } slow ? _overdue.IndexOf(slow) : -1;
         var isContacted = index >= 0 || late >= 0;
-        var isLookup = IsExclusive && limits.RepeatsAreLookups && isContacted && from != _firstTarget;
+        // Only the reply proves that a repeat did not run: the node may know of a newer, strong bucket with this name.
+        var isLookup = IsExclusive && limits.RepeatsAreLookups && isContacted && from != _firstTarget && verdict.IsForgotten;
         _isInDoubt |= !isContacted || (verdict.MayBeApplied && !isLookup);
-        _isLookedUp |= isLookup && verdict.IsForgotten;
+        _isLookedUp |= isLookup;
         // A reply from a node that was not contacted is attributed to the oldest attempt.
         if (!isContacted) (index, late) = (_open.Count > 0 ? 0 : -1, _overdue.Count > 0 ? 0 : -1);
         // A node with two attempts may have answered the older one.
