@@ -18,6 +18,17 @@ public sealed class RouteStateSpec
     }
 
     [Fact]
+    public void Only_a_connection_that_has_carried_a_request_without_a_deadline_must_be_aborted()
+    {
+        _route.OnConnection();
+        _route.OnSentWithoutDeadline();
+        _route.OnHeard();
+        Assert.True(_route.MustAbort);
+        _route.OnConnection();
+        Assert.False(_route.MustAbort);
+    }
+
+    [Fact]
     public void The_pause_after_a_refused_login_doubles_up_to_a_limit_and_starts_again_after_a_reply()
     {
         foreach (var seconds in (int[])[1, 2, 4, 8, 8, 1])

@@ -126,7 +126,8 @@ internal sealed class NodeRoute(
         switch (state.OnSend(clock(), isAnswered: message is not ClientProtocol.GetRing))
         {
             case RouteStep.OpenConnection:
-                if (_connection is not null) KeepForLateReplies(_connection);
+                if (state.MustAbort) _connection?.Cut();
+                else if (_connection is not null) KeepForLateReplies(_connection);
                 _connection = null;
                 _waiting.Enqueue(message);
                 _ = OpenConnection(connections);
@@ -170,6 +171,7 @@ internal sealed class NodeRoute(
     {
         if (message is not RevocableRequest { StartBy: { } startBy })
         {
+            if (message is RevocableRequest) state.OnSentWithoutDeadline();
             // A ping that waited for the connection would overstate the round trip.
             Write(message is ClientConnectionProtocol.Ping ? new ClientConnectionProtocol.Ping(clock()) : Leaving(message));
             return;

@@ -43,6 +43,9 @@ internal sealed class RouteState(TimeSpan silence)
     /// <summary>Whether the node is connected, or may be soon.</summary>
     public bool IsActive => _route != Route.None;
 
+    /// <summary>Whether a replaced connection must be aborted, because its requests could still start at any time.</summary>
+    public bool MustAbort { get; private set; }
+
     /// <summary>Decides how to send a message.</summary>
     /// <param name="now">The monotonic clock.</param>
     /// <param name="isAnswered">Whether the message always gets a reply, so that silence indicates a failure.</param>
@@ -69,7 +72,10 @@ internal sealed class RouteState(TimeSpan silence)
         };
     }
 
-    public void OnConnection() => (_route, _waitsSince, _doubtedSince, _wasHeard) = (Route.DirectConnection, null, null, false);
+    public void OnConnection() =>
+        (_route, _waitsSince, _doubtedSince, _wasHeard, MustAbort) = (Route.DirectConnection, null, null, false, false);
+
+    public void OnSentWithoutDeadline() => MustAbort = true;
 
     public void OnDirectUnsupported(TimeSpan now) => (_route, _notBefore) = (Route.Remoting, now + Remembered);
 
