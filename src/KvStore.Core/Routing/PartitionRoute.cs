@@ -83,6 +83,8 @@ internal sealed class PartitionRoute
 
     public void OnCall(RoutedCall call, in PartitionView view, List<RouteEffect> effects)
     {
+        // An idle route does not notice that the candidates have reconnected to each other.
+        if (view.Now >= _activeUntil && Preferred(view) is not null) _graceUntil = null;
         _activeUntil = view.Now + ActiveFor;
         if (IsUsable(view)) Send(call, effects);
         else _waiting.Enqueue(call);

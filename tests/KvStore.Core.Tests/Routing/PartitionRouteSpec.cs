@@ -275,6 +275,22 @@ public sealed class PartitionRouteSpec
     }
 
     [Fact]
+    public void A_route_that_was_idle_since_an_outage_waits_for_a_reconnect_again()
+    {
+        _view = _view with { IsReachable = Without(C) };
+        for (var outage = 0; outage < 2; outage++)
+        {
+            var call = Call();
+            Result(A, A, new ElectionResult(Candidacy.Declined));
+            Result(B, B, new ElectionResult(Candidacy.Declined));
+            Assert.Empty(_effects);
+            Tick(PartitionRoute.ReconnectGrace.TotalSeconds);
+            Assert.Equal(new RouteEffect.NoLeader(call), Assert.Single(_effects));
+            Tick(seconds: 60);
+        }
+    }
+
+    [Fact]
     public void Candidates_that_decline_during_a_reconnect_are_asked_again()
     {
         _view = _view with { IsReachable = Without(C) };
