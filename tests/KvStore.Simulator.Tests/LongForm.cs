@@ -11,7 +11,7 @@ internal static class LongForm
         int.Parse(Environment.GetEnvironmentVariable("KV_TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
 
     /// <summary>The command that repeats this run, for tests that are not scenarios of <c>kv sim</c>.</summary>
-    public static string Replay { get; } = $"KV_TEST_SEED={FirstSeed} ./kv test --long KvStore.Simulator.Tests";
+    public static string Replay { get; } = $"./kv test --long --seed {FirstSeed} KvStore.Simulator.Tests";
 
     public static IEnumerable<int> Seeds(int count) => Enumerable.Range(FirstSeed, count);
 }

@@ -34,7 +34,7 @@ internal static class ApplicationSimulation
         var strong = new BucketChange.Create(RegisterClients.Bucket, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false));
         Invariant.Check(
             BucketCatalogue.New(Quorum.OfMajorities(3, sloppy: true)).Apply(strong, RingEpoch.First, 3, out var buckets) is null);
-        var cluster = new SimulatedCluster(world, nodes, "kv-store.quorum.sloppy = on", buckets)
+        var cluster = new SimulatedCluster(world, nodes, buckets: buckets)
         {
             OnProcessStarted = process => SimulatedSockets.Install(world, process),
         };

@@ -10,7 +10,7 @@ internal sealed class Entity
 
     public Entity(Application application, string id)
     {
-        _actor = application.System.ActorOf(Props.Create<EntityActor>(id, $"{application.Process.Random.NextUInt64():x}"));
+        _actor = application.System.ActorOf(Props.Create<EntityActor>(id));
         _stopped = _actor.WatchAsync();
     }
 

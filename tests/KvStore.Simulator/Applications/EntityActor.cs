@@ -1,4 +1,3 @@
-using System.Reflection;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
@@ -15,16 +14,11 @@ internal sealed class EntityActor : ReceivePersistentActor
 
     private const int SnapshotEvery = 10;
 
-    /// <summary>Akka.Persistence draws it at random, and its compressed size would affect the nodes' caches.</summary>
-    private static readonly FieldInfo WriterId =
-        typeof(Eventsourced).GetField("_writerGuid", BindingFlags.NonPublic | BindingFlags.Instance)!;
-
     private readonly List<string> _events = [];
 
-    public EntityActor(string id, string writer)
+    public EntityActor(string id)
     {
         PersistenceId = id;
-        WriterId.SetValue(this, writer);
         Recover<SnapshotOffer>(offer => _events.AddRange(((string)offer.Snapshot).Split(' ')));
         Recover<string>(_events.Add);
         Command<string[]>(words =>

@@ -15,18 +15,10 @@ internal sealed class RedisCluster(World world, int nodes)
 {
     public const string Default = "default", Strong = "strong";
 
-    /// <summary>The settings that <see cref="SimulatedCluster"/> would otherwise change, except for the engine's.</summary>
-    private static readonly string[] Restored =
-    [
-        "cluster.partitions", "quorum.sloppy", "anti-entropy.interval", "anti-entropy.retry-after", "anti-entropy.recheck-after",
-    ];
-
     public World World => world;
 
     public SimulatedCluster Nodes { get; } = new(
-        world, nodes,
-        string.Join('\n', Restored.Select(
-            name => $"kv-store.{name} = {ConfigurationFiles.Reference.GetString($"kv-store.{name}")}")))
+        world, nodes, $"kv-store.cluster.partitions = {ConfigurationFiles.Reference.GetInt("kv-store.cluster.partitions")}")
     {
         OnProcessStarted = process => SimulatedSockets.Install(world, process),
     };
