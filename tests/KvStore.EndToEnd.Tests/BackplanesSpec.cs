@@ -4,16 +4,13 @@ namespace KvStore.EndToEnd;
 public sealed class BackplanesSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
-    [Trait("Run", "Release")]
     public Task SignalR_reaches_all_clients_single_clients_and_groups() => Run("dotnet", Programs.RedisApplications, "signalr");
 
     [Fact]
-    [Trait("Run", "Release")]
     public Task Socket_io_broadcasts_in_order_and_finds_the_sockets_of_all_servers() =>
         Run("node", Programs.NodeScript("socket-io.mjs"));
 
     [Fact]
-    [Trait("Run", "Release")]
     public Task FusionCache_replaces_and_removes_the_values_of_other_caches() =>
         Run("dotnet", Programs.RedisApplications, "fusioncache");
 

@@ -4,7 +4,6 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Runs examples/Bank, with the default settings of KvStore and Akka.NET.</summary>
-[Trait("Run", "Release")]
 public sealed class BankSpec(ITestOutputHelper output)
 {
     private static readonly int Ports = TestPorts.OffsetOf(nameof(BankSpec));

@@ -34,7 +34,6 @@ public sealed class BucketsSpec(BucketsSpec.Cluster cluster) : IClassFixture<Buc
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task A_dropped_bucket_is_not_resurrected_by_a_node_that_was_down()
     {
         Assert.Equal("done", await Ask(HttpMethod.Put, 1, "gone"));

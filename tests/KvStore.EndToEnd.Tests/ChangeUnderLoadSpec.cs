@@ -10,7 +10,6 @@ public sealed class ChangeUnderLoadSpec(ITestOutputHelper output)
     private static readonly int Between = TestLength.Of(400, 20_000);
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task A_node_joins_and_another_leaves_and_no_request_fails()
     {
         await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(ChangeUnderLoadSpec)), Strict);

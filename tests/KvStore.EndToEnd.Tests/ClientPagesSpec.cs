@@ -10,7 +10,6 @@ namespace KvStore.EndToEnd;
 public sealed partial class ClientPagesSpec(OneNode node)
 {
     [Theory]
-    [Trait("Run", "Release")]
     [InlineData("python.md", "/usr/bin/python3", "fruit.py")]
     [InlineData("nodejs.md", "node", "fruit.mjs")]
     [InlineData("java.md", "java", "Fruit.java")]

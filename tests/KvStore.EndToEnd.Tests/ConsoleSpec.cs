@@ -85,7 +85,6 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task A_node_with_a_password_shows_nothing_without_it_and_one_without_its_port_serves_all_the_same()
     {
         var offset = TestPorts.OffsetOf(nameof(ConsoleSpec));

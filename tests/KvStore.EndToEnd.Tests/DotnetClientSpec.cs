@@ -4,7 +4,6 @@ namespace KvStore.EndToEnd;
 public sealed class DotnetClientSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
-    [Trait("Run", "Release")]
     public async Task The_example_runs_through_any_node_with_one_killed_and_through_the_one_that_came_back()
     {
         await using var cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(DotnetClientSpec)));

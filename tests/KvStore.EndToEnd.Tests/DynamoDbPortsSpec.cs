@@ -8,7 +8,6 @@ namespace KvStore.EndToEnd;
 public sealed class DynamoDbPortsSpec
 {
     [Fact]
-    [Trait("Run", "Release")]
     public async Task A_node_whose_port_is_taken_starts_without_it_and_opens_it_at_a_later_start()
     {
         var offset = TestPorts.OffsetOf(nameof(DynamoDbPortsSpec));

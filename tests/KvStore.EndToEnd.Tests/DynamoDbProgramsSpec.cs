@@ -29,7 +29,6 @@ public sealed class DynamoDbProgramsSpec(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Victims))]
-    [Trait("Run", "Release")]
     public async Task SDKs_and_tools_do_their_usual_work_while_a_node_is_killed(int victim)
     {
         await using var cluster = await RealCluster.UpWithSetting(

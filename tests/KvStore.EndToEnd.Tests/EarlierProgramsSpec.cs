@@ -5,7 +5,6 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Checks that programs written for an earlier release (tests/Releases) behave the same when built against the current sources.
 /// </summary>
-[Trait("Run", "Release")]
 public sealed class EarlierProgramsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]

@@ -39,7 +39,6 @@ public sealed class ExportAndImportSpec : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task Export_and_import_copy_every_key_exactly_once_though_kv_and_a_node_are_killed()
     {
         await _cluster.Api(1).Put("buckets/locks?policy=strong");

@@ -14,7 +14,6 @@ public sealed class GrowingClusterSpec(ITestOutputHelper output)
     private static readonly int Between = TestLength.Of(400, 20_000);
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task One_node_grows_to_three_under_load_and_nothing_is_lost_even_when_one_is_killed()
     {
         await using var group = await NodeGroup.Up(nodes: 1, TestPorts.OffsetOf(nameof(GrowingClusterSpec)));

@@ -10,13 +10,11 @@ public sealed class HealingSpec
     private const int Before = 100;
 
     [Fact]
-    [Trait("Run", "Release")]
     public Task Writes_missed_by_one_dead_node_of_three_are_delivered_and_all_trees_are_equal() =>
         Heals(nodes: 3, TestPorts.OffsetOf(nameof(HealingSpec)), TestLength.Of(3_000, 100_000));
 
     /// <summary>With five nodes, fallbacks store hints for the dead node.</summary>
     [Fact]
-    [Trait("Run", "Release")]
     public Task Writes_missed_by_one_dead_node_of_five_are_delivered_and_all_trees_are_equal() =>
         Heals(nodes: 5, TestPorts.OffsetOf(nameof(HealingSpec)), TestLength.Of(5_000, 100_000));
 

@@ -3,7 +3,6 @@ using System.Text.Json;
 namespace KvStore.EndToEnd;
 
 /// <summary>A joining node is killed after some partitions have moved to it.</summary>
-[Trait("Run", "Release")]
 public sealed class InterruptedJoinSpec
 {
     private const int Keys = 60;

@@ -17,7 +17,6 @@ public sealed class JobQueuesSpec(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Libraries))]
-    [Trait("Run", "Release")]
     public async Task Every_job_is_done_while_the_leader_of_the_queue_is_killed_and_another_node_joins(string libraries)
     {
         await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(JobQueuesSpec)));

@@ -11,7 +11,6 @@ public sealed class KilledUnderLoadSpec(ITestOutputHelper output)
     private static readonly int Between = TestLength.Of(600, 20_000);
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task Clients_keep_working_with_a_node_killed_and_miss_no_acknowledged_write()
     {
         await using var group = await NodeGroup.Up(

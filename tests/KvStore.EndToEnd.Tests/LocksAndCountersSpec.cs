@@ -17,7 +17,6 @@ public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, I
     private NodeGroup Group => cluster.Group;
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task A_lock_that_eight_processes_want_while_nodes_are_killed_never_has_two_holders()
     {
         await using var contenders = new LockContenders(
@@ -55,7 +54,6 @@ public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, I
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task No_client_sees_an_error_while_a_node_restarts_in_order_and_the_counts_are_exact() =>
         Assert.Empty(await CountThrough("restart", async node => Assert.Equal(0, await node.Stop())));
 

@@ -3,7 +3,6 @@ using System.Globalization;
 namespace KvStore.EndToEnd;
 
 /// <summary>Clients send and request far more than a node's memory at once.</summary>
-[Trait("Run", "Release")]
 public sealed class MemoryBudgetSpec
 {
     private const int Nodes = 3, Clients = 50, Depth = 8, BudgetMiB = 512;

@@ -1,7 +1,6 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Five node processes, partitioned two to three. Traffic between the sides is silently blocked.</summary>
-[Trait("Run", "Release")]
 public sealed class NetworkPartitionSpec
 {
     private static readonly int[] Few = [1, 2];

@@ -37,7 +37,6 @@ public sealed class RealClientsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task A_rate_limiter_counts_exactly_through_all_nodes_and_functions_outlast_the_node_that_took_them()
     {
         await using var cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(RealClientsSpec)));

@@ -7,7 +7,6 @@ namespace KvStore.EndToEnd;
 /// Loads the machine's package index into a real cluster with redis-cli, and compares every record after each event in the
 /// cluster.
 /// </summary>
-[Trait("Run", "Release")]
 public sealed class RealDataSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private IReadOnlyList<(string Key, string Value)> _records = [];

@@ -12,7 +12,6 @@ public sealed class RefusedStartSpec : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task Data_of_another_cluster_is_refused_and_a_directory_in_use_too()
     {
         await using var group = await NodeGroup.Up(nodes: 3, Offset);

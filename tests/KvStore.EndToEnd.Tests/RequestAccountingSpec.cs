@@ -39,7 +39,6 @@ public sealed class RequestAccountingSpec
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task The_benchmark_output_matches_the_counts_of_the_nodes()
     {
         const int keys = 200;

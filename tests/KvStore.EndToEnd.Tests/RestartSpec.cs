@@ -8,7 +8,6 @@ public sealed class RestartSpec
     private static readonly int Offset = TestPorts.OffsetOf(nameof(RestartSpec));
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task A_node_at_another_address_is_not_ready_until_the_others_have_agreed()
     {
         await using var group = await NodeGroup.Up(nodes: 2, Offset);
@@ -29,7 +28,6 @@ public sealed class RestartSpec
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task Kv_up_leaves_out_a_node_that_was_told_to_leave_by_HTTP()
     {
         await using var cluster = await RealCluster.Up(nodes: 2, Offset);
@@ -50,7 +48,6 @@ public sealed class RestartSpec
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task Kv_up_leaves_out_a_node_that_does_not_know_of_its_removal()
     {
         await using var cluster = await RealCluster.Up(nodes: 3, Offset);

@@ -15,7 +15,6 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
     private int _acknowledged;
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task A_backup_under_load_brings_back_every_acknowledged_write_and_no_deleted_key()
     {
         await using (var source = await NodeGroup.Up(3, Ports, SettingsOf(TestLength.Partitions)))

@@ -29,7 +29,6 @@ public sealed class SecuredBackupSpec : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task With_the_password_a_key_comes_back_from_a_backup_and_from_an_export()
     {
         var refused = await Kv("wrong", "backup", File("backups"));

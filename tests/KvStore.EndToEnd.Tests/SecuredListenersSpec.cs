@@ -73,7 +73,6 @@ public sealed class SecuredListenersSpec : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task With_client_certificates_required_a_client_without_one_is_not_served()
     {
         await using var node = Node($$"""

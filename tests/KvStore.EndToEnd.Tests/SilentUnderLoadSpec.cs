@@ -11,12 +11,10 @@ public sealed class SilentUnderLoadSpec(ITestOutputHelper output)
     private static readonly int Between = TestLength.Of(600, 20_000);
 
     [Fact]
-    [Trait("Run", "Release")]
     public Task Clients_of_other_nodes_keep_working_with_a_node_frozen_and_miss_no_acknowledged_write() =>
         WithOneSilent(group => group[3].Pause(), group => group[3].Resume());
 
     [Fact]
-    [Trait("Run", "Release")]
     public Task Clients_of_other_nodes_keep_working_with_a_node_cut_off_and_miss_no_acknowledged_write() => WithOneSilent(
         group =>
         {

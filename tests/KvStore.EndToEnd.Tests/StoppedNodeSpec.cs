@@ -75,7 +75,6 @@ public sealed class StoppedNodeSpec
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task An_in_memory_node_leaves_no_files_and_restarts_empty()
     {
         var folder = Directory.CreateTempSubdirectory("kv-test-memory-").FullName;

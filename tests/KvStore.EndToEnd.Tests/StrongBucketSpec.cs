@@ -14,7 +14,6 @@ public sealed class StrongBucketSpec(ITestOutputHelper output)
     private static readonly int Swaps = TestLength.Of(50, 1_000);
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task The_client_history_through_a_kill_a_pause_and_a_network_partition_is_linearizable()
     {
         await using var group = await NodeGroup.Up(
@@ -41,7 +40,6 @@ public sealed class StrongBucketSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task The_client_history_while_a_node_joins_and_another_leaves_is_linearizable()
     {
         const string settings = "kv-store.timeouts.request = 2s";

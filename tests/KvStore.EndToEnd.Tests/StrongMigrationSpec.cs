@@ -9,7 +9,6 @@ namespace KvStore.EndToEnd;
 /// Upgrades three nodes of release 0.3.0 that were held at cluster version 3, while clients take a lock and count. Whether the
 /// kill interrupts the migration depends on timing; <see cref="UpgradeSpec"/> starts from one that is known to be interrupted.
 /// </summary>
-[Trait("Run", "Release")]
 public sealed class StrongMigrationSpec(ITestOutputHelper output)
 {
     private const string Bucket = "strong";

@@ -4,7 +4,6 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Tests transactions, queues and large objects on three node processes whose default bucket is strong.</summary>
-[Trait("Run", "Release")]
 public sealed class StrongTransactionsSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     /// <summary>The number of tags, which is enough for every node to lead some.</summary>

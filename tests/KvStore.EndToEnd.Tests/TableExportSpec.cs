@@ -11,7 +11,6 @@ public sealed class TableExportSpec
         """;
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task A_table_is_copied_through_pipes_and_its_index_shows_in_the_metrics()
     {
         await using var cluster = await RealCluster.Up(nodes: 2, TestPorts.OffsetOf(nameof(TableExportSpec)));

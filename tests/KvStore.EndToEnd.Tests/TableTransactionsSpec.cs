@@ -8,7 +8,6 @@ public sealed class TableTransactionsSpec(ITestOutputHelper output)
     private static readonly int Rounds = TestLength.Of(3, 50);
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task Transfers_keep_their_sum_and_their_stream_rebuilds_the_table_through_faults_and_a_join()
     {
         await using var group = await NodeGroup.Up(

@@ -9,7 +9,6 @@ public sealed class TerminalSpec : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task The_first_start_suggests_commands_and_output_is_coloured_unless_NO_COLOR_is_set()
     {
         var up = $"up --nodes 1 --port-offset {TestPorts.OffsetOf(nameof(TerminalSpec))} --detach";

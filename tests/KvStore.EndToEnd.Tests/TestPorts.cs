@@ -1,8 +1,8 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Assigns ports to test clusters. Test classes run in parallel, so each cluster has its own block, whose offset is added to all
-/// ports of its nodes.
+/// Assigns ports to test clusters. Each class has its own block, whose offset is added to all ports of its nodes, so that a
+/// client left over from a failed test cannot reach another class's cluster.
 /// <para>Invariants: (1) no two blocks share a port of any kind: a node's ports other than DynamoDB's are at least 1,030 apart,
 /// and all blocks together span less; (2) all ports are below the kernel's ephemeral range, which starts at 32768.</para>
 /// </summary>

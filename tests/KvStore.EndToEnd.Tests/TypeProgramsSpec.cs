@@ -29,7 +29,6 @@ public sealed class TypeProgramsSpec(ITestOutputHelper output)
     private readonly ConcurrentBag<string> _errors = [];
 
     [Fact]
-    [Trait("Run", "Release")]
     public async Task Caches_sessions_leaderboards_and_queues_lose_nothing_when_a_node_is_killed()
     {
         await using var cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(TypeProgramsSpec)));

@@ -6,7 +6,6 @@ using KvStore.Releases;
 namespace KvStore.EndToEnd;
 
 /// <summary>Checks that current nodes work with the data, pending hints and backups of earlier releases.</summary>
-[Trait("Run", "Release")]
 public sealed partial class UpgradeSpec : IAsyncLifetime
 {
     /// <summary>The bucket and the table in which release 0.3.0 left transactions open.</summary>
