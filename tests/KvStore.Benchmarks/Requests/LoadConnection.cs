@@ -7,7 +7,7 @@ using KvStore.Benchmarks.Engine;
 namespace KvStore.Benchmarks.Requests;
 
 /// <summary>
-/// A connection of a <see cref="WorkloadRun"/>, with one pipeline in flight. It allocates only for errors.
+/// A non-blocking connection of a <see cref="WorkloadRun"/>, with one pipeline in flight. It allocates only for errors.
 /// </summary>
 /// <param name="latencies">Receives the latency of each successful operation, counted from the sending of its pipeline.</param>
 /// <param name="onError">Receives the code of each error reply.</param>
@@ -26,6 +26,7 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
     {
         if (login is not null) _connection.Require(["AUTH", .. login.Split(' ')]);
         if (bucket is not null) _connection.Require("KV.USE", bucket);
+        Socket.Blocking = false;
     }
 
     public void Add(CommandTemplate command, int key, ulong random)
@@ -44,7 +45,7 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
     /// <summary>Reads what has arrived, and returns whether it completed the pipeline.</summary>
     public bool Receive()
     {
-        _connection.Fill();
+        if (!_connection.TryFill()) return false;
         var nanoseconds = (long)Stopwatch.GetElapsedTime(_sentAt).TotalNanoseconds;
         while (_connection.TryRead(out var reply)) Count(reply.Span, nanoseconds);
         if (_operations == 0 || _finished < _operations) return false;

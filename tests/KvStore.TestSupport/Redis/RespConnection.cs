@@ -109,7 +109,12 @@ internal sealed class RespConnection : IDisposable
         _written = 0;
     }
 
-    public void Send(ReadOnlySpan<byte> commands) => _stream.Write(commands);
+    public void Send(ReadOnlySpan<byte> commands)
+    {
+        if (Socket.Blocking) _stream.Write(commands);
+        else if (Socket.Send(commands) < commands.Length)
+            throw new IOException("A pipeline did not fit the send buffer of a socket. Raise net.ipv4.tcp_wmem.");
+    }
 
     public Task SendAsync(byte[] commands) => _stream.WriteAsync(commands).AsTask().WaitAsync(ReplyWithin);
 
@@ -171,6 +176,15 @@ internal sealed class RespConnection : IDisposable
         {
             throw new TimeoutException($"The server at {_endpoint} sent nothing for {ReplyWithin.TotalSeconds} s.", cause);
         }
+    }
+
+    /// <summary>Like <see cref="Fill"/>, for a non-blocking socket without TLS, which costs the least per request.</summary>
+    public bool TryFill()
+    {
+        var bytes = Socket.Receive(InputSpace().Span, SocketFlags.None, out var error);
+        if (error == SocketError.WouldBlock) return false;
+        Received(bytes);
+        return true;
     }
 
     public void Dispose() => _stream.Dispose();
