@@ -3,6 +3,7 @@ using System.Globalization;
 
 namespace KvStore.Storage.Tests.Crashes;
 
+[Trait("Run", "Release")]
 public sealed class KilledWriterSpec : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("kv-killed-").FullName;

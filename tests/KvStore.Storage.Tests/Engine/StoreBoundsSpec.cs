@@ -3,6 +3,7 @@ using KvStore.Storage.Vfs;
 
 namespace KvStore.Storage.Tests.Engine;
 
+[Trait("Run", "Release")]
 public sealed class StoreBoundsSpec : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("kv-bounds-").FullName;
