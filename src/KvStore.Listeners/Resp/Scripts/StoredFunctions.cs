@@ -27,6 +27,8 @@ internal sealed class StoredFunctions(KeySpaces spaces)
         $"something other than FUNCTION has written to bucket '{All.Bucket}'. Nothing was done. "
         + "Send FUNCTION FLUSH, and load the libraries again.");
 
+    private readonly Lock _gate = new();
+    private Task<Problem?>? _creation;
     private volatile Known? _known;
 
     private BucketDefinition? Bucket => spaces.Ring.Buckets.Find(FunctionBucket.Name);
@@ -69,10 +71,8 @@ internal sealed class StoredFunctions(KeySpaces spaces)
             return Problem.Wrong(
                 $"the libraries would have {after.Length} bytes, "
                 + $"and the limit is {most} (kv-store.limits.value-bytes); nothing was changed");
-        // Another client may create it at the same time.
-        var refused = Bucket is null
-            ? await spaces.Changes.Make(FunctionBucket.CreationIn(spaces.Ring.Buckets), cancelled)
-            : null;
+        // Another node may create it at the same time.
+        var refused = Bucket is null ? await CreateBucket().WaitAsync(cancelled) : null;
         if (Bucket is null)
             return new Problem("TRYAGAIN", $"no library was loaded, since their bucket could not be created: {refused?.Text}");
         var swap = new Invocation(
@@ -80,6 +80,17 @@ internal sealed class StoredFunctions(KeySpaces spaces)
         var reply = await spaces.Gateway.RunInternal(All, swap, cancelled);
         if (!Problems.OfCommand(reply, onlyReads: false).TryGet(out var answer, out var problem)) return problem;
         return answer is Reply.Error error ? new Problem(error.Code, error.Text) : answer == Reply.One;
+    }
+
+    /// <summary>Concurrent clients share one attempt, because a node refuses a ring change while it proposes another.</summary>
+    private Task<Problem?> CreateBucket()
+    {
+        lock (_gate)
+        {
+            if (_creation is not { IsCompleted: false })
+                _creation = spaces.Changes.Make(FunctionBucket.CreationIn(spaces.Ring.Buckets), CancellationToken.None);
+            return _creation;
+        }
     }
 
     private async Task<Outcome<ReadOnlyMemory<byte>>> Read(BucketKey key, CancellationToken cancelled)
