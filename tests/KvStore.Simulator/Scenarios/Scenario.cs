@@ -25,7 +25,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     /// </summary>
     public bool IsSloppy { get; init; }
 
-    /// <summary>Whether sloppy quorums are turned off, so that every read can be checked although there are fallbacks.</summary>
+    /// <summary>Whether sloppy quorums are turned off, so that no read counts a fallback or an incomplete replica.</summary>
     public bool HasStrictQuorums { get; init; }
 
     /// <summary>
@@ -92,7 +92,8 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
             HasStrongKeys = true,
             Heals = false,
         },
-        new("emptied", "one node is repeatedly killed and restarts without its replicas", 3, Emptyings),
+        new("emptied", "one node is repeatedly killed and restarts without its replicas", 3, Emptyings)
+            { HasStrictQuorums = true },
         new("restart", "nodes stop gracefully and restart, one at a time", 3, Restarts),
         new("change", "a node joins, then an original node leaves", 3, (_, cluster) => Changes(cluster))
             { HasStrictQuorums = true, Heals = false },
@@ -276,15 +277,22 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         await cluster.TryStart(victim, init: true);
     }
 
-    /// <summary>Always empties the same node, for the same reason.</summary>
+    /// <summary>
+    /// Always empties the same node, for the same reason. In the first round another node has missed writes, and for a while the
+    /// two reach only each other.
+    /// </summary>
     private static async Task Emptyings(World world, SimulatedCluster cluster)
     {
         var victim = world.Random.Next(cluster.Count);
+        var (stale, current) = ((victim + 1) % cluster.Count, (victim + 2) % cluster.Count);
+        cluster.Isolate(stale);
         for (var round = 0; round < 3; round++)
         {
             await world.Delay(world.Random.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2)));
             cluster.Crash(victim, DrawKind(world));
             cluster.Empty(victim);
+            cluster.HealAll();
+            if (round == 0) cluster.Isolate(current);
             await world.Delay(world.Random.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5)));
             await cluster.Start(victim);
         }
