@@ -1,0 +1,46 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace KvStore.Simulator.Worlds;
+
+/// <summary>
+/// Lets one pool thread run the pool's work items without returning to the pool, and keeps other threads from stealing its
+/// continuations. .NET has no API for either, so this uses its internals. Owned by the pool thread that creates it.
+/// </summary>
+internal sealed class PoolQueue
+{
+    private const string QueueType = "System.Threading.ThreadPoolWorkQueue, System.Private.CoreLib";
+    private const string LocalsType = "System.Threading.ThreadPoolWorkQueueThreadLocals, System.Private.CoreLib";
+    private const BindingFlags Any = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
+
+    private readonly object _queue = typeof(ThreadPool).GetField("s_workQueue", Any)!.GetValue(null)!;
+    private readonly object _locals;
+
+    public PoolQueue()
+    {
+        _locals = _queue.GetType().GetMethod("GetOrCreateThreadLocals", Any)!.Invoke(_queue, null)!;
+        var own = _locals.GetType().GetField("workStealingQueue", Any)!.GetValue(_locals);
+        _queue.GetType().GetNestedType("WorkStealingQueueList", Any)!.GetMethod("Remove", Any)!.Invoke(null, [own]);
+    }
+
+    /// <summary>Runs work items, in the pool's order, until none is left.</summary>
+    public void Drain()
+    {
+        for (var (thread, missedSteal) = (Thread.CurrentThread, false); ;)
+        {
+            ResetThreadPoolThread(null, thread);
+            if (Dequeue(_queue, _locals, ref missedSteal) is not { } item) return;
+            DispatchWorkItem(null, item, thread);
+        }
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern object? Dequeue(
+        [UnsafeAccessorType(QueueType)] object queue, [UnsafeAccessorType(LocalsType)] object locals, ref bool missedSteal);
+
+    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod)]
+    private static extern void DispatchWorkItem([UnsafeAccessorType(QueueType)] object? type, object item, Thread thread);
+
+    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod)]
+    private static extern void ResetThreadPoolThread(ExecutionContext? type, Thread thread);
+}
