@@ -236,6 +236,21 @@ public sealed class CrossPartitionSpec : IDisposable
     });
 
     [Fact]
+    public void A_committed_transaction_is_completed_after_an_outage_of_a_month() => Run(async () =>
+    {
+        var keys = await CrashLeaderAfterOneCopy(part: 0, reached: B, missed: C);
+        _cluster.Crash(B, CrashKind.Reset);
+        _cluster.Crash(C, CrashKind.Reset);
+        _cluster.HealAll();
+        for (var node = 0; node < 3; node++) _cluster.Machine(node).ClockOffset += TimeSpan.FromDays(30);
+        for (var node = 0; node < 3; node++) await _cluster.Start(node);
+        Assert.True(HasReservation(B));
+
+        await Wait(30);
+        foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(B, KeyOf(key))).Done());
+    });
+
+    [Fact]
     public void A_reserved_key_becomes_available_although_the_deciding_partition_stays_unreachable() => Run(
         async () =>
         {

@@ -13,8 +13,8 @@ internal sealed record DecisionRecord(StepOutcome Outcome, IReadOnlyList<Key> Ch
 {
     public static readonly DecisionRecord Abort = new(StepOutcome.Aborted, []);
 
-    /// <summary>How long a decision is kept if its coordinator does not remove it.</summary>
-    private static readonly TimeSpan Lifetime = TimeSpan.FromDays(7);
+    /// <summary>A missing decision means an abort, and a reservation can outlast any time, so only aborts may expire.</summary>
+    private static readonly TimeSpan AbortLifetime = TimeSpan.FromDays(7);
 
     public static DecisionRecord In(in KeyContent record)
     {
@@ -28,6 +28,7 @@ internal sealed record DecisionRecord(StepOutcome Outcome, IReadOnlyList<Key> Ch
         var fields = new FieldBuffer();
         fields.Number((byte)Outcome);
         fields.Keys(ChangedKeys);
-        return new KeyContent(Exists: true, fields.Written, time.WallMilliseconds + (long)Lifetime.TotalMilliseconds);
+        var expiresAt = Outcome == StepOutcome.Committed ? 0 : time.WallMilliseconds + (long)AbortLifetime.TotalMilliseconds;
+        return new KeyContent(Exists: true, fields.Written, expiresAt);
     }
 }
