@@ -36,15 +36,16 @@ internal static class DataDumps
         primaries.Sum(partition => AssertAlike(partition.Key, [.. partition.Select(primary => dumps[primary])]));
 
     /// <summary>
-    /// Omits the reapable keys that some primary no longer has. Each primary removes a reaped key separately, so nodes that stop
-    /// during a reap round differ in such keys until their next exchange.
+    /// Omits the deleted and expired keys that some primary has reaped. Each primary removes such a key, or replaces an expired
+    /// object with a tombstone of its own, so they differ in it until their next exchange.
     /// </summary>
     public static Dictionary<string, ILookup<int, string>> WithoutReaped(
-        IReadOnlyDictionary<string, ILookup<int, string>> dumps, ILookup<int, string> primaries, Func<string, bool> isReapable)
+        IReadOnlyDictionary<string, ILookup<int, string>> dumps, ILookup<int, string> primaries, Func<string, bool> isExpired)
     {
         static string KeyOf(string line) => string.Join('\t', line.Split('\t')[..3]);
-        bool IsReaped(int partition, string line) => isReapable(line)
-            && primaries[partition].Any(primary => !dumps[primary][partition].Select(KeyOf).Contains(KeyOf(line)));
+        bool IsReaped(int partition, string line) => (IsDeleted(line) || isExpired(line)) && primaries[partition]
+            .Select(primary => dumps[primary][partition].FirstOrDefault(copy => KeyOf(copy) == KeyOf(line)))
+            .Any(copy => copy is null || (isExpired(line) && IsDeleted(copy)));
 
         return dumps.ToDictionary(dump => dump.Key, dump => dump.Value
             .SelectMany(lines => lines.Where(line => !IsReaped(lines.Key, line)), (lines, line) => (Partition: lines.Key, line))

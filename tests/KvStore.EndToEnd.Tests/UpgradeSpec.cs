@@ -154,7 +154,7 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         await _cluster.Down();
         var dumps = new Dictionary<string, ILookup<int, string>>();
         foreach (var (node, id) in ids) dumps[id] = WithoutTransactions(await DataDumps.Of(_cluster.DataOf(node)));
-        DataDumps.AssertAlike(DataDumps.WithoutReaped(dumps, primaries, IsDeletedOrExpired), primaries);
+        DataDumps.AssertAlike(DataDumps.WithoutReaped(dumps, primaries, IsExpired), primaries);
     }
 
     /// <summary>Their recovery may still be running. The simulator's StoredClusterSpec checks its result.</summary>
@@ -164,8 +164,7 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         .ToLookup(key => key.Partition, key => key.Line);
 
     /// <summary>The stored keys that have expired are named "passes".</summary>
-    private static bool IsDeletedOrExpired(string line) => DataDumps.IsDeleted(line)
-        || line.Contains("\tpasses:", StringComparison.Ordinal);
+    private static bool IsExpired(string line) => line.Contains("\tpasses:", StringComparison.Ordinal);
 
     [GeneratedRegex(@"^\([\d.]+s\)$")]
     private static partial Regex Duration();
