@@ -51,7 +51,7 @@ internal static class FieldExpiryCommands
             {
                 if (!condition.Allows(field.ExpiresAt, expiry)) return NotAllowed;
                 if (isPast) hash.Remove(field.Name);
-                else hash.Put(field with { ExpiresAt = expiry });
+                else hash.SetExpiry(field, expiry);
                 return isPast ? Deleted : Changed;
             });
         });
@@ -64,7 +64,7 @@ internal static class FieldExpiryCommands
     private static long Persist(ObjectDraft hash, Member field)
     {
         if (field.ExpiresAt == 0) return NoExpiry;
-        hash.Put(field with { ExpiresAt = 0 });
+        hash.SetExpiry(field, 0);
         return Changed;
     }
 

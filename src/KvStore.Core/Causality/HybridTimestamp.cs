@@ -18,6 +18,9 @@ public readonly record struct HybridTimestamp(ulong Value) : IComparable<HybridT
     /// <summary>Its milliseconds since 1970, UTC.</summary>
     public long Milliseconds => (long)(Value >> 16);
 
+    /// <summary>Returns this time, or the first one after <paramref name="earlier"/> if that is later.</summary>
+    internal HybridTimestamp After(HybridTimestamp earlier) => this > earlier ? this : new(earlier.Value + 1);
+
     public int CompareTo(HybridTimestamp other) => Value.CompareTo(other.Value);
 
     public static bool operator <(HybridTimestamp a, HybridTimestamp b) => a.Value < b.Value;

@@ -5,7 +5,8 @@ namespace KvStore.Core.Causality;
 
 /// <summary>
 /// One version of an object: a value or a tombstone, under the dot that names its write. Immutable. Two siblings with one dot
-/// are the same write. Releases before 0.3.0 store an expired one as a tombstone that keeps its expiry.
+/// are the same write, whose expiry may have been changed since. Releases before 0.3.0 store an expired one as a tombstone that
+/// keeps its expiry.
 /// </summary>
 public sealed class Sibling
 {
@@ -15,6 +16,11 @@ public sealed class Sibling
         Invariant.Check(dot.Counter > 0);
         (Dot, Value, IsTombstone) = (dot, value, isTombstone);
     }
+
+    private Sibling(Sibling source)
+        : this(source.Dot, source.Value, source.IsTombstone) =>
+        (Request, Timestamp, ExpiresAt, TouchedAt, Part) =
+            (source.Request, source.Timestamp, source.ExpiresAt, source.TouchedAt, source.Part);
 
     /// <summary>The write that made it.</summary>
     public Dot Dot { get; }
@@ -57,8 +63,14 @@ public sealed class Sibling
     /// <summary>Derived from the cells, and set only in the head that <see cref="ObjectView"/> shows.</summary>
     private long FieldsEndAt { get; init; }
 
-    /// <summary>The time at which its type and expiry were chosen.</summary>
+    /// <summary>The time at which its type was chosen, and its expiry unless it has been touched.</summary>
     internal HybridTimestamp DecidedAt => Type == ObjectType.Bytes ? Timestamp : Part!.DecidedAt;
+
+    /// <summary>The time of its latest <see cref="Touches">touch</see>, if any.</summary>
+    internal HybridTimestamp TouchedAt { get; init; }
+
+    /// <summary>The time that orders its expiry among concurrent ones. An increment chooses no expiry.</summary>
+    internal HybridTimestamp ExpirySetAt => IsTotal || TouchedAt > DecidedAt ? TouchedAt : DecidedAt;
 
     /// <summary>A version with a value.</summary>
     public static Sibling OfValue(Dot dot, ReadOnlyMemory<byte> value) => new(dot, value, isTombstone: false);
@@ -74,18 +86,23 @@ public sealed class Sibling
 
     /// <summary>Returns the same version with this metadata.</summary>
     public Sibling With(RequestId request, HybridTimestamp timestamp, long expiresAt) =>
-        new(Dot, Value, IsTombstone) { Request = request, Timestamp = timestamp, ExpiresAt = expiresAt, Part = Part };
+        new(this) { Request = request, Timestamp = timestamp, ExpiresAt = expiresAt };
 
-    internal Sibling With(ObjectPart? part) => ReferenceEquals(part, Part)
-        ? this
-        : new(Dot, Value, IsTombstone) { Request = Request, Timestamp = Timestamp, ExpiresAt = ExpiresAt, Part = part };
+    internal Sibling With(ObjectPart? part) => ReferenceEquals(part, Part) ? this : new(this) { Part = part };
 
-    internal Sibling WithFieldsEndingAt(long time) => time == 0
-        ? this
-        : new(Dot, Value, IsTombstone)
-        {
-            Request = Request, Timestamp = Timestamp, ExpiresAt = ExpiresAt, Part = Part, FieldsEndAt = time,
-        };
+    internal Sibling WithFieldsEndingAt(long time) => time == 0 ? this : new(this) { FieldsEndAt = time };
+
+    internal Sibling WithExpiry(long expiresAt, HybridTimestamp touchedAt) =>
+        new(this) { ExpiresAt = expiresAt, TouchedAt = touchedAt };
+
+    internal Sibling WithoutRequest() => Request.IsNone ? this : new(this) { Request = default };
+
+    /// <summary>Merges two copies of one version: the later touch wins, and a removed request id stays removed.</summary>
+    internal Sibling Join(Sibling copy)
+    {
+        var later = (copy.TouchedAt, copy.ExpiresAt).CompareTo((TouchedAt, ExpiresAt)) > 0 ? copy : this;
+        return Request == copy.Request ? later : later.WithoutRequest();
+    }
 
     /// <summary>Returns the same version as a tombstone, without its value.</summary>
     public Sibling AsTombstone() =>

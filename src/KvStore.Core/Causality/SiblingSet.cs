@@ -11,7 +11,8 @@ namespace KvStore.Core.Causality;
 /// versions are kept.</para>
 /// <para>Invariants: (1) siblings are sorted by dot, without duplicates; (2) the clock covers every sibling's dot; (3) a dot that
 /// the clock covers and no sibling carries is superseded; (4) only <see cref="Empty"/> has no siblings: a delete leaves a
-/// tombstone.</para>
+/// tombstone; (5) a version changes under its dot (<see cref="Touches"/>) only together with the clock, so a state whose clock
+/// covers another's has all such changes.</para>
 /// <para>In an object with <see cref="Cells"/>, the siblings are its heads, and the same clock and merge rule apply to the
 /// versions of each cell.</para>
 /// <para>Based on Preguiça, Baquero, Almeida, Fonte, Gonçalves: "Dotted Version Vectors" (2012), and Riak KV.</para>
@@ -54,7 +55,7 @@ public sealed class SiblingSet
 
     /// <summary>
     /// A hash of the clock and the dots: equal states have equal hashes on every node and in every version of this program.
-    /// 0 only for <see cref="Empty"/>. Values and expiry are not in it: a dot names its value.
+    /// 0 only for <see cref="Empty"/>. Values and expiry are not in it: the dots and the clock determine them.
     /// </summary>
     public ulong Hash
     {
@@ -181,7 +182,9 @@ public sealed class SiblingSet
         var kept = new List<Sibling>(held.Count + arriving.Count);
         foreach (var sibling in held._siblings)
         {
-            if (arriving.Contains(sibling.Dot) || (!arriving.Context.Covers(sibling.Dot) && !seenByOther.Covers(sibling.Dot)))
+            if (arriving.Find(sibling.Dot) is { } copy)
+                kept.Add(sibling.Join(copy));
+            else if (!arriving.Context.Covers(sibling.Dot) && !seenByOther.Covers(sibling.Dot))
                 kept.Add(sibling);
         }
 

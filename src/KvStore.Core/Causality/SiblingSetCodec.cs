@@ -8,8 +8,8 @@ namespace KvStore.Core.Causality;
 /// The bytes of a <see cref="SiblingSet"/>, on disk and between nodes. Canonical: equal states with equal values have equal
 /// bytes.
 /// <para>State: <c>format (1 byte) | clock (<see cref="ClockCodec"/>) | siblings (varint) | sibling...</c>. Sibling:
-/// <c>flags (1 byte: 1 tombstone, 2 request id, 4 timestamp, 8 expiry) | dot | [session, sequence] | [timestamp] | [expiry] |
-/// value length | value</c>, numbers as varints, length and value only without flag 1.</para>
+/// <c>flags (1 byte: 1 tombstone, 2 request id, 4 timestamp, 8 expiry, 16 touch) | dot | [session, sequence] | [timestamp] |
+/// [expiry] | [touch] | value length | value</c>, numbers as varints, length and value only without flag 1.</para>
 /// </summary>
 internal static class SiblingSetCodec
 {
@@ -22,13 +22,14 @@ internal static class SiblingSetCodec
     public const byte ObjectFormat = 2;
 
     /// <summary>The maximum encoded size of a sibling excluding its value, in bytes.</summary>
-    public const int MaxOverhead = 1 + ClockCodec.MaxDot + 5 * ClockCodec.MaxVarint;
+    public const int MaxOverhead = 1 + ClockCodec.MaxDot + 6 * ClockCodec.MaxVarint;
 
     private const byte TombstoneFlag = 1;
     private const byte RequestFlag = 2;
     private const byte TimestampFlag = 4;
     private const byte ExpiryFlag = 8;
-    private const byte KnownFlags = TombstoneFlag | RequestFlag | TimestampFlag | ExpiryFlag;
+    private const byte TouchFlag = 16;
+    private const byte KnownFlags = TombstoneFlag | RequestFlag | TimestampFlag | ExpiryFlag | TouchFlag;
 
     /// <summary>A bound on the encoded size, in bytes.</summary>
     public static long MaxSize(SiblingSet set)
@@ -85,7 +86,8 @@ internal static class SiblingSetCodec
     private static int Write(Span<byte> target, Sibling sibling)
     {
         target[0] = (byte)((sibling.IsTombstone ? TombstoneFlag : 0) | (sibling.Request.IsNone ? 0 : RequestFlag)
-            | (sibling.Timestamp == HybridTimestamp.None ? 0 : TimestampFlag) | (sibling.ExpiresAt == 0 ? 0 : ExpiryFlag));
+            | (sibling.Timestamp == HybridTimestamp.None ? 0 : TimestampFlag) | (sibling.ExpiresAt == 0 ? 0 : ExpiryFlag)
+            | (sibling.TouchedAt == HybridTimestamp.None ? 0 : TouchFlag));
         var length = 1 + ClockCodec.Write(target[1..], sibling.Dot);
         if (!sibling.Request.IsNone)
         {
@@ -97,6 +99,8 @@ internal static class SiblingSetCodec
             length += ClockCodec.WriteVarint(target[length..], sibling.Timestamp.Value);
         if (sibling.ExpiresAt != 0)
             length += ClockCodec.WriteVarint(target[length..], (ulong)sibling.ExpiresAt);
+        if (sibling.TouchedAt != HybridTimestamp.None)
+            length += ClockCodec.WriteVarint(target[length..], sibling.TouchedAt.Value);
         if (sibling.IsTombstone)
             return length;
         length += ClockCodec.WriteVarint(target[length..], (ulong)sibling.Value.Length);
@@ -112,11 +116,11 @@ internal static class SiblingSetCodec
             return false;
         var flags = rest[0];
         rest = rest[1..];
-        ulong session = 0, sequence = 0, stamp = 0, expiry = 0, length = 0;
+        ulong session = 0, sequence = 0, stamp = 0, expiry = 0, touch = 0, length = 0;
         var isValid = ClockCodec.TryReadDot(ref rest, out var dot)
             && ReadIf(flags, RequestFlag, ref rest, out session) && ReadIf(flags, RequestFlag, ref rest, out sequence)
             && ReadIf(flags, TimestampFlag, ref rest, out stamp) && ReadIf(flags, ExpiryFlag, ref rest, out expiry)
-            && expiry <= long.MaxValue
+            && expiry <= long.MaxValue && ReadIf(flags, TouchFlag, ref rest, out touch)
             && ((flags & TombstoneFlag) != 0 || ClockCodec.TryReadVarint(ref rest, out length))
             && length <= (ulong)rest.Length;
         if (!isValid)
@@ -127,6 +131,7 @@ internal static class SiblingSetCodec
         sibling = new Sibling(dot, isTombstone ? default : value, isTombstone)
         {
             Request = new RequestId(session, sequence), Timestamp = new HybridTimestamp(stamp), ExpiresAt = (long)expiry,
+            TouchedAt = new HybridTimestamp(touch),
         };
         return true;
     }

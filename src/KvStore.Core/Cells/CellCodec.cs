@@ -9,6 +9,7 @@ internal static class CellCodec
 {
     private const int MaxVersions = 1024;
     private const int MaxVersion = ClockCodec.MaxDot + 3 * ClockCodec.MaxVarint;
+    private const int MaxTouch = 3 * ClockCodec.MaxVarint;
 
     public static ReadOnlyMemory<byte> Write(Cell[] cells)
     {
@@ -33,7 +34,7 @@ internal static class CellCodec
         {
             size += cell.Bytes;
             for (var version = cell; version is not null; last = version.Write, version = version.Earlier)
-                size += version.Write == last ? 0 : MaxVersion;
+                size += (version.Write == last ? 0 : MaxVersion) + (version.TouchedAt == HybridTimestamp.None ? 0 : MaxTouch);
         }
         return size;
     }
@@ -48,9 +49,11 @@ internal static class CellCodec
             writer.Bytes(cell.Name);
             for (var version = cell; version is not null; last = version.Write, version = version.Earlier)
             {
-                if (version.ExpiresAt != 0)
+                var isTouched = version.TouchedAt != HybridTimestamp.None;
+                if (version.ExpiresAt != 0 || isTouched)
                 {
-                    writer.Count(ExpiryMarker(writers));
+                    writer.Count(ExpiryMarker(writers) + (isTouched ? 1 : 0));
+                    if (isTouched) writer.Number(version.TouchedAt.Value);
                     writer.Count(version.ExpiresAt);
                 }
                 var dot = version.Write.Dot;
@@ -96,8 +99,9 @@ internal static class CellCodec
     private static Cell ReadVersions(
         ref FieldReader reader, ReadOnlyMemory<byte> name, List<Incarnation> writers, ref CellWrite last, int max)
     {
-        var (first, expiresAt) = (reader.Count(ExpiryMarker(writers)), 0L);
-        if (first == ExpiryMarker(writers))
+        var (first, expiresAt) = (reader.Count(ExpiryMarker(writers) + 1), 0L);
+        var touchedAt = new HybridTimestamp(first > ExpiryMarker(writers) ? reader.Number() : 0);
+        if (first >= ExpiryMarker(writers))
             (expiresAt, first) = (reader.Count(Member.MaxExpiry), reader.Count(ExpiryMarker(writers) - 1));
         var (by, more) = Math.DivRem((int)first, 2);
         if (by > 0)
@@ -109,7 +113,7 @@ internal static class CellCodec
         var (write, value) = (last, reader.Bytes());
         var earlier = more == 1 && reader.Require(max > 1) ? ReadVersions(ref reader, name, writers, ref last, max - 1) : null;
         reader.Require(earlier is null || write.IsAfter(earlier.Write));
-        return new Cell(name, value, write, earlier, expiresAt);
+        return new Cell(name, value, write, earlier, expiresAt, touchedAt);
     }
 
     /// <summary>The number that precedes a version's expiry: the lowest with which a version cannot begin.</summary>

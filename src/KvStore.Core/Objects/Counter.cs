@@ -16,6 +16,7 @@ internal sealed class Counter
 
     private readonly SiblingSet _state;
     private readonly List<Tally>? _spent;
+    private Sibling? _expirySource;
 
     public Counter(SiblingSet state)
     {
@@ -26,6 +27,7 @@ internal sealed class Counter
             if (head.IsTotal) continue;
             foreach (var tally in head.Part?.Tallies ?? []) Raise(_spent ??= [], tally);
             if (head.Type == ObjectType.Bytes && (Head is null || head.Timestamp >= Head.Timestamp)) Head = head;
+            if (head is { Type: ObjectType.Bytes, IsTombstone: false }) ConsiderExpiry(head);
             // Unlike a batch, a direct client write does no quorum read, so its replica may have lacked long-acknowledged
             // increments.
             if (!head.Request.IsNone && head.Timestamp > overwrittenAt) overwrittenAt = head.Timestamp;
@@ -38,6 +40,7 @@ internal sealed class Counter
             if (spent.Last.Counter >= tally.Last.Counter) continue;
             Added += tally.Sum - spent.Sum;
             if (Latest is null || total.Timestamp >= Latest.Timestamp) Latest = total;
+            if (total.TouchedAt != HybridTimestamp.None) ConsiderExpiry(total);
         }
     }
 
@@ -48,6 +51,16 @@ internal sealed class Counter
     public Sibling? Latest { get; }
 
     public Int128 Added { get; }
+
+    /// <summary>
+    /// The expiry that was set last. Each total repeats the one that its writer saw, so increments that outlive a concurrent
+    /// delete still expire.
+    /// </summary>
+    public long ExpiresAt => _expirySource?.ExpiresAt ?? Head?.ExpiresAt ?? 0;
+
+    /// <summary>The time at which that expiry was set or removed; none if the counter has never had one.</summary>
+    public HybridTimestamp ExpirySetAt =>
+        _expirySource is null or { ExpiresAt: 0, TouchedAt.Value: 0 } ? HybridTimestamp.None : _expirySource.ExpirySetAt;
 
     /// <summary>The spent tallies that a head records if it continues the count.</summary>
     public ImmutableArray<Tally> Spent => _spent is null ? [] : [.. _spent];
@@ -99,6 +112,11 @@ internal sealed class Counter
         && Int128.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
+
+    private void ConsiderExpiry(Sibling sibling)
+    {
+        if (_expirySource is null || sibling.ExpirySetAt >= _expirySource.ExpirySetAt) _expirySource = sibling;
+    }
 
     private static int IndexOf(List<Tally>? tallies, Tally tally)
     {

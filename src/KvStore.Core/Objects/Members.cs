@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 
 namespace KvStore.Core.Objects;
@@ -101,6 +102,16 @@ internal sealed class Members
             Math.Max(name.Length, value.Length));
     }
 
+    /// <summary>Changes the expiry of a hash's existing field by a <see cref="Touches">touch</see>.</summary>
+    public Members WithExpiry(ReadOnlyMemory<byte> name, long expiresAt, long now)
+    {
+        var cell = Cells.Find(Type, name.Span)!;
+        if (cell.Write == CellWrite.None) return With(cell.ToMember() with { ExpiresAt = expiresAt });
+        var at = HybridTimestamp.AtMilliseconds(now).After(cell.TouchedAt);
+        var touched = new Cell(cell.Name, cell.Value, cell.Write, cell.Earlier, expiresAt, at);
+        return Touch(Cells.Replace(Type, cell, touched), name, cell.Value.Length + (cell.Earlier?.Bytes ?? 0), longest: 0);
+    }
+
     /// <summary>Removes a member; returns this instance if it is absent.</summary>
     public Members Without(ReadOnlyMemory<byte> name) =>
         Cells.Set(Type, name.Span, null) is var cells && cells != Cells ? Touch(cells, name, 0, 0) : this;
@@ -114,7 +125,7 @@ internal sealed class Members
     /// <summary>Returns the bytes needed to write the object over these stored cells.</summary>
     internal long BytesToWriteOn(CellMap stored) => Origin == stored && stored.IsLarge ? TouchedBytes : Bytes;
 
-    private Members Touch(CellMap cells, ReadOnlyMemory<byte> name, int valueBytes, int longest) => new(Type, cells, Origin)
+    private Members Touch(CellMap cells, ReadOnlyMemory<byte> name, long valueBytes, int longest) => new(Type, cells, Origin)
     {
         Touched = Origin is null ? Touched : Touched.Push(name),
         TouchedBytes = TouchedBytes + Cell.Overhead + name.Length + valueBytes,

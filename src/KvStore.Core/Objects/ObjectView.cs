@@ -22,7 +22,7 @@ internal static class ObjectView
         {
             var shown = new Sibling(latest.Dot, Counter.TextOf(value), isTombstone: false)
             {
-                Timestamp = SiblingView.Latest(state)!.Timestamp, ExpiresAt = counter.Head?.ExpiresAt ?? 0,
+                Timestamp = SiblingView.Latest(state)!.Timestamp, ExpiresAt = counter.ExpiresAt,
             };
             return SiblingSet.Wrap(state.Context, [shown]);
         }
@@ -50,8 +50,8 @@ internal static class ObjectView
     public static ulong StampOf(SiblingSet state) => Flatten(state).Hash;
 
     /// <summary>
-    /// Returns the head that makes the state an object with cells, or null. The latest head decides. A tombstone hides nothing,
-    /// because it has already removed the versions that it saw.
+    /// Returns the head that makes the state an object with cells, or null. The latest choice of a type decides, and then that
+    /// of an expiry. A tombstone hides nothing, because it has already removed the versions that it saw.
     /// </summary>
     public static Sibling? HeadOf(SiblingSet state)
     {
@@ -64,6 +64,10 @@ internal static class ObjectView
                 ? !head.IsTotal && (!head.IsTombstone || head.ExpiresAt != 0)
                 : state.Cells.CountOf(head.Type) > 0;
             if (counts && (latest is null || head.DecidedAt >= latest.DecidedAt)) latest = head;
+        }
+        foreach (var head in state.Siblings)
+        {
+            if (head.Type == latest?.Type && head.ExpirySetAt > latest.ExpirySetAt) latest = head;
         }
         return latest?.Type switch
         {

@@ -32,7 +32,7 @@ internal static class ObjectWrites
     /// </summary>
     public static SiblingSet Put(SiblingSet held, VersionVector context, Sibling version, Dot second)
     {
-        if (held.IsPlain || context.Covers(held.Context) || ObjectView.HeadOf(held) is not null
+        if (held.IsPlain || !held.Discard(context).Any() || ObjectView.HeadOf(held) is not null
             || new Counter(held).Value is null)
             return Replace(held, context, version);
         var count = ObjectView.Flatten(held).Siblings[0];
@@ -42,15 +42,19 @@ internal static class ObjectWrites
     }
 
     /// <summary>Writes the commands' changes to an object's members, or a new object that replaces the current value.</summary>
-    public static SiblingSet Write(SiblingSet held, Members members, long expiresAt, CellWrite write, RequestId mark = default)
+    public static SiblingSet Write(
+        SiblingSet held, Members members, long expiresAt, CellWrite write, RequestId mark = default, bool mayTouch = false)
     {
         var continues = members.Origin == held.Cells;
-        var decidedAt = continues && ObjectView.HeadOf(held) is { } before && before.ExpiresAt == expiresAt
-            ? before.DecidedAt
-            : write.Timestamp;
+        var (decidedAt, touchedAt) = (continues ? ObjectView.HeadOf(held) : null) switch
+        {
+            { } before when before.ExpiresAt == expiresAt => (before.DecidedAt, before.TouchedAt),
+            { } before when mayTouch => (before.DecidedAt, write.Timestamp.After(before.ExpirySetAt)),
+            _ => (write.Timestamp, HybridTimestamp.None),
+        };
         var head = new Sibling(write.Dot, default, isTombstone: false)
         {
-            Request = mark, Timestamp = write.Timestamp, ExpiresAt = expiresAt,
+            Request = mark, Timestamp = write.Timestamp, ExpiresAt = expiresAt, TouchedAt = touchedAt,
             Part = ObjectPart.HeadOf(members.Type, decidedAt, OverwrittenTotals(held)),
         };
         var cells = continues
@@ -67,30 +71,40 @@ internal static class ObjectWrites
     /// <param name="version">The string that readers are to see.</param>
     /// <param name="history">The way in which the commands derived it.</param>
     /// <param name="second">A second dot, later than the version's.</param>
-    public static SiblingSet? WriteCounter(SiblingSet held, Sibling version, ValueHistory history, Dot second)
+    /// <param name="mayTouch">Whether <see cref="Touches"/> are allowed. The caller has then applied a new expiry.</param>
+    public static SiblingSet? WriteCounter(SiblingSet held, Sibling version, ValueHistory history, Dot second, bool mayTouch)
     {
         var counter = new Counter(held);
         var continues = !history.IsReplaced && counter.Value is not null;
         if ((history.Added is null && !continues) || Counter.NumberOf(version.Value.Span) is not { } value) return null;
         var spent = continues ? counter.Spent : counter.All();
-        var isCarried = !history.IsReplaced && counter.Head?.ExpiresAt == version.ExpiresAt;
+        var isCarried = !history.IsReplaced && counter.Head is not null && counter.ExpiresAt == version.ExpiresAt;
+        var expirySetAt = !mayTouch ? HybridTimestamp.None
+            : isCarried ? counter.ExpirySetAt
+            : version.ExpiresAt == 0 ? HybridTimestamp.None : version.Timestamp;
         var after = held;
-        // The head of a plain SET, which has a request ID, cancels totals with older timestamps. It is rewritten without the ID,
-        // so that clock skew cannot cancel this increment.
-        var headStays = isCarried && held is { HeadCount: 1, Cells.IsEmpty: true } && counter.Head!.Request.IsNone;
+        // The head of a plain SET, which has a request ID, cancels totals with older timestamps. It loses the ID, so that clock
+        // skew cannot cancel this increment. If possible it keeps its dot, which a concurrent touch needs.
+        var headStays = isCarried && held is { HeadCount: 1, Cells.IsEmpty: true } && counter.Head!.ExpiresAt == version.ExpiresAt
+            && (counter.Head.Request.IsNone || mayTouch);
         if (!headStays || history.Added is null || !spent.SequenceEqual(counter.Head!.Part?.Tallies ?? []))
         {
             // A new counter's implicit zero gets no timestamp, so that it loses to any concurrently set value.
             var start = value - (history.Added ?? 0) - (continues ? counter.Added : 0);
             var stamp = isCarried ? counter.Head!.Timestamp
-                : held.IsEmpty && start == 0 && version.ExpiresAt == 0 ? HybridTimestamp.None
+                : held.IsEmpty && start == 0 && (version.ExpiresAt == 0 || mayTouch) ? HybridTimestamp.None
                 : version.Timestamp;
-            var head = Sibling.OfValue(version.Dot, Counter.TextOf(start)).With(default, stamp, version.ExpiresAt);
+            var head = new Sibling(version.Dot, Counter.TextOf(start), isTombstone: false)
+            {
+                Timestamp = stamp, ExpiresAt = version.ExpiresAt, TouchedAt = expirySetAt,
+            };
             after = Add(
                 held, held.Context, head.With(ObjectPart.HeadOf(ObjectType.Bytes, HybridTimestamp.None, spent)),
                 stays: static one => one.IsTotal);
         }
-        return history.Added is { } added ? AddToTotal(after, added, second, version.Timestamp) : after;
+        else if (!counter.Head!.Request.IsNone)
+            after = SiblingSet.Wrap(held.Context, Array.ConvertAll(held.Siblings.ToArray(), static one => one.WithoutRequest()));
+        return history.Added is { } added ? AddToTotal(after, added, second, version, expirySetAt) : after;
     }
 
     /// <summary>
@@ -106,13 +120,14 @@ internal static class ObjectWrites
     private static ImmutableArray<Tally> OverwrittenTotals(SiblingSet held) =>
         held.Siblings is [] or [{ Part: null or { Tallies: [] } }] ? [] : new Counter(held).All();
 
-    private static SiblingSet AddToTotal(SiblingSet held, Int128 added, Dot dot, HybridTimestamp stamp)
+    private static SiblingSet AddToTotal(SiblingSet held, Int128 added, Dot dot, Sibling version, HybridTimestamp expirySetAt)
     {
         var own = Array.Find(held.Siblings.ToArray(), sibling => sibling.IsTotal && sibling.Dot.Incarnation == dot.Incarnation);
         var before = own?.Part!.Tallies[0] ?? new Tally(dot, dot.Counter, 0);
         var total = new Sibling(dot, default, isTombstone: false)
         {
-            Timestamp = stamp, Part = ObjectPart.TotalOf(new Tally(dot, before.Began, before.Sum + added)),
+            ExpiresAt = expirySetAt == HybridTimestamp.None ? 0 : version.ExpiresAt, TouchedAt = expirySetAt,
+            Timestamp = version.Timestamp, Part = ObjectPart.TotalOf(new Tally(dot, before.Began, before.Sum + added)),
         };
         return Add(held, held.Context, total, stays: sibling => sibling != own);
     }
@@ -120,10 +135,12 @@ internal static class ObjectWrites
     private static CellMap Change(SiblingSet held, Members members, CellWrite write)
     {
         var (cells, written, removed) = (members.Cells, new List<Cell>(), new List<(ObjectType, ReadOnlyMemory<byte>)>());
+        HashSet<Cell>? withNewExpiry = null;
         foreach (var name in members.Touched)
         {
             var draft = cells.Find(members.Type, name.Span);
             if (draft is null) removed.Add((members.Type, name));
+            else if (draft.TouchedAt != HybridTimestamp.None && (withNewExpiry ??= []).Add(draft)) written.Add(draft);
             if (draft?.Write != CellWrite.None) continue;
             written.Add(Cell.Of(draft.ToMember(), write));
             cells = cells.Replace(members.Type, draft, written[^1]);

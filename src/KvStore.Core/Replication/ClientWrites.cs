@@ -120,8 +120,21 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         var stamp = NextStamp(time);
         if (write.Members is { } members)
         {
-            after = ObjectWrites.Write(held, members, write.ExpiresAt, new CellWrite(dot, stamp), write.RestoreMark);
+            after = ObjectWrites.Write(
+                held, members, write.ExpiresAt, new CellWrite(dot, stamp), write.RestoreMark, write.MayTouch);
             return Refusal.None;
+        }
+
+        if (write is { MayTouch: true, IsDelete: false, History.IsReplaced: false })
+        {
+            if (write.History.Added is null)
+            {
+                after = Touches.Apply(held, held.Context.With(dot), write.ExpiresAt, stamp, time.ExpiryTime);
+                return Refusal.None;
+            }
+
+            if (new Counter(held).ExpiresAt != write.ExpiresAt)
+                held = Touches.Apply(held, held.Context, write.ExpiresAt, stamp, time.ExpiryTime);
         }
 
         if (write.Mode == WriteMode.Overwrite || write.Policy == ConflictPolicy.LastWriterWins)
@@ -130,8 +143,9 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         {
             Request = write.Request, Timestamp = stamp, ExpiresAt = write.IsDelete ? 0 : write.ExpiresAt,
         };
-        var counter =
-            write.History == ValueHistory.Replaced ? null : ObjectWrites.WriteCounter(held, version, write.History, second);
+        var counter = write.History == ValueHistory.Replaced
+            ? null
+            : ObjectWrites.WriteCounter(held, version, write.History, second, write.MayTouch);
         after = counter ?? ObjectWrites.Put(held, context, version, second);
         return Limit(held, after, write.Value.Length);
     }

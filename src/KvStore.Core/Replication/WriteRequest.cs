@@ -75,4 +75,7 @@ internal sealed record WriteRequest
 
     /// <summary>For a batch: whether the commands replaced the value, and by how much they incremented it.</summary>
     internal ValueHistory History { get; init; } = ValueHistory.Replaced;
+
+    /// <summary>Whether the cluster version allows <see cref="Touches"/>.</summary>
+    internal bool MayTouch { get; init; }
 }

@@ -51,7 +51,7 @@ internal sealed record RestoredKey(Key Key, ImmutableArray<RestoredValue> Values
     internal bool IsAllOf(SiblingSet state)
     {
         var requests = Enumerable.Range(0, Values.Length).Select(RequestOf).ToHashSet();
-        return state.Siblings.ToArray().All(sibling => requests.Contains(sibling.Request));
+        return state.Siblings.ToArray().All(sibling => requests.Contains(sibling.Request) && sibling.TouchedAt == default);
     }
 }
 

@@ -4,6 +4,7 @@ using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 
@@ -63,9 +64,10 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
         History = found.History,
     };
 
-    private static KeyContent ContentOf(in KeyValue after) => new(after.Exists, after.Bytes, after.ExpiresAt)
+    private KeyContent ContentOf(in KeyValue after) => new(after.Exists, after.Bytes, after.ExpiresAt)
     {
         Members = after.Members,
         History = after.History,
+        MayTouch = inputs.Level >= ClusterVersion.V5,
     };
 }

@@ -65,7 +65,8 @@ internal sealed class QuorumRead(
         private IWireMessage ReplyOf(GetOutcome outcome)
         {
             var isReadable = get.KnowsObjects && (get.KnowsStreams || !outcome.State.IsExtended);
-            var state = isReadable ? outcome.State : ObjectView.PlainAt(outcome.State, Node.Clock.Now);
+            var shown = Touches.Hide(outcome.State);
+            var state = isReadable ? shown : ObjectView.PlainAt(shown, Node.Clock.Now);
             if (state is null && outcome.Result == GetResult.Done)
                 return ClientProtocol.BadRequest.WrongType(get.Request, ObjectView.HeadOf(outcome.State)?.Type);
             return new ClientProtocol.GetDone(get.Request, outcome.Result, state ?? SiblingSet.Empty, outcome.Tally)

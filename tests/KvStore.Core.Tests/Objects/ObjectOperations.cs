@@ -33,6 +33,9 @@ internal static class ObjectOperations
     public static Order HExpireAt(long at, params IEnumerable<string> fields) => On(ObjectType.Hash, hash => fields.Aggregate(
         hash, (all, field) => all.Find(Bytes(field)) is { } found ? all.With(found with { ExpiresAt = at }) : all));
 
+    public static Order TouchField(string field, long at, long now) => held =>
+        held.Members?.Find(Bytes(field)) is null ? null : held with { Members = held.Members.WithExpiry(Bytes(field), at, now) };
+
     public static Order RPush(string element, ulong random) =>
         On(ObjectType.List, list => list.Insert(list.Count, Bytes(element), random));
 

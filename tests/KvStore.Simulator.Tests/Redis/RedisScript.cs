@@ -3,15 +3,17 @@ using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Tests.Redis;
 
-/// <summary>Runs a scripted test against the Redis listeners of three simulated nodes.</summary>
+/// <summary>Runs a scripted test against the Redis listeners of simulated nodes, by default three.</summary>
 internal static class RedisScript
 {
     public static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    public static void Run(Func<World, RedisCluster, Task> script)
+    public static void Run(Func<World, RedisCluster, Task> script) => Run(nodes: 3, script);
+
+    public static void Run(int nodes, Func<World, RedisCluster, Task> script)
     {
         using var world = new World(new SimulationOptions { MaxSteps = 1_000_000 });
-        var cluster = new RedisCluster(world, nodes: 3);
+        var cluster = new RedisCluster(world, nodes);
         world.Run(async () =>
         {
             await cluster.Start();
