@@ -21,11 +21,25 @@ internal static partial class FileKinds
     public static bool IsOwnFolder(string path) => Of(path) is { } found && (found.Mode & TypeBits) == Folder
         && (found.Owner == EffectiveUser() || found.Owner == Of(Path.GetDirectoryName(path)!)?.Owner);
 
-    private static Facts? Of(string path) =>
-        Statx(CurrentFolder, path, NoFollow, TypeAndOwner, out var facts) == 0 ? facts : null;
+    /// <summary>The number of the system call. Older versions of musl and glibc have no function for it.</summary>
+    internal static int StatxNumber(bool isLinux, Architecture processor) => (isLinux, processor) switch
+    {
+        (true, Architecture.X64) => 332,
+        (true, Architecture.Arm64 or Architecture.RiscV64 or Architecture.LoongArch64) => 291,
+        (true, Architecture.Arm or Architecture.Armv6) => 397,
+        (true, Architecture.X86 or Architecture.Ppc64le) => 383,
+        (true, Architecture.S390x) => 379,
+        _ => throw new PlatformNotSupportedException("statx requires Linux."),
+    };
 
-    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Statx(int folder, string path, int flags, uint wanted, out Facts facts);
+    private static Facts? Of(string path)
+    {
+        var call = StatxNumber(OperatingSystem.IsLinux(), RuntimeInformation.ProcessArchitecture);
+        return Statx(call, CurrentFolder, path, NoFollow, TypeAndOwner, out var facts) == 0 ? facts : null;
+    }
+
+    [LibraryImport("libc", EntryPoint = "syscall", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial nint Statx(nint call, nint folder, string path, nint flags, nuint wanted, out Facts facts);
 
     [LibraryImport("libc", EntryPoint = "geteuid")]
     private static partial uint EffectiveUser();

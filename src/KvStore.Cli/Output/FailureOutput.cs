@@ -24,11 +24,14 @@ internal sealed class FailureOutput(bool wantsJson)
         return exitCode;
     }
 
-    /// <summary>Maps a cancellation or an I/O error to a <c>CliException</c>. Returns null for an unexpected exception.</summary>
+    /// <summary>Maps a failure of the environment to a <c>CliException</c>. Returns null for an unexpected exception.</summary>
     public static CliException? Of(Exception problem) => problem switch
     {
         CliException known => known,
         Client.KvException { IsDenial: true } => new CliException(ExitCode.Failed, problem.Message),
+        PlatformNotSupportedException => new CliException(
+            ExitCode.Failed,
+            "this command uses file operations that require Linux; nothing was done. Run it there, or in KvStore's container."),
         OperationCanceledException => new CliException(
             ExitCode.Unknown,
             "stopped before the reply. The request may or may not have been applied. Check before you try again."),
