@@ -8,7 +8,10 @@ x-node: &node
   image: kvstore
   # The service "certificates" builds the image. Without this line, Compose first tries to pull it from a public registry.
   pull_policy: never
-  restart: on-failure
+  # A node exits with 0 when its host shuts down, so "on-failure" would not start it again.
+  restart: unless-stopped
+  # A node sizes itself by this limit. Without one, each would take a quarter of the host's memory.
+  mem_limit: ${KV_MEMORY:-1g}
   stop_grace_period: 30s
   depends_on:
     certificates: { condition: service_completed_successfully }

@@ -87,8 +87,8 @@ spec:
             - { name: remoting, containerPort: 4053 }
             - { name: redis, containerPort: 6379 }
             - { name: http, containerPort: 8080 }
-          # Pods without requests are evicted first. Increase these values to match your load.
-          resources: { requests: { cpu: 500m, memory: 1Gi } }
+          # A node sizes itself by the memory limit. Keep the request equal to it: pods above their request are evicted first.
+          resources: { requests: { cpu: 500m, memory: 1Gi }, limits: { memory: 1Gi } }
           # An httpGet probe has no client certificate, so it fails where one is required.
           # A joining node opens its HTTP port only after its join is committed. The startup probe allows a day for that.
           startupProbe: { exec: { command: [kv-probe, live] }, timeoutSeconds: 4, periodSeconds: 5, failureThreshold: 17280 }

@@ -55,6 +55,17 @@ public sealed partial class ContainerSpec
         Assert.True(TimeSpan.FromSeconds(Number("period") * Number("failures")) >= TimeSpan.FromDays(1));
     }
 
+    [Fact]
+    public void Composed_nodes_start_after_a_reboot_and_every_container_limits_its_memory()
+    {
+        var compose = File.ReadAllText(Path.Combine(Docker, "compose.yaml"));
+        var pod = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "kubernetes", "kvstore.yaml"));
+
+        Assert.Contains("\n  restart: unless-stopped", compose, StringComparison.Ordinal);
+        Assert.Contains("\n  mem_limit: ", compose, StringComparison.Ordinal);
+        Assert.Matches(@"requests: \{.* memory: (\w+) \}, limits: \{ memory: \1 \}", pod);
+    }
+
     private static (NodeSettings Node, ListenerSettings Listeners) Read(IEnumerable<KeyValuePair<string, string>> environment)
     {
         var reader = NodeConfiguration.Load(
