@@ -51,7 +51,8 @@ internal sealed record TransportSettings
 
     public required bool NoDelay { get; init; }
 
-    public required bool KeepAlive { get; init; }
+    /// <summary>The idle time before TCP keepalive probes; zero for none.</summary>
+    public required TimeSpan KeepAlive { get; init; }
 
     /// <summary>The timeout for connecting, including the TLS handshake.</summary>
     public required TimeSpan ConnectWithin { get; init; }
@@ -96,7 +97,9 @@ internal sealed record TransportSettings
             SendBuffer = Size(own, "send-buffer-size", otherwise: 0),
             ReceiveBuffer = Size(own, "receive-buffer-size", otherwise: 0),
             NoDelay = own.GetBoolean("tcp-nodelay", true),
-            KeepAlive = own.GetBoolean("tcp-keepalive", true),
+            KeepAlive = own.GetBoolean("tcp-keepalive", true)
+                ? all.GetTimeSpan(TcpKeepAlive.Setting, TcpKeepAlive.Default)
+                : TimeSpan.Zero,
             ConnectWithin = own.GetTimeSpan("connection-timeout", TimeSpan.FromSeconds(15)),
             HandshakeTimeout = own.GetTimeSpan("greeting-timeout", TimeSpan.FromSeconds(15)),
             FlushWithin = all.GetTimeSpan("akka.remote.flush-wait-on-shutdown", TimeSpan.FromSeconds(2)),
@@ -109,7 +112,7 @@ internal sealed record TransportSettings
     public void Apply(Socket socket)
     {
         socket.NoDelay = NoDelay;
-        if (KeepAlive) socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        TcpKeepAlive.Apply(socket, KeepAlive);
         if (SendBuffer > 0) socket.SendBufferSize = SendBuffer;
         if (ReceiveBuffer > 0) socket.ReceiveBufferSize = ReceiveBuffer;
     }

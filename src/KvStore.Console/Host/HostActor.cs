@@ -17,7 +17,7 @@ namespace Petabridge.Cmd.Host;
 internal sealed class HostActor : ReceiveActor, IWithTimers
 {
     public const string Name = "petabridge.cmd";
-    private const int Backlog = 16;
+    private const int Backlog = 16, KeepAliveProbes = 3;
     private static readonly TimeSpan AcceptsAgainAfter = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -100,9 +100,26 @@ internal sealed class HostActor : ReceiveActor, IWithTimers
             ? null
             : $"This node has {limit} consoles open, which is the limit. Nothing was done. Close one.";
         client.NoDelay = true;
+        if (_settings.KeepAliveSeconds > 0) EnableKeepAlive(client, _settings.KeepAliveSeconds);
         var (endpoint, number) = (Uri.EscapeDataString($"{client.RemoteEndPoint}"), ++_connections);
         var name = Context.Child(endpoint).IsNobody() ? endpoint : $"{endpoint}-{number}";
         Context.ActorOf(ConnectionActor.Props(client, _settings, _palettes, _welcome, refusal), name);
+    }
+
+    private static void EnableKeepAlive(Socket client, int seconds)
+    {
+        try
+        {
+            client.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            client.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+            client.SetSocketOption(
+                SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Math.Max(1, seconds / KeepAliveProbes));
+            client.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
+        }
+        catch (SocketException)
+        {
+            // The client has already left, or the system lacks an option and uses its own default.
+        }
     }
 
     private sealed record Accepted(Socket Client) : INoSerializationVerificationNeeded;

@@ -11,6 +11,9 @@ internal sealed record HostSettings(IPEndPoint Endpoint, bool LogsPalettes, stri
     /// <summary>Checks a client's credentials.</summary>
     public ConsoleLogin Login { get; init; } = PasswordSession.Login(Password);
 
+    /// <summary>The idle time before TCP keepalive probes; 0 for none. Linux accepts at most 32,767.</summary>
+    public int KeepAliveSeconds { get; init; }
+
     public static Config Defaults { get; } = ConfigurationFactory.FromResource("console.conf", typeof(HostSettings).Assembly);
 
     /// <exception cref="ConfigurationException">The host is not an IP address.</exception>
@@ -26,7 +29,10 @@ internal sealed record HostSettings(IPEndPoint Endpoint, bool LogsPalettes, stri
             section.GetTimeSpan("handshake-timeout"), section.GetTimeSpan("write-timeout"), section.GetTimeSpan("idle-timeout"));
         return new HostSettings(
             new IPEndPoint(address, section.GetInt("port")), section.GetBoolean("log-palettes-on-startup"),
-            section.GetString("password") ?? "", limits);
+            section.GetString("password") ?? "", limits)
+        {
+            KeepAliveSeconds = (int)Math.Clamp(Math.Ceiling(section.GetTimeSpan("tcp-keepalive").TotalSeconds), 0, 32_767),
+        };
     }
 }
 

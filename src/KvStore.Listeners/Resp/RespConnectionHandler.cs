@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
+using System.Net.Sockets;
 using KvStore.Listeners.Resp.Slots;
 using KvStore.Listeners.Runtime;
 using Microsoft.AspNetCore.Connections;
@@ -61,7 +62,8 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             if (await listener.Accounts.Begin(session) is { } notYet) await Refuse(output, notYet);
             else await Serve(session, input, output, gone, stopping);
         }
-        catch (Exception left) when (left is IOException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception left)
+            when (left is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
         {
             // Disconnecting in the middle of a request is normal and is not reported. A client that does not read is aborted,
             // because its unsent replies would keep the connection open.

@@ -4,8 +4,10 @@ using KvStore.Listeners.Resp;
 using KvStore.Listeners.Resp.Slots;
 using KvStore.Listeners.Resp.Sockets;
 using KvStore.Listeners.Settings;
+using KvStore.Transport;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -34,6 +36,12 @@ internal static class ListenerBindings
 
     public static void Open(KestrelServerOptions kestrel, ListenerSettings listeners, ListenerTls? tls)
     {
+        kestrel.ConfigureEndpointDefaults(listen => listen.Use(next => connection =>
+        {
+            if (connection.Features.Get<IConnectionSocketFeature>() is { } tcp)
+                TcpKeepAlive.Apply(tcp.Socket, listeners.KeepAlive);
+            return next(connection);
+        }));
         if (listeners.OpensResp) kestrel.Listen(listeners.Resp.Endpoint, Redis);
         if (listeners.OpensHttp) kestrel.Listen(listeners.Http.Endpoint, Http);
         if (listeners.DynamoDb is { } tables) kestrel.Listen(tables.Endpoint, listen => Http(DynamoDbListener.Mark(listen)));

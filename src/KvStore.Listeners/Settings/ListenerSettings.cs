@@ -3,6 +3,7 @@ using System.Net;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Node.Settings;
+using KvStore.Transport;
 
 namespace KvStore.Listeners.Settings;
 
@@ -25,6 +26,9 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
 
     /// <summary>The DynamoDB listener; null if it is disabled.</summary>
     public DynamoDbListenerSettings? DynamoDb { get; init; }
+
+    /// <summary>The idle time before TCP keepalive probes; zero for none.</summary>
+    public TimeSpan KeepAlive { get; init; } = TcpKeepAlive.Default;
 
     /// <summary>Descriptions of the unprotected listeners that the operator has allowed outside loopback.</summary>
     public IReadOnlyList<string> Exposed { get; private init; } = [];
@@ -79,7 +83,8 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
         List<(string, IPEndPoint)> ports = [.. listeners.Select(listener => ($"{listener.Section}.port", listener.Endpoint))];
         if (resp.Cluster is { } cluster) ports.Add(($"{respListener}.cluster.port", cluster));
         CheckPorts(reader, ports);
-        return new ListenerSettings(resp, http, console) { DynamoDb = dynamoDb, Exposed = exposed };
+        var keepAlive = reader.Duration(TcpKeepAlive.Setting, TimeSpan.Zero, TcpKeepAlive.Max);
+        return new ListenerSettings(resp, http, console) { DynamoDb = dynamoDb, Exposed = exposed, KeepAlive = keepAlive };
     }
 
     /// <summary>
