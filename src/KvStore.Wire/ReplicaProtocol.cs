@@ -122,6 +122,12 @@ internal static class ReplicaProtocol
 
         /// <summary>The time for which the replica has lost no reply; zero if none were requested.</summary>
         public TimeSpan IntactFor { get; init; }
+
+        /// <summary>
+        /// The time since the key last had concurrent versions; null if not recently, or without <see cref="Answers"/>. Sent from
+        /// <see cref="ClusterVersion.V5"/>.
+        /// </summary>
+        public TimeSpan? ConflictAge { get; init; }
     }
 
     /// <summary>

@@ -53,6 +53,8 @@ public sealed class ClientProtocolSpec
         var read = new ReplicaProtocol.ReadReplica(default, default, Fruit, default) { RepeatedWrite = id };
         Assert.Equal(id, RoundTrip(read).RepeatedWrite);
         Assert.Equal(dot, RoundTrip(new ReplicaProtocol.ReplicaRead(node, ReadReply.NotFound) { EarlierDot = dot }).EarlierDot);
+        var conflicted = new ReplicaProtocol.ReplicaRead(node, ReadReply.NotFound) { ConflictAge = TimeSpan.Zero };
+        Assert.Equal(TimeSpan.Zero, RoundTrip(conflicted).ConflictAge);
     }
 
     private static T RoundTrip<T>(T message) where T : IWireMessage =>

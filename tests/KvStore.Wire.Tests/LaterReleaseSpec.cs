@@ -28,8 +28,8 @@ public sealed class LaterReleaseSpec
         {
             ReplicaProtocol.StoreReplica { Term.IsNone: true } => 1 + NodeId.Size,
             ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 2,
-            ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 3 : 2,
-            ReplicaProtocol.ReplicaRead => 1,
+            ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,
+            ReplicaProtocol.ReplicaRead => 2,
             _ => 0,
         }];
         var decoded =

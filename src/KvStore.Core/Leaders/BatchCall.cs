@@ -57,6 +57,10 @@ internal class BatchCall(RequestId request, IKeyFunction function, TimeSpan dead
 
     /// <summary>The encoded reply; empty if only the fact that the command ran is cached.</summary>
     public ReadOnlyMemory<byte> Answer { get; internal set; }
+
+    /// <summary>Whether an earlier attempt may be part of one of the <see cref="RecentConflicts"/>, which has this age.</summary>
+    public bool MayBeInConflict(TimeSpan? conflictAge, TimeSpan now) =>
+        conflictAge is { } age && (EarlierAttempts is null || age <= EarlierAttempts.MaxAge(now));
 }
 
 /// <summary>The keys with which a postponed call is queued again.</summary>

@@ -70,4 +70,21 @@ internal sealed class BatchKey(BucketKey name)
         History = Content.History,
         MayTouch = Content.MayTouch,
     };
+
+    /// <summary>
+    /// Adds those of a primary's cached replies that its last conflict on this key leaves reliable, and returns the witness. If a
+    /// reply is left out, the witness vouches for no time, so that the command cannot count as never applied.
+    /// </summary>
+    public Witness AddPeerReplies(
+        Witness primary, ImmutableArray<CachedReply> replies, TimeSpan? conflictAge, IReadOnlyList<BatchCall> calls, TimeSpan now)
+    {
+        foreach (var reply in replies)
+        {
+            if (calls.Any(call => call.Request == reply.Request && call.MayBeInConflict(conflictAge, now)))
+                primary = primary with { IntactFor = TimeSpan.Zero };
+            else
+                PeerReplies.Add(reply);
+        }
+        return primary;
+    }
 }

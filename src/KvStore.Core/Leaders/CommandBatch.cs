@@ -238,7 +238,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
 
     private void ReplyFromCache(BatchCall call, ReplyCache replyCache, ReadOnlySpan<CachedReply> ofBatch, TimeSpan now)
     {
-        var isCacheReliable = !call.KeyIndexes.Any(index => replyCache.RecentConflicts.Contains(Keys[index].Name, now));
+        var isCacheReliable = !NamesOf(call).Any(key => call.MayBeInConflict(replyCache.RecentConflicts.AgeOf(key, now), now));
         var isCached = TryFind(ofBatch, call.Request, out var cached)
             || (isCacheReliable && (replyCache.TryFind(call.Request, out cached) || TryFindPeerReply(call, out cached)));
         if (isCached && ReplyWithKeys.Decode(cached) is var (undeclared, reply))

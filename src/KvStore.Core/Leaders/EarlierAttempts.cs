@@ -18,10 +18,13 @@ internal sealed record EarlierAttempts(ImmutableArray<NodeId> EarlierLeaders, Ti
     /// <summary>Covers the transit time that <see cref="FirstSentAt"/> may omit.</summary>
     public static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Returns an upper bound of the time since the first attempt began.</summary>
+    public TimeSpan MaxAge(TimeSpan now) => now - FirstSentAt + Margin;
+
     /// <summary>Whether one of these primaries would have the reply if an earlier attempt had taken effect.</summary>
     public bool IsCoveredBy(IReadOnlyList<Witness> witnesses, PreferenceList plan, TimeSpan now)
     {
-        var needed = now - FirstSentAt + Margin;
+        var needed = MaxAge(now);
         return EarlierLeaders.All(
             leader => Remembers(leader) || plan.WriteTargets.All(node => node == leader || Remembers(node)));
 

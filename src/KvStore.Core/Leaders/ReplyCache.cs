@@ -37,7 +37,7 @@ internal sealed class ReplyCache(ReplyBudget budget)
     /// <summary>The number of cached replies.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The keys whose cached replies must not be used.</summary>
+    /// <summary>The keys whose cached replies may be unreliable.</summary>
     public RecentConflicts RecentConflicts { get; } = new();
 
     /// <summary>Returns the reply as it is cached: empty if it is too long.</summary>
@@ -56,6 +56,16 @@ internal sealed class ReplyCache(ReplyBudget budget)
             return true;
         }
         return false;
+    }
+
+    public ImmutableArray<CachedReply> FindAll(ImmutableArray<RequestId> requests)
+    {
+        var replies = ImmutableArray.CreateBuilder<CachedReply>();
+        foreach (var request in requests)
+        {
+            if (TryFind(request, out var reply)) replies.Add(new CachedReply(request, reply));
+        }
+        return replies.DrainToImmutable();
     }
 
     /// <summary>Evicts a session's replies up to this sequence number, which it has received.</summary>

@@ -49,8 +49,8 @@ internal sealed class KeyRead(
     {
         if (message is ReplicaProtocol.ReplicaRead read && AsksAll)
         {
-            key.PeerReplies.AddRange(read.Answers);
-            (_witnesses ??= []).Add(new Witness(read.Node, read.IntactFor));
+            var report = new Witness(read.Node, read.IntactFor);
+            (_witnesses ??= []).Add(key.AddPeerReplies(report, read.Answers, read.ConflictAge, batch.Calls, Node.Alarms.Now));
             if ((_lateReplies is not null && !read.Answers.IsEmpty)
                 || (_needsAll && read.Answer.Kind == ReadReplyKind.Found && Plan.IsPrimary(read.Node)))
                 (_furtherStates ??= []).Add(read.Answer.Set);

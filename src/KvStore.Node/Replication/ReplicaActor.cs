@@ -234,9 +234,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             return;
         }
         var call = _calls.Add(Sender);
-        if (!m.Repeats.IsEmpty && !Replica.CachedReplies.RecentConflicts.Contains(m.Key, Now.Now))
-            _calls.AddRepeats(call, m.Repeats);
-        if (!m.RepeatedWrite.IsNone) _calls.AddRepeatedWrite(call, m.RepeatedWrite);
+        if (!m.Repeats.IsEmpty || !m.RepeatedWrite.IsNone) _calls.AddRepeats(call, m);
         Replica.OnRead(call, m.Epoch, m.Key, Now, Effects);
         Perform();
     }

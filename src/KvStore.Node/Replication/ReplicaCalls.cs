@@ -1,8 +1,6 @@
-using System.Collections.Immutable;
 using Akka.Actor;
-using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
 using KvStore.Core.Replication;
+using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
 
@@ -15,8 +13,7 @@ internal sealed class ReplicaCalls
 {
     private readonly Dictionary<CallId, IActorRef> _callers = [];
     private readonly Dictionary<CallId, Action<ReplicaEffect>> _callbacks = [];
-    private readonly Dictionary<CallId, ImmutableArray<RequestId>> _repeats = [];
-    private readonly Dictionary<CallId, RequestId> _repeatedWrites = [];
+    private readonly Dictionary<CallId, ReplicaProtocol.ReadReplica> _repeats = [];
     private long _last;
 
     public CallId Add(IActorRef caller)
@@ -33,13 +30,10 @@ internal sealed class ReplicaCalls
         return call;
     }
 
-    /// <summary>Records the retried commands whose cached replies a read must return.</summary>
-    public void AddRepeats(CallId read, ImmutableArray<RequestId> repeats) => _repeats.Add(read, repeats);
+    /// <summary>Records a read that asks about the earlier attempts of repeated requests.</summary>
+    public void AddRepeats(CallId call, ReplicaProtocol.ReadReplica read) => _repeats.Add(call, read);
 
-    /// <summary>Records the retried plain write whose dot a read must return.</summary>
-    public void AddRepeatedWrite(CallId read, RequestId write) => _repeatedWrites.Add(read, write);
-
-    public RequestId RepeatedWriteOf(CallId read) => _repeatedWrites.GetValueOrDefault(read);
+    public ReplicaProtocol.ReadReplica? RepeatsOf(CallId call) => _repeats.GetValueOrDefault(call);
 
     /// <summary>Sends an intermediate reply. The call remains in flight.</summary>
     public void Notify(CallId call, object message) => _callers[call].Tell(message);
@@ -56,23 +50,6 @@ internal sealed class ReplicaCalls
     public void Reply(CallId call, object reply)
     {
         if (_repeats.Count > 0) _repeats.Remove(call);
-        if (_repeatedWrites.Count > 0) _repeatedWrites.Remove(call);
         if (_callers.Remove(call, out var caller)) caller.Tell(reply);
-    }
-
-    public bool HasRepeats(CallId read) => _repeats.Count > 0 && _repeats.ContainsKey(read);
-
-    /// <summary>
-    /// Returns the cached replies to the retried commands that a read lists. They match the state that the read returns.
-    /// </summary>
-    public ImmutableArray<CachedReply> CachedReplies(CallId read, ReplyCache cache)
-    {
-        if (_repeats.Count == 0 || !_repeats.TryGetValue(read, out var repeats)) return [];
-        var replies = ImmutableArray.CreateBuilder<CachedReply>();
-        foreach (var request in repeats)
-        {
-            if (cache.TryFind(request, out var reply)) replies.Add(new CachedReply(request, reply));
-        }
-        return replies.DrainToImmutable();
     }
 }

@@ -192,6 +192,25 @@ internal sealed class ReplicaDriver(
         };
 
     /// <summary>Delivers the result of a call.</summary>
+    /// <summary>Adds what the replica knows of repeated requests, which must match the state that the read returns.</summary>
+    private ReplicaProtocol.ReplicaRead ReplyTo(ReplicaEffect.Answered read)
+    {
+        var reply = new ReplicaProtocol.ReplicaRead(context.Self, read.Answer);
+        if (calls.RepeatsOf(read.Call) is not { } request) return reply;
+        var (cache, now) = (Replica.CachedReplies, Now.Now);
+        var answers = cache.FindAll(request.Repeats);
+        var conflictAge = answers.IsEmpty ? null : cache.RecentConflicts.AgeOf(request.Key, now);
+        // An earlier release would ignore the conflict. It gets neither the replies nor a proof that there are none.
+        if (conflictAge is not null && context.Ring.Level < ClusterVersion.V5) return reply;
+        return reply with
+        {
+            Answers = answers,
+            ConflictAge = conflictAge,
+            EarlierDot = Replica.DotOf(request.RepeatedWrite, read.Answer.Set),
+            IntactFor = request.Repeats.IsEmpty || Replica.Promised.IsNone ? TimeSpan.Zero : cache.IntactFor(now),
+        };
+    }
+
     private void Complete(ReplicaEffect result)
     {
         switch (result)
@@ -202,14 +221,7 @@ internal sealed class ReplicaDriver(
                 break;
             case ReplicaEffect.Answered read:
                 if (calls.TryCallBack(read.Call, result)) break;
-                calls.Reply(read.Call, new ReplicaProtocol.ReplicaRead(context.Self, read.Answer)
-                {
-                    Answers = calls.CachedReplies(read.Call, Replica.CachedReplies),
-                    EarlierDot = Replica.DotOf(calls.RepeatedWriteOf(read.Call), read.Answer.Set),
-                    IntactFor = calls.HasRepeats(read.Call) && !Replica.Promised.IsNone
-                        ? Replica.CachedReplies.IntactFor(Now.Now)
-                        : TimeSpan.Zero,
-                });
+                calls.Reply(read.Call, ReplyTo(read));
                 break;
             case ReplicaEffect.Refused refused:
                 if (calls.TryCallBack(refused.Call, result)) break;

@@ -210,12 +210,15 @@ internal static class ReplicaFormats
         writer.Flag(message.Answer.Provisional);
         writer.State(message.Answer.Set);
         writer.LaterReplies(message.Answers);
-        var hasMore = !message.Answer.ReservedBy.IsEmpty || message.EarlierDot is not null;
+        var hasV5Fields = message.EarlierDot is not null || message.ConflictAge is not null;
+        var hasMore = !message.Answer.ReservedBy.IsEmpty || hasV5Fields;
         if (message.IntactFor > TimeSpan.Zero || hasMore) writer.Duration(message.IntactFor);
         if (hasMore) writer.List(message.Answer.ReservedBy, static (target, record) => target.Key(record));
-        if (message.EarlierDot is not { } dot) return;
+        if (hasV5Fields) writer.Flag(message.EarlierDot is not null);
+        if (message.EarlierDot is { } dot) writer.Dot(dot);
+        if (message.ConflictAge is not { } age) return;
         writer.Flag(true);
-        writer.Dot(dot);
+        writer.Duration(age);
     }
 
     private static ReplicaProtocol.ReplicaRead ReadRead(ref WireReader reader)
@@ -225,6 +228,7 @@ internal static class ReplicaFormats
         return new(node, new ReadReply(kind, state, provisional) { ReservedBy = reader.HasMore ? reader.Keys() : [] })
         {
             Answers = answers, IntactFor = intactFor, EarlierDot = reader.HasMore && reader.Flag() ? reader.Dot() : null,
+            ConflictAge = reader.HasMore && reader.Flag() ? reader.Duration() : null,
         };
     }
 }

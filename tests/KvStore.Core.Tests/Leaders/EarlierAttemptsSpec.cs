@@ -124,6 +124,28 @@ public sealed class EarlierAttemptsSpec
         Assert.False(batch.Keys[0].NeedsRepair);
     }
 
+    [Fact]
+    public void A_cached_reply_is_used_only_if_the_command_is_known_to_have_begun_after_the_last_conflict()
+    {
+        _cache.Remember([Earlier], Now.Now);
+        _cache.RecentConflicts.Add(Proved(0).Name, FromA.FirstSentAt - 2 * EarlierAttempts.Margin);
+        AssertEarlierReply(Run(FromA, Proved(0)));
+        AssertUnknown(Run(earlier: null, Proved(0)));
+        _cache.RecentConflicts.Add(Proved(0).Name, FromA.FirstSentAt - EarlierAttempts.Margin);
+        AssertUnknown(Run(FromA, Proved(0)));
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void A_primary_whose_reply_is_unreliable_is_no_witness_either(int conflictSecondsAgo, bool isReliable)
+    {
+        var (key, call) = (Unproved(0), new BatchCall(Request, _command, TimeSpan.MaxValue) { EarlierAttempts = FromA });
+        var witness = key.AddPeerReplies(
+            new Witness(A, Now.Now), [Earlier], TimeSpan.FromSeconds(conflictSecondsAgo), [call], Now.Now);
+        Assert.Equal(isReliable ? (1, Now.Now) : (0, TimeSpan.Zero), (key.PeerReplies.Count, witness.IntactFor));
+    }
+
     private static bool IsCovered(EarlierAttempts earlier, PreferenceList plan, params NodeId[] witnesses) =>
         earlier.IsCoveredBy([.. witnesses.Select(node => new Witness(node, TimeSpan.FromMinutes(1)))], plan, Now.Now);
 

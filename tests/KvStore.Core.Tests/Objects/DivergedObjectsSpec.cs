@@ -189,10 +189,10 @@ public sealed class DivergedObjectsSpec
     public void The_answers_of_increments_that_did_not_know_of_each_other_are_not_given_again() => InBothForms((_, a, b) =>
     {
         b.Merge(a.Run(IncrBy(1)));
-        Assert.False(b.Replica.CachedReplies.RecentConflicts.Contains(Nodes.SomeKey, b.Now.Now));
+        Assert.Null(b.Replica.CachedReplies.RecentConflicts.AgeOf(Nodes.SomeKey, b.Now.Now));
         b.Run(IncrBy(1));
         b.Merge(a.Run(IncrBy(1)));
-        Assert.True(b.Replica.CachedReplies.RecentConflicts.Contains(Nodes.SomeKey, b.Now.Now));
+        Assert.NotNull(b.Replica.CachedReplies.RecentConflicts.AgeOf(Nodes.SomeKey, b.Now.Now));
     });
 
     [Fact]
