@@ -8,8 +8,8 @@ namespace KvStore.Commands.Tests;
 /// </summary>
 public sealed class SameAsRedisSpec
 {
-    /// <summary>The number of sequences; a hundred times as many with KV_TEST_LONG set.</summary>
-    private static readonly int Sequences = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 3_000 : 300_000;
+    /// <summary>The number of sequences; a hundred times as many in the long form.</summary>
+    private static readonly int Sequences = TestLength.Of(3_000, 300_000);
 
     [Fact]
     [Trait("Run", "Release")]

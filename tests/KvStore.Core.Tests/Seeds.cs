@@ -5,8 +5,6 @@ namespace KvStore.Core.Tests;
 /// <summary>The seeds of a randomized test: fixed ones in every run and, in the long form, more from KV_TEST_SEED on.</summary>
 internal static class Seeds
 {
-    private static readonly bool IsLong = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1";
-
     private static readonly int? FirstFresh =
         int.TryParse(Environment.GetEnvironmentVariable("KV_TEST_SEED"), CultureInfo.InvariantCulture, out var n) ? n : null;
 
@@ -27,5 +25,5 @@ internal static class Seeds
     }
 
     public static int[] Of(int first, int count, int fresh) =>
-        [.. Enumerable.Range(first, count), .. Enumerable.Range(FirstFresh ?? first + count, IsLong ? fresh : 0)];
+        [.. Enumerable.Range(first, count), .. Enumerable.Range(FirstFresh ?? first + count, TestLength.IsLong ? fresh : 0)];
 }

@@ -9,7 +9,7 @@ namespace KvStore.DynamoDb.Tests;
 [Trait("Run", "Release")]
 public sealed partial class GeneratedTableRequestsSpec(PortNode node, ITestOutputHelper output)
 {
-    private static readonly int Count = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 20_000 : 1_500;
+    private static readonly int Count = TestLength.Of(1_500, 20_000);
 
     /// <summary>Checks that AWS documents and dynalite lacks. They apply only to requests that dynalite accepts.</summary>
     private static readonly string[] Stricter =

@@ -5,7 +5,7 @@ namespace KvStore.Simulator.Tests;
 /// <summary>The seeds of <c>./kv test --long</c>, which sets KV_TEST_SEED to a new number for each run.</summary>
 internal static class LongForm
 {
-    public static bool IsOn { get; } = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1";
+    public static bool IsOn => TestLength.IsLong;
 
     public static int FirstSeed { get; } =
         int.Parse(Environment.GetEnvironmentVariable("KV_TEST_SEED") ?? "1", CultureInfo.InvariantCulture);

@@ -9,8 +9,8 @@ internal static class ParserFuzzer
     /// <summary>The fixed memory allowance for a rejection: the exception, its message and its stack trace.</summary>
     private const int Refusal = 32 * 1024;
 
-    /// <summary>The number of inputs per parser; a million with KV_TEST_LONG set.</summary>
-    public static int Inputs { get; } = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 3_000 : 1_000_000;
+    /// <summary>The number of inputs per parser; a million in the long form.</summary>
+    public static int Inputs { get; } = TestLength.Of(3_000, 1_000_000);
 
     /// <summary>Like <see cref="Run{TRefusal}"/>, for a parser that rejects only through its return value.</summary>
     public static void Run(IReadOnlyList<byte[]> valid, Func<byte[], bool> read, int bytesPerByte, int atLeast = Refusal) =>

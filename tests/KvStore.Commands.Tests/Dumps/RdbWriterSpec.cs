@@ -10,7 +10,7 @@ public sealed class RdbWriterSpec : IDisposable
 {
     private static readonly CommandContext At = new(Now: 1000, Random: 1, MaxValueBytes: 1 << 22);
 
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 30 : 600;
+    private static readonly int Seeds = TestLength.Of(30, 600);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-rdb-").FullName;
 

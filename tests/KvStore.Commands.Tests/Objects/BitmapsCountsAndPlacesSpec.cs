@@ -6,7 +6,7 @@ namespace KvStore.Commands.Tests.Objects;
 [Trait("Run", "Release")]
 public sealed class BitmapsCountsAndPlacesSpec : IAsyncLifetime, IDisposable
 {
-    private static readonly int Scale = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 1 : 30;
+    private static readonly int Scale = TestLength.Of(1, 30);
 
     private readonly TestKeys _keys = new();
     private CommandContext _at = TestKeys.At(1000) with { MaxValueBytes = 1 << 20 };

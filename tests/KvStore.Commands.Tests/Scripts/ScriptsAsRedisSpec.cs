@@ -6,7 +6,7 @@ namespace KvStore.Commands.Tests.Scripts;
 /// </summary>
 public sealed class ScriptsAsRedisSpec
 {
-    private static readonly int Count = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 4_000 : 60_000;
+    private static readonly int Count = TestLength.Of(4_000, 60_000);
 
     /// <summary>The file has one script per line; ¶ stands for a line break.</summary>
     [Fact]

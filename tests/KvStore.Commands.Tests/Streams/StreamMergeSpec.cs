@@ -7,7 +7,7 @@ namespace KvStore.Commands.Tests.Streams;
 /// <summary>Tests what a stream becomes when both sides of a network partition have changed it.</summary>
 public sealed class StreamMergeSpec
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 60 : 3000;
+    private static readonly int Seeds = TestLength.Of(60, 3000);
 
     private readonly StreamReplica _a = new(1), _b = new(2);
 

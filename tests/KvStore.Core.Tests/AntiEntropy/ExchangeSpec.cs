@@ -12,9 +12,9 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     private const int Keys = 4_000;
 
     /// <summary>
-    /// More keys than a tree of 16 leaves is meant for; with KV_TEST_LONG=1, as many as one partition may hold.
+    /// More keys than a tree of 16 leaves is meant for; in the long form, as many as one partition may hold.
     /// </summary>
-    private static readonly int Many = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? 1_200_000 : 70_000;
+    private static readonly int Many = TestLength.Of(70_000, 1_200_000);
 
     [Fact]
     public void Identical_replicas_cost_under_a_kilobyte_and_raise_the_watermarks()

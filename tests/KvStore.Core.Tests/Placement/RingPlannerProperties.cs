@@ -10,11 +10,9 @@ namespace KvStore.Core.Tests.Placement;
 /// </summary>
 public sealed class RingPlannerProperties
 {
-    private static readonly bool IsLong = Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1";
-
     [Fact]
     public void Primaries_stay_within_one_partition_of_their_share_and_no_more_move_than_must() =>
-        Check(maxNodes: IsLong ? 200 : 50, cases: 15, step => step.CheckPrimaries());
+        Check(maxNodes: TestLength.Of(50, 200), cases: 15, step => step.CheckPrimaries());
 
     [Fact]
     [Trait("Run", "Release")]
@@ -32,7 +30,7 @@ public sealed class RingPlannerProperties
 
     private static void Check(int maxNodes, int cases, Action<PlannerStep> check) => Seeds.Run(1, 1, fresh: 2, seed =>
         Prop.ForAll(Arb.From(Cases(maxNodes)), input => Walk(input, check))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(IsLong ? 3 * cases : cases).WithReplay((ulong)seed, gamma: 3)));
+            .Check(Config.QuickThrowOnFailure.WithMaxTest(TestLength.Of(cases, 3 * cases)).WithReplay((ulong)seed, gamma: 3)));
 
     private static Gen<PlannerCase> Cases(int maxNodes) =>
         from nodes in Gen.Choose(1, maxNodes)

@@ -12,7 +12,7 @@ namespace KvStore.DynamoDb.Comparison;
 public sealed class SameAsDynaliteSpec(PortNode node, ITestOutputHelper output) : IAsyncLifetime
 {
     private static readonly (int Seeds, int RequestsPerSeed) Size =
-        Environment.GetEnvironmentVariable("KV_TEST_LONG") == "1" ? (40, 750) : (2, 400);
+        TestLength.IsLong ? (40, 750) : (2, 400);
 
     private static readonly int Count = Size.Seeds * Size.RequestsPerSeed;
 

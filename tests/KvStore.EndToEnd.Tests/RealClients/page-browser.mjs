@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 
-export const isLong = Boolean(process.env.KV_TEST_LONG);
+export const isLong = process.env.KV_TEST_LONG === '1';
 export const DESK = { width: 1280, height: 800 }, PHONE = { width: 375, height: 760 };
 
 const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu', '--disable-lcd-text', '--no-proxy-server'] });

@@ -17,7 +17,7 @@ public sealed class StoreBoundsSpec : IDisposable
         for (int i = 0; i < 5; i++)
             LsmStore.Open(_directory, options).Dispose();
         int files = Directory.GetFiles(_directory).Length;
-        for (int i = 0; i < TestLength.Of(fast: 200, full: 1000); i++)
+        for (int i = 0; i < TestLength.Of(usual: 200, full: 1000); i++)
         {
             using LsmStore store = LsmStore.Open(_directory, options);
             store.Put(BitConverter.GetBytes(i), new byte[100], new WriteOptions { Durability = Durability.None });
@@ -52,7 +52,7 @@ public sealed class StoreBoundsSpec : IDisposable
         var value = new byte[400];
         long mostMemtables = 0, mostCache = 0;
         int mostFiles = 0;
-        for (int i = 0; i < TestLength.Of(fast: 100_000, full: 500_000); i++)
+        for (int i = 0; i < TestLength.Of(usual: 100_000, full: 500_000); i++)
         {
             store.Put(BitConverter.GetBytes(i % 100_000 * 2654435761L), value, new WriteOptions { Durability = Durability.None })
                 .ThrowIfRefused();

@@ -5,7 +5,7 @@ public class ModelSpec
     private const int Operations = 10_000;
 
     /// <summary>Seeds come in groups, so that they spread over the test runner's threads.</summary>
-    public static TheoryData<int> Groups => [.. Enumerable.Range(0, TestLength.Of(fast: 4, full: 200))];
+    public static TheoryData<int> Groups => [.. Enumerable.Range(0, TestLength.Of(usual: 4, full: 200))];
 
     [Theory]
     [MemberData(nameof(Groups))]

@@ -9,7 +9,7 @@ internal sealed class RandomValues(int seed)
     /// <summary>Every number is an integer when it is multiplied by ten to this power.</summary>
     public const int Scale = 170;
 
-    public static readonly int Rounds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 2000 : 100_000;
+    public static readonly int Rounds = TestLength.Of(2000, 100_000);
 
     private static readonly string[] Characters = ["a", "b", "\0", "\"", "\\", "é", "\uFFFD", "😀"];
 

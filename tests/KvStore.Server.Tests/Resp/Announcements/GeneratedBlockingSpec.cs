@@ -8,7 +8,7 @@ public sealed class GeneratedBlockingSpec(RespNode node) : IClassFixture<RespNod
 {
     private const int Clients = 5, Steps = 60;
 
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 4 : 150;
+    private static readonly int Seeds = TestLength.Of(4, 150);
 
     /// <summary>L, Z and X are keys of a type. D is a list beside L0 that nobody waits for. N is a new number.</summary>
     private static readonly string[] Waits =

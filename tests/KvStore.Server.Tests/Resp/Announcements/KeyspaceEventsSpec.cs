@@ -5,7 +5,7 @@ namespace KvStore.Server.Tests.Resp.Announcements;
 /// <summary>Compares the keyspace events of a node with those of a real redis-server.</summary>
 public sealed class KeyspaceEventsSpec(RespNode node) : IClassFixture<RespNode>
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 6 : 200;
+    private static readonly int Seeds = TestLength.Of(6, 200);
 
     private static readonly string[] Script =
     [

@@ -3,7 +3,7 @@ namespace KvStore.Server.Tests.Resp.Announcements;
 /// <summary>CLIENT TRACKING, beside a real redis-server where the two promise the same.</summary>
 public sealed class TrackingSpec(RespNode node) : IClassFixture<RespNode>
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 6 : 300;
+    private static readonly int Seeds = TestLength.Of(6, 300);
 
     private static readonly string[] Modes =
         ["", " OPTIN", " OPTOUT", " BCAST PREFIX {T}a PREFIX {T}h", " BCAST NOLOOP PREFIX {T}"];

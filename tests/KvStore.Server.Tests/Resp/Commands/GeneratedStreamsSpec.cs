@@ -11,7 +11,7 @@ public sealed class GeneratedStreamsSpec(RespNode node) : IClassFixture<RespNode
 
     private const string Script = "redis.setresp(tonumber(ARGV[1])) return redis.pcall(unpack(ARGV, 2))";
 
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 5 : 100;
+    private static readonly int Seeds = TestLength.Of(5, 100);
 
     /// <summary>The fields of XINFO that describe Redis's own storage, or features that are newer than 7.4.</summary>
     private static readonly string[] OtherFields = ["radix-tree-", "idmp-", "pids-", "iids-", "nacked-"];

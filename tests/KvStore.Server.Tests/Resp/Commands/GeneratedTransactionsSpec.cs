@@ -6,7 +6,7 @@ namespace KvStore.Server.Tests.Resp.Commands;
 /// </summary>
 public sealed class GeneratedTransactionsSpec(RespNode node) : IClassFixture<RespNode>
 {
-    private static readonly int Transactions = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 700 : 10_000;
+    private static readonly int Transactions = TestLength.Of(700, 10_000);
 
     /// <summary>K stands for a key, V for a value.</summary>
     private static readonly string[] Usual =

@@ -9,7 +9,7 @@ public sealed class GeneratedTypesSpec(RespNode node) : IClassFixture<RespNode>
 
     private const string Script = "redis.setresp(tonumber(ARGV[1])) return redis.pcall(unpack(ARGV, 2))";
 
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 10 : 200;
+    private static readonly int Seeds = TestLength.Of(10, 200);
 
     [Theory]
     [Trait("Run", "Release")]

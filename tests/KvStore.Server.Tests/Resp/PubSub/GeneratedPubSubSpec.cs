@@ -10,7 +10,7 @@ public sealed class GeneratedPubSubSpec(RespNode node) : IClassFixture<RespNode>
 {
     private const int Clients = 3;
 
-    private static readonly int Steps = Environment.GetEnvironmentVariable("KV_TEST_LONG") is null ? 1200 : 50_000;
+    private static readonly int Steps = TestLength.Of(1200, 50_000);
 
     /// <summary>C stands for a channel, P for a pattern, and a semicolon separates pipelined commands.</summary>
     private static readonly string[] Lines =
