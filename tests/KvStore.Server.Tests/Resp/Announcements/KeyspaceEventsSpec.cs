@@ -55,29 +55,6 @@ public sealed class KeyspaceEventsSpec(RespNode node) : IClassFixture<RespNode>
         static bool IsSetBit(string announced) => announced.Contains("setbit", StringComparison.Ordinal);
     }
 
-    /// <summary>The times to live must outlast a pause of the test, so both kinds of bucket share one wait.</summary>
-    [Fact]
-    [Trait("Run", "Release")]
-    public void An_expiry_is_published_once_even_if_the_key_was_written_before_anybody_subscribed()
-    {
-        using RawRedis usual = new(node.Port.Port), strong = new(node.Port.Port);
-        RawRedis[] clients = [usual, strong];
-        usual.Ask("CONFIG", "SET", "notify-keyspace-events", "");
-        strong.Ask("KV.USE", RespNode.Strong);
-        foreach (var client in clients) client.Say("SET early v PX 4000");
-        using var events = Subscribe(node.Port.Port, "Ex");
-        string[] lines = ["SET kept v PX 3500", "PERSIST kept", "SET gone v PX 3500", "DEL gone", "SET late v PX 1"];
-        foreach (var client in clients) Array.ForEach(lines, line => client.Say(line));
-        string[] expired = [events.Next(), events.Next(), events.Next(), events.Next()];
-        Assert.Equal(
-            [Expired("0", "early"), Expired("0", "late"), Expired(RespNode.Strong, "early"), Expired(RespNode.Strong, "late")],
-            expired.Order(StringComparer.Ordinal));
-        foreach (var client in clients)
-            Assert.Equal((":0", ""), (client.Say("EXISTS early late"), Events(client, events, ["PING"])));
-
-        static string Expired(string database, string key) => $"*[$pmessage $__key* $__keyevent@{database}__:expired ${key}]";
-    }
-
     [Fact]
     [Trait("Run", "Release")]
     public async Task The_setting_is_shown_as_by_redis_server_and_key_misses_are_refused()

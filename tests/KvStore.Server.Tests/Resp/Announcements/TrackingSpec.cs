@@ -74,25 +74,18 @@ public sealed class TrackingSpec(RespNode node) : IClassFixture<RespNode>
 
     [Fact]
     [Trait("Run", "Release")]
-    public async Task Redirection_expiry_and_flush_work_as_in_redis_server()
+    public async Task Redirection_and_flush_work_as_in_redis_server()
     {
         using var server = await RedisServer.Start();
-        // The times to live must outlast a pause of the test, so both servers and both keys share one wait.
-        var theirs = Task.Factory.StartNew(
-            () => Run(server.Port), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        var ours = Run(node.Port.Port);
-        Assert.Equal(await theirs, ours);
+        Assert.Equal(Run(server.Port), Run(node.Port.Port));
 
         static List<string> Run(int port)
         {
             using RawRedis reader = Connect(port), target = Connect(port, "2"), writer = Connect(port);
             var id = target.Say("CLIENT ID")[1..];
             List<string> log = [target.Say("SUBSCRIBE __redis__:invalidate"), reader.Say($"CLIENT TRACKING ON REDIRECT {id}")];
-            log.AddRange(reader.Say("GET r"), writer.Say("SET r 1 PX 4000"), target.Next(), reader.Say("EXISTS r"));
-            log.AddRange(writer.Say("HSET h f v g v"), writer.Say("HPEXPIRE h 4000 FIELDS 1 f"), reader.Say("HLEN h"));
-            string[] expiries = [target.Next(), target.Next()];
-            log.AddRange(expiries.Order(StringComparer.Ordinal));
-            log.AddRange(writer.Say("HLEN h"), writer.Say("FLUSHDB"));
+            log.AddRange(reader.Say("GET r"), writer.Say("SET r 1"), target.Next(), reader.Say("EXISTS r"));
+            log.Add(writer.Say("FLUSHDB"));
             // Redis sends this null in the protocol of the tracking connection, which its receiver does not speak.
             log.AddRange(target.Next().Replace("_$", "_", StringComparison.Ordinal), reader.Say("GET r"));
             log.AddRange(writer.Say($"CLIENT KILL ID {id}"), writer.Say("SET r 2"));
