@@ -13,9 +13,8 @@ namespace KvStore.EndToEnd;
 internal sealed class DotnetTraffic : IDisposable
 {
     private const int Keys = 16;
-    private readonly CancellationTokenSource _end = new();
+    private readonly LoadLoop _load = new(clients: 1) { Rate = 50 };
     private readonly string _name;
-    private readonly Task _loop;
     private long _done;
     private long _failed;
     private volatile bool _isDisposed;
@@ -34,57 +33,47 @@ internal sealed class DotnetTraffic : IDisposable
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             Interlocked.Increment(ref isDone ? ref _done : ref _failed);
         };
-        _loop = Task.Run(() => (Task)loop.Invoke(null, [nodes, strongBucket, _name, count, _end.Token])!);
+        _load.Start(turns => (Task)loop.Invoke(null, [nodes, strongBucket, _name, count, turns])!);
     }
 
     /// <summary>Waits until the given number of additional requests have succeeded.</summary>
-    public async Task Goes(int requests)
+    public Task Goes(int requests)
     {
         var goal = Interlocked.Read(ref _done) + requests;
-        await Waiting.Until(
-            () => Task.FromResult(Interlocked.Read(ref _done) >= goal || _loop.IsCompleted),
-            $"{goal} requests of the .NET client");
-        if (_loop.IsCompleted) await _loop;
+        return _load.Until(() => Interlocked.Read(ref _done) >= goal, $"{goal} requests of the .NET client");
     }
 
     /// <summary>Stops the client after a final read of every key, and returns a summary.</summary>
     public async Task<string> Stop()
     {
-        await _end.CancelAsync();
-        await _loop;
+        await _load.Stop();
         return $".NET client, {_name}: {_done} requests, {_failed} tried again";
     }
 
     public void Dispose()
     {
         _isDisposed = true;
-        _end.Cancel();
-        _end.Dispose();
+        _ = _load.Stop();
     }
 
-    /// <summary>The parameters use only .NET's own types, which the libraries of both builds share.</summary>
-    private static async Task Loop(string[] nodes, string strongBucket, string prefix, Action<bool> count, CancellationToken end)
+    /// <summary>The parameters use no type of the store's libraries, which differ between the builds.</summary>
+    private static async Task Loop(string[] nodes, string strongBucket, string prefix, Action<bool> count, LoadTurns turns)
     {
-        var never = CancellationToken.None;
-        await using var client = await KvClient.ConnectAsync(
-            nodes, new KvClientOptions { ConnectTimeout = Waiting.HangGuard }, never);
+        await using var client = await KvClient.ConnectAsync(nodes, new KvClientOptions { ConnectTimeout = Waiting.HangGuard });
         var strong = client.Strong(BucketName.Create(strongBucket));
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         using var again = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
-        for (var (step, left) = (0, Keys); left > 0 && await pace.WaitForNextTickAsync(never); step++)
+        for (var (step, left) = (0, Keys); await turns.NextAsync() || left-- > 0; step++)
         {
             var (key, round) = ($"{prefix}-{step % Keys}", step / Keys);
-            var read = await Repaired(() => client.GetAsync(key, cancellationToken: never), result => result.IsKnown);
+            var read = await Repaired(() => client.GetAsync(key), result => result.IsKnown);
             Assert.Equal(round, read.Siblings.Select(value => int.Parse(value.Span)).DefaultIfEmpty().Max());
-            await Repaired(
-                () => client.PutAsync(key, $"{round + 1}", read.Context, cancellationToken: never), result => result.IsDone);
+            await Repaired(() => client.PutAsync(key, $"{round + 1}", read.Context), result => result.IsDone);
 
-            var held = await Repaired(() => strong.GetAsync(key, never), result => result.IsDone);
+            var held = await Repaired(() => strong.GetAsync(key), result => result.IsDone);
             Assert.Equal(($"{round}", (ulong)round), (held.Text ?? "0", held.Version));
             // After an unknown outcome, the retry may report a mismatch with the client's own write.
-            await Repaired(() => strong.CompareAndSetAsync(key, held.Version, $"{round + 1}", never), result =>
+            await Repaired(() => strong.CompareAndSetAsync(key, held.Version, $"{round + 1}"), result =>
                 result.IsDone || result.Text == $"{round + 1}");
-            if (end.IsCancellationRequested) left--;
         }
 
         async Task<T> Repaired<T>(Func<Task<T>> request, Func<T, bool> isDone)
@@ -96,7 +85,7 @@ internal sealed class DotnetTraffic : IDisposable
                 count(isDone(result));
                 if (isDone(result)) return result;
                 Assert.True(waited.Elapsed < Waiting.HangGuard, $"a request of {prefix} keeps failing: {result}");
-                await again.WaitForNextTickAsync(never);
+                await again.WaitForNextTickAsync();
             }
         }
     }

@@ -45,20 +45,16 @@ internal sealed class EtcdCluster : IDisposable
     public void Fill(int keys)
     {
         _members[0].Until(() => Call(0, key: 0, isRead: false), "etcd serves").GetAwaiter().GetResult();
-        var next = -1;
-        Run(callers: 256, _ => Interlocked.Increment(ref next) is var key && key < keys ? (key, false) : null, _ => { });
+        Run(new LoadLoop(clients: 256), turns => turns.Operation < keys ? ((int)turns.Operation, false) : null, _ => { });
     }
 
     public LoadResult RunFor(Workload workload, int keys, int seconds, Action<long> onErrors)
     {
-        var clock = Stopwatch.StartNew();
-        var randoms = Enumerable.Range(1, workload.Connections).Select(i => new BenchRandom((ulong)(clock.ElapsedTicks + i)))
-            .ToArray();
+        var seed = Stopwatch.GetTimestamp();
+        var randoms = Enumerable.Range(1, workload.Connections).Select(i => new BenchRandom((ulong)(seed + i))).ToArray();
         return Run(
-            workload.Connections,
-            caller => clock.Elapsed.TotalSeconds < seconds
-                ? ((int)randoms[caller].Below(keys), randoms[caller].Below(100) < workload.ReadPercent)
-                : null,
+            new LoadLoop(workload.Connections) { Seconds = seconds },
+            turns => ((int)randoms[turns.Client].Below(keys), randoms[turns.Client].Below(100) < workload.ReadPercent),
             onErrors);
     }
 
@@ -78,20 +74,20 @@ internal sealed class EtcdCluster : IDisposable
         return message;
     }
 
-    private LoadResult Run(int callers, Func<int, (int Key, bool IsRead)?> next, Action<long> onErrors)
+    private LoadResult Run(LoadLoop load, Func<LoadTurns, (int Key, bool IsRead)?> next, Action<long> onErrors)
     {
-        var (latencies, clock, errors) = (new LatencyHistogram(), Stopwatch.StartNew(), 0L);
-        Task.WaitAll(Enumerable.Range(0, callers).Select(async caller =>
+        var (latencies, errors) = (new LatencyHistogram(), 0L);
+        load.Start(async turns =>
         {
-            while (next(caller) is var (key, isRead))
+            while (await turns.NextAsync() && next(turns) is var (key, isRead))
             {
-                var sent = Stopwatch.GetTimestamp();
-                if (!await Call(caller % Members, key, isRead)) Interlocked.Increment(ref errors);
-                else lock (latencies) latencies.Add((long)Stopwatch.GetElapsedTime(sent).TotalNanoseconds);
+                if (!await Call(turns.Client % Members, key, isRead)) Interlocked.Increment(ref errors);
+                else lock (latencies) latencies.Add(turns.LatencyNanoseconds);
             }
-        }));
+        });
+        load.Completion.GetAwaiter().GetResult();
         if (errors > 0) onErrors(errors);
-        return new LoadResult(latencies.Count, clock.Elapsed.TotalSeconds, latencies.Percentile(0.99) / 1e6);
+        return new LoadResult(latencies.Count, load.Clock.Elapsed.TotalSeconds, latencies.Percentile(0.99) / 1e6);
     }
 
     private async Task<bool> Call(int member, int key, bool isRead)
