@@ -10,6 +10,19 @@ internal static class Expect
         if (!Equals(expected, actual)) throw new InvalidOperationException($"Expected {expected}, got {actual}.");
     }
 
+    /// <summary>Accepts the error with which a request's own first attempt makes the SDK's retry fail.</summary>
+    public static async Task Done<TOfRetry>(Task request) where TOfRetry : Exception
+    {
+        try
+        {
+            await request;
+        }
+        catch (TOfRetry error)
+        {
+            Console.WriteLine($"already done: {error.Message}");
+        }
+    }
+
     public static async Task FailedCondition(Task write)
     {
         try

@@ -11,31 +11,43 @@ internal static class Program
     {
         using AmazonDynamoDBClient first = Connect(arguments[1]), second = Connect(arguments[2]);
         var name = $"dotnet-{arguments[0]}";
-        await first.CreateTableAsync(new CreateTableRequest
+        await Expect.Done<ResourceInUseException>(first.CreateTableAsync(new CreateTableRequest
         {
             TableName = name,
             BillingMode = BillingMode.PAY_PER_REQUEST,
             AttributeDefinitions = [new("Shelf", ScalarAttributeType.S), new("Number", ScalarAttributeType.N)],
             KeySchema = [new("Shelf", KeyType.HASH), new("Number", KeyType.RANGE)],
-        });
+        }));
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         while ((await second.DescribeTableAsync(name)).Table.TableStatus != TableStatus.ACTIVE) await pace.WaitForNextTickAsync();
 
+        // The SDK's retries would hide an unknown outcome, after which a condition can fail because of the first attempt.
+        using AmazonDynamoDBClient one = Connect(arguments[1], retries: 0), other = Connect(arguments[2], retries: 0);
         Func<string, Task> round = arguments[0] == "documents"
-            ? new DocumentModel(first, second, name).Round
-            : new ObjectModel(first, second).Round;
+            ? new DocumentModel(one, other, name).Round
+            : new ObjectModel(one, other).Round;
         var closed = Task.Run(Console.In.ReadToEnd);
-        for (var done = 1; !closed.IsCompleted; done++)
+        for (var number = 1; !closed.IsCompleted; number++)
         {
-            await round($"shelf-{done}");
-            Console.WriteLine($"round {done}");
+            try
+            {
+                await round($"shelf-{number}");
+                Console.WriteLine($"round {number}");
+            }
+            catch (AmazonServiceException error) when (error.ErrorCode is "ThrottlingException" or "InternalServerError")
+            {
+                Console.WriteLine($"abandoned a round: {error.Message}");
+            }
         }
-        await second.DeleteTableAsync(name);
+        await Expect.Done<ResourceNotFoundException>(second.DeleteTableAsync(name));
     }
 
-    private static AmazonDynamoDBClient Connect(string endpoint) => new(
+    private static AmazonDynamoDBClient Connect(string endpoint, int retries = 10) => new(
         new BasicAWSCredentials(Variable("AWS_ACCESS_KEY_ID"), Variable("AWS_SECRET_ACCESS_KEY")),
-        new AmazonDynamoDBConfig { ServiceURL = endpoint, AuthenticationRegion = Variable("AWS_REGION") });
+        new AmazonDynamoDBConfig
+        {
+            ServiceURL = endpoint, AuthenticationRegion = Variable("AWS_REGION"), MaxErrorRetry = retries,
+        });
 
     private static string Variable(string name) =>
         Environment.GetEnvironmentVariable(name) ?? throw new InvalidOperationException($"{name} is not set.");

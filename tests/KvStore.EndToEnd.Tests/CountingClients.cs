@@ -45,12 +45,13 @@ internal sealed class CountingClients
     public async Task<(int Steps, List<string> Errors)> StopAndCheck()
     {
         await _load.Stop();
-        await using var redis = await Connect(_port);
+        using var redis = await RespClient.Connect(_port);
+        await redis.Ask("KV.USE", _bucket);
         foreach (var (key, told, errors) in _counters)
         {
             Assert.Distinct(told);
-            var unknown = errors.Count(error => error.StartsWith("UNKNOWN", StringComparison.Ordinal));
-            Assert.InRange((long)await redis.GetDatabase().StringGetAsync(key), told.Max(), told.Count + unknown);
+            var total = long.Parse((await redis.ReadPatiently("GET", key)).Text!, provider: null);
+            Assert.InRange(total, told.Max(), told.Count + errors.Count(TransientErrors.IsUnknown));
         }
         return (_counters.Sum(counter => counter.Told.Count), Errors);
     }
@@ -66,7 +67,7 @@ internal sealed class CountingClients
                 {
                     counter.Told.Add(await redis.GetDatabase().StringIncrementAsync(counter.Key));
                 }
-                catch (RedisServerException e)
+                catch (RedisServerException e) when (TransientErrors.Includes(e.Message))
                 {
                     counter.Errors.Add(e.Message);
                 }

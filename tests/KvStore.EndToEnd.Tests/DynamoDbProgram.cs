@@ -56,6 +56,8 @@ internal sealed class DynamoDbProgram : IAsyncDisposable
         (environment["AWS_REGION"], environment["AWS_EC2_METADATA_DISABLED"]) = ("eu-west-1", "true");
         environment["AWS_CONFIG_FILE"] = environment["AWS_SHARED_CREDENTIALS_FILE"] = "/dev/null";
         environment["AWS_PAGER"] = "";
+        // A stalled node throttles requests for longer than the SDKs retry by default.
+        environment["AWS_MAX_ATTEMPTS"] = "30";
 
         static bool IsForSdks(string name) =>
             name.StartsWith("AWS_", StringComparison.Ordinal) || name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase);

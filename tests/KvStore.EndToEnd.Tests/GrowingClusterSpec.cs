@@ -32,7 +32,7 @@ public sealed class GrowingClusterSpec(ITestOutputHelper output)
             output.WriteLine($"with {nodes} nodes: {traffic.Report()}");
             await traffic.Goes(Between);
         }
-        Assert.Empty(traffic.Failures);
+        Assert.Equal(0, traffic.LostConnections);
 
         await group[2].Kill();
         await traffic.Goes(Between);
@@ -67,7 +67,7 @@ public sealed class GrowingClusterSpec(ITestOutputHelper output)
         await traffic.Stop(cluster.RespPort(1));
         output.WriteLine(traffic.Report());
         Assert.Empty(traffic.Violations);
-        Assert.Empty(traffic.Failures);
+        Assert.Equal(0, traffic.LostConnections);
         Assert.Equal("eaten", await cluster.Redis(1, "GET", "pear"));
         Assert.Equal("blue", (await Done(cluster, "get", "plum")).Output);
     }

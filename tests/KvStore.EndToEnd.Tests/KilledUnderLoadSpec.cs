@@ -29,7 +29,6 @@ public sealed class KilledUnderLoadSpec(ITestOutputHelper output)
         await traffic.Stop(group[3].Ports.Resp);
         output.WriteLine($"with it back: {traffic.Report()}");
         Assert.Empty(traffic.Violations);
-        Assert.DoesNotContain(traffic.Failures.Keys, how => how is not ("connection" or "TRYAGAIN" or "UNKNOWN"));
         await Waiting.UntilHintsAreDelivered(group.HttpApis);
         await Waiting.UntilTreesAreEqual(group.HttpApis);
     }

@@ -17,8 +17,8 @@ public sealed class MemoryBudgetSpec
         var read = await OnEachClient(cluster, key => ["GET", key]);
 
         // An overloaded machine may exceed a timeout, but it must not lose a write that it has acknowledged.
-        string[] allowed = ["+OK", "value", "$-1", "-TRYAGAIN", "-BUSY", "-UNKNOWN"];
-        Assert.All(written.Concat(read), reply => Assert.Contains(reply, allowed));
+        string[] allowed = ["+OK", "value", "$-1"];
+        Assert.All(written.Concat(read), reply => Assert.True(allowed.Contains(reply) || TransientErrors.Includes(reply), reply));
         Assert.DoesNotContain(("+OK", "$-1"), written.Zip(read));
         Assert.Contains(("+OK", "value"), written.Zip(read));
         for (var node = 1; node <= Nodes; node++)

@@ -49,7 +49,7 @@ public sealed class NetworkPartitionSpec
             var byFew = await few.Ask("KV.PUT", $"strict-{key}", "few", "STRICT");
             var byMany = await many.Ask("KV.PUT", $"strict-{key}", "many", "STRICT");
             Assert.True(byFew.Error is null ^ byMany.Error is null, $"strict-{key}: {byFew} and {byMany}");
-            Assert.Equal("TRYAGAIN", byFew.Error ?? byMany.Error);
+            Assert.True(TransientErrors.IsNotDone(byFew.Error ?? byMany.Error), $"{byFew} and {byMany}");
             var readByFew = await few.Ask("KV.GET", $"strict-{key}", "STRICT");
             var readByMany = await many.Ask("KV.GET", $"strict-{key}", "STRICT");
             Assert.Equal((byFew.Error, byMany.Error), (readByFew.Error, readByMany.Error));

@@ -118,10 +118,10 @@ internal sealed class RegisterClients : IDisposable
                     _mismatches.Enqueue((key, begun, ended, found));
                     await Read(connection, key, seen);
                     break;
-                case "TRYAGAIN" or "BUSY":
+                case var code when TransientErrors.IsNotDone(code):
                     break;
                 default:
-                    Assert.Equal("UNKNOWN", answer.Error);
+                    Assert.True(TransientErrors.IsUnknown(answer.Error), answer.Text);
                     _history.Enqueue((key, RegisterCall.Swap(begun, RegisterCall.Never, expected, value)));
                     break;
             }

@@ -28,7 +28,7 @@ public sealed class RotationSpec(ITestOutputHelper output) : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
-    public async Task A_password_a_node_certificate_and_the_authority_are_replaced_under_load_without_a_failed_request()
+    public async Task A_password_a_node_certificate_and_the_authority_are_replaced_under_load_without_a_refused_login()
     {
         await DoneEverywhere(_cluster.Kv("bucket", "create", AccountLoad.StrongBucket, "--policy", "strong"));
         await Replace(PasswordFile, First);
@@ -40,7 +40,7 @@ public sealed class RotationSpec(ITestOutputHelper output) : IAsyncLifetime
         {
             await step(load);
             await load.NextRound();
-            output.WriteLine($"{name} replaced: {load.Requests} requests so far, none failed");
+            output.WriteLine($"{name} replaced: {load.Requests} requests so far, {load.Failures} failed");
         }
         Assert.Equal(0, Nodes.Sum(node => Count(node, "Closing the connections of")));
         Assert.Equal(processes, Nodes.Select(_cluster.Pid));

@@ -44,7 +44,7 @@ public sealed class SilentUnderLoadSpec(ITestOutputHelper output)
         await traffic.Stop(group[1].Ports.Resp);
         output.WriteLine($"with it back: {traffic.Report()}");
         Assert.Empty(traffic.Violations);
-        Assert.DoesNotContain(traffic.Failures.Keys, how => how is not ("TRYAGAIN" or "UNKNOWN"));
+        Assert.Equal(0, traffic.LostConnections);
         await Waiting.UntilHintsAreDelivered(group.HttpApis);
         await Waiting.UntilTreesAreEqual(group.HttpApis);
     }

@@ -109,7 +109,7 @@ public sealed class StrongMigrationSpec(ITestOutputHelper output)
         Interlocked.Increment(ref _increments);
         var reply = await redis.Ask("INCR", "counter");
         if (reply.Error is null) _counted.Add(long.Parse(reply.Text!));
-        else if (reply.Error == "TRYAGAIN") Interlocked.Decrement(ref _increments);
+        else if (TransientErrors.IsNotDone(reply.Error)) Interlocked.Decrement(ref _increments);
         return reply.Error is null;
     }
 

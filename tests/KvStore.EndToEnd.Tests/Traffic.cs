@@ -8,8 +8,8 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Clients that read and write in equal shares at a fixed rate, and check every reply. Each key has one writer, whose values
 /// increase. A read must return at least the value acknowledged before it began, and at most the value attempted before it ended.
-/// A client whose node is down moves to the next node. Rejected and lost requests are counted and retried, as an application
-/// would.
+/// A client whose node is down moves to the next node. Lost requests and <see cref="TransientErrors"/> are counted and
+/// retried, as an application would. Any other error ends the traffic.
 /// </summary>
 internal sealed class Traffic : IDisposable
 {
@@ -38,8 +38,8 @@ internal sealed class Traffic : IDisposable
     /// <summary>The number of successful operations.</summary>
     public long Operations => Interlocked.Read(ref _operations);
 
-    /// <summary>The number of errors by their first word; <c>connection</c> counts lost connections.</summary>
-    public IReadOnlyDictionary<string, long> Failures => _failures;
+    /// <summary>The number of lost or refused connections.</summary>
+    public long LostConnections => _failures.GetValueOrDefault("connection");
 
     /// <summary>Descriptions of the replies that violated a guarantee.</summary>
     public IReadOnlyCollection<string> Violations => _violations;
@@ -73,7 +73,12 @@ internal sealed class Traffic : IDisposable
         using var connection = await RespClient.Connect(port);
         var answers = await connection.AskAll(
             [.. Enumerable.Range(0, _tried.Length).Select(key => (string[])["GET", KeyOf(key)])]);
-        for (var key = 0; key < answers.Count; key++) Check(key, answers[key], _acknowledged[key], _tried[key]);
+        for (var key = 0; key < answers.Count; key++)
+        {
+            var answer = answers[key];
+            if (TransientErrors.Includes(answer.Error)) answer = await connection.ReadPatiently("GET", KeyOf(key));
+            Check(key, answer, _acknowledged[key], _tried[key]);
+        }
     }
 
     /// <summary>Returns a summary of the traffic so far, and resets the maximum durations.</summary>
@@ -169,6 +174,7 @@ internal sealed class Traffic : IDisposable
                     _connection ??= await RespClient.Connect(traffic._ports[_next % traffic._ports.Count]);
                     var answer = await _connection.Ask(command);
                     if (answer.Error is null) return answer;
+                    Assert.True(TransientErrors.Includes(answer.Error), answer.Text);
                     Failed(answer.Error, answer.Text!);
                 }
                 catch (Exception lost) when (lost is IOException or SocketException)

@@ -104,11 +104,10 @@ public sealed class TypeProgramsSpec(ITestOutputHelper output)
                 waited.Restart();
                 if (after.IsCompleted) left--;
             }
-            catch (RedisServerException e)
-                when (e.Message.Split(' ')[0] is ("TRYAGAIN" or "UNKNOWN") and var code && waited.Elapsed.TotalMinutes < 2)
+            catch (RedisServerException e) when (TransientErrors.Includes(e.Message) && waited.Elapsed.TotalMinutes < 2)
             {
                 _errors.Add(e.Message);
-                if (code == "UNKNOWN" || one.WritesTwice) unknown++;
+                if (TransientErrors.IsUnknown(e.Message) || one.WritesTwice) unknown++;
             }
         }
     }

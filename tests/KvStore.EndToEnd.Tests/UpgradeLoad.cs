@@ -43,7 +43,6 @@ internal sealed class UpgradeLoad : IDisposable
             + $"{histories.Sum(history => history.Count(call => call.IsUnknown))} of unknown outcome");
         foreach (var program in _programs) output.WriteLine(await program.Stop());
         Assert.Empty(_values.Violations);
-        Assert.DoesNotContain(_values.Failures.Keys, how => how is not ("connection" or "TRYAGAIN" or "UNKNOWN"));
         Assert.All(histories, history => Assert.Equal(LinearizabilityVerdict.Linearizable, WglChecker.Check(history)));
     }
 

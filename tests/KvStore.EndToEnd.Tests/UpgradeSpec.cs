@@ -31,7 +31,7 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         var nodes = Enumerable.Range(1, stored.Nodes).ToList();
         Assert.InRange(await _cluster.Api(1).Number("status", "level"), ClusterVersion.Lowest, ClusterVersion.Highest);
         await Waiting.Until(
-            async () => !(await Ask(1, "DBSIZE")).Contains("TRYAGAIN", StringComparison.Ordinal),
+            async () => !(await Ask(1, "DBSIZE")).Split(' ').Any(TransientErrors.IsNotDone),
             "the nodes have found each other");
         await RepliesAre(stored.Answers, through: 1);
 

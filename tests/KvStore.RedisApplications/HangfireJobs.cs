@@ -65,7 +65,7 @@ public static class HangfireJobs
             await Polling.Until(
                 () => (state = connection.GetStateData(job.Id))?.Name == SucceededState.StateName, $"job {job.N} succeeds");
             var result = state!.Data["Result"];
-            Console.WriteLine(result == $"{job.N * job.N}" ? $"finished {job.N}" : $"error job {job.N} returned {result}");
+            Console.WriteLine(result == $"{job.N * job.N}" ? $"finished {job.N}" : $"wrong job {job.N} returned {result}");
         }
         catch (Exception error) when (error is RedisException or TimeoutException)
         {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { waitUntilTableExists } from '@aws-sdk/client-dynamodb';
 import { createServer } from 'dynamodb-admin';
-import { connect, endpoints, eventually, rounds, waiter } from './dynamodb-common.mjs';
+import { attempt, connect, endpoints, eventually, rounds, waiter } from './dynamodb-common.mjs';
 
 const TableName = 'admin-notes', table = `/tables/${TableName}`, dynamoDbClient = connect(endpoints[0]);
 const server = createServer({ dynamoDbClient }).listen(0, '127.0.0.1');
@@ -20,10 +20,10 @@ async function send(method, path, body) {
 
 const ids = async () => JSON.parse(await send('GET', `${table}/items`)).Items.map(item => item.id);
 
-await send('POST', '/create-table', {
+await attempt(() => send('POST', '/create-table', {
   TableDefinition: { TableName, HashAttributeName: 'id', HashAttributeType: 'S', ReadCapacityUnits: 3, WriteCapacityUnits: 3 },
   SecondaryIndexes: [],
-});
+}));
 await waitUntilTableExists(waiter(dynamoDbClient), { TableName });
 
 await rounds(async round => {
@@ -39,6 +39,6 @@ await rounds(async round => {
 
 // The home page describes every table, and so fails if another program deletes one meanwhile.
 await eventually(() => send('GET', '/').catch(error => error.message), page => assert.match(page, /href=.*admin-notes/));
-await send('DELETE', table);
+await attempt(() => send('DELETE', table));
 server.close();
 server.closeAllConnections();

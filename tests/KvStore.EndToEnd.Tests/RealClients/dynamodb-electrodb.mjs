@@ -1,7 +1,7 @@
 // ElectroDB: two entities in one table, with a collection on a global index, and transactions.
 import assert from 'node:assert/strict';
 import { Entity, Service } from 'electrodb';
-import { connect, createTable, endpoints, eventually, keySchema, rounds, strings } from './dynamodb-common.mjs';
+import { attempt, connect, createTable, endpoints, eventually, keySchema, rounds, strings } from './dynamodb-common.mjs';
 
 const table = 'electro', clients = endpoints.map(connect);
 
@@ -28,7 +28,7 @@ await createTable(clients[0], {
   GlobalSecondaryIndexes: [{ IndexName: 'gsi1', KeySchema: keySchema('gsi1pk', 'gsi1sk'), Projection: { ProjectionType: 'ALL' } }],
 });
 
-await rounds(async round => {
+await rounds(round => attempt(async () => {
   const team = `team${round}`, [ann, bob] = [`ann${round}`, `bob${round}`], params = { ConsistentRead: true };
   const first = { team, id: 't0', owner: ann, points: 1, labels: ['new'], notes: [] };
   await one.entities.task.create(first).go();
@@ -72,4 +72,4 @@ await rounds(async round => {
     task.get({ team, id: 't3' }).commit(), task.get({ team, id: 't1' }).commit(), review.get({ team: `other-${team}`, id: 'r1' }).commit(),
   ]).go();
   assert.deepEqual([both.data[0].item.points, both.data[1].item, both.data[2].item.id], [13, null, 'r1']);
-});
+}));

@@ -1,17 +1,17 @@
 // Eight contenders for a lock, with the requests of Terraform's S3 backend. Each increments a counter while it holds the lock.
 import assert from 'node:assert/strict';
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
-import { connect, connectWithRetries, createTable, endpoints, keySchema, rounds, strings } from './dynamodb-common.mjs';
+import { connect, connectWithoutRetries, createTable, endpoints, keySchema, rounds, strings } from './dynamodb-common.mjs';
 
-const TableName = 'terraform-locks', Locks = 12, TerraformRetries = 5;
+const TableName = 'terraform-locks', Locks = 12;
 const increments = Array(Locks).fill(0);
 let holder = null, refusals = 0;
 
 // The lock is written without the SDK's retries, which would hide an unknown outcome: a retried put is refused by its own first
 // attempt, and a retried delete removes the next holder's lock.
 const contenders = [...Array(8).keys()].map(i => endpoints[i % endpoints.length]).map(endpoint => ({
-  db: DynamoDBDocument.from(connectWithRetries(endpoint, TerraformRetries)),
-  once: DynamoDBDocument.from(connectWithRetries(endpoint, 0)),
+  db: DynamoDBDocument.from(connect(endpoint)),
+  once: DynamoDBDocument.from(connectWithoutRetries(endpoint)),
 }));
 
 async function outcomeOf(write) {

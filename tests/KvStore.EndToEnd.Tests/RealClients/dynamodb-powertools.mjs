@@ -4,7 +4,7 @@ import {
   IdempotencyAlreadyInProgressError, IdempotencyConfig, IdempotencyValidationError, makeIdempotent,
 } from '@aws-lambda-powertools/idempotency';
 import { DynamoDBPersistenceLayer } from '@aws-lambda-powertools/idempotency/dynamodb';
-import { connect, createTable, endpoints, keySchema, rounds, strings } from './dynamodb-common.mjs';
+import { attempt, connect, createTable, endpoints, keySchema, rounds, strings } from './dynamodb-common.mjs';
 
 const tableName = 'idempotency', clients = endpoints.map(connect);
 await createTable(clients[0], { TableName: tableName, AttributeDefinitions: strings('id'), KeySchema: keySchema('id') });
@@ -19,12 +19,12 @@ const [one, other] = clients.map(awsSdkV3Client => {
   }, { config, keyPrefix: 'payments', persistenceStore: new DynamoDBPersistenceLayer({ tableName, awsSdkV3Client }) });
 });
 
-await rounds(async round => {
-  const payment = { order: `order${round}`, amount: 5 }, expected = { charge: round + 1, amount: 5 };
+await rounds(round => attempt(async () => {
+  const payment = { order: `order${round}`, amount: 5 }, expected = { charge: charges + 1, amount: 5 };
   during = () => Promise.reject(new Error('declined'));
   await assert.rejects(one(payment), /declined/);
   during = () => assert.rejects(other(payment), IdempotencyAlreadyInProgressError);
   assert.deepEqual(await one(payment), expected);
   assert.deepEqual(await other(payment), expected);
   await assert.rejects(other({ ...payment, amount: 6 }), IdempotencyValidationError);
-});
+}));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { DeleteTableCommand, waitUntilTableNotExists } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocument, NumberValue, paginateQuery, paginateScan } from '@aws-sdk/lib-dynamodb';
-import { connect, createTable, endpoints, eventually, keySchema, rounds, strings, waiter } from './dynamodb-common.mjs';
+import { attempt, connect, createTable, endpoints, eventually, keySchema, rounds, strings, waiter } from './dynamodb-common.mjs';
 
 const TableName = 'js-orders', Lines = 20;
 const clients = endpoints.map(connect), [writer, reader] = clients.map(client => DynamoDBDocument.from(client));
@@ -20,6 +20,7 @@ await createTable(clients[0], {
   GlobalSecondaryIndexes: [{ IndexName: 'by-state', KeySchema: keySchema('state'), Projection: { ProjectionType: 'KEYS_ONLY' } }],
 });
 
+let orders = 0;
 const done = await rounds(async round => {
   const order = `order-${round}`, Key = { order, line: 0 }, lines = [...Array(Lines).keys()].map(i => i + 1);
   const Item = {
@@ -27,7 +28,7 @@ const done = await rounds(async round => {
     nested: { list: [1.5, 'two', { three: 3 }] }, wide: 10n ** 37n + 1n,
   };
   const put = { TableName, Item: { ...Item, wide: NumberValue.from(`${Item.wide}`) }, ConditionExpression: 'attribute_not_exists(wide)' };
-  await writer.put(put);
+  await attempt(() => writer.put(put));
   await assert.rejects(
     reader.put({ ...put, ReturnValuesOnConditionCheckFailure: 'ALL_OLD' }),
     error => error.name === 'ConditionalCheckFailedException' && error.Item.text.S === Item.text);
@@ -51,12 +52,14 @@ const done = await rounds(async round => {
     TableName, Key: { order: 'total', line: 0 }, UpdateExpression: 'ADD orders :one', ExpressionAttributeValues: { ':one': 1 },
     ReturnValues: 'UPDATED_NEW',
   });
-  assert.deepEqual(counted.Attributes, { orders: round + 1 });
-  assert.equal((await writer.delete({ TableName, Key, ReturnValues: 'ALL_OLD' })).Attributes.text, Item.text);
+  const added = counted.Attributes.orders - orders;
+  assert.ok(added >= 1 && added <= counted.$metadata.attempts, `${counted.$metadata.attempts} attempts have added ${added}`);
+  orders += added;
+  await attempt(async () => assert.equal((await writer.delete({ TableName, Key, ReturnValues: 'ALL_OLD' })).Attributes.text, Item.text));
 });
 
 const segments = [0, 1, 2].map(Segment =>
   all(paginateScan({ client: reader, pageSize: 500 }, { TableName, Segment, TotalSegments: 3, ConsistentRead: true })));
 assert.equal((await Promise.all(segments)).flat().length, done * Lines + 1);
-await clients[1].send(new DeleteTableCommand({ TableName }));
+await attempt(() => clients[1].send(new DeleteTableCommand({ TableName })));
 await waitUntilTableNotExists(waiter(clients[0]), { TableName });

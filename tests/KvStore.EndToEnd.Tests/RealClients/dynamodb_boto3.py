@@ -32,6 +32,15 @@ def until(what, holds):
         time.sleep(0.2)
 
 
+def once(write, **request):
+    """Accepts that the SDK's retry is refused because of the first attempt. Later reads check the effect."""
+    try:
+        write(**request)
+    except client.exceptions.ClientError as error:
+        if error.response["ResponseMetadata"]["RetryAttempts"] == 0:
+            raise
+
+
 def one_round(sensor):
     with writer.batch_writer() as batch:
         for at in range(30):
@@ -49,7 +58,7 @@ def one_round(sensor):
         "Key": key, "UpdateExpression": "SET notes = list_append(if_not_exists(notes, :none), :note)",
         "ConditionExpression": Attr("notes").not_exists(), "ExpressionAttributeValues": {":none": [], ":note": [b"\x00\xff"]},
     }
-    writer.update_item(**change)
+    once(writer.update_item, **change)
     try:
         writer.update_item(**change)
         raise AssertionError("the condition was ignored")
@@ -68,15 +77,17 @@ def count(operation, **request):
     return sum(page["Count"] for page in client.get_paginator(operation).paginate(TableName=NAME, Select="COUNT", **request))
 
 
-writer, reader = first.create_table(
+once(
+    first.create_table,
     TableName=NAME, KeySchema=schema("sensor", "at"), AttributeDefinitions=attributes(sensor="S", at="N", level="N"),
     LocalSecondaryIndexes=[{"IndexName": "by-level", "KeySchema": schema("sensor", "level"), "Projection": {"ProjectionType": "ALL"}}],
-    BillingMode="PAY_PER_REQUEST"), second.Table(NAME)
+    BillingMode="PAY_PER_REQUEST")
+writer, reader = first.Table(NAME), second.Table(NAME)
 writer.wait_until_exists(WaiterConfig=WAIT)
 # An item can take a minute to expire, which passes during the rounds.
 expired = {"sensor": "expired", "at": 0}
 writer.put_item(Item={**expired, "expires": int(time.time()) - 1})
-client.update_time_to_live(TableName=NAME, TimeToLiveSpecification={"Enabled": True, "AttributeName": "expires"})
+once(client.update_time_to_live, TableName=NAME, TimeToLiveSpecification={"Enabled": True, "AttributeName": "expires"})
 
 done = 0
 while not select.select([sys.stdin], [], [], 0)[0]:
@@ -86,12 +97,12 @@ while not select.select([sys.stdin], [], [], 0)[0]:
 
 until("the expiry", lambda: "Item" not in reader.get_item(Key=expired, ConsistentRead=True))
 assert count("scan", ConsistentRead=True) == 30 * done
-client.update_table(
-    TableName=NAME, AttributeDefinitions=attributes(site="S"),
+once(
+    client.update_table, TableName=NAME, AttributeDefinitions=attributes(site="S"),
     GlobalSecondaryIndexUpdates=[
         {"Create": {"IndexName": "by-site", "KeySchema": schema("site"), "Projection": {"ProjectionType": "KEYS_ONLY"}}}])
 until("the backfill", lambda: second.Table(NAME).global_secondary_indexes[0]["IndexStatus"] == "ACTIVE")
 assert count("query", IndexName="by-site", KeyConditionExpression=Key("site").eq("north")) == 30 * done
 
-writer.delete()
+once(writer.delete)
 reader.wait_until_not_exists(WaiterConfig=WAIT)

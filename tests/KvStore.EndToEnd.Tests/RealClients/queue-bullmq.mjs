@@ -18,8 +18,8 @@ if (role === 'worker') {
 
   const pending = [];
   async function finish(job) {
-    assert.equal(await job.waitUntilFinished(events, PATIENCE_MS), job.data.n * job.data.n);
-    console.log(`finished ${job.data.n}`);
+    const [{ n }, value] = [job.data, await job.waitUntilFinished(events, PATIENCE_MS)];
+    console.log(value === n * n ? `finished ${n}` : `wrong job ${n} returned ${value}`);
   }
   for (let n = 0; !isStopped; n++) {
     await queue.add('square', { n }).then(job => { pending.push(job); console.log(`added ${n}`); }, report);

@@ -10,6 +10,8 @@ unless defined?(Square)
   Redis.silence_deprecations = true # Debian's redis gem is newer than its Sidekiq, and warns at every command
   role, port, name = ARGV
   ENV["REDIS_URL"] = "redis://127.0.0.1:#{port}"
+  # After the default timeout of five seconds, a stall would lose the job in a reply.
+  CONNECTION = { network_timeout: PATIENCE }
 
   # Sidekiq keeps no results, so the job stores its own.
   class Square
@@ -24,7 +26,7 @@ unless defined?(Square)
   def finish(n)
     deadline = Time.now + PATIENCE
     sleep 0.02 until (value = Sidekiq.redis { |redis| redis.get("square:#{n}") }) || Time.now > deadline
-    puts value == (n * n).to_s ? "finished #{n}" : "error job #{n} stored #{value.inspect}"
+    puts value == (n * n).to_s ? "finished #{n}" : "#{value ? "wrong" : "error"} job #{n} stored #{value.inspect}"
   rescue Redis::BaseError => error
     puts "error #{error.inspect}"
   end
@@ -51,8 +53,10 @@ unless defined?(Square)
     require "sidekiq/cli"
     Sidekiq.logger.level = Logger::WARN
     Sidekiq::CLI.instance.parse(["--require", File.expand_path(__FILE__), "--queue", name, "--environment", "production"])
+    Sidekiq.redis = CONNECTION
     Sidekiq::CLI.instance.run
   else
+    Sidekiq.redis = CONNECTION
     produce(name)
   end
 end

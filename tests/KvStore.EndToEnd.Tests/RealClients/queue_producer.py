@@ -20,7 +20,7 @@ def produce(add, result):
         n, job = pending.popleft()
         try:
             value = result(job)
-            say(f"finished {n}" if value == n * n else f"error job {n} returned {value!r}")
+            say(f"finished {n}" if value == n * n else f"wrong job {n} returned {value!r}")
         except Exception as error:
             say(f"error {error!r}")
 
