@@ -143,6 +143,7 @@ internal static class WireCodec
     {
         var writer = Rent();
         writer.Accounts(accounts);
+        if (accounts.Limits != AnonymousLimits.None) writer.Limits(accounts.Limits);
         return Return(writer).ToArray();
     }
 
@@ -151,6 +152,7 @@ internal static class WireCodec
     {
         var reader = new WireReader(bytes);
         var accounts = reader.Accounts();
+        if (reader.HasMore) accounts = accounts.With(reader.Limits());
         reader.PassOverLaterFields();
         return accounts;
     }

@@ -49,6 +49,7 @@ internal static class AccountCommands
             {
                 var account = answer.GetProperty("account");
                 var table = TableOf(account, ["name", "enabled", .. RightsFields]);
+                if (account.Is("anonymous")) table.Add("anonymous", account.Text("anonymous"));
                 foreach (var password in account.Items("passwords")) table.Add("password", Credential(password));
                 foreach (var certificate in account.Items("certificate_names")) table.Add("certificate", certificate.ToString());
                 foreach (var key in account.Items("access_keys")) table.Add("access key", Credential(key));
@@ -89,14 +90,19 @@ internal static class AccountCommands
     private static Command Alter()
     {
         var (name, rights) = (NameArgument(), new RightsOptions(isNew: false));
+        var anonymous = new Option<bool?>("--anonymous")
+        {
+            Description = "whether default admits all clients without a login: true, which removes its passwords, or false",
+        };
         return HttpVerb.Create("alter", "Change an account's role or patterns.", context =>
         {
             var (account, fields) = (context.Parsed.GetValue(name)!, rights.FieldsOf(context.Parsed));
+            if (context.Parsed.GetValue(anonymous) is { } isOpen) fields["anonymous"] = isOpen;
             return fields.Count == 0
                 ? throw new CliException(ExitCode.Usage, "give --role, --bucket, --key or --channel; nothing was changed.")
                 : Change(
                     context, HttpMethod.Patch, PathOf(account), fields, said => $"altered: account {account}{RightsIn(said)}");
-        }, [name, .. rights.Symbols]);
+        }, [name, .. rights.Symbols, anonymous]);
     }
 
     private static Command Switch(string verb, string description, bool isEnabled)

@@ -79,7 +79,7 @@ internal static class AccountsRestore
                from key in account.Items("unusable_access_keys")
                select CredentialCommands.Unusable(account.Text("name"), key.ToString()),
         ];
-        if (!saved.Default.IsUsableAdmin)
+        if (!saved.IsUsableAdmin(saved.Default))
             warnings.Add(
                 "the account default is restricted or disabled in the backup. Afterwards, log in with one of its admins.");
         foreach (var warning in warnings) HttpVerb.Remark($"warning: {warning}");

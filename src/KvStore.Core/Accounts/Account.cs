@@ -33,10 +33,6 @@ internal sealed record Account(string Name, Rights Rights)
 
     public bool IsDefault => Name == DefaultName;
 
-    /// <summary>Whether someone can log in as this account and manage accounts.</summary>
-    public bool IsUsableAdmin =>
-        IsEnabled && Rights.Role == Role.Admin && (IsDefault || !Passwords.IsEmpty || !CertificateNames.IsEmpty);
-
     public static bool IsName(string name) =>
         name.Length is > 0 and <= MaxNameLength && char.IsAsciiLetterOrDigit(name[0])
         && !name.AsSpan().ContainsAnyExcept(NameCharacters);

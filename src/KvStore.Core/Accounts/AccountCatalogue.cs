@@ -6,7 +6,7 @@ namespace KvStore.Core.Accounts;
 /// <summary>
 /// The cluster's accounts and revoked certificates. It is part of the ring, so the ring log decides each change. Immutable.
 /// <para>Invariants, which <see cref="Apply"/> keeps: (1) accounts are sorted by name; (2) a certificate name or an access key
-/// belongs to one account; (3) at least one admin can log in.</para>
+/// belongs to one account; (3) at least one admin can log in; (4) no removal gives any client more rights.</para>
 /// </summary>
 internal sealed class AccountCatalogue
 {
@@ -41,15 +41,27 @@ internal sealed class AccountCatalogue
 
     public ImmutableArray<RevokedCertificate> Revoked { get; }
 
+    public AnonymousLimits Limits { get; private init; } = AnonymousLimits.None;
+
     /// <summary>All accounts, including <c>default</c>, by name.</summary>
     public IEnumerable<Account> All =>
         Accounts.Append(Default).DistinctBy(account => account.Name).OrderBy(account => account.Name, StringComparer.Ordinal);
 
     public Account Default => _byName.GetValueOrDefault(Account.DefaultName, Account.Default);
 
-    public bool IsEmpty => Accounts.IsEmpty && Revoked.IsEmpty;
+    public bool IsEmpty => Accounts.IsEmpty && Revoked.IsEmpty && Limits == AnonymousLimits.None;
 
     public bool HasAccessKeys => _byAccessKey.Count > 0;
+
+    public bool DefaultNeedsLogin => !Default.Passwords.IsEmpty || Limits.NeedsLogin;
+
+    /// <summary>Whether the DynamoDB port refuses anonymous clients.</summary>
+    public bool NeedsAccessKey => HasAccessKeys || Limits.NeedsAccessKey;
+
+    /// <summary>Whether an open HTTP port checks the credentials of a request that has some.</summary>
+    public bool ChecksCredentials => !Accounts.IsEmpty || Limits.ChecksCredentials;
+
+    public AccountCatalogue With(AnonymousLimits limits) => limits == Limits ? this : new(Accounts, Revoked) { Limits = limits };
 
     public Account? Find(string name) => name == Account.DefaultName ? Default : _byName.GetValueOrDefault(name);
 
@@ -59,8 +71,14 @@ internal sealed class AccountCatalogue
 
     public bool IsRevoked(CertificateId certificate) => _revoked.Contains(certificate);
 
+    /// <summary>Whether someone can log in as this account and manage accounts.</summary>
+    public bool IsUsableAdmin(Account account) =>
+        account is { IsEnabled: true, Rights.Role: Role.Admin }
+        && ((account.IsDefault && !Limits.NeedsLogin) || !account.Passwords.IsEmpty || !account.CertificateNames.IsEmpty);
+
     public bool IsSameAs(AccountCatalogue other) =>
-        ReferenceEquals(this, other) || (Accounts.SequenceEqual(other.Accounts) && Revoked.SequenceEqual(other.Revoked));
+        ReferenceEquals(this, other)
+        || (Accounts.SequenceEqual(other.Accounts) && Revoked.SequenceEqual(other.Revoked) && Limits == other.Limits);
 
     /// <summary>Applies a change. Returns null on success, or the reason for a refusal.</summary>
     public AccountRefusal? Apply(AccountChange change, out AccountCatalogue next)
@@ -77,12 +95,8 @@ internal sealed class AccountCatalogue
             AccountChange.Restore restore => With(restore.Backup.Accounts, restore.Backup.Revoked),
             _ => throw new ArgumentOutOfRangeException(nameof(change)),
         };
+        changed = changed.With(AnonymousLimits.After(change, this, changed));
         if (changed.Problem() is { } problem) return problem;
-        if (change is AccountChange.Alter { AllowsAnonymous: false } && !Default.Passwords.IsEmpty
-            && changed.Default is { IsEnabled: true, Passwords.IsEmpty: true })
-            return Conflict(
-                "Without a password, account 'default' would admit clients that do not log in. To lock it, disable it "
-                + "(ACL SETUSER default off). To open it, use ACL SETUSER default nopass.");
         next = changed;
         return null;
     }
@@ -134,13 +148,18 @@ internal sealed class AccountCatalogue
         if (Accounts.Length > MaxAccounts) return Conflict($"A cluster has at most {MaxAccounts} accounts. Drop one first.");
         if (Revoked.Length > MaxRevoked)
             return Conflict($"At most {MaxRevoked} certificates can be revoked. Remove the expired ones from the list first.");
-        if (Accounts.SelectMany(TextsOf).Concat(Revoked.SelectMany(TextsOf)).Sum(Encoding.UTF8.GetByteCount) > MaxTextBytes)
+        if (Limits.CertificateNames.Length > AnonymousLimits.MaxCertificateNames)
+            return Conflict(
+                $"At most {AnonymousLimits.MaxCertificateNames} removed certificate names can be kept from becoming 'default'. "
+                + "First give that account a password.");
+        var texts = Accounts.SelectMany(TextsOf).Concat(Revoked.SelectMany(TextsOf)).Concat(Limits.CertificateNames);
+        if (texts.Sum(Encoding.UTF8.GetByteCount) > MaxTextBytes)
             return Conflict($"All names and patterns together have at most {MaxTextBytes >> 10} KiB. Use fewer patterns.");
         if (FirstRepeated(Accounts.SelectMany(account => account.CertificateNames)) is { } name)
             return Conflict($"The certificate name '{name}' belongs to an account already. Remove it there first.");
         if (FirstRepeated(Accounts.SelectMany(account => account.AccessKeys).Select(key => key.Id)) is { } id)
             return Conflict($"The access key {id} belongs to an account already. Remove it there first.");
-        return All.Any(account => account.IsUsableAdmin)
+        return All.Any(IsUsableAdmin)
             ? null
             : Conflict("No admin could log in after this change. First create another admin with a password or a certificate.");
     }

@@ -17,8 +17,8 @@ internal abstract record AccountChange
         /// <summary>Returns a sentence that says why the account cannot be edited, or null if it can.</summary>
         public Func<Account, string?>? Precondition { get; init; }
 
-        /// <summary>Whether the admin has explicitly asked that <c>default</c> needs no password.</summary>
-        public bool AllowsAnonymous { get; init; }
+        /// <summary>For <c>default</c>: true lifts the <see cref="AnonymousLimits"/>, and false requires a login.</summary>
+        public bool? AllowsAnonymous { get; init; }
     }
 
     /// <summary>Drops all of the accounts or none.</summary>

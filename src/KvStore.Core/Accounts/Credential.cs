@@ -5,7 +5,10 @@ internal abstract record Credential(string AccountName)
 {
     /// <summary>Returns the rights that this credential has now, or null if it has lost them.</summary>
     public Rights? RightsIn(AccountCatalogue catalogue, DefaultAccountMode mode) =>
-        Find(catalogue, AccountName, mode) is { IsEnabled: true } account && IsAcceptedBy(account) ? account.Rights : null;
+        Find(catalogue, AccountName, mode) is { IsEnabled: true } account && IsAcceptedBy(account)
+        && !(this is Anonymous && mode == DefaultAccountMode.Auto && catalogue.Limits.NeedsLogin)
+            ? account.Rights
+            : null;
 
     /// <summary>Returns an account as this node sees it, or null.</summary>
     public static Account? Find(AccountCatalogue catalogue, string name, DefaultAccountMode mode) =>

@@ -99,6 +99,16 @@ internal static class RingSteps
             return new AccountRefusal(
                 AccountProblem.Conflict, "Accounts need cluster version 4. Upgrade all nodes first; see kv status.");
         if (ring.Accounts.Apply(change, out var accounts) is { } refusal) return refusal;
+        if (ring.Level < ClusterVersion.V5 && accounts.Limits != AnonymousLimits.None)
+        {
+            // This version cannot store the limits. A disabled default needs none, unless enabling it must not open it.
+            if (accounts.Default.IsEnabled || accounts.Limits.NeedsLogin)
+                return new AccountRefusal(
+                    AccountProblem.Conflict,
+                    "Below cluster version 5, this change could admit clients as 'default' without a login. "
+                    + "Disable the account instead, keep a password on 'default', or upgrade all nodes first.");
+            accounts = accounts.With(AnonymousLimits.None);
+        }
         next = ring.Next(accounts: accounts);
         return null;
     }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using KvStore.Core.Accounts;
 
 namespace KvStore.Data.Backups;
@@ -8,14 +9,31 @@ namespace KvStore.Data.Backups;
 /// </summary>
 internal sealed record AccountsDocument(AccountsDocument.Entry[] Accounts, AccountsDocument.Certificate[] RevokedCertificates)
 {
+    /// <summary>Omitted if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Limits? Anonymous { get; init; }
+
     public static AccountsDocument Of(AccountCatalogue catalogue) => new(
         [.. catalogue.Accounts.Select(Entry.From)],
-        [.. catalogue.Revoked.Select(one => new Certificate(one.Id.Issuer, one.Id.Serial, one.Subject, one.RevokedAt))]);
+        [.. catalogue.Revoked.Select(one => new Certificate(one.Id.Issuer, one.Id.Serial, one.Subject, one.RevokedAt))])
+    {
+        Anonymous = catalogue.Limits == AnonymousLimits.None ? null : Limits.From(catalogue.Limits),
+    };
 
-    public AccountCatalogue ToCatalogue() => new(
+    public AccountCatalogue ToCatalogue() => new AccountCatalogue(
         Accounts.OfType<Entry>().Select(entry => entry.ToAccount()),
         RevokedCertificates.OfType<Certificate>()
-            .Select(one => new RevokedCertificate(new CertificateId(one.Issuer, one.Serial), one.Subject, one.RevokedAt)));
+            .Select(one => new RevokedCertificate(new CertificateId(one.Issuer, one.Serial), one.Subject, one.RevokedAt)))
+        .With(Anonymous?.ToLimits() ?? AnonymousLimits.None);
+
+    internal sealed record Limits(bool NeedsLogin, bool NeedsAccessKey, bool ChecksCredentials, string[] CertificateNames)
+    {
+        public static Limits From(AnonymousLimits limits) =>
+            new(limits.NeedsLogin, limits.NeedsAccessKey, limits.ChecksCredentials, [.. limits.CertificateNames]);
+
+        public AnonymousLimits ToLimits() =>
+            new(NeedsLogin, NeedsAccessKey, ChecksCredentials, [.. CertificateNames.OfType<string>()]);
+    }
 
     internal sealed record Certificate(string Issuer, string Serial, string Subject, long RevokedAt);
 

@@ -9,7 +9,7 @@ namespace KvStore.DynamoDb.Logins;
 /// Logs in each request with the access key that has signed it. An SDK always signs, so a request whose key id cannot be one of
 /// the cluster's counts as one without credentials. Thread-safe.
 /// <para>Invariants: (1) a request that names an existing or a removed access key never becomes <c>default</c>; (2) neither does
-/// any other, once an account has an access key.</para>
+/// any other, once an account has had an access key.</para>
 /// </summary>
 internal sealed class RequestLogins(Authenticator accounts, TimeProvider time)
 {
@@ -22,7 +22,7 @@ internal sealed class RequestLogins(Authenticator accounts, TimeProvider time)
         if (!id.StartsWith(AccessKey.IdPrefix, StringComparison.Ordinal) && accounts.Catalogue.FindByAccessKey(id) is null)
         {
             var result = await accounts.LogIn(caller);
-            if (result.Login is { } login && (!accounts.Catalogue.HasAccessKeys || NamesAccount(caller))) return login;
+            if (result.Login is { } login && (!accounts.Catalogue.NeedsAccessKey || NamesAccount(caller))) return login;
             if (result.Failure is not (LoginFailure.None or LoginFailure.Required)) throw Refusal(result);
         }
         if (accounts.IsConfirmed && accounts.Catalogue.FindByAccessKey(id) is null)

@@ -28,8 +28,8 @@ internal sealed class HttpLogins(Authenticator accounts, string portPassword)
         if (connection?.TryGetValue(this, out var item) == true && item is Remembered last && last.IsFor(header, catalogue))
             return new LoginResult(last.Login);
 
-        // An open port without accounts ignores credentials, because an authenticating proxy may forward its own.
-        var given = _port.AdmitsAnonymous && catalogue.Accounts.IsEmpty ? null : BasicCredentials.Parse(header);
+        // An open port ignores credentials until there has been an account, because a proxy may forward its own.
+        var given = _port.AdmitsAnonymous && !catalogue.ChecksCredentials ? null : BasicCredentials.Parse(header);
         var result = given is null
             ? await accounts.LogIn(CallerOf(context))
             : await accounts.LogIn(CallerOf(context), given.User, given.Password);

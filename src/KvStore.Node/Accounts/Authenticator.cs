@@ -44,6 +44,9 @@ internal sealed class Authenticator(DefaultAccountMode mode, string clusterSecre
 
     public bool IsConfirmed => _confirmed.Task.IsCompleted;
 
+    /// <summary>Whether <c>default</c> needs no login at a port without a password.</summary>
+    public bool AdmitsAnonymous => Anonymous.RightsIn(Catalogue, mode) is not null;
+
     public bool IsRevoked(X509Certificate2 certificate) =>
         Catalogue is { Revoked.IsEmpty: false } catalogue && catalogue.IsRevoked(CertificateId.Of(certificate));
 
@@ -81,7 +84,7 @@ internal sealed class Authenticator(DefaultAccountMode mode, string clusterSecre
             return LoginOf(new Credential.Certificate(account.Name, name)) is { } login
                 ? new LoginResult(login)
                 : Fail(caller, account.Name, LoginFailure.Wrong, "the account is disabled");
-        return caller.Port.AdmitsAnonymous && LoginOf(Anonymous) is { } anonymous
+        return MayBeAnonymous(caller) && LoginOf(Anonymous) is { } anonymous
             ? new LoginResult(anonymous)
             : LoginResult.Failed(LoginFailure.Required);
     }
@@ -102,7 +105,7 @@ internal sealed class Authenticator(DefaultAccountMode mode, string clusterSecre
 
         var began = time.MonotonicClock;
         var account = Credential.Find(Catalogue, user, mode);
-        var credential = account is { IsDefault: true } ? DefaultCredential(caller.Port, account, password.Span) : null;
+        var credential = account is { IsDefault: true } ? DefaultCredential(caller, password.Span) : null;
         if (credential is null && account is { IsEnabled: true } && password.Length <= PasswordHash.MaxPasswordBytes)
         {
             if (!_passwords.TryMatch(account, password.Span, out var hash))
@@ -148,8 +151,17 @@ internal sealed class Authenticator(DefaultAccountMode mode, string clusterSecre
         return failed;
     }
 
-    private static Credential? DefaultCredential(LoginPort port, Account account, ReadOnlySpan<byte> password) =>
-        port.Matches(password) ? PortPassword : port.AdmitsAnonymous && account.Passwords.IsEmpty ? Anonymous : null;
+    private Credential? DefaultCredential(Caller caller, ReadOnlySpan<byte> password) =>
+        caller.Port.Matches(password) ? PortPassword : MayBeAnonymous(caller) ? Anonymous : null;
+
+    /// <summary>A certificate that has lost its account does not fall back to <c>default</c>, except for recovery.</summary>
+    private bool MayBeAnonymous(Caller caller)
+    {
+        if (!caller.Port.AdmitsAnonymous || !AdmitsAnonymous) return false;
+        if (caller.Certificate is null || mode == DefaultAccountMode.On) return true;
+        var (catalogue, name) = (Catalogue, CertificateId.NameOf(caller.Certificate));
+        return catalogue.FindByCertificateName(name)?.IsEnabled ?? !catalogue.Limits.CertificateNames.Contains(name);
+    }
 
     /// <summary>Returns the failure that precedes any check of credentials, or null.</summary>
     private async ValueTask<LoginResult?> Admit(Caller caller, bool isDefault)

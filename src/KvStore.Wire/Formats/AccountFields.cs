@@ -20,6 +20,18 @@ internal static class AccountFields
         return accounts.IsEmpty && revoked.IsEmpty ? AccountCatalogue.Empty : new AccountCatalogue(accounts, revoked);
     }
 
+    public static void Limits(this WireWriter writer, AnonymousLimits limits)
+    {
+        writer.Flag(limits.NeedsLogin);
+        writer.Flag(limits.NeedsAccessKey);
+        writer.Flag(limits.ChecksCredentials);
+        writer.List(limits.CertificateNames, static (target, name) => target.Text(name));
+    }
+
+    public static AnonymousLimits Limits(this ref WireReader reader) => new(
+        reader.Flag(), reader.Flag(), reader.Flag(),
+        reader.List(AnonymousLimits.MaxCertificateNames, 1, static (ref WireReader from) => from.Text()));
+
     private static void Write(WireWriter writer, Account account)
     {
         writer.Text(account.Name);

@@ -52,6 +52,8 @@ internal static class RingFields
         writer.Epoch(ring.StrongEpochs.FirstBucket);
         writer.Epoch(ring.StrongEpochs.Migration);
         writer.Accounts(accounts);
+        if (ring.Level >= ClusterVersion.V5)
+            writer.Limits(accounts.Limits);
     }
 
     public static Ring Ring(this ref WireReader reader)
@@ -73,6 +75,8 @@ internal static class RingFields
             buckets = reader.Placements(buckets);
         var strongEpochs = clusterVersion < ClusterVersion.V4 ? default : new StrongEpochs(reader.Epoch(), reader.Epoch());
         var accounts = clusterVersion < ClusterVersion.V4 ? AccountCatalogue.Empty : reader.Accounts();
+        if (clusterVersion >= ClusterVersion.V5)
+            accounts = accounts.With(reader.Limits());
         try
         {
             return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)

@@ -106,8 +106,11 @@ public sealed class AccountCommandsSpec(AccountCommandsSpec.OpenNode node) : ICl
         await node.Create("saved", Rights.Of(Role.Write) with { Keys = new(["a*"]) });
         var key = (await JsonOf("account access-key add saved")).Text("access_key_id");
         await Done("cert revoke --issuer CN=old --serial 0a");
+        await Done("account alter default --anonymous true");
+        await Done("account certificate remove saved saved");
         await Done($"backup {folder}");
         var saved = Catalogue;
+        Assert.Equal("saved", Assert.Single(saved.Limits.CertificateNames));
         await Done("cert unrevoke --issuer CN=old --serial 0a");
         foreach (var file in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
             Assert.True(

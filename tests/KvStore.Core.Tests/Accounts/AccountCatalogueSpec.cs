@@ -28,6 +28,7 @@ public sealed class AccountCatalogueSpec
     public void No_change_can_lock_out_the_last_admin()
     {
         Refused(DisableDefault, "No admin could log in");
+        Refused(new AccountChange.Alter("default", same => same) { AllowsAnonymous = false }, "No admin could log in");
         Done(new AccountChange.Create(Root));
         Done(DisableDefault);
         Refused(new AccountChange.Drop(["root"]), "No admin could log in");
@@ -74,6 +75,25 @@ public sealed class AccountCatalogueSpec
         Done(new AccountChange.Restore(new AccountCatalogue([saved], [new RevokedCertificate(second, "", 0)])));
         Assert.Equal<Account>([saved, Root], _catalogue.Accounts);
         Assert.True(_catalogue.IsRevoked(CertificateId.Of("CN=ca", "A")) && _catalogue.IsRevoked(second));
+    }
+
+    [Fact]
+    public void A_restore_does_not_open_a_disabled_default()
+    {
+        Done(new AccountChange.Create(Root));
+        Done(DisableDefault);
+        Done(new AccountChange.Restore(new AccountCatalogue([Account.Default with { Rights = App.Rights }], [])));
+        Assert.Null(new Credential.Anonymous().RightsIn(_catalogue, DefaultAccountMode.Auto));
+        Assert.Equal(Rights.All, new Credential.Anonymous().RightsIn(_catalogue, DefaultAccountMode.On));
+    }
+
+    [Fact]
+    public void A_removed_certificate_name_is_remembered_until_an_account_has_it_again()
+    {
+        Done(new AccountChange.Create(App with { CertificateNames = ["shop", "till"] }));
+        Done(new AccountChange.Drop(["app"]));
+        Done(new AccountChange.Create(Root with { CertificateNames = ["shop"] }));
+        Assert.Equal(AnonymousLimits.None with { CertificateNames = ["till"] }, _catalogue.Limits);
     }
 
     [Fact]

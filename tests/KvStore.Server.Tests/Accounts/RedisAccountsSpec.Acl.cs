@@ -49,17 +49,6 @@ public sealed partial class RedisAccountsSpec
     }
 
     [Fact]
-    public void Only_nopass_removes_the_last_password_of_the_default_account()
-    {
-        using var admin = node.Redis("admin");
-        Assert.Equal("+OK", admin.Say("ACL SETUSER default >old-password"));
-        Assert.All(
-            ["resetpass", "<old-password", "nopass resetpass", "reset on ~* &* +@all"],
-            rules => Assert.Contains("would admit clients", admin.Say($"ACL SETUSER default {rules}"), StringComparison.Ordinal));
-        Assert.Equal("+OK", admin.Say("ACL SETUSER default resetpass nopass"));
-    }
-
-    [Fact]
     public async Task A_password_is_replaced_without_a_gap_and_appears_nowhere()
     {
         await node.Create("rotating", Core.Accounts.Rights.All);

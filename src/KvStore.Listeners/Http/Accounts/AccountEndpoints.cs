@@ -62,7 +62,7 @@ internal static class AccountEndpoints
     {
         if (!(await JsonBody.Read<AccountRequest>(request, AccountRequest.Fields)).TryGet(out var asked, out var problem))
             return ValueResponses.Of(problem);
-        if (asked.ProblemOf(isNew: true) is { } invalid) return ValueResponses.Of(invalid);
+        if (asked.ProblemOf(NameIn(request), isNew: true) is { } invalid) return ValueResponses.Of(invalid);
         RequestAccess.Of(request).Detail = asked.Describe();
         var account = asked.ApplyTo(new Account(NameIn(request), Rights.All));
         if (!asked.HasPassword) return await AccountResponses.Change(node, request, new AccountChange.Create(account));
@@ -77,9 +77,10 @@ internal static class AccountEndpoints
     {
         if (!(await JsonBody.Read<AccountRequest>(request, AccountRequest.Fields)).TryGet(out var asked, out var problem))
             return ValueResponses.Of(problem);
-        if (asked.ProblemOf(isNew: false) is { } invalid) return ValueResponses.Of(invalid);
+        if (asked.ProblemOf(NameIn(request), isNew: false) is { } invalid) return ValueResponses.Of(invalid);
         RequestAccess.Of(request).Detail = asked.Describe();
-        return await AccountResponses.Change(node, request, new AccountChange.Alter(NameIn(request), asked.ApplyTo));
+        return await AccountResponses.Change(
+            node, request, new AccountChange.Alter(NameIn(request), asked.ApplyTo) { AllowsAnonymous = asked.Anonymous });
     }
 
     /// <summary>Clients normalize /v1/accounts/NAME/passwords/.. to this path with a final slash, so that is refused.</summary>

@@ -60,6 +60,7 @@ internal static class AccountResponses
         certificate_names = account.CertificateNames,
         access_keys = account.AccessKeys.Select(
             key => new { id = key.Id, created = Instant(key.CreatedAt), usable = IsUsable(node, key) }),
+        anonymous = account.IsDefault && !node.Accounts.Catalogue.DefaultNeedsLogin,
     };
 
     /// <summary>Whether this node's cluster secret decrypts the key.</summary>

@@ -75,7 +75,7 @@ internal sealed class AclCommand(RespListener listener)
         };
     }
 
-    private bool NeedsNoPassword(Account account) => account.IsDefault && !listener.Accounts.DefaultHasPassword;
+    private bool NeedsNoPassword(Account account) => account.IsDefault && !listener.Accounts.DefaultNeedsLogin;
 
     /// <summary>Redis lists the passwords' hashes. These are their ids, as kv account shows them.</summary>
     private RespReply.Map Describe(Account account)

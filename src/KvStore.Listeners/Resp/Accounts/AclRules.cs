@@ -35,10 +35,12 @@ internal static class AclRules
 
     public static bool IsPassword(ReadOnlyMemory<byte> rule) => rule.Span is [(byte)'>' or (byte)'<', ..];
 
-    /// <summary>Whether the rules have <c>nopass</c>, and no later rule that cancels it in Redis.</summary>
-    public static bool AsksForNoPassword(IEnumerable<ReadOnlyMemory<byte>> rules) =>
+    /// <summary>Whether the rules set or clear the flag <c>nopass</c> of Redis; null if they leave it.</summary>
+    public static bool? AsksForNoPassword(IEnumerable<ReadOnlyMemory<byte>> rules) =>
         rules.Select(rule => RespArguments.Text(rule).ToLowerInvariant())
-            .LastOrDefault(rule => rule is "nopass" or "resetpass" or "reset" or ['>', ..]) == "nopass";
+            .LastOrDefault(rule => rule is "nopass" or "resetpass" or "reset" or ['>', ..]) is { } last
+            ? last == "nopass"
+            : null;
 
     /// <summary>Whether a rule may appear in an error or a log. Whatever does not look like a rule may be a password.</summary>
     public static bool IsPublic(ReadOnlyMemory<byte> rule) =>

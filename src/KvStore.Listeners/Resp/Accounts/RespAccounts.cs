@@ -28,7 +28,7 @@ internal sealed class RespAccounts(
 
     public AclLog Denials { get; } = new(time ?? ListenerRuntime.Machine.Time);
 
-    public bool DefaultHasPassword => _port.HasPassword || !Catalogue.Default.Passwords.IsEmpty;
+    public bool DefaultNeedsLogin => _port.HasPassword || Catalogue.DefaultNeedsLogin;
 
     public Caller CallerAt(EndPoint? remote, X509Certificate2? certificate) => new(_port, remote, certificate);
 

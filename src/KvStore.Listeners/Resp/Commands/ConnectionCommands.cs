@@ -86,7 +86,7 @@ internal static class ConnectionCommands
     {
         var arguments = request.Arguments;
         if (arguments.Count > 2) return RespArguments.Syntax;
-        if (arguments.Count == 1 && !listener.Accounts.DefaultHasPassword)
+        if (arguments.Count == 1 && !listener.Accounts.DefaultNeedsLogin)
         {
             return new RespReply.Error("ERR", "AUTH <password> called without any password configured for the default user. "
                 + "Are you sure your configuration is correct?");
