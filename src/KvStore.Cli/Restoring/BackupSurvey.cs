@@ -42,6 +42,8 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
             yield return $"{_doubtful.Count} partitions have so few copies left that their latest changes may be missing.";
         if (_lost.Count > 0) yield return $"the keys of {_lost.Count} partitions are missing, or out of date.";
         if (_oversized is not null) yield return $"{_oversized}. Such keys are left out.";
+        foreach (var bucket in backup.WithForeignKeys)
+            yield return $"the reserved bucket '{bucket}' has keys that the store did not write. They are left out.";
         foreach (var key in _missing.Order()) yield return $"the backup has no value of the key {key}.";
     }
 

@@ -1,3 +1,4 @@
+using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
@@ -19,6 +20,9 @@ internal sealed class MergedBackup(
         [.. manifest.Copies.Select(copy => new CopyReader(folder, copy, manifest.Ring.Epoch))];
     private readonly HashSet<(CopyReader, BackupPart)> _passedOver = [];
 
+    /// <summary>The reserved buckets of which keys were left out. Clients of release 0.2.0 could write such keys.</summary>
+    public SortedSet<BucketName> WithForeignKeys { get; } = [];
+
     public void PassOver(CopyReader copy, BackupPart part) => _passedOver.Add((copy, part));
 
     /// <summary>Returns the selected keys of a part, and the merge that tells how many copies of it there are.</summary>
@@ -29,7 +33,15 @@ internal sealed class MergedBackup(
         var described = Array.ConvertAll(copies, copy => copy.Describe(part.Partition));
         var merge = new CopyMerge(part.Bucket, PlanOf(part, part.Bucket.Quorum.N), described, wallMilliseconds);
         if (part.Bucket.IsStrong) return ReadStrong(part, copies, described, merge);
-        return (merge, InStep(copies.Select(copy => copy.States(part, selection.Takes)), (key, held) => merge.Merge(key, held)));
+        var keys = InStep(copies.Select(copy => copy.States(part, selection.Takes)), (key, held) => merge.Merge(key, held));
+        return (merge, keys.Where(MayRestore));
+
+        bool MayRestore(RestoredKey key)
+        {
+            if (InternalRecords.MayRestore(part.Bucket.Name, key)) return true;
+            WithForeignKeys.Add(part.Bucket.Name);
+            return false;
+        }
     }
 
     /// <summary>Returns the sorted rows of a part. They belong to the bucket as a whole, and to no selected key.</summary>

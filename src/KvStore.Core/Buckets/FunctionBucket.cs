@@ -12,6 +12,9 @@ internal static class FunctionBucket
 {
     public static readonly BucketName Name = BucketName.Create("kv.functions");
 
+    /// <summary>The only keys: all libraries in one value, and its SHA-1.</summary>
+    public static readonly BucketKey Libraries = new(Name, Key.Of("libraries")), Digest = new(Name, Key.Of("digest"));
+
     /// <summary>
     /// Returns the only change allowed for this bucket: its creation, with the default bucket's N and majority quorums.
     /// </summary>

@@ -36,6 +36,31 @@ internal static class TableDocument
     public static string CheckName(string name) =>
         TableShapes.Validate(TableShapes.NameOnly, JsonSerializer.SerializeToElement(new { TableName = name }));
 
+    /// <summary>Checks that a definition from a backup is of a table that clients can address and describe.</summary>
+    /// <exception cref="TableException">It is not.</exception>
+    public static void CheckSaved(TableDefinition table)
+    {
+        foreach (var name in table.Indexes.Select(index => index.Name).Append(table.Name)) CheckName(name);
+        if (table.Indexes.Count > ApiLimits.GlobalIndexes + ApiLimits.LocalIndexes
+            || table.Indexes.CountBy(index => index.Name).Any(name => name.Value > 1)
+            || !table.Indexes.SelectMany(index => index.Settings.Values).Concat(table.Settings.Values).All(IsJson))
+            throw TableException.Validation(
+                $"the definition of table '{table.Name}' is invalid. Nothing was changed. Restore another backup.");
+
+        static bool IsJson(string text)
+        {
+            try
+            {
+                _ = JsonSerializer.Deserialize<JsonElement>(text, AnyDepth);
+                return true;
+            }
+            catch (JsonException)
+            {
+                return false;
+            }
+        }
+    }
+
     /// <summary>Reads a document, the reply of DescribeTable or the request of CreateTable, and gives the table a name.</summary>
     /// <exception cref="TableException">CreateTable would refuse the table.</exception>
     public static TableDefinition Parse(string name, JsonElement json)

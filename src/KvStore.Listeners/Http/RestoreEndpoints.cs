@@ -5,6 +5,7 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Core.SortedRows;
+using KvStore.DynamoDb.Administration;
 using KvStore.Listeners.Keys;
 using KvStore.Node.Memory;
 using KvStore.Node.Tables;
@@ -118,7 +119,9 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
             return Answer(problem);
         try
         {
-            return ItemBatch.Decode(body) is { } batch ? Done(await tables.Write(batch)) : Answer(Unreadable);
+            if (ItemBatch.Decode(body) is not { } batch) return Answer(Unreadable);
+            TableDocument.CheckSaved(batch.Table);
+            return Done(await tables.Write(batch));
         }
         catch (TableException failure)
         {

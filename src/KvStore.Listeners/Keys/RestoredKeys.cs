@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -27,6 +28,12 @@ internal sealed class RestoredKeys(KeySpaces spaces)
         var hasLogs = ring.LogsSince is not null;
         if (batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes, hasLogs) is { } wrong)
             return Problem.Wrong($"{wrong} Nothing was changed.");
+        if (!batch.Keys.All(key => InternalRecords.MayRestore(name, key)))
+            return Problem.Wrong(
+                $"Bucket '{name}' is reserved for the store, and the batch has a key that the store would not write. "
+                + "Nothing was changed. Use the kv restore of the node's release.");
+        var asked = batch.Keys.Length;
+        batch = InternalRecords.WithDigest(name, batch);
         var parts = bucket.IsStrong && !hasLogs
             ? batch.Keys.Select(key => batch with { Keys = [key] })
             : batch.Keys.GroupBy(key => ring.PartitionOf(bucket.TokenOf(key.Key)))
@@ -38,7 +45,7 @@ internal sealed class RestoredKeys(KeySpaces spaces)
             {
                 if (problem is null && await Send(bucket, part, outcomes, token) is { } failed) problem = failed;
             });
-        return problem is null ? outcomes.ToArray() : problem;
+        return problem is null ? outcomes.Take(asked).ToArray() : problem;
     }
 
     /// <summary>Writes sorted rows. After a problem, they may be written, and can be sent again.</summary>

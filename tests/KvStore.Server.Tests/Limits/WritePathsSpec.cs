@@ -71,22 +71,24 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
     }
 
     [Theory]
-    [InlineData("kv.functions")]
-    [InlineData("kv.restore")]
-    public async Task Data_restored_to_an_internal_bucket_can_be_read_but_not_removed(string bucket)
+    [InlineData("kv.functions", "digest")]
+    [InlineData("kv.restore", "note")]
+    public async Task Data_restored_to_an_internal_bucket_can_be_read_but_not_removed(string bucket, string key)
     {
-        Assert.Null(await node.Restore(bucket, "kept", "v"));
-        string[] commands = ["DEL kept", "UNLINK kept other", "GETDEL kept", "EXPIRE kept 0", "RENAME kept other", "FLUSHDB"];
+        var value = new string('0', 40);
+        Assert.Null(await node.Restore(bucket, key, value));
+        string[] commands =
+            [$"DEL {key}", $"UNLINK {key} other", $"GETDEL {key}", $"EXPIRE {key} 0", $"RENAME {key} other", "FLUSHDB"];
         string?[] replies =
         [
             .. commands.Select(command => node.Redis(bucket, command.Split(' '))),
-            await node.Send(HttpMethod.Delete, $"/v1/buckets/{bucket}/keys/kept"),
+            await node.Send(HttpMethod.Delete, $"/v1/buckets/{bucket}/keys/{key}"),
             await node.Send(HttpMethod.Post, $"/v1/buckets/{bucket}/empty"),
             await node.Send(HttpMethod.Delete, $"/v1/buckets/{bucket}"),
         ];
         Assert.All(replies, reply => Assert.Contains("reserved", reply, StringComparison.Ordinal));
-        Assert.Equal("*2\r\n$1\r\nv\r\n$-1\r\n", node.Redis(bucket, ["MGET", "kept", "other"]));
-        Assert.Equal("$1\r\nv\r\n", node.Redis(bucket, ["EVAL_RO", "return redis.call('GET', KEYS[1])", "1", "kept"]));
+        Assert.Equal($"*2\r\n$40\r\n{value}\r\n$-1\r\n", node.Redis(bucket, ["MGET", key, "other"]));
+        Assert.Equal($"$40\r\n{value}\r\n", node.Redis(bucket, ["EVAL_RO", "return redis.call('GET', KEYS[1])", "1", key]));
     }
 
     [Fact]

@@ -15,7 +15,7 @@ internal sealed class StoredFunctions(KeySpaces spaces)
 {
     private const int MaxTries = 32;
 
-    private static readonly BucketKey All = KeyOf("libraries"u8), Digest = KeyOf("digest"u8);
+    private static readonly BucketKey All = FunctionBucket.Libraries, Digest = FunctionBucket.Digest;
 
     private static readonly byte[] Swap = """
         if redis.sha1hex(redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return 0 end
@@ -103,8 +103,6 @@ internal sealed class StoredFunctions(KeySpaces spaces)
         bytes.IsEmpty ? FunctionCatalogue.Empty : FunctionCatalogue.Read(bytes);
 
     private static byte[] DigestOf(ReadOnlyMemory<byte> bytes) => Encoding.ASCII.GetBytes(ScriptSource.DigestOf(bytes.Span));
-
-    private static BucketKey KeyOf(ReadOnlySpan<byte> name) => new(FunctionBucket.Name, Key.Create(name.ToArray().AsMemory()));
 
     private sealed record Known(byte[] Digest, FunctionCatalogue Catalogue);
 }
