@@ -141,7 +141,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         if (listeners.DynamoDb is not null) app.Use(DynamoDbListener.Intercept);
         // By default routing comes first, and would match DynamoDB's requests too.
         app.UseRouting();
-        HttpMiddleware.Use(app, listeners.Http, node.Accounts);
+        HttpMiddleware.Use(app, listeners.Http, node.Accounts, Address.Host);
         app.MapPrometheusScrapingEndpoint("/metrics").Needs(RouteRule.Read);
         AccountEndpoints.Map(app, node);
         RestoreEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>(), node.OpenTableRestore());

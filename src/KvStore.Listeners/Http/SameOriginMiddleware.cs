@@ -4,20 +4,30 @@ using Microsoft.AspNetCore.Http;
 namespace KvStore.Listeners.Http;
 
 /// <summary>
-/// Stops web pages on other sites from using a visitor's browser to read data or change the ring. Clients other than browsers
-/// send nothing that these checks reject.
+/// Stops web pages on other sites from using a visitor's browser to read data or change the ring.
 /// <list type="number">
 /// <item>On a loopback listener, the Host header must name this machine or its proxy. This defeats DNS rebinding, where a site
 /// resolves its own name to this machine so that the browser treats the listener as same-origin. Health checks are exempt,
 /// because load balancers send the name of the balanced service.</item>
+/// <item>Another listener has names that it does not know, and programs may use any. If it has neither TLS nor a login, a browser
+/// must use a name that no other site can own.</item>
 /// <item>A request whose Origin header names anything but this listener is refused.</item>
 /// </list>
 /// </summary>
-/// <param name="isLoopback">Whether the listener is on loopback. Others have their own names, and use TLS or a password.</param>
+/// <param name="isLoopback">Whether the listener is on loopback.</param>
 /// <param name="publicName">The host name that external clients use; null if there is none.</param>
 /// <param name="section">The listener's section in the settings.</param>
 internal sealed class SameOriginMiddleware(bool isLoopback, string? publicName, string section = "kv-store.listeners.http")
 {
+    /// <summary>Domains outside the public DNS, in which Docker and Kubernetes name their services.</summary>
+    private static readonly string[] PrivateDomains = [".localhost", ".internal", ".svc", ".cluster.local", ".home.arpa"];
+
+    /// <summary>The host that the node advertises, to which the web UIs of other nodes link.</summary>
+    public string? NodeName { get; init; }
+
+    /// <summary>Returns whether the listener serves requests without a login.</summary>
+    public Func<bool> IsOpen { get; init; } = () => true;
+
     public Task Check(HttpContext context, RequestDelegate next) =>
         WhyRefused(context.Request, AccessMiddleware.IsAboutHealth(context.Request.Path)) is { } reason
             ? Refuse(context, reason)
@@ -30,11 +40,26 @@ internal sealed class SameOriginMiddleware(bool isLoopback, string? publicName, 
             return "The request has a host name that is not this machine's. Nothing was changed. "
                 + "Use localhost, 127.0.0.1 or [::1]. "
                 + $"For a proxy on this machine, set {section}.public-address to the name that clients use.";
+        if (!isHealthCheck && !request.IsHttps && IsPlainBrowser(request.Headers) && !IsOwnName(request.Host) && IsOpen())
+            return "This port has neither TLS nor a login, so a browser must use a host name that the node knows. Nothing was "
+                + $"changed. Use an IP address, or set {section}.public-address to this name.";
         var origin = request.Headers.Origin.ToString();
         return origin.Length == 0 || origin == $"{request.Scheme}://{request.Host}"
             ? null
             : "The request comes from a web page of another site. Nothing was changed. Send it from a program.";
     }
+
+    /// <summary>
+    /// By the Fetch standard, a browser adds Origin to every write and Accept-Language to every request. A page cannot remove
+    /// them, or add Sec-Fetch-Mode, which a browser sends only to localhost and over TLS, as to a proxy.
+    /// </summary>
+    private static bool IsPlainBrowser(IHeaderDictionary headers) =>
+        headers.ContainsKey("Origin") || (headers.ContainsKey("Accept-Language") && !headers.ContainsKey("Sec-Fetch-Mode"));
+
+    private bool IsOwnName(HostString host) =>
+        IsThisMachine(host) || !host.Host.Contains('.', StringComparison.Ordinal) || IPAddress.TryParse(host.Host, out _)
+        || host.Host.Equals(NodeName, StringComparison.OrdinalIgnoreCase)
+        || Array.Exists(PrivateDomains, domain => host.Host.EndsWith(domain, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Whether the host is valid for a loopback listener. Browsers always send one; an HTTP/1.0 probe may not.</summary>
     private bool IsThisMachine(HostString host) =>

@@ -54,11 +54,38 @@ public sealed class SameOriginMiddlewareSpec
         Assert.Equal(status, (await Ask("localhost:8080", origin)).Status);
 
     [Theory]
-    [InlineData(null, 200)]
-    [InlineData("http://kv.example.org:8080", 200)]
-    [InlineData("http://elsewhere.example:8080", 403)]
-    public async Task A_non_loopback_listener_accepts_any_host_name_and_still_refuses_other_origins(
-        string? origin, int status) => Assert.Equal(status, (await Ask("kv.example.org:8080", origin, isLoopback: false)).Status);
+    [InlineData("kv.example.org:8080", null, 200)]
+    [InlineData("rebound.example:8080", "http://rebound.example:8080", 403)]
+    [InlineData("kv:8080", "http://kv:8080", 200)]
+    [InlineData("kv:8080", "http://elsewhere.example:8080", 403)]
+    public async Task Outside_loopback_a_program_may_use_any_name_and_other_sites_cannot_write(
+        string host, string? origin, int status) => Assert.Equal(status, (await Ask(host, origin, isLoopback: false)).Status);
+
+    [Theory]
+    [InlineData("localhost:8080", true)]
+    [InlineData("192.0.2.1:8080", true)]
+    [InlineData("[2001:db8::1]:8080", true)]
+    [InlineData("kv_1:8080", true)]
+    [InlineData("kv-0.kv.shop.svc.cluster.local", true)]
+    [InlineData("host.docker.internal", true)]
+    [InlineData("public.example", true)]
+    [InlineData("node.example", true)]
+    [InlineData("rebound.example", false)]
+    [InlineData("rebound.example.", false)]
+    [InlineData("kv.svc.example", false)]
+    public void Without_TLS_and_a_login_a_browser_reads_only_under_a_name_that_no_site_can_own(string host, bool passes)
+    {
+        Assert.Equal(passes, Passes("http", isOpen: true));
+        Assert.True(Passes("https", isOpen: true) && Passes("http", isOpen: false));
+
+        bool Passes(string scheme, bool isOpen)
+        {
+            var request = new DefaultHttpContext().Request;
+            (request.Scheme, request.Host, request.Headers.AcceptLanguage) = (scheme, new HostString(host), "*");
+            return new SameOriginMiddleware(false, "public.example") { NodeName = "node.example", IsOpen = () => isOpen }
+                .WhyRefused(request, isHealthCheck: false) is null;
+        }
+    }
 
     private static async Task<(int Status, string Body)> Ask(
         string host, string? origin = null, bool isLoopback = true, string path = "/v1/keys/fruit", string? publicName = null)
