@@ -5,6 +5,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Client;
+using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
@@ -65,7 +66,8 @@ internal sealed class ExportCommand
         try
         {
             var ring = await client.GetRingAsync();
-            var buckets = Chosen(ring.Buckets, bulk.Filter);
+            var account = await OwnAccount.ForData(context);
+            var buckets = Chosen(ring.Buckets, bulk.Filter, account);
             if (rdb is not null) buckets = AsDatabases(buckets, areNamed: bulk.Filter.Buckets.Count > 0);
             var job = WorkFolder.Fingerprint(
                 new
@@ -76,6 +78,9 @@ internal sealed class ExportCommand
                     format,
                     isPlain,
                 });
+            // An export that was resumed with other patterns would lack keys.
+            if (account.Rights.Keys is { IsAll: false, Patterns: var patterns })
+                job = WorkFolder.Fingerprint(new { job, patterns });
             using IExportOutput output = isStream
                 ? new ExportStream(Console.OpenStandardOutput(), writer)
                 : new ExportFile(path, job, writer, bulk.Unfinished, parsed.GetValue(_overwrite));
@@ -141,12 +146,19 @@ internal sealed class ExportCommand
         _ => RowFormat.Jsonl,
     };
 
-    private static List<BucketDefinition> Chosen(BucketCatalogue catalogue, KeyFilter filter)
+    private static List<BucketDefinition> Chosen(BucketCatalogue catalogue, KeyFilter filter, OwnAccount account)
     {
         if (filter.Buckets.Contains(TableBucket.Name.Value))
             throw BulkOptions.Wrong("DynamoDB tables are exported with --table or --all-tables.");
+        foreach (var name in filter.Buckets)
+        {
+            if (account.Refusal(Access.InBucket(Role.Read, BucketName.Create(name))) is { } refusal)
+                throw new CliException(ExitCode.Failed, refusal);
+        }
+        if (!account.Rights.Keys.IsAll || (filter.Buckets.Count == 0 && !account.Rights.Buckets.IsAll))
+            HttpVerb.Remark($"warning: the export has only the keys that account {account.Name} may read.");
         var buckets = catalogue.Definitions.Concat(catalogue.Implicit)
-            .Where(bucket => !bucket.Name.IsReserved && filter.Takes(bucket.Name)).ToList();
+            .Where(bucket => !bucket.Name.IsReserved && filter.Takes(bucket.Name) && account.MayRead(bucket.Name)).ToList();
         return filter.Buckets.Except(buckets.Select(bucket => bucket.Name.Value)).FirstOrDefault() is { } missing
             ? throw new CliException(
                 ExitCode.Failed, $"there is no bucket '{missing}' to export; nothing was done. kv bucket list shows all buckets.")

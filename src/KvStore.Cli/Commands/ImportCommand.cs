@@ -6,6 +6,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Cli.TableFiles;
+using KvStore.Core.Accounts;
 using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Commands;
@@ -119,7 +120,8 @@ internal sealed class ImportCommand
         {
             var ring = await client.GetRingAsync();
             RequiredVersion.Check(ring.Level);
-            plan = new ImportPlan(file, options, ImportTarget.Of(ring, client.MaxValueBytes));
+            var account = await OwnAccount.ForData(context);
+            plan = new ImportPlan(file, options, ImportTarget.Of(ring, client.MaxValueBytes) with { Account = account });
             Check(plan, name, options.SkipsRefused, context.Cancelled);
             if (!parsed.GetValue(_dry))
             {
@@ -130,7 +132,7 @@ internal sealed class ImportCommand
                     HttpVerb.Remark($"resuming after {ProgressLine.Count(start.Done, "key")}");
                 var cluster = new ClusterWriter(
                     client, new RetryPolicy(bulk.Timeout, context.Cancelled), start.Session, options.KeepsExisting,
-                    context.Cancelled);
+                    isAdmin: account.Rights.Role == Role.Admin, context.Cancelled);
                 import = new Import(plan, ring.Buckets, cluster, folder, start);
                 await import.Run(bulk.Rate, context.Cancelled);
             }

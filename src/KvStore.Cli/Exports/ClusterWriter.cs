@@ -1,6 +1,7 @@
 using KvStore.Cli.Rows;
 using KvStore.Client;
 using KvStore.Client.Requests;
+using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
@@ -17,7 +18,7 @@ namespace KvStore.Cli.Exports;
 /// limits of an ordinary write. Thread-safe.
 /// </summary>
 internal sealed class ClusterWriter(
-    KvClient client, RetryPolicy retries, ulong session, bool keepsExisting, CancellationToken cancelled)
+    KvClient client, RetryPolicy retries, ulong session, bool keepsExisting, bool isAdmin, CancellationToken cancelled)
 {
     private readonly ClusterReader _reader = new(client, retries, cancelled);
 
@@ -29,9 +30,9 @@ internal sealed class ClusterWriter(
         if (rows[0].Type != ObjectType.Bytes)
             return await Restore(bucket, [rows[0]], new RestoredPart(entry.ToMembers(), ~session, entry.IsFirst, entry.IsLast));
         if (!entry.FitsWrites(client.MaxValueBytes)) return await Restore(bucket, rows);
-        if (bucket.IsStrong) return await WriteStrong(bucket, rows[0]);
+        if (bucket.IsStrong) return await WriteStrong(bucket, entry);
         var found = await _reader.State(bucket, rows[0].Key);
-        if (found.Status == ReadStatus.WrongType) return await Restore(bucket, rows);
+        if (found.Status == ReadStatus.WrongType) return await ReplaceObject(bucket, entry);
         // If this import has already written part of the key, only add to it: a replaced sibling could not be rewritten under the
         // same id.
         var isBegun = Array.Exists(found.State!.Siblings.ToArray(), sibling => client.IsOfSession(sibling.Request, session));
@@ -49,20 +50,32 @@ internal sealed class ClusterWriter(
             };
             var result = await retries.Until(
                 () => client.Send(call, cancelled), written => written.Status == WriteStatus.WrongType ? "" : written.Problem);
-            if (result.Status == WriteStatus.WrongType) return await Restore(bucket, rows);
+            if (result.Status == WriteStatus.WrongType) return await ReplaceObject(bucket, entry);
         }
         return true;
     }
 
-    private async Task<bool> WriteStrong(BucketDefinition bucket, Row row)
+    private async Task<bool> WriteStrong(BucketDefinition bucket, ImportEntry entry)
     {
+        var row = entry.Rows[0];
         RegisterCommand command = keepsExisting
             ? new RegisterCommand.CompareAndSet(new RegisterExpectation.IsAbsent(), row.Value)
             : new RegisterCommand.Put(row.Value);
         var result = await retries.Until(
             () => client.Do(bucket.Name, row.Key, command with { ExpiresAt = row.ExpiresAt }, cancelled),
             written => written.Status is StrongStatus.Mismatch or StrongStatus.WrongType ? "" : written.Problem);
-        return result.Status == StrongStatus.WrongType ? await Restore(bucket, [row]) : result.IsDone;
+        return result.Status == StrongStatus.WrongType ? await ReplaceObject(bucket, entry) : result.IsDone;
+    }
+
+    /// <summary>Writes strings over an object. Only an admin may send the restore batch that does so in one step.</summary>
+    private async Task<bool> ReplaceObject(BucketDefinition bucket, ImportEntry entry)
+    {
+        if (isAdmin) return await Restore(bucket, entry.Rows);
+        if (keepsExisting) return false;
+        var key = new BucketKey(bucket.Name, entry.Rows[0].Key);
+        await retries.Until(
+            () => client.Invoke(key, new Invocation("DEL", [key.Key.Memory]), reply => reply, cancelled), done => done.Problem);
+        return await Write(bucket, entry);
     }
 
     private async Task<bool> Restore(BucketDefinition bucket, IReadOnlyList<Row> rows, RestoredPart? part = null)

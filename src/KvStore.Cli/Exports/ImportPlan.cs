@@ -2,6 +2,7 @@ using System.Collections;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Commands.Dumps;
+using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
@@ -239,9 +240,22 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 + $"Import one at a time, as with --bucket {rows[0].Bucket}.";
         return !isNew ? null
             : name.IsReserved ? $"Bucket '{name}' is reserved for internal use. Use another one."
+            : target.Account.Refusal(Access.InBucket(Role.Write, name)) is { } denied ? denied
             : target.Bucket(name) is null
                 ? $"There is no bucket '{name}'. Create it (kv bucket create {name}), or name another one with --into."
             : null;
+    }
+
+    /// <summary>Returns the right that the account lacks for this key, or null. A denied bucket is reported elsewhere.</summary>
+    private string? DenialOf(ImportEntry entry)
+    {
+        var ((name, rights), first) = (target.Account, entry.Rows[0]);
+        if (rights.Role == Role.Admin || !rights.Allows(Access.InBucket(Role.Write, entry.Bucket))) return null;
+        if (!rights.Allows(Access.ToKey(Role.Write, entry.Bucket, first.Key.Span)))
+            return $"Account '{name}' may not write this key. Use another account, or --match.";
+        return first.Type == ObjectType.Bytes && entry.FitsWrites(target.WriteLimit)
+            ? null
+            : "Only an admin can import an object, or a value beyond the limits of a write. Use another account.";
     }
 
     /// <summary>Returns the reason why this particular key cannot be stored, or null.</summary>
@@ -250,6 +264,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         var (name, rows) = entry;
         if (rows[^1].Refusal is { } refusal) return refusal;
         if (name.IsReserved || target.Bucket(name) is not { } bucket) return null;
+        if (DenialOf(entry) is { } denial) return denial;
         if (rows[0].Type != ObjectType.Bytes) return RefusalOfObject(entry, bucket);
         if (entry.LargestValue is var bytes && bytes > target.MaxValueBytes)
             return $"A value has {bytes:N0} bytes, and the cluster's limit is {Limit}.";

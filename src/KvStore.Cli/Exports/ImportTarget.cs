@@ -1,3 +1,4 @@
+using KvStore.Cli.Nodes;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -10,6 +11,8 @@ internal sealed record ImportTarget(Func<BucketName, BucketDefinition?> Bucket, 
 {
     /// <summary>The cluster's <c>kv-store.limits.value-bytes</c>.</summary>
     public int WriteLimit { get; init; } = MaxValueBytes;
+
+    public OwnAccount Account { get; init; } = OwnAccount.Unlimited;
 
     /// <summary>Whether strong keys are in registers, which take an object only as a whole.</summary>
     public bool HasRegisters { get; init; }

@@ -12,7 +12,7 @@ namespace KvStore.Cli.Nodes;
 /// </summary>
 internal sealed record ClientCredentials
 {
-    public static readonly ClientCredentials None = new();
+    public static ClientCredentials None => new();
 
     /// <summary>
     /// The response size limit. It exceeds any node's response, and protects against a server that is not a node.

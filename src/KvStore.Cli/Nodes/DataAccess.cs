@@ -27,8 +27,7 @@ internal static class DataAccess
                     RequestTimeout = timeout,
                     MaxValueBytes = status.Number("max_value") is > 0 and var most ? most : KvClientOptions.Default.MaxValueBytes,
                 };
-                var isTls = status.Text("address").Contains(".ssl.", StringComparison.Ordinal);
-                return await LogIn(ContactPoints(status), options, isTls, context);
+                return await LogIn(ContactPoints(status), options, UsesTls(status), context);
             }
             catch (ArgumentException problem)
             {
@@ -52,6 +51,8 @@ internal static class DataAccess
             }
         }
     }
+
+    public static bool UsesTls(JsonElement status) => status.Text("address").Contains(".ssl.", StringComparison.Ordinal);
 
     private static async Task<KvClient> LogIn(
         IEnumerable<string> contacts, KvClientOptions options, bool isTls, VerbContext context)

@@ -3,6 +3,9 @@ namespace KvStore.Cli.Upgrades;
 /// <summary>The state that a cluster's members reported in one poll.</summary>
 internal sealed record ClusterFacts(int Level, IReadOnlyList<MemberFacts> Members, IReadOnlyList<BucketFacts> Buckets)
 {
+    /// <summary>Whether the account's patterns may have left out buckets.</summary>
+    public bool HidesBuckets { get; init; }
+
     /// <summary>Whether all members support a higher cluster version, so that it is about to be raised.</summary>
     public bool IsRising => Members.All(member => member.Silence is null && member.HighestClusterVersion > Level);
 }

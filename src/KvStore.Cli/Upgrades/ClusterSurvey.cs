@@ -30,7 +30,10 @@ internal sealed class ClusterSurvey(ClusterAccess cluster, bool asksOthers)
                 : Task.FromResult(Heard(member))));
             return new ClusterFacts(
                 status.Number("level"), [.. members.OrderBy(member => member.Address, StringComparer.Ordinal)],
-                [.. buckets.Items("buckets").Select(BucketOf)]);
+                [.. buckets.Items("buckets").Select(BucketOf)])
+            {
+                HidesBuckets = !(await OwnAccount.At(endpoint, status.Number("level"), cancelled)).Rights.Buckets.IsAll,
+            };
         }
     }
 

@@ -69,6 +69,8 @@ internal sealed class UpgradeVerdict
 
     private IEnumerable<string> Unchecked()
     {
+        if (Cluster.HidesBuckets)
+            yield return "only the quorums of this account's buckets were checked. Use an account that may read all buckets.";
         var mute = Cluster.Members.Where(member => member.Reported is { IncompletePartitions: null })
             .Select(member => member.Name).ToList();
         if (mute.Count > 0)

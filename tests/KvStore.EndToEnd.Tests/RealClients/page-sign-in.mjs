@@ -55,6 +55,11 @@ await step('with the role write it can edit the value, which keeps its time to l
   assert.ok(JSON.parse(await asAdmin('GET', 'buckets/carts/objects/cart:1')).expires);
 });
 
+await step('an account without buckets is told so', async () => {
+  await asAdmin('PATCH', 'accounts/anna', JSON.stringify({ buckets: [] }));
+  await sees('This account may not read any bucket of keys.');
+});
+
 await step('a disabled account is told that it is logged out', async () => {
   await asAdmin('PATCH', 'accounts/anna', JSON.stringify({ enabled: false }));
   await sees('This login is no longer valid.');

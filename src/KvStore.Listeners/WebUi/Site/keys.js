@@ -32,7 +32,7 @@ export const keys = {
   title: 'Keys',
   enter(cluster, address) {
     const [bucket, hex] = [address.get('bucket') ?? firstBucket(cluster), address.get('hex') ?? ''];
-    if (bucket !== search.bucket || !hex) find(newSearch(bucket, ''));
+    if (bucket && (bucket !== search.bucket || !hex)) find(newSearch(bucket, ''));
     open = null;
     if (!/^([0-9a-f]{2})+$/.test(hex)) return;
     const copies = new CopyWatch({ bucket, hex });
@@ -41,8 +41,12 @@ export const keys = {
       return isAdmin() && copies.refresh(cluster, true);
     });
   },
-  refresh: cluster => open?.refresh(cluster),
-  render: cluster => [
+  refresh(cluster) {
+    // The account may have been given its first bucket.
+    if (!search.bucket && firstBucket(cluster)) find(newSearch(firstBucket(cluster), ''));
+    return open?.refresh(cluster);
+  },
+  render: cluster => !firstBucket(cluster) ? heading('No keys here', 'This account may not read any bucket of keys.') : [
     heading('Keys', isAdmin() ? 'Read and write a key, and see what each of its primaries holds.' : mayWrite() ? 'Read and write a key.' : 'Read a key.'),
     h('div.browser', {},
       finder(cluster),
@@ -61,7 +65,7 @@ export const addressOf = key => `#keys?${new URLSearchParams({ ...key })}`;
 const bucketsOf = ({ ring }) => [...ring.buckets.map(known => known.name).filter(name => name !== TABLE_BUCKET), ...ring.databases];
 
 /** @param {Cluster} cluster */
-const firstBucket = cluster => bucketsOf(cluster).includes('default') ? 'default' : bucketsOf(cluster)[0] ?? 'default';
+const firstBucket = cluster => bucketsOf(cluster).includes('default') ? 'default' : bucketsOf(cluster)[0] ?? '';
 
 /** @param {Search} mine */
 async function find(mine) {
