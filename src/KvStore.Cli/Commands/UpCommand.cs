@@ -204,11 +204,18 @@ internal static class UpCommand
         var nodes = ClusterAccess.Local(directory);
         var running = cluster.Active.Where(node => node.IsAdmitted && NodeProcess.IsRunning(node)).Select(node => node.Id)
             .ToHashSet();
-        for (var waited = Stopwatch.StartNew(); waited.Elapsed < AcquaintedWithin; await Task.Delay(50, cancelled))
+        try
         {
-            var answers = await nodes.AskAll(HttpMethod.Get, "/v1/status", cancelled);
-            var members = answers.SelectMany(answer => answer.Answer?.Items("members") ?? []);
-            if (members.All(member => member.Is("reachable") || !running.Contains(member.Text("node_id")))) return;
+            for (var waited = Stopwatch.StartNew(); waited.Elapsed < AcquaintedWithin; await Task.Delay(50, cancelled))
+            {
+                var answers = await nodes.AskAll(HttpMethod.Get, "/v1/status", cancelled);
+                var members = answers.SelectMany(answer => answer.Answer?.Items("members") ?? []);
+                if (members.All(member => member.Is("reachable") || !running.Contains(member.Text("node_id")))) return;
+            }
+        }
+        catch (CliException refused)
+        {
+            HttpVerb.Remark($"warning: the nodes are running, but their status cannot be read: {refused.Message}");
         }
     }
 

@@ -47,7 +47,15 @@ internal static class LocalRing
     private static async Task<JsonElement?> RingOf(LocalNode node, ClientCredentials keys, CancellationToken cancelled)
     {
         using var endpoint = new NodeHttpClient($"127.0.0.1:{node.HttpPort}", keys);
-        return await endpoint.TryGet("/v1/ring", Glance, cancelled);
+        try
+        {
+            return await endpoint.TryGet("/v1/ring", Glance, cancelled);
+        }
+        catch (CliException)
+        {
+            // The login was refused. Starting the nodes needs no account, so the saved layout has to do.
+            return null;
+        }
     }
 
     private static RingEpoch EpochOf(JsonElement ring)

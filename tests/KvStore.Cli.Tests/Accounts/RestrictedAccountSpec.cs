@@ -1,3 +1,4 @@
+using KvStore.Cli.LocalCluster;
 using KvStore.Core.Accounts;
 using KvStore.TestSupport.Redis;
 
@@ -58,6 +59,19 @@ public sealed class RestrictedAccountSpec(AccountsFixture node) : IClassFixture<
     [InlineData(ExitCode.Failed, "role admin", "backup FOLDER")]
     public Task A_command_works_or_names_the_missing_right(int code, string text, string line) =>
         Expect(code, text, "bucket-writer", line.Replace("FOLDER", _file, StringComparison.Ordinal));
+
+    [Fact]
+    public async Task Kv_up_needs_no_login()
+    {
+        var (directory, layout) = (ClusterDirectory.At(_file), ClusterLayout.New(1, portOffset: 0, hasTls: false));
+        var started = ProcessStat.Of(Environment.ProcessId)!.Started;
+        directory.Save(
+            layout.With(
+                layout.Nodes[0] with { HttpPort = node.HttpPort, Pid = Environment.ProcessId, ProcessStarted = started }));
+        var (code, _, errors) = await JsonOutputSpec.Kv("up", "--detach", "--data", _file);
+        Assert.True(code == ExitCode.Done, errors);
+        Assert.Contains("their status cannot be read", errors, StringComparison.Ordinal);
+    }
 
     private async Task Expect(int code, string text, string account, string line)
     {
