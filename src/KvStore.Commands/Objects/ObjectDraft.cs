@@ -13,7 +13,7 @@ internal sealed class ObjectDraft
 {
     /// <summary>
     /// Up to this many members are always removed individually. A larger removal may instead rebuild the collection from the
-    /// remaining members, which can resurrect members that were removed on the other side of a network partition.
+    /// remaining members.
     /// </summary>
     private const int FewRemoved = 4096;
 
@@ -126,7 +126,8 @@ internal sealed class ObjectDraft
     {
         try
         {
-            return MemberBuffer.Of(Type, kept.SelectMany(ranks => Walk(ranks)), Work);
+            var rest = _members.RebuiltAs(MemberBuffer.Of(Type, kept.SelectMany(ranks => Walk(ranks)), Work));
+            return rest.Bytes <= CommandLimits.MaxAtomicBytes ? rest : null;
         }
         catch (RefusedException refused) when (refused.Error == MemberBuffer.TooMany)
         {

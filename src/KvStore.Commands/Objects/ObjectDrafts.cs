@@ -24,6 +24,8 @@ internal sealed class ObjectDrafts(KeyValues keys, CommandContext at)
     public Reply Store(ReadOnlyMemory<byte> key, ObjectType type, IEnumerable<Member> members)
     {
         var made = MemberBuffer.Of(type, members, Work);
+        // A key that is also a source is changed rather than overwritten.
+        if (_open.ContainsKey(key) && Find(key).Members is { } source && source.Type == type) made = source.RebuiltAs(made);
         if (made.Count > 0 || Find(key).Exists) _changes.Add((key, new Change.PutMembers(made)));
         return MemberReplies.Of(made.Count);
     }

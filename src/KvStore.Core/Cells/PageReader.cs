@@ -24,6 +24,8 @@ internal sealed class PageReader(IPageStore store, BucketKey key)
     /// <summary>Null for no limit.</summary>
     public PageReadBudget? ReadBudget { get; set; }
 
+    public PageReader WithoutBudget() => new(store, key);
+
     public CellNode Read(CellNode.Stored stored)
     {
         if (_cache.TryGetValue(stored.Page, out var node)) return node;

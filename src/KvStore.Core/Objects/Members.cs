@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
+using KvStore.Core.Identity;
 
 namespace KvStore.Core.Objects;
 
@@ -40,6 +41,9 @@ internal sealed class Members
     internal CellMap? Origin { get; }
 
     internal ImmutableStack<ReadOnlyMemory<byte>> Touched { get; private init; } = [];
+
+    /// <summary>Whether it was built in bulk from its origin, so that <see cref="Touched"/> lacks some changes.</summary>
+    internal bool IsRebuilt { get; private init; }
 
     public static Members Empty(ObjectType type) => new(type, CellMap.None, origin: null);
 
@@ -122,11 +126,33 @@ internal sealed class Members
             ListPosition.Between(index > 0 ? At(index - 1).Name.Span : [], index < Count ? At(index).Name.Span : [], random),
             element);
 
+    /// <summary>
+    /// Replaces all members with those of a new object of this type. Unchanged members keep their versions, because writing them
+    /// again would undo concurrent changes and removals.
+    /// </summary>
+    public Members RebuiltAs(Members result)
+    {
+        // Neither a new object nor a strong key, whose pages have no holder, has versions.
+        if (Origin is null || (Cells.IsLarge && Cells.Holder == NodeId.None)) return result;
+        // The result's size bounds these reads. They can exceed a batch's budget if the members were chosen by score.
+        var current = Cells.TreeOf(Type) with { Pages = Cells.Pages?.WithoutBudget() };
+        var map = CellMap.None.WithAll(Type, [.. result.Cells.All(Type).Select(Versioned)]);
+        return new Members(Type, map, Origin) { IsRebuilt = true, TouchedBytes = map.Bytes, Longest = result.Longest };
+
+        // The bytes come from the result, so that the pages need not stay in memory.
+        Cell Versioned(Cell cell) =>
+            current.Find(cell.Name.Span) is { } old && old.ExpiresAt == cell.ExpiresAt
+            && old.Value.Span.SequenceEqual(cell.Value.Span)
+                ? new Cell(cell.Name, cell.Value, old.Write, old.Earlier, old.ExpiresAt)
+                : cell;
+    }
+
     /// <summary>Returns the bytes needed to write the object over these stored cells.</summary>
     internal long BytesToWriteOn(CellMap stored) => Origin == stored && stored.IsLarge ? TouchedBytes : Bytes;
 
     private Members Touch(CellMap cells, ReadOnlyMemory<byte> name, long valueBytes, int longest) => new(Type, cells, Origin)
     {
+        IsRebuilt = IsRebuilt,
         Touched = Origin is null ? Touched : Touched.Push(name),
         TouchedBytes = TouchedBytes + Cell.Overhead + name.Length + valueBytes,
         Longest = Math.Max(Longest, longest),

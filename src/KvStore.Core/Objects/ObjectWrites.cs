@@ -57,10 +57,10 @@ internal static class ObjectWrites
             Request = mark, Timestamp = write.Timestamp, ExpiresAt = expiresAt, TouchedAt = touchedAt,
             Part = ObjectPart.HeadOf(members.Type, decidedAt, OverwrittenTotals(held)),
         };
-        var cells = continues
+        var cells = continues && !members.IsRebuilt
             ? Change(held, members, write)
-            : CellMap.Of(type =>
-                type == members.Type ? [.. members.From(0).Select(member => Cell.Of(member, write))] : []);
+            : CellMap.None.WithAll(members.Type, [.. members.Cells.All(members.Type).Select(cell =>
+                continues && cell.Write != CellWrite.None ? cell : Cell.Of(cell.ToMember(), write))]);
         return Add(held, held.Context, head, stays: static sibling => sibling.IsTotal).With(cells);
     }
 

@@ -64,6 +64,13 @@ public sealed class LargeObjectsSpec
         Assert.Equal(4500, keys["k"].Members!.Count);
     }
 
+    [Fact]
+    public void A_trim_by_score_is_not_charged_for_reading_the_versions_of_the_rest()
+    {
+        var disk = new Disk(ObjectType.SortedSet) { ReadBudget = new PageReadBudget(250_000) };
+        Assert.Equal(new Reply.Integer(15_000), disk.Run("ZREMRANGEBYSCORE", "k", "5000", "inf"));
+    }
+
     private sealed class Disk : IPageStore
     {
         private readonly ObjectType _type;
@@ -85,6 +92,8 @@ public sealed class LargeObjectsSpec
 
         public Dictionary<long, byte[]?> Pages { get; }
 
+        public PageReadBudget? ReadBudget { get; init; }
+
         /// <summary>The number of pages that the last command read.</summary>
         public int Reads { get; private set; }
 
@@ -101,6 +110,7 @@ public sealed class LargeObjectsSpec
                 ["k"] = KeyValue.Of(Members.Of(_type, _digest.On(this, new BucketKey(BucketName.Default, Key.Of("k"))))),
             };
             keys.Ask(now: 0, "SADD", "few", "10000", "x");
+            keys["k"].Members!.Cells.Pages!.ReadBudget = ReadBudget;
             Reads = 0;
             return keys.Run(TestKeys.Read(command), TestKeys.At(now: 0) with { Cursors = new MemberCursors() });
         }
