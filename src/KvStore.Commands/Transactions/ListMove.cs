@@ -9,8 +9,8 @@ namespace KvStore.Commands.Transactions;
 internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte> Destination, bool FromRight, bool ToRight)
 {
     /// <summary>
-    /// <c>KV.EXPECTLIST key [index element]</c>: replies OK if the key is absent or a list, and has the element if one is given.
-    /// Any other reply becomes that of its transaction, which then changes nothing.
+    /// <c>KV.EXPECTLIST key [index element [position]]</c>: replies OK if the key is absent or a list, and has the element if one
+    /// is given. After any other reply, its transaction changes nothing. Release 0.3.0 ignores the position.
     /// </summary>
     internal const string Condition = "KV.EXPECTLIST";
 
@@ -41,11 +41,26 @@ internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte
             new Invocation(Condition, [Destination]), new Invocation(ToRight ? "RPUSH" : "LPUSH", [Destination, element]),
         ])));
 
+    /// <summary>
+    /// Adds the element's position to the part that pops it; returns null for any other part. Recovery can run the part on a list
+    /// that has changed, and must then remove no other element, not even an equal one.
+    /// </summary>
+    public static Invocation? Pin(Transaction part, Members list)
+    {
+        if (part.Commands.Take(3).Select(step => step.Invocation).ToList()
+            is not [(Condition, [var source, var index, var element]), var pop])
+            return null;
+        var position = list.At(pop.Name == "RPOP" ? list.Count - 1 : 0).Name;
+        return Transaction.Of([], [new Invocation(Condition, [source, index, element, position]), pop]);
+    }
+
     private static OnObject Expect(Arguments arguments)
     {
         if (arguments.Count == 1) return _ => Reply.Ok;
         var (isLast, element) = (arguments.Integer(1) < 0, arguments[2]);
-        return list => list.Count > 0 && list.MemberAt(isLast ? list.Count - 1 : 0).Value.Span.SequenceEqual(element.Span)
+        return list => list.Count > 0 && list.MemberAt(isLast ? list.Count - 1 : 0) is var end
+            && end.Value.Span.SequenceEqual(element.Span)
+            && (arguments.Count == 3 || end.Name.Span.SequenceEqual(arguments[3].Span))
             ? Reply.Ok
             : Reply.None;
     }

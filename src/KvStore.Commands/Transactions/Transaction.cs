@@ -65,7 +65,9 @@ internal sealed record Transaction : MultiKeyCommand
         {
             at = at with { Random = at.Random + 1 };
             var reply = command is null ? wrong! : draft.Run(command, invocation, at);
-            if (invocation.Name == ListMove.Condition && reply != Reply.Ok && !at.IsCommitted) return reply;
+            // A committed move has pushed its element, so it succeeds even if there is nothing left to pop.
+            if (invocation.Name == ListMove.Condition && reply != Reply.Ok)
+                return at.IsCommitted && reply == Reply.None ? new Reply.List([.. _steps.Select(_ => Reply.None)]) : reply;
             if (!replies.TryAdd(reply)) return ReplyCollector.TooLarge;
             if (draft.BytesPut > MaxPut) return TooMuchWork;
             if (draft.Work.IsOver) return WorkBudget.OverBudget;

@@ -15,6 +15,9 @@ internal interface IPartFunction : IKeyFunction
 
     /// <summary>The time that its last run has used, in milliseconds since 1970 (UTC).</summary>
     long Time { get; }
+
+    /// <summary>Returns its encoded commands as a reservation stores them, given the content of its trial run.</summary>
+    ReadOnlyMemory<byte> Pin(ReadOnlyMemory<byte> commands, ReadOnlySpan<KeyContent> found);
 }
 
 /// <summary>Parses the commands of a part. Returns null if they are invalid.</summary>

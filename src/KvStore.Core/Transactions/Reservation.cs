@@ -29,6 +29,9 @@ internal sealed record Reservation(
     /// <summary>The keys that the commands changed when they were evaluated. They are repaired with the record.</summary>
     public IReadOnlyList<Key> ChangedKeys { get; init; } = [];
 
+    /// <summary>Whether it belongs to the deciding part, whose commands run with the decision and not when it ends.</summary>
+    public bool IsDeciding => Keys[0] == Decider;
+
     public IEnumerable<BucketKey> BucketKeys => Keys.Select(key => new BucketKey(Bucket, key));
 
     public bool IsValidIn(BucketDefinition? bucket) => bucket?.Name == Bucket && bucket.CreatedAt == BucketEpoch;

@@ -32,7 +32,7 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
     {
         _ when step.HasPart && Part is null => [],
         StepKind.AwaitRead or StepKind.AwaitWrite => [routedBy],
-        StepKind.Decide or StepKind.Resolve or StepKind.Forget =>
+        StepKind.Decide or StepKind.DecideReserved or StepKind.Resolve or StepKind.Forget =>
             [TransactionKeys.DecisionOf(step.Transaction), .. Part?.Keys ?? []],
         _ => [TransactionKeys.ReservationOf(routedBy), .. Part?.Keys ?? []],
     };
@@ -65,11 +65,11 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
         {
             case StepKind.Reserve or StepKind.TryReserve:
                 return Reserve(found, changes, time);
-            case StepKind.Decide or StepKind.Resolve when found[0].Exists:
+            case StepKind.Decide or StepKind.DecideReserved or StepKind.Resolve when found[0].Exists:
                 var decision = DecisionRecord.In(found[0]);
                 if (step.Kind == StepKind.Resolve) Repair(decision.ChangedKeys, found);
                 return StepResult.Encode(decision.Outcome);
-            case StepKind.Decide:
+            case StepKind.Decide or StepKind.DecideReserved:
                 return Decide(found, changes, time);
             case StepKind.Resolve:
                 changes[0] = DecisionRecord.Abort.ContentAt(time);
@@ -99,7 +99,8 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
         if (!Part!.IsApplied) return StepResult.Encode(StepOutcome.Rejected, reply);
         if (written + Key.MaxLength > CommandBatch.MaxWrittenBytes) return StepResult.Encode(StepOutcome.OverBudget);
         var reservation = new Reservation(
-            step.Transaction, bucket.Name, bucket.CreatedAt, step.Decider, [.. Part.Keys.Select(key => key.Key)], step.Commands);
+            step.Transaction, bucket.Name, bucket.CreatedAt, step.Decider, [.. Part.Keys.Select(key => key.Key)],
+            Part.Pin(step.Commands, found[1..]));
         changes[0] = Reservation.ContentOf([reservation with { Time = Part.Time, ChangedKeys = changed }]);
         return StepResult.Encode(StepOutcome.Reserved);
     }
@@ -125,6 +126,7 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
         if (step.Kind == StepKind.Inspect) return StepResult.Encode(StepOutcome.Reserved);
         held.Remove(reservation);
         changes[0] = Reservation.ContentOf(held);
+        if (step.Kind == StepKind.Commit && reservation.IsDeciding) return StepResult.Encode(StepOutcome.Committed);
         if (step.Kind == StepKind.Abort || (Part ??= parse(reservation.Commands, reservation)) is null)
             return StepResult.Encode(StepOutcome.Released);
         if (found.Length == 1)

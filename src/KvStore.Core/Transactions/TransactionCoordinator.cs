@@ -9,6 +9,7 @@ namespace KvStore.Core.Transactions;
 /// the commit in one batch, and the reserved parts run in parallel.
 /// <para>A few parts are reserved one by one, from the last. Many are tried in parallel, without waiting. If some are reserved by
 /// another transaction, the coordinator releases the parts before the last of those, and waits for that one.</para>
+/// <para>A later part can decide instead. It is then reserved too, so that the decision need not wait out of order.</para>
 /// <para>Invariants: (1) a transaction waits for a partition only while it has reserved no earlier one, so transactions cannot
 /// deadlock; (2) the decision is requested only if every reservation is acknowledged; (3) after that, a reservation is aborted
 /// only if the transaction cannot commit; (4) the decision is removed only after every reservation has ended.</para>
@@ -16,8 +17,9 @@ namespace KvStore.Core.Transactions;
 /// <param name="id">The transaction's id, which is never used again.</param>
 /// <param name="parts">At least two parts, in partition order.</param>
 /// <param name="timeout">The time allowed for reaching the decision, and again for each later phase.</param>
-internal sealed class TransactionCoordinator(RequestId id, ImmutableArray<TransactionPart> parts, TimeSpan timeout)
-    : IStepSequence
+/// <param name="decider">The index of the deciding part, without which no other is applied. 0 below cluster version 5.</param>
+internal sealed class TransactionCoordinator(
+    RequestId id, ImmutableArray<TransactionPart> parts, TimeSpan timeout, int decider = 0) : IStepSequence
 {
     /// <summary>
     /// The most parts that are reserved one by one. Under contention, that is cheaper than trying and releasing.
@@ -35,7 +37,7 @@ internal sealed class TransactionCoordinator(RequestId id, ImmutableArray<Transa
     private int _inFlight;
     private TimeSpan _deadline;
 
-    /// <summary>The last part that is not reserved.</summary>
+    /// <summary>The last part that is not reserved, or -1.</summary>
     private int _next = parts.Length - 1;
 
     /// <summary>The outcome for the client; null until it is known. Steps may follow it.</summary>
@@ -66,13 +68,13 @@ internal sealed class TransactionCoordinator(RequestId id, ImmutableArray<Transa
                 OnCommitted(results, now, requests);
                 break;
             case (_, StepOutcome.Committed):
-                _replies[0] = result.Reply;
+                _replies[decider] = result.Reply;
                 Send(StepKind.Commit, _reserved, now + timeout, requests);
                 break;
-            case (StepKind.Decide, StepOutcome.Unknown or StepOutcome.ReplyLost):
-                Send(StepKind.Resolve, [0], now + timeout, requests);
+            case (StepKind.Decide or StepKind.DecideReserved, StepOutcome.Unknown or StepOutcome.ReplyLost):
+                Send(StepKind.Resolve, [decider], now + timeout, requests);
                 break;
-            case (StepKind.Decide, _):
+            case (StepKind.Decide or StepKind.DecideReserved, _):
                 Abort(RefusalOf(result), now, requests);
                 break;
             case (_, StepOutcome.Aborted):
@@ -96,12 +98,13 @@ internal sealed class TransactionCoordinator(RequestId id, ImmutableArray<Transa
     private void Advance(bool mayTry, List<StepRequest> requests)
     {
         if (mayTry && _next > MaxSequential) Send(StepKind.TryReserve, Enumerable.Range(1, _next), _deadline, requests);
-        else Send(_next == 0 ? StepKind.Decide : StepKind.Reserve, [_next], _deadline, requests);
+        else if (_next < 0) Send(StepKind.DecideReserved, [decider], _deadline, requests);
+        else Send(_next == 0 && decider == 0 ? StepKind.Decide : StepKind.Reserve, [_next], _deadline, requests);
     }
 
     private void OnReserved((int Part, StepResult Result)[] results, TimeSpan now, List<StepRequest> requests)
     {
-        var (lastTaken, refusal) = (0, default(TransactionOutcome));
+        var (lastTaken, refusal) = (-1, default(TransactionOutcome));
         foreach (var (part, result) in results)
         {
             if (result.Outcome is StepOutcome.Reserved or StepOutcome.Unknown or StepOutcome.ReplyLost) _reserved.Add(part);
@@ -114,7 +117,7 @@ internal sealed class TransactionCoordinator(RequestId id, ImmutableArray<Transa
         if (refusal is not null) Abort(refusal, now, requests);
         else if (_reserved.Count > 0 && _reserved.Min < _next)
             Send(StepKind.Abort, _reserved.GetViewBetween(0, _next), _deadline, requests);
-        else Advance(mayTry: lastTaken == 0, requests);
+        else Advance(mayTry: lastTaken < 0, requests);
     }
 
     private void OnReleased((int Part, StepResult Result)[] results, TimeSpan now, List<StepRequest> requests)
@@ -127,12 +130,12 @@ internal sealed class TransactionCoordinator(RequestId id, ImmutableArray<Transa
 
     private void OnCommitted((int Part, StepResult Result)[] results, TimeSpan now, List<StepRequest> requests)
     {
-        foreach (var (part, result) in results) _replies[part] = result.Reply;
+        foreach (var (part, result) in results.Where(step => step.Part != decider)) _replies[part] = result.Reply;
         Outcome = Array.Exists(_replies, reply => reply.IsEmpty)
             ? new TransactionOutcome.Unknown(IsCommitted: true)
             : new TransactionOutcome.Done([.. _replies]);
         if (Array.TrueForAll(results, step => step.Result.Outcome == StepOutcome.Committed))
-            Send(StepKind.Forget, [0], now + timeout, requests);
+            Send(StepKind.Forget, [decider], now + timeout, requests);
     }
 
     private void Abort(TransactionOutcome outcome, TimeSpan now, List<StepRequest> requests)
@@ -145,7 +148,7 @@ internal sealed class TransactionCoordinator(RequestId id, ImmutableArray<Transa
     {
         foreach (var part in indexes.Select(index => parts[index]))
         {
-            var step = new TransactionStep(kind, id) { Decider = parts[0].Key.Key };
+            var step = new TransactionStep(kind, id) { Decider = parts[decider].Key.Key };
             requests.Add(new StepRequest(part.Key, step.HasPart ? step with { Commands = part.Commands } : step, deadline));
             _inFlight++;
         }

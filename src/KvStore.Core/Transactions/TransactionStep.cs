@@ -36,6 +36,9 @@ internal enum StepKind : byte
 
     /// <summary>Like <see cref="Reserve"/>, but fails if a key is reserved.</summary>
     TryReserve = 9,
+
+    /// <summary>Like <see cref="Decide"/>, for keys that the transaction has reserved itself. From cluster version 5.</summary>
+    DecideReserved = 10,
 }
 
 /// <summary>
@@ -56,7 +59,7 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
     /// <summary>For a reservation or a decision: the part's encoded commands.</summary>
     public ReadOnlyMemory<byte> Commands { get; init; }
 
-    public bool HasPart => Kind is StepKind.Reserve or StepKind.TryReserve or StepKind.Decide;
+    public bool HasPart => Kind is StepKind.Reserve or StepKind.TryReserve or StepKind.Decide or StepKind.DecideReserved;
 
     public static bool IsEncodedIn(ReadOnlyMemory<byte> bytes) => bytes.Span is [Format, ..];
 
@@ -78,7 +81,7 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
     {
         var fields = new FieldReader(bytes);
         fields.Require(fields.Number() == Format);
-        var kind = (StepKind)fields.Count((long)StepKind.TryReserve);
+        var kind = (StepKind)fields.Count((long)StepKind.DecideReserved);
         var step = new TransactionStep(kind, new RequestId(fields.Number(), fields.Number()))
         {
             Decider = kind is StepKind.Reserve or StepKind.TryReserve ? fields.Key() : default,

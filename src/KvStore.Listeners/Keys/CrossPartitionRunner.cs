@@ -22,14 +22,14 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
         "UNKNOWN", "the transaction is committed, but some of its replies were lost: read the keys to find out the result");
 
     public async Task<Outcome<Reply>> Run(
-        SplitTransaction transaction, IEnumerable<TransactionPart> parts, CancellationToken cancelled)
+        SplitTransaction transaction, IEnumerable<TransactionPart> parts, int decider, CancellationToken cancelled)
     {
         TransactionsActor.Ended ended;
         try
         {
             ended = await gateway.Time.Ask<TransactionsActor.Ended>(
-                gateway.Coordinator, new TransactionsActor.Run([.. parts], gateway.MaxBudget), Timeouts * gateway.MaxBudget,
-                cancelled);
+                gateway.Coordinator, new TransactionsActor.Run([.. parts], gateway.MaxBudget, decider),
+                Timeouts * gateway.MaxBudget, cancelled);
         }
         catch (AskTimeoutException)
         {

@@ -43,7 +43,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         if (Refuses(bucket, command.KeysIn(invocation)) is { } problem)
         {
             return problem.Code != CrossSlot || !HasReservations(bucket) ? problem
-                : command is Transaction transaction ? await RunSplit(bucket, transaction, cancelled)
+                : command is Transaction transaction ? await RunSplit(bucket, transaction, decidingKey: null, cancelled)
                 : ListMove.Of(invocation) is { } move ? await Move(bucket, move)
                 : problem;
         }
@@ -77,11 +77,13 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     public async Task<Outcome<Reply>> Move(BucketDefinition bucket, ListMove move)
     {
         var source = new BucketKey(bucket.Name, Key.Create(move.Source));
+        // A failure can leave the deciding part applied alone. That must be the push, because a pop would lose the element.
+        var decidingKey = ring().Level >= ClusterVersion.V5 ? Key.Create(move.Destination) : default(Key?);
         for (var began = gateway.Time.GetTimestamp(); gateway.Time.GetElapsedTime(began) < gateway.MaxBudget;)
         {
             var peeked = await RunAt(source, move.Peek, isRead: true, CancellationToken.None);
             if (!peeked.TryGet(out var found, out _) || found is not Reply.Bytes element) return peeked;
-            var moved = await RunSplit(bucket, move.TransactionFor(element.Value), CancellationToken.None);
+            var moved = await RunSplit(bucket, move.TransactionFor(element.Value), decidingKey, CancellationToken.None);
             if (!moved.TryGet(out var reply, out _) || reply is Reply.Error) return moved;
             if (reply is Reply.List) return element;
         }
@@ -92,8 +94,9 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     private async Task<Outcome<Reply>> RunAt(BucketKey key, Invocation invocation, bool isRead, CancellationToken cancelled) =>
         Problems.OfCommand(await gateway.Run(key, invocation, cancelled), isRead);
 
-    /// <summary>Runs a transaction whose keys are not colocated.</summary>
-    private async Task<Outcome<Reply>> RunSplit(BucketDefinition bucket, Transaction transaction, CancellationToken cancelled)
+    /// <summary>Runs a transaction whose keys are not colocated. Without a deciding key, its first part decides.</summary>
+    private async Task<Outcome<Reply>> RunSplit(
+        BucketDefinition bucket, Transaction transaction, Key? decidingKey, CancellationToken cancelled)
     {
         if (transaction.Keys.Select(InvalidKey).FirstOrDefault(wrong => wrong is not null) is { } invalid) return invalid;
         foreach (var (invocation, command) in transaction.Commands)
@@ -112,7 +115,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
             .ToList();
         if (parts is not [var only])
             return await _acrossPartitions.Run(
-                split, parts.Select(part => new TransactionPart(part.Key, InvocationCodec.Encode(part.Transaction))), cancelled);
+                split, parts.Select(part => new TransactionPart(part.Key, InvocationCodec.Encode(part.Transaction))),
+                decidingKey is { } deciding ? parts.FindIndex(part => part.Key.Key == deciding) : 0, cancelled);
         var outcome = await RunAt(only.Key, only.Transaction, isRead: false, cancelled);
         return outcome.TryGet(out var reply, out _) && reply is Reply.List replies ? split.Gather([replies]) : outcome;
     }

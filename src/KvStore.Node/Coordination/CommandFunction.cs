@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
@@ -38,6 +40,11 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
 
     /// <summary>Adopts the keys and the time of a reservation's trial run, so that the next run uses the same keys.</summary>
     public void Continue(Reservation reserved) => (Keys, _now) = ([.. Keys.Union(reserved.BucketKeys)], reserved.Time);
+
+    public ReadOnlyMemory<byte> Pin(ReadOnlyMemory<byte> commands, ReadOnlySpan<KeyContent> found) =>
+        command.Command is Transaction part && found[0].Members is { } list && ListMove.Pin(part, list) is { } pinned
+            ? InvocationCodec.Encode(pinned)
+            : commands;
 
     public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)
     {

@@ -80,7 +80,8 @@ internal sealed class TransactionsActor : ReceiveActor
             return;
         }
 
-        var transaction = new TransactionCoordinator(new RequestId(_session, ++_lastTransaction), run.Parts, run.Timeout);
+        var transaction = new TransactionCoordinator(
+            new RequestId(_session, ++_lastTransaction), run.Parts, run.Timeout, run.Decider);
         var hasReplied = false;
         Drive(transaction, _ =>
         {
@@ -159,7 +160,8 @@ internal sealed class TransactionsActor : ReceiveActor
     /// <summary>Runs a transaction of at least two parts, given in partition order. The reply is <see cref="Ended"/>.</summary>
     /// <param name="Parts">The parts, all in one available bucket.</param>
     /// <param name="Timeout">The time allowed for each of the transaction's three phases.</param>
-    public sealed record Run(ImmutableArray<TransactionPart> Parts, TimeSpan Timeout) : ILocalMessage;
+    /// <param name="Decider">The index of the deciding part.</param>
+    public sealed record Run(ImmutableArray<TransactionPart> Parts, TimeSpan Timeout, int Decider) : ILocalMessage;
 
     /// <param name="Outcome">Null if the node was too busy to begin.</param>
     public sealed record Ended(TransactionOutcome? Outcome) : ILocalMessage, IDeadLetterSuppression;

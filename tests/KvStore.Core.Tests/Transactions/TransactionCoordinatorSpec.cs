@@ -14,13 +14,15 @@ public sealed class TransactionCoordinatorSpec
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly RequestId Id = new(1, 1);
 
-    [Fact]
-    public void All_parts_run_once_or_none_runs_and_the_outcome_says_which()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public void All_parts_run_once_or_none_runs_and_the_outcome_says_which(int decider)
     {
         var outcomes = new HashSet<Type>();
         Seeds.Run(0, 3_000, fresh: 30_000, seed =>
         {
-            var world = new Leaders(new Random(seed));
+            var world = new Leaders(new Random(seed), decider);
             var outcome = world.Run();
             var runs = Assert.Single(world.Runs.Distinct());
             Assert.True(
@@ -77,7 +79,7 @@ public sealed class TransactionCoordinatorSpec
             Reservation.In(SiblingSet.Sync(siblings[0], siblings[1])).Select(held => held.Transaction.Sequence).Order());
     }
 
-    private sealed class Leaders(Random random)
+    private sealed class Leaders(Random random, int decider)
     {
         private static readonly Key[] Keys = [.. Enumerable.Range(0, 6).Select(part => Key.Of($"{part}"))];
 
@@ -90,7 +92,8 @@ public sealed class TransactionCoordinatorSpec
         public TransactionOutcome Run()
         {
             var coordinator = new TransactionCoordinator(
-                Id, [.. Keys.Select(key => new TransactionPart(new BucketKey(BucketName.Default, key), default))], Timeout);
+                Id, [.. Keys.Select(key => new TransactionPart(new BucketKey(BucketName.Default, key), default))], Timeout,
+                decider);
             Send(coordinator, requests => coordinator.Start(TimeSpan.Zero, requests));
             while (_inFlight.Count > 0 || _reserved.Contains(true))
             {
@@ -105,7 +108,7 @@ public sealed class TransactionCoordinatorSpec
         private void Recover(int part)
         {
             var recovery = new ReservationRecovery(
-                new Reservation(Id, BucketName.Default, RingEpoch.None, Keys[0], [Keys[part]], default), Timeout);
+                new Reservation(Id, BucketName.Default, RingEpoch.None, Keys[decider], [Keys[part]], default), Timeout);
             Send(recovery, requests => recovery.Start(TimeSpan.Zero, requests));
         }
 
@@ -136,17 +139,18 @@ public sealed class TransactionCoordinatorSpec
             var part = Array.IndexOf(Keys, request.Key.Key);
             switch (request.Step.Kind)
             {
-                case StepKind.Reserve or StepKind.Decide when _decision is null && random.Next(30) == 0:
+                case StepKind.Reserve or StepKind.Decide or StepKind.DecideReserved
+                    when _decision is null && random.Next(30) == 0:
                     return new StepResult(StepOutcome.Rejected);
                 case StepKind.TryReserve when random.Next(4) == 0:
                     return new StepResult(StepOutcome.NotDone, Failure: CommandFailure.Contention);
                 case StepKind.Reserve or StepKind.TryReserve:
                     _reserved[part] = true;
                     return new StepResult(StepOutcome.Reserved);
-                case StepKind.Decide when _decision is null:
+                case StepKind.Decide or StepKind.DecideReserved when _decision is null:
                     _decision = StepOutcome.Committed;
                     return RunPart(part);
-                case StepKind.Decide or StepKind.Resolve:
+                case StepKind.Decide or StepKind.DecideReserved or StepKind.Resolve:
                     return new StepResult(_decision ??= StepOutcome.Aborted);
                 case StepKind.Forget:
                     _decision = null;
@@ -156,6 +160,7 @@ public sealed class TransactionCoordinatorSpec
                 default:
                     var runs = _reserved[part] && request.Step.Kind == StepKind.Commit;
                     _reserved[part] = false;
+                    if (runs && part == decider) return new StepResult(StepOutcome.Committed);
                     return runs ? RunPart(part) : new StepResult(StepOutcome.Released);
             }
         }

@@ -8,11 +8,11 @@ internal static class RedisScript
 {
     public static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    public static void Run(Func<World, RedisCluster, Task> script) => Run(nodes: 3, script);
+    public static void Run(Func<World, RedisCluster, Task> script, ulong seed = 1) => Run(nodes: 3, script, seed);
 
-    public static void Run(int nodes, Func<World, RedisCluster, Task> script)
+    public static void Run(int nodes, Func<World, RedisCluster, Task> script, ulong seed = 1)
     {
-        using var world = new World(new SimulationOptions { MaxSteps = 1_000_000 });
+        using var world = new World(new SimulationOptions { Seed = seed, MaxSteps = 1_000_000 });
         var cluster = new RedisCluster(world, nodes);
         world.Run(async () =>
         {

@@ -1,0 +1,195 @@
+using System.Text;
+using Akka.Actor;
+using KvStore.Core.Causality;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Redis;
+using KvStore.Simulator.Worlds;
+using KvStore.Wire;
+using static KvStore.Simulator.CrossPartitionSession;
+using static KvStore.Simulator.Tests.Redis.RedisScript;
+
+namespace KvStore.Simulator.Tests.Redis;
+
+/// <summary>A move across partitions may duplicate its element when nodes fail, but never loses it.</summary>
+public sealed class ListMoveSpec
+{
+    private const int A = 0, B = 1, C = 2;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_job_survives_if_the_only_node_with_the_decision_restarts_after_recovery(bool ascends) =>
+        Run(async (_, cluster) => Assert.Equal(["job", "job", "next"], await RecoverWithoutDecision(cluster, ascends)));
+
+    /// <summary>Release 0.3.0 lacks the step with which a later part decides.</summary>
+    [Fact]
+    public void At_cluster_version_4_the_first_part_decides_even_if_it_is_the_pop()
+    {
+        using var world = new World(new SimulationOptions { MaxSteps = 1_000_000 });
+        var cluster = new RedisCluster(world, nodes: 3);
+        for (var node = 0; node < 3; node++) cluster.Nodes.Install(node, ClusterVersion.V4);
+        world.Run(async () =>
+        {
+            await cluster.Start();
+            Assert.Equal(["next"], await RecoverWithoutDecision(cluster, ascends: true));
+        });
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Recovery_replicates_the_push_before_it_pops(bool ascends) => Run(async (world, cluster) =>
+    {
+        var (from, to) = await CrashLeaderAfterOneCopy(cluster, ascends);
+        while (await LengthOn(cluster, B, from) + await LengthOn(cluster, C, from) == 4) await world.Delay(Second / 1000);
+        cluster.Nodes.Crash(B, CrashKind.Silent);
+        cluster.Nodes.Crash(C, CrashKind.Silent);
+        await Restart(cluster, A, C);
+
+        Assert.Equal(["next"], await Elements(cluster, from));
+        Assert.Equal(["job"], await Elements(cluster, to));
+    });
+
+    [Theory]
+    [InlineData("next")]
+    [InlineData("job")]
+    public void A_pop_that_recovery_repeats_removes_no_second_element(string next) => Run(async (_, cluster) =>
+    {
+        var (from, to) = await CrashLeaderAfterOneCopy(cluster, ascends: false, next, awaitsPop: true);
+        // As a repair can, copy the list without the end of its reservation.
+        var (ring, popped) = (cluster.Nodes.Ring(C)!, await CopyOn(cluster, B, from));
+        await cluster.Nodes.Replicas(C).Ask<ReplicaProtocol.ReplicaStored>(
+            new ReplicaProtocol.StoreReplica(ring.Epoch, ring.PartitionOf(KeyOf(from)), KeyOf(from), popped, null, Second),
+            Timeout.InfiniteTimeSpan);
+        cluster.Nodes.Crash(B, CrashKind.Silent);
+        await Restart(cluster, A);
+
+        Assert.Equal([next, "job"], await Elements(cluster, from, to));
+    });
+
+    [Fact]
+    public void Opposite_moves_of_equal_elements_all_succeed() => Run(async (_, cluster) =>
+    {
+        var lists = KeysApart(cluster.Nodes.Ring(A)!, "list", 2);
+        foreach (var list in lists) await cluster.Ask(RedisCluster.Default, $"RPUSH {list} x x x x x x x x");
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(async worker =>
+        {
+            var connection = await cluster.Connect();
+            for (var i = worker; i < worker + 6; i++)
+                await connection.Expect($"RPOPLPUSH {lists[i % 2]} {lists[1 - i % 2]}", "$x");
+        }));
+
+        foreach (var list in lists) Assert.Equal(8, (await Elements(cluster, list)).Count);
+    });
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void No_job_is_lost_in_a_power_cut() => Assert.All(Enumerable.Range(1, 3), CutPowerDuringMoves);
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void No_fresh_seed_loses_a_job() => Assert.All(LongForm.Seeds(50), CutPowerDuringMoves);
+
+    /// <summary>The nodes lose power one after another while workers move jobs in both directions. One restarts late.</summary>
+    private static void CutPowerDuringMoves(int seed) => Run(
+        async (world, cluster) =>
+        {
+            var lists = KeysApart(cluster.Nodes.Ring(A)!, "list", 40);
+            foreach (var list in lists) await cluster.Ask(RedisCluster.Default, $"RPUSH {list} {list}a {list}b {list}c");
+            var jobs = await Elements(cluster, lists);
+            var connections = await Task.WhenAll(lists.Select(_ => cluster.Connect()));
+            foreach (var (i, connection) in connections.Index()) _ = Work(connection, lists[i], lists[i ^ 1]);
+            int[] nodes = [.. Enumerable.Range(0, 3).OrderBy(_ => world.Random.NextDouble())];
+            await world.Delay(Second / 20);
+            foreach (var node in nodes)
+            {
+                await cluster.Think(seed % 2 == 0 ? 3 : 30);
+                cluster.Nodes.Crash(node, CrashKind.Silent);
+            }
+
+            await Restart(cluster, nodes[..2]);
+            await Restart(cluster, nodes[2]);
+            Assert.Empty(jobs.Except(await Merged(cluster, lists)));
+        },
+        (ulong)seed);
+
+    private static async Task Work(RedisConnection connection, string from, string to)
+    {
+        while (!connection.IsClosed) await connection.Ask($"BLMOVE {from} {to} RIGHT LEFT 1");
+    }
+
+    /// <summary>Returns the sorted elements of both lists, after the only node with the decision has missed recovery.</summary>
+    private static async Task<List<string>> RecoverWithoutDecision(RedisCluster cluster, bool ascends)
+    {
+        var (from, to) = await CrashLeaderAfterOneCopy(cluster, ascends);
+        cluster.Nodes.Crash(B, CrashKind.Silent);
+        cluster.Nodes.Crash(C, CrashKind.Silent);
+        await Restart(cluster, A, C);
+        await Restart(cluster, B);
+        return [.. (await Merged(cluster, from, to)).Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>Starts a move whose coordinator A leads both lists, and crashes A when only B has a change, or the pop.</summary>
+    private static async Task<(string From, string To)> CrashLeaderAfterOneCopy(
+        RedisCluster cluster, bool ascends, string next = "next", bool awaitsPop = false)
+    {
+        var (world, nodes, ring) = (cluster.World, cluster.Nodes, cluster.Nodes.Ring(A)!);
+        var keys = Array.FindAll(
+            KeysApart(ring, "list", 20), key => ring.PreferenceList(KeyOf(key), 3).Primaries[0] == nodes.Node(A)!.Settings.Id);
+        var (from, to) = ascends ? (keys[0], keys[1]) : (keys[1], keys[0]);
+        var client = await cluster.Connect(A);
+        await client.Expect($"RPUSH {from} {next} job", ":2");
+        await client.Expect($"LPOP {to}", "_");
+        await world.Delay(Second);
+        world.Network.CutOneWay(nodes.Machine(A), [nodes.Machine(C)]);
+        client.Send($"BLMOVE {from} {to} RIGHT LEFT 0");
+        while (await Task.WhenAll(LengthOn(cluster, B, from), LengthOn(cluster, B, to)) is [2, var pushed]
+            && (pushed == 0 || awaitsPop))
+            await world.Delay(TimeSpan.FromMicroseconds(10));
+        nodes.Crash(A, CrashKind.Silent);
+        return (from, to);
+    }
+
+    /// <summary>Starts nodes, and waits until recovery has ended all reservations.</summary>
+    private static async Task Restart(RedisCluster cluster, params int[] nodes)
+    {
+        cluster.Nodes.HealAll();
+        foreach (var node in nodes) await cluster.Nodes.Start(node);
+        do await cluster.World.Delay(2 * Second);
+        while (ReservationsLeft.In(cluster.Nodes).Any());
+    }
+
+    private static async Task<List<string>> Elements(RedisCluster cluster, params string[] lists)
+    {
+        var elements = new List<string>();
+        foreach (var list in lists) elements.AddRange((await cluster.Ask(RedisCluster.Default, $"LRANGE {list} 0 -1")).Texts);
+        return elements;
+    }
+
+    /// <summary>Returns the elements that anti-entropy will leave, without its exchanges of all partitions.</summary>
+    private static async Task<List<string>> Merged(RedisCluster cluster, params string[] lists)
+    {
+        var elements = new List<string>();
+        foreach (var list in lists)
+        {
+            var copies = await Task.WhenAll(Enumerable.Range(0, 3).Select(node => CopyOn(cluster, node, list)));
+            elements.AddRange(copies.Aggregate((a, b) => SiblingSet.Sync(a, b)).Cells.All(ObjectType.List)
+                .Select(cell => Encoding.ASCII.GetString(cell.Value.Span)));
+        }
+        return elements;
+    }
+
+    private static async Task<long> LengthOn(RedisCluster cluster, int node, string list) =>
+        (await CopyOn(cluster, node, list)).Cells.CountOf(ObjectType.List);
+
+    private static async Task<SiblingSet> CopyOn(RedisCluster cluster, int node, string list)
+    {
+        var ring = cluster.Nodes.Ring(node)!;
+        var read = await cluster.Nodes.Replicas(node).Ask<ReplicaProtocol.ReplicaRead>(
+            new ReplicaProtocol.ReadReplica(ring.Epoch, ring.PartitionOf(KeyOf(list)), KeyOf(list), Second),
+            Timeout.InfiniteTimeSpan);
+        return read.Answer.Set;
+    }
+}
