@@ -24,7 +24,7 @@ internal sealed class KvJournal : AsyncWriteJournal
 
     public override Task<long> ReadHighestSequenceNrAsync(
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        Run([JournalWrite.Claim(IdOf(persistenceId), default)]);
+        CallerContext.Without(async () => await (await _store.Open()).Claim(IdOf(persistenceId)));
 
     public override Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,

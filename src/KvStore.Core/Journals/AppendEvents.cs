@@ -1,6 +1,7 @@
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 
@@ -11,7 +12,8 @@ namespace KvStore.Core.Journals;
 /// again changes nothing, because each head remembers its last write.
 /// <para>Invariants: (1) the sequence numbers of an id only increase; (2) after a claim of an id that has a head, no append of
 /// another source and no earlier append of the same source is stored. Without a head, the first append wins; (3) an event and its
-/// index entries are committed in one batch.</para>
+/// index entries are committed in one batch; (4) a superseded claim changes nothing, and counts as having run just before the
+/// claim that superseded it.</para>
 /// </summary>
 /// <param name="PartitionKey">The slice.</param>
 /// <param name="IndexesAll">The journal's <see cref="JournalLayout.IndexesAll"/>.</param>
@@ -84,7 +86,8 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
             if (write.IsClaim)
             {
                 // An id without a head gets none, or every lookup of an unknown entity would take space for ever.
-                if (exists) batch.Rows.Put(key, (head with { LastWrite = write.WriteId }).Encode());
+                if (exists && !write.IsSupersededBy(head))
+                    batch.Rows.Put(key, (head with { LastWrite = write.WriteId, Generation = GenerationAfter(head) }).Encode());
                 return (AppendOutcome.Done, head.Highest);
             }
             if (exists && !isOwner) return (AppendOutcome.Fenced, head.Highest);
@@ -92,7 +95,7 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
             if (_isOutboxFull) return (AppendOutcome.IndexBehind, head.Highest);
             if (!exists)
             {
-                head = head with { FirstChunk = NextEntry() };
+                head = head with { FirstChunk = NextEntry(), Generation = GenerationAfter(head) };
                 _updates.Add(JournalKeys.PersistenceIds, head.FirstChunk, new IndexEntry(write.Id, SequenceNr: 0, Bytes: 0));
             }
             foreach (var appended in write.Events) Store(write.Id, appended);
@@ -105,6 +108,8 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
             if (_chunk is { } last) batch.Rows.Put(bucket.Sorted(slice, JournalKeys.Counter), JournalKeys.EncodeCounter(last));
             return _updates.Send(batch, bucket, removes: false);
         }
+
+        private long GenerationAfter(JournalHead head) => batch.Ring.Level >= ClusterVersion.V5 ? head.Generation + 1 : 0;
 
         private void Store(Key id, JournalEvent appended)
         {

@@ -8,14 +8,15 @@ namespace KvStore.Core.Journals;
 /// <param name="DeletedTo">No event up to this sequence number exists.</param>
 /// <param name="LastWrite">The last append or claim. Only later ones of the same source may append.</param>
 /// <param name="FirstChunk">The chunk in which the id was sent to the index of ids.</param>
-internal readonly record struct JournalHead(long Highest, long DeletedTo, UniqueId LastWrite, long FirstChunk)
+/// <param name="Generation">Increases with the first append and with each claim, from cluster version 5.</param>
+internal readonly record struct JournalHead(long Highest, long DeletedTo, UniqueId LastWrite, long FirstChunk, long Generation)
 {
-    /// <summary>An empty value is the head of an id without events.</summary>
+    /// <summary>An empty value is the head of an id without events. A missing generation is 0.</summary>
     public static JournalHead Decode(ReadOnlyMemory<byte> value)
     {
         var reader = new FieldReader(value);
         return new JournalHead(
-            reader.Count(long.MaxValue), reader.Count(long.MaxValue), UniqueId.Read(ref reader), reader.Count());
+            reader.Count(long.MaxValue), reader.Count(long.MaxValue), UniqueId.Read(ref reader), reader.Count(), reader.Count());
     }
 
     public ReadOnlyMemory<byte> Encode()
@@ -25,6 +26,7 @@ internal readonly record struct JournalHead(long Highest, long DeletedTo, Unique
         fields.Count(DeletedTo);
         LastWrite.Write(fields);
         fields.Count(FirstChunk);
+        if (Generation > 0) fields.Count(Generation);
         return fields.Written;
     }
 }

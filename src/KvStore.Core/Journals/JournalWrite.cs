@@ -9,7 +9,8 @@ namespace KvStore.Core.Journals;
 /// <param name="WriteId">The same for every attempt.</param>
 /// <param name="First">The first sequence number that it uses; 0 for a claim.</param>
 /// <param name="Last">The last one. Numbers without an event belong to rejected events, and are recorded so that a stale writer
-/// cannot get ahead of its successor by skipping them.</param>
+/// cannot get ahead of its successor by skipping them. In a claim, the <see cref="JournalHead.Generation"/> that it
+/// begins, or 0 for any.</param>
 /// <param name="Events">The events, in order.</param>
 internal sealed record JournalWrite(Key Id, UniqueId WriteId, long First, long Last, IReadOnlyList<JournalEvent> Events)
 {
@@ -18,7 +19,11 @@ internal sealed record JournalWrite(Key Id, UniqueId WriteId, long First, long L
     /// <summary>An upper bound of what it adds to a batch.</summary>
     public long Cost { get; } = 2 * Id.Length + 256 + Events.Sum(appended => appended.CostFor(Id));
 
-    public static JournalWrite Claim(Key id, UniqueId writeId) => new(id, writeId, First: 0, Last: 0, []);
+    public static JournalWrite Claim(Key id, UniqueId writeId, long generation = 0) => new(id, writeId, First: 0, generation, []);
+
+    /// <summary>Whether another source has taken the id since the sender of this claim read its head.</summary>
+    public bool IsSupersededBy(JournalHead head) =>
+        Last > 0 && Last <= head.Generation && head.LastWrite.Source != WriteId.Source;
 
     /// <summary>Merges consecutive appends to one id up to a cost, so that they need one request.</summary>
     public static List<JournalWrite> Combine(List<JournalWrite> writes, long maxCost)

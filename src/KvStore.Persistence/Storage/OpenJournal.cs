@@ -1,6 +1,7 @@
 using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
+using KvStore.Core.Placement;
 using KvStore.Core.SortedRows;
 
 namespace KvStore.Persistence.Storage;
@@ -63,6 +64,22 @@ internal sealed class OpenJournal
             : $"Another actor has recovered or written persistence id {write.Id}, which is at sequence number {highest}. "
             + "This actor is stale, and must recover again. Check that only one actor has this id.");
     }
+
+    /// <summary>
+    /// Makes this source the writer of an id, and returns its highest sequence number. The claim names the next generation of the
+    /// head, so that it has no effect if it arrives after a later recovery.
+    /// </summary>
+    public async Task<long> Claim(Key id)
+    {
+        var generation = (await Client.RequireRing(isFresh: false, CancellationToken.None)).Level >= ClusterVersion.V5
+            ? JournalHead.Decode(await Get(SliceOf(id), JournalKeys.Head(id))).Generation + 1
+            : 0;
+        return await Run(JournalWrite.Claim(id, default, generation));
+    }
+
+    /// <summary>Returns the value of a row; empty if there is none.</summary>
+    public async Task<ReadOnlyMemory<byte>> Get(BucketKey partitionKey, byte[] sortKey) =>
+        GetRows.ReadReply(await Send(new GetRows(partitionKey, [sortKey])))[0];
 
     /// <summary>Reads a page of the events between two sequence numbers, and the id's highest number.</summary>
     /// <param name="id">The persistence id.</param>

@@ -1,6 +1,7 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
 using KvStore.Core.SortedRows;
 
 namespace KvStore.Core.Tests.Journals;
@@ -21,6 +22,50 @@ public sealed class JournalRequestsSpec
         Assert.Equal((AppendOutcome.Fenced, 1), Append(new(1, 2), 2));
         Assert.Equal((AppendOutcome.Fenced, 1), Append(new(2, 4), 2));
         Assert.Equal((AppendOutcome.Done, 2), Append(new(2, 6), 2));
+    }
+
+    [Theory]
+    [InlineData(true, 3UL)]
+    [InlineData(false, 3UL)]
+    [InlineData(true, 1UL)]
+    [InlineData(false, 1UL)]
+    public void A_late_claim_does_not_fence_a_later_recovery(bool isDuplicate, ulong laterSource)
+    {
+        Append(new(1, 1), 1);
+        var late = NextClaim(new(2, 1));
+        if (isDuplicate) _rows.Write(late);
+        _rows.Write(NextClaim(new(laterSource, 2)));
+        Assert.Equal((AppendOutcome.Done, 1), _rows.Write(late));
+        Assert.Equal((AppendOutcome.Fenced, 1), Append(new(2, 2), 2));
+        Assert.Equal((AppendOutcome.Done, 2), Append(new(laterSource, 3), 2));
+    }
+
+    [Fact]
+    public void A_late_claim_of_an_unknown_id_does_not_fence_its_first_writer()
+    {
+        var late = NextClaim(new(2, 1));
+        Append(new(1, 1), 1);
+        _rows.Write(late);
+        Assert.Equal((AppendOutcome.Done, 2), Append(new(1, 2), 2));
+    }
+
+    [Fact]
+    public void The_appends_of_a_stale_writer_do_not_supersede_a_claim()
+    {
+        Append(new(1, 1), 1);
+        var claim = NextClaim(new(2, 1));
+        Append(new(1, 2), 2);
+        Assert.Equal((AppendOutcome.Done, 2), _rows.Write(claim));
+        Assert.Equal((AppendOutcome.Fenced, 2), Append(new(1, 3), 3));
+    }
+
+    [Fact]
+    public void A_head_has_no_generation_at_cluster_version_4()
+    {
+        var rows = new JournalRows(ClusterVersion.V4);
+        rows.Write(new JournalWrite(Id, new(1, 1), 1, 1, []));
+        rows.Write(JournalWrite.Claim(Id, new(2, 7)));
+        Assert.Equal([1, 0, 2, 7, 1], HeadIn(rows));
     }
 
     [Fact]
@@ -121,6 +166,11 @@ public sealed class JournalRequestsSpec
         _rows.DeliverAll();
         Assert.InRange(accepted, 100, 2500);
     }
+
+    private static byte[] HeadIn(JournalRows rows) =>
+        GetRows.ReadReply(rows.Ask(new GetRows(Slice, [JournalKeys.Head(Id)])))[0] ?? [];
+
+    private JournalWrite NextClaim(UniqueId id) => JournalWrite.Claim(Id, id, JournalHead.Decode(HeadIn(_rows)).Generation + 1);
 
     private (AppendOutcome, long) Append(UniqueId writeId, long number, int bytes = 1) =>
         _rows.Write(new JournalWrite(Id, writeId, number, number, [new JournalEvent(number, [], new byte[bytes])]));

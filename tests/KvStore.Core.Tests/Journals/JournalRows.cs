@@ -13,12 +13,11 @@ using KvStore.Core.Tests.Placement;
 namespace KvStore.Core.Tests.Journals;
 
 /// <summary>A journal's partitions without replication. Each request is one batch, and the test delivers the outboxes.</summary>
-internal sealed class JournalRows
+internal sealed class JournalRows(int level = ClusterVersion.Highest)
 {
     public static readonly JournalLayout Layout = new(Slices: 4, IndexesAll: true);
 
-    private static readonly Ring Ring = LogWorld.RingOf([Rings.Node(1)]);
-
+    private readonly Ring _ring = LogWorld.RingOf([Rings.Node(1)], level);
     private readonly Dictionary<PartitionId, (MemoryLog Disk, LogAgenda Agenda)> _partitions = [];
     private ulong _requests;
 
@@ -39,7 +38,7 @@ internal sealed class JournalRows
 
     /// <summary>Sends a request in its encoded form, and returns its reply.</summary>
     public ReadOnlyMemory<byte> Ask(SortedRequest request) => Run(
-        Ring.PartitionOf(request.PartitionKey),
+        _ring.PartitionOf(request.PartitionKey),
         batch => (ReadOnlyMemory<byte>)RowRequest.Decode(request.Encode())!
             .Run(batch, new CallIdentity(new RequestId(1, ++_requests), _requests - 1)).Answer!);
 
@@ -88,7 +87,7 @@ internal sealed class JournalRows
     private T Run<T>(PartitionId partition, Func<BatchContext, T> function)
     {
         var (disk, agenda) = _partitions.GetValueOrDefault(partition, (MemoryLog.Empty, default));
-        var view = new LogView(Ring, partition, new ReplicaTime(default, LogWorld.Epoch), 1, _ => true);
+        var view = new LogView(_ring, partition, new ReplicaTime(default, LogWorld.Epoch), 1, _ => true);
         var batch = new BatchContext(new RowDraft(disk), view, agenda, new LogOptions());
         var result = function(batch);
         batch.Flush();

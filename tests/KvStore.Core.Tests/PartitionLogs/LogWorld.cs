@@ -86,11 +86,11 @@ internal sealed class LogWorld
     public static ImmutableArray<NodeId> OwnersOf(IEnumerable<NodeId> nodes) =>
         nodes.ToArray() is var all ? [.. Enumerable.Range(0, Ring.MinPartitions).Select(i => all[i % all.Length])] : [];
 
-    public static Ring RingOf(IEnumerable<NodeId> primaries) => new(
+    public static Ring RingOf(IEnumerable<NodeId> primaries, int level = ClusterVersion.V4) => new(
         Rings.Cluster, RingEpoch.First, replicas: 3, [.. Rings.Members(5).OrderBy(member => member.Id)], OwnersOf(primaries),
         buckets: new BucketCatalogue([BucketDefinition.Default(3), Bucket], []))
     {
-        Level = ClusterVersion.V4,
+        Level = level,
     };
 
     public TimeSpan Delay(TimeSpan longest) => longest * Random.NextDouble();

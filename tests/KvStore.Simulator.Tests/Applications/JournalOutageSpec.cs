@@ -3,7 +3,9 @@ using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using KvStore.Client;
+using KvStore.Core.Identity;
 using KvStore.Persistence;
+using KvStore.Persistence.Storage;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Machines;
 
@@ -30,6 +32,26 @@ public sealed class JournalOutageSpec : ApplicationScript
         Assert.All(
             (await Takes(0, 3, found)).GroupBy(one => one.PersistenceId),
             ofOne => Assert.Equal(["before", "after"], ofOne.Select(one => one.Event)));
+    });
+
+    [Fact]
+    public void A_recovery_that_a_pause_has_delayed_does_not_fence_a_later_one() => Run(async app =>
+    {
+        await new Entity(app, "a").Append("first");
+        var journal = await JournalStore.Of(app.System, KvPersistence.JournalId).Open();
+        World.Network.ExtraDelay = Second / 50;
+        var late = journal.Claim(Key.Of("a"));
+        await World.Delay(Second / 100);
+        app.Machine.Pause();
+        World.Network.ExtraDelay = TimeSpan.Zero;
+        await World.Delay(Second / 5);
+        var later = new Entity(NewApplication(), "a");
+        await later.Append("second");
+
+        app.Machine.Resume();
+
+        Assert.Equal(2, await late);
+        Assert.NotNull(await later.Append("third"));
     });
 
     [Fact]
