@@ -28,6 +28,25 @@ public sealed class QueriesSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
     }
 
     [Fact]
+    public async Task A_query_from_an_offset_that_its_index_has_not_issued_fails()
+    {
+        await Write("a", 1, new Tagged(1, ["t"]), new Tagged(2, ["t"]));
+        await Delete("a", 2);
+        Assert.Empty(await All(Queries.CurrentEventsByTag("t", Offset.Sequence(2))));
+        var ahead = Offset.Sequence(3);
+        Source<EventEnvelope, NotUsed>[] queries =
+        [
+            Queries.CurrentEventsByTag("t", ahead), Queries.CurrentAllEvents(ahead), Queries.EventsByTag("t", ahead),
+            Queries.AllEvents(ahead), Queries.EventsByTag("unused", ahead),
+        ];
+        foreach (var query in queries)
+        {
+            var problem = await Assert.ThrowsAnyAsync<Exception>(() => All(query));
+            Assert.Contains("starts after offset 3", problem.GetBaseException().Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task An_envelope_has_the_tags_and_the_time_and_its_event_is_adapted()
     {
         await Write("a", 1, new Tagged("x", ["red", "green"]), new Pair("p", "q"));

@@ -55,15 +55,32 @@ internal sealed class IndexCursor(OpenJournal journal, Key index, Offset? start,
             throw new KvException(
                 $"The journal in bucket '{_index.Bucket}' was created with all-events = off, so it has no such query. "
                 + "Query by tag.");
-        // A write is confirmed without its index entries if the index is slow.
-        if (!isLive || start is FromEnd)
-            await Task.WhenAll(
-                Enumerable.Range(0, journal.Layout.Slices)
-                    .Select(slice => journal.Send(new AwaitOutbox(journal.Slice(slice), index))));
-        return start is FromEnd last
-            ? await Before(last.Count)
-            : Math.Clamp((start as Sequence)?.Value ?? 0, 0, long.MaxValue - 1);
+        if (!isLive || start is FromEnd) await AwaitSlices();
+        if (start is FromEnd last) return await Before(last.Count);
+        var offset = (start as Sequence)?.Value ?? 0;
+        // The highest number is no saved position: it asks for nothing.
+        if (offset is > 0 and < long.MaxValue) await RequireIssued(offset);
+        return Math.Clamp(offset, 0, long.MaxValue - 1);
     }
+
+    /// <summary>A write is confirmed without its index entries if the index is slow.</summary>
+    private async Task AwaitSlices() => await Task.WhenAll(
+        Enumerable.Range(0, journal.Layout.Slices).Select(slice => journal.Send(new AwaitOutbox(journal.Slice(slice), index))));
+
+    private async Task RequireIssued(long offset)
+    {
+        if (offset <= await LastOffset()) return;
+        // After a restore, an index without entries begins above the floor.
+        if (offset <= JournalKeys.ReadCounter(await journal.Get(journal.Slice(0), JournalKeys.OffsetFloor))) return;
+        await AwaitSlices();
+        if (await LastOffset() is var last && offset > last)
+            throw new KvException(
+                $"The query starts after offset {offset}, but index {index} of the journal in bucket '{_index.Bucket}' ends at "
+                + $"{last}, so it would skip new events. Nothing was read. The offset belongs to another journal or tag, or the "
+                + "bucket was emptied. Restore the journal, or reset the saved offset.");
+    }
+
+    private async Task<long> LastOffset() => JournalKeys.ReadCounter(await journal.Get(_index, JournalKeys.Counter));
 
     /// <summary>Returns the offset that a number of entries follow. Deleted events have left holes, so it has to count.</summary>
     private async Task<long> Before(int count)
