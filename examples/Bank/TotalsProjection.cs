@@ -10,8 +10,8 @@ using KvStore.Persistence.Query;
 namespace Bank;
 
 /// <summary>
-/// A cluster singleton that sums all deposits. The sums and their offset are one value in a strong bucket, so each event counts
-/// exactly once, even if a former singleton is still running.
+/// A cluster singleton that sums all deposits. The sums and their position are one value in a strong bucket, so each event
+/// counts exactly once, even if a former singleton is still running.
 /// </summary>
 public sealed class TotalsProjection(IKvClient client) : ReceiveActor
 {
@@ -30,16 +30,31 @@ public sealed class TotalsProjection(IKvClient client) : ReceiveActor
         RestartSource
             .WithBackoff(
                 () => Source.FromTask(Read(client))
-                    .ConcatMany(totals => journal.EventsByTag(Deposited.Tag, Offset.Sequence(totals.Offset)))
+                    .ConcatMany(totals => DepositsFrom(journal, totals.Offset))
                     .GroupedWithin(1000, TimeSpan.FromMilliseconds(50))
                     .SelectAsync(1, events => client.Bucket<Totals>(BucketName).UpdateAsync(Key, totals => Add(totals, events))),
                 RestartSettings.Create(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10), randomFactor: 0.2))
             .RunWith(Sink.Ignore<Totals>().MapMaterializedValue(_ => NotUsed.Instance), Context.Materializer());
     }
 
-    private static Totals Add(Totals? stored, IEnumerable<EventEnvelope> events) => events.Aggregate(
+    /// <summary>
+    /// An event adapter can split a stored event into parts that share its offset, and a batch can end between them. The stream
+    /// therefore includes the stored offset, and numbers the parts of each.
+    /// </summary>
+    private static Source<Entry, NotUsed> DepositsFrom(KvReadJournal journal, long storedOffset) => journal
+        .EventsByTag(Deposited.Tag, Offset.Sequence(Math.Max(0, storedOffset - 1)))
+        .Scan(new Entry(0, 0, 0), (previous, envelope) =>
+        {
+            var offset = ((Sequence)envelope.Offset).Value;
+            return new Entry(offset, offset == previous.Offset ? previous.Part + 1 : 0, ((Deposited)envelope.Event).Amount);
+        })
+        .Skip(1);
+
+    private static Totals Add(Totals? stored, IEnumerable<Entry> entries) => entries.Aggregate(
         stored ?? new Totals(),
-        (totals, envelope) => ((Sequence)envelope.Offset).Value is var offset && offset > totals.Offset
-            ? new Totals(offset, totals.Deposits + 1, totals.Amount + ((Deposited)envelope.Event).Amount)
+        (totals, entry) => (entry.Offset, entry.Part).CompareTo((totals.Offset, totals.Part)) > 0
+            ? new Totals(entry.Offset, totals.Deposits + 1, totals.Amount + entry.Amount, entry.Part)
             : totals);
+
+    private sealed record Entry(long Offset, int Part, long Amount);
 }
