@@ -12,6 +12,7 @@ namespace KvStore.Persistence;
 
 /// <summary>
 /// Allocates a shard to the first primary of its slice that hosts the region, which is the slice's leader while it is healthy.
+/// During a rolling update it uses only the newest <c>app-version</c>, because older code may not read the new events.
 /// Called by the shard coordinator.
 /// </summary>
 internal sealed class LeaderAllocation(JournalStore store) : IActorSystemDependentAllocationStrategy
@@ -23,6 +24,7 @@ internal sealed class LeaderAllocation(JournalStore store) : IActorSystemDepende
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     private readonly IShardAllocationStrategy _balanced = ShardAllocationStrategy.LeastShardAllocationStrategy(MaxMoving, 0.1);
+    private readonly StoppingRegions _stopping = new();
     private Cluster _cluster = null!;
 
     public void Start(ActorSystem system)
@@ -32,17 +34,47 @@ internal sealed class LeaderAllocation(JournalStore store) : IActorSystemDepende
     }
 
     public Task<IActorRef> AllocateShard(
-        IActorRef requester, string shardId, IImmutableDictionary<IActorRef, IImmutableList<string>> currentShardAllocations) =>
-        CallerContext.Without(async () => (await Leaders(currentShardAllocations.Keys))?.Invoke(shardId)
-            ?? await _balanced.AllocateShard(requester, shardId, currentShardAllocations));
+        IActorRef requester, string shardId, IImmutableDictionary<IActorRef, IImmutableList<string>> currentShardAllocations)
+    {
+        _stopping.OnAllocation(currentShardAllocations.Keys);
+        var candidates = Suitable(currentShardAllocations.Keys) is { Count: > 0 } suitable
+            ? currentShardAllocations.RemoveRange(currentShardAllocations.Keys.Except(suitable))
+            : currentShardAllocations;
+        return CallerContext.Without(async () =>
+            (await Leaders(candidates.Keys))?.Invoke(shardId) ?? await _balanced.AllocateShard(requester, shardId, candidates));
+    }
 
     public Task<IImmutableSet<string>> Rebalance(
         IImmutableDictionary<IActorRef, IImmutableList<string>> currentShardAllocations,
-        IImmutableSet<string> rebalanceInProgress) => CallerContext.Without(async () =>
+        IImmutableSet<string> rebalanceInProgress)
     {
-        if (currentShardAllocations.Values.All(allocated => allocated.Count == 0)) return [];
-        // A handover needs every region, so it would stall until the unreachable member is back or removed.
-        if (!_cluster.State.Unreachable.IsEmpty || await Leaders(currentShardAllocations.Keys) is not { } leaderOf) return [];
+        _stopping.OnRebalance(currentShardAllocations.Keys);
+        // A handover needs every region and proxy, so it would stall until an unreachable member is back or removed.
+        var isSettled = !_stopping.Any && _cluster.State.Unreachable.IsEmpty
+            && Suitable(currentShardAllocations.Keys).Count == currentShardAllocations.Count;
+        return isSettled && currentShardAllocations.Values.Any(allocated => allocated.Count > 0)
+            ? CallerContext.Without(() => Misplaced(currentShardAllocations, rebalanceInProgress))
+            : Task.FromResult<IImmutableSet<string>>([]);
+    }
+
+    /// <summary>Of the regions whose members are reachable and not leaving, returns those with the newest version.</summary>
+    private List<IActorRef> Suitable(IEnumerable<IActorRef> regions)
+    {
+        var state = _cluster.State;
+        var byVersion =
+            from region in regions
+            join member in state.Members on AddressOf(region) equals member.Address
+            where member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up
+            where !state.Unreachable.Contains(member)
+            group region by member.AppVersion;
+        return byVersion.MaxBy(version => version.Key)?.ToList() ?? [];
+    }
+
+    private async Task<IImmutableSet<string>> Misplaced(
+        IImmutableDictionary<IActorRef, IImmutableList<string>> currentShardAllocations,
+        IImmutableSet<string> rebalanceInProgress)
+    {
+        if (await Leaders(currentShardAllocations.Keys) is not { } leaderOf) return [];
         var shards = (
             from region in currentShardAllocations
             from shard in region.Value
@@ -52,7 +84,7 @@ internal sealed class LeaderAllocation(JournalStore store) : IActorSystemDepende
         return shards.Where(shard => shard.Leader?.Equals(shard.Region) == false && !rebalanceInProgress.Contains(shard.Id))
             .Select(shard => shard.Id).Order(StringComparer.Ordinal).Take(MaxMoving - rebalanceInProgress.Count)
             .ToImmutableHashSet();
-    });
+    }
 
     /// <summary>Returns the function from a shard to its region, or null if the store does not answer.</summary>
     private async Task<Func<string, IActorRef?>?> Leaders(IEnumerable<IActorRef> regions)
@@ -61,9 +93,7 @@ internal sealed class LeaderAllocation(JournalStore store) : IActorSystemDepende
         {
             var journal = await store.Open().WaitAsync(Patience, store.Client.Timers);
             var ring = await store.Client.RequireRing(isFresh: false, CancellationToken.None);
-            var unreachable = _cluster.State.Unreachable.Select(member => member.Address).ToHashSet();
-            var byAddress = regions.Where(region => !unreachable.Contains(AddressOf(region)))
-                .ToLookup(region => $"{AddressOf(region).Host}:{AddressOf(region).Port}");
+            var byAddress = regions.ToLookup(region => $"{AddressOf(region).Host}:{AddressOf(region).Port}");
             return shard => int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 && number < JournalLayout.Shards
                     ? ring.PreferenceList(journal.Slice(number % journal.Layout.Slices), ring.Replicas).Primaries
