@@ -5,6 +5,7 @@ using KvStore.Commands.Dumps;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
 using KvStore.Core.Restoring;
@@ -63,6 +64,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     public ReadDiagnostics Check(ProgressLine progress, Action<string> skipped, CancellationToken cancelled)
     {
         var (diagnostics, refused) = (new ReadDiagnostics(options.SkipsRefused ? skipped : null), new List<int>());
+        var absent = options.Filter.Buckets.ToHashSet();
         using var keys = new RepeatedKeys();
         foreach (var entry in Groups(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), diagnostics))
         {
@@ -72,9 +74,16 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 progress.Show($"checking: {diagnostics.Unit} {rows[0].Line:N0}, {100 * file.Position / file.Length} %");
             if (rows[0].Bucket is null && !options.Filter.Takes(BucketName.Default))
                 diagnostics.Note("Rows that name no bucket are left out by --bucket. --into says where keys go.");
+            absent.Remove((rows[0].Bucket ?? BucketName.Default).Value);
             if (!IsWanted(entry))
             {
                 if (entry.IsFirst) Filtered++;
+                continue;
+            }
+            if (IsJournalMarker(entry))
+            {
+                diagnostics.Note($"The key {JournalLayout.MarkerKey} is left out: it describes an event journal, "
+                    + "whose events are not in an export. Use kv backup and kv restore for them.");
                 continue;
             }
             if (rows[0].Key.Span is [(byte)' ', ..] or [.., (byte)' '])
@@ -98,6 +107,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             }
         }
         if (diagnostics.Mistakes.Count > 0) return diagnostics;
+        foreach (var bucket in absent) diagnostics.Note($"The file has no key of bucket '{bucket}', which --bucket names.");
         _leftOut = keys.Find(cancelled);
         foreach (var index in refused) _leftOut[index] = true;
         Keys = Enumerable.Range(0, _leftOut.Length).Count(index => !_leftOut[index]);
@@ -110,7 +120,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     public IEnumerable<ImportEntry> Entries(long now)
     {
         var (diagnostics, index) = (new ReadDiagnostics(options.SkipsRefused ? _ => { } : null), 0);
-        foreach (var entry in Groups(now, diagnostics).Where(IsWanted))
+        foreach (var entry in Groups(now, diagnostics).Where(entry => IsWanted(entry) && !IsJournalMarker(entry)))
         {
             if (diagnostics.Mistakes.Count > 0 || index == _leftOut.Length || !_buckets.Contains(entry.Bucket)) throw Changed();
             if (!_leftOut[index]) yield return RefusalOf(entry) is null ? entry : throw Changed();
@@ -198,6 +208,10 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     }
 
     private BucketName BucketOf(Row row) => options.Into ?? row.Bucket ?? BucketName.Default;
+
+    /// <summary>It would create an empty journal, or hide the events of one that has another number of slices.</summary>
+    private bool IsJournalMarker(ImportEntry entry) =>
+        entry.Rows[0].Key == JournalLayout.MarkerKey && target.Bucket(entry.Bucket) is { IsStrong: true };
 
     private bool IsWanted(ImportEntry entry) =>
         options.Filter.Takes(entry.Rows[0].Bucket ?? BucketName.Default) && options.Filter.Takes(entry.Rows[0].Key);

@@ -36,6 +36,20 @@ public sealed class ImportPlanSpec
     }
 
     [Fact]
+    public void The_marker_of_a_journal_is_left_out_and_a_selected_bucket_without_keys_is_pointed_out()
+    {
+        using var progress = new ProgressLine();
+        var plan = new ImportPlan(
+            new MemoryStream(Utf8($"{Header}locks,akka-persistence-journal,1\nlocks,a,2\n")),
+            Usual with { Filter = new KeyFilter(["locks", "crats"], []) }, Target);
+        var notes = string.Join('\n', plan.Check(progress, Assert.Fail, default).Notes);
+        Assert.Equal("a=2", Pairs(Assert.Single(plan.Entries(now: 0)).Rows));
+        Assert.Contains("events are not in an export", notes, StringComparison.Ordinal);
+        Assert.Contains("no key of bucket 'crats'", notes, StringComparison.Ordinal);
+        Assert.DoesNotContain("'locks'", notes, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Filters_look_at_the_bucket_of_the_file() => Assert.Equal(
         ["locks a=2"],
         Entries(
