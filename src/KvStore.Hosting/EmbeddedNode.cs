@@ -30,16 +30,16 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
     public AkkaConfigurationBuilder AddTo(AkkaConfigurationBuilder builder)
     {
         builder
+            .AddSettings("kv-store", NodeOptionSettings.Of(options, builder.Current()))
             .AddHocon(Kv.DefaultConfig(), HoconAddMode.Append)
             .AddHocon(ConfigurationFiles.Reference.GetConfig("petabridge").MoveTo("petabridge"), HoconAddMode.Append)
-            .AddSettings("kv-store", Settings())
             .AddSetup(new KvClientSetup(options.Client) { LoggerFactoryOf = LoggerFactoryOf })
             .WithHealthCheck(
                 new AkkaHealthCheckRegistration("kvstore-node", this, HealthStatus.Unhealthy, ["akka", "kvstore", "ready"]))
             .StartActors((ActorSystem system, IActorRegistry _) => Start(system));
-        return options.ConsolePort is null
-            ? builder
-            : builder.AddSettings("petabridge.cmd", [("port", options.ConsolePort), ("password", options.Password)]);
+        return builder.Current().GetBoolean("kv-store.listeners.console.enabled")
+            ? builder.AddSettings("petabridge.cmd", [("port", options.ConsolePort), ("password", options.Password)])
+            : builder;
     }
 
     public Task<HealthCheckResult> CheckHealthAsync(
@@ -49,6 +49,7 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             { IsCompletedSuccessfully: true, Result: var node } =>
                 FaultOf(node) is { } fault
                     ? HealthCheckResult.Unhealthy(fault)
+                    : node.Settings.Storage.MemoryWarning is { } warning ? HealthCheckResult.Degraded(warning)
                     : HealthCheckResult.Healthy($"Node {node.Settings.Id} is a member of ring {node.Ring.Epoch}."),
             { Exception.InnerException: { } problem } => HealthCheckResult.Unhealthy(problem.Message, problem),
             // Degraded still counts as ready, which the discovery of the first nodes may depend on.
@@ -97,10 +98,11 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
     private async Task Start(ActorSystem system)
     {
         var reader = new SettingsReader(system.Settings.Config);
-        var listeners = ListenerSettings.Read(reader) with
+        var listeners = ListenerSettings.Read(reader);
+        listeners = listeners with
         {
-            OpensHttp = options.HttpPort is not null,
-            OpensResp = options.RedisPort is not null,
+            OpensHttp = options.HttpPort is not null || listeners.Http.Endpoint.Port != 0,
+            OpensResp = options.RedisPort is not null || listeners.Resp.Endpoint.Port != 0,
         };
         var tls = TlsSettings.Read(reader, Directory.GetCurrentDirectory());
         reader.ThrowIfAny();
@@ -108,31 +110,6 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
         if (listeners.Console is not null) ConsoleListener.Prepare(system);
         if (Kv.Get(system).Started is { IsFaulted: true } failed) await failed;
         _ready = Open(system, listeners, tls);
-    }
-
-    private IEnumerable<(string Path, object? Value)> Settings()
-    {
-        // An unused port gets 0, so that it cannot conflict with another.
-        (string Section, int? Port)[] ports = [("listeners.http", options.HttpPort), ("listeners.resp", options.RedisPort)];
-        return
-        [
-            ("storage.directory", options.DataDirectory), ("storage.in-memory", options.InMemory ? true : null),
-            ("cluster.initial-nodes", options.InitialNodes > 0 ? options.InitialNodes : throw new ArgumentException(
-                "KvStoreOptions.InitialNodes must be at least 1.")),
-            ("cluster.join-automatically", options.JoinAutomatically), ("cluster.replaces", options.Replaces),
-            ("cluster.insecure", options.Insecure ? true : null), ("listeners.insecure", options.Insecure ? true : null),
-            ("node.rack", options.Rack), ("limits.memory-bytes", options.MemoryBytes),
-            ("listeners.console.enabled", options.ConsolePort is not null),
-            ("listeners.dynamodb.enabled", options.DynamoDbPort is null ? null : true),
-            ("listeners.dynamodb.port", options.DynamoDbPort),
-            ("listeners.dynamodb.host", options.DynamoDbPort is null ? null : options.ListenAddress),
-            ("tls.certificate", options.Tls?.Certificate), ("tls.key", options.Tls?.Key), ("tls.ca", options.Tls?.Authority),
-            .. ports.SelectMany(listener => ((string, object?)[])
-            [
-                ($"{listener.Section}.port", listener.Port ?? 0), ($"{listener.Section}.password", options.Password),
-                ($"{listener.Section}.host", listener.Port is null ? null : options.ListenAddress),
-            ]),
-        ];
     }
 
     private sealed class NoSignals : IHostLifetime

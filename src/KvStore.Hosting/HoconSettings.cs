@@ -11,13 +11,17 @@ internal static class HoconSettings
 {
     private static readonly JsonSerializerOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>Adds the settings that are not null, above the existing ones.</summary>
+    /// <summary>Returns the configuration that has been added so far.</summary>
+    public static Config Current(this AkkaConfigurationBuilder builder) => builder.Configuration.GetOrElse(Config.Empty);
+
+    /// <summary>Adds the settings that are not null, by default above the existing ones.</summary>
     public static AkkaConfigurationBuilder AddSettings(
-        this AkkaConfigurationBuilder builder, string section, IEnumerable<(string Path, object? Value)> settings)
+        this AkkaConfigurationBuilder builder, string section, IEnumerable<(string Path, object? Value)> settings,
+        HoconAddMode mode = HoconAddMode.Prepend)
     {
         var lines = settings.Where(setting => setting.Value is not null)
-            .Select(setting => $"{section}.{setting.Path} = {TextOf(setting.Value!)}");
-        return builder.AddHocon(ConfigurationFactory.ParseString(string.Join('\n', lines)), HoconAddMode.Prepend);
+            .Select(setting => $"{section}.{setting.Path} = {TextOf(setting.Value!)}").ToList();
+        return lines.Count == 0 ? builder : builder.AddHocon(ConfigurationFactory.ParseString(string.Join('\n', lines)), mode);
     }
 
     /// <summary>JSON values are valid in HOCON.</summary>

@@ -1,3 +1,4 @@
+using Akka.Configuration;
 using KvStore.Client;
 
 namespace KvStore.Hosting;
@@ -9,7 +10,7 @@ public sealed class KvStoreClusterOptions
     public IReadOnlyList<string> ContactPoints { get; set; } = [];
 
     /// <summary>The name of the nodes' actor systems.</summary>
-    public string Name { get; set; } = "kv";
+    public string Name { get => NameOption.Get("kv"); set => NameOption.Set(value); }
 
     /// <inheritdoc cref="KvClientOptions.User"/>
     public string? User { get; set; }
@@ -29,14 +30,17 @@ public sealed class KvStoreClusterOptions
     /// <inheritdoc cref="KvClientOptions.KeyFile"/>
     public string? KeyFile { get; set; }
 
+    internal OptionValue<string> NameOption { get; } = new();
+
     /// <summary>Returns these options as the settings of a plugin.</summary>
-    internal IEnumerable<(string Path, object? Value)> Settings => ContactPoints.Count == 0
+    internal IEnumerable<(string Path, object? Value)> SettingsOver(Config plugin) =>
+        ContactPoints.Count + plugin.GetStringList("contact-points", []).Count == 0
         ? throw new ArgumentException(
             "A separate cluster needs at least one contact point. For the embedded node, leave Cluster null.")
         :
         [
-            ("contact-points", ContactPoints), ("cluster-name", Name), ("user", User), ("password", Password),
-            ("password-file", PasswordFile), ("ca-file", AuthorityFile), ("certificate-file", CertificateFile),
-            ("key-file", KeyFile),
+            ("contact-points", ContactPoints.Count > 0 ? ContactPoints : null), ("cluster-name", NameOption.Given),
+            ("user", User), ("password", Password), ("password-file", PasswordFile), ("ca-file", AuthorityFile),
+            ("certificate-file", CertificateFile), ("key-file", KeyFile),
         ];
 }

@@ -4,10 +4,7 @@ using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
-using Akka.Persistence.Hosting;
 using KvStore.Persistence;
-using KvStore.Persistence.Storage;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace KvStore.Hosting;
 
@@ -32,33 +29,14 @@ public static class KvStoreHostingExtensions
 
     /// <summary>
     /// Stores the events and snapshots of persistent actors in KvStore, and adds the read journal and the health check
-    /// <c>kvstore-journal</c>.
+    /// <c>kvstore-journal</c>. For another journal, call it again with another
+    /// <see cref="KvStorePersistenceOptions.PluginIdentifier"/>.
     /// </summary>
     /// <param name="builder">The builder.</param>
     /// <param name="options">The plugins' options; null for the defaults, which use the node of this actor system.</param>
     public static AkkaConfigurationBuilder WithKvStorePersistence(
-        this AkkaConfigurationBuilder builder, KvStorePersistenceOptions? options = null)
-    {
-        options ??= new KvStorePersistenceOptions();
-        string[] plugins = [KvPersistence.JournalId, KvPersistence.SnapshotStoreId, Persistence.Query.KvReadJournal.Identifier];
-        foreach (var plugin in plugins)
-            builder.AddHocon(KvPersistence.DefaultConfig().GetConfig(plugin).MoveTo(plugin), HoconAddMode.Append);
-        if (options.IsDefault)
-            builder.AddSettings("akka.persistence", [("journal.plugin", plugins[0]), ("snapshot-store.plugin", plugins[1])]);
-        builder.AddSettings(
-            KvPersistence.JournalId,
-            [
-                .. options.Cluster?.Settings ?? [], ("bucket", options.Bucket), ("slices", options.Slices),
-                ("all-events", options.IndexAllEvents), ("timeout", options.Timeout),
-            ]);
-        // Invalid options fail the host's start, instead of the first persistent actor.
-        builder.StartActors((ActorSystem system, IActorRegistry _) => { JournalStore.Of(system, KvPersistence.JournalId); });
-        return builder.WithJournal(new JournalName(), journal =>
-        {
-            journal.WithHealthCheck(HealthStatus.Unhealthy, "kvstore-journal", ["akka", "kvstore", "persistence", "ready"]);
-            options.ConfigureJournal?.Invoke(journal);
-        });
-    }
+        this AkkaConfigurationBuilder builder, KvStorePersistenceOptions? options = null) =>
+        new HostedJournal(builder, options ?? new KvStorePersistenceOptions()).Add();
 
     /// <summary>Makes the lease available to singletons, shard regions and the split-brain resolver.</summary>
     /// <param name="builder">The builder.</param>
@@ -72,7 +50,8 @@ public static class KvStoreHostingExtensions
 
     /// <summary>
     /// Like <c>WithShardRegion</c>, but each entity runs on the node that leads its events. Unless the options say otherwise, the
-    /// coordinator's state is in distributed data, and remembered entities are in the journal.
+    /// coordinator's state is in distributed data, and remembered entities are in the journal. If the entities do not use the
+    /// default journal, name theirs in <see cref="ShardOptions.JournalPluginId"/>.
     /// </summary>
     /// <typeparam name="TKey">The region's key in the actor registry.</typeparam>
     /// <param name="builder">The builder, which also needs <see cref="WithKvStorePersistence"/>.</param>
@@ -87,24 +66,18 @@ public static class KvStoreHostingExtensions
         .AddHocon(Node.Settings.ConfigurationFiles.WithAkkaExtensions(Config.Empty), HoconAddMode.Append)
         .StartActors(async (ActorSystem system, IActorRegistry registry, IDependencyResolver resolver) =>
         {
-            if (!system.Settings.Config.HasPath(KvPersistence.JournalId))
-                throw new ConfigurationException($"Shard region '{typeName}' needs the journal. Call WithKvStorePersistence.");
             var sharding = ClusterSharding.Get(system);
             var config = ConfigurationFactory.ParseString((options ?? new ShardOptions()).ToString())
                 .WithFallback(ShardStores)
                 .WithFallback(system.Settings.Config.GetConfig("akka.cluster.sharding"));
             var settings = ClusterShardingSettings.Create(
                 config, system.Settings.Config.GetConfig(config.GetString("coordinator-singleton")));
+            var journal = HostedJournal.Choose(system.Settings.Config, settings.JournalPluginId)
+                ?? throw new ConfigurationException(
+                    $"Shard region '{typeName}' needs a journal. Call WithKvStorePersistence, and set "
+                    + "ShardOptions.JournalPluginId unless that journal is the default.");
             registry.Register<TKey>(await sharding.StartAsync(
-                typeName, entityProps(system, registry, resolver), settings, extractor, KvSharding.AllocationStrategy(system),
-                options?.HandOffStopMessage ?? PoisonPill.Instance));
+                typeName, entityProps(system, registry, resolver), settings, extractor,
+                KvSharding.AllocationStrategy(system, journal), options?.HandOffStopMessage ?? PoisonPill.Instance));
         });
-
-    /// <summary>Names the journal for Akka.Persistence.Hosting, which adds its event adapters and its health check.</summary>
-    private sealed class JournalName() : JournalOptions(isDefault: false)
-    {
-        public override string Identifier { get; set; } = KvPersistence.JournalId.Split('.')[^1];
-
-        protected override Config InternalDefaultConfig => KvPersistence.DefaultConfig().GetConfig(KvPersistence.JournalId);
-    }
 }

@@ -16,13 +16,21 @@ public sealed class KvStoreLeaseOptions : LeaseOptionBase
     public KvStoreClusterOptions? Cluster { get; set; }
 
     /// <summary>The strong bucket that holds the leases. It is created at the first use.</summary>
-    public string Bucket { get; set; } = "leases";
+    public string Bucket { get => BucketOption.Get("leases"); set => BucketOption.Set(value); }
 
     /// <summary>Another owner takes a lease once it has seen no renewal for this long.</summary>
-    public TimeSpan HeartbeatTimeout { get; set; } = TimeSpan.FromSeconds(20);
+    public TimeSpan HeartbeatTimeout
+    {
+        get => HeartbeatTimeoutOption.Get(TimeSpan.FromSeconds(20));
+        set => HeartbeatTimeoutOption.Set(value);
+    }
 
     /// <summary>The interval between renewals: less than half of <see cref="HeartbeatTimeout"/>.</summary>
-    public TimeSpan HeartbeatInterval { get; set; } = TimeSpan.FromSeconds(2);
+    public TimeSpan HeartbeatInterval
+    {
+        get => HeartbeatIntervalOption.Get(TimeSpan.FromSeconds(2));
+        set => HeartbeatIntervalOption.Set(value);
+    }
 
     /// <inheritdoc/>
     public override string ConfigPath => KvLease.ConfigPath;
@@ -30,21 +38,30 @@ public sealed class KvStoreLeaseOptions : LeaseOptionBase
     /// <inheritdoc/>
     public override Type Class => typeof(KvLease);
 
+    internal OptionValue<string> BucketOption { get; } = new();
+
+    internal OptionValue<TimeSpan> HeartbeatTimeoutOption { get; } = new();
+
+    internal OptionValue<TimeSpan> HeartbeatIntervalOption { get; } = new();
+
     /// <inheritdoc/>
     public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
     {
+        var lease = builder.AddHocon(KvLease.DefaultConfig(), HoconAddMode.Append).Current().GetConfig(ConfigPath);
+        var timeout = HeartbeatTimeoutOption.Given as TimeSpan? ?? lease.GetTimeSpan("heartbeat-timeout");
+        var interval = HeartbeatIntervalOption.Given as TimeSpan? ?? lease.GetTimeSpan("heartbeat-interval");
         // Akka.NET creates a lease only at its first use, and a singleton would then fail long after the start.
-        if (!BucketName.TryCreate(Bucket, out _, out var problem))
+        if (!BucketName.TryCreate(BucketOption.Given as string ?? lease.GetString("bucket"), out _, out var problem))
             throw new ArgumentException($"KvStoreLeaseOptions.Bucket is invalid: {problem}");
-        if (HeartbeatInterval <= TimeSpan.Zero || HeartbeatInterval >= HeartbeatTimeout / 2 || HeartbeatTimeout.TotalDays > 1)
+        if (interval <= TimeSpan.Zero || interval >= timeout / 2 || timeout.TotalDays > 1)
             throw new ArgumentException(
                 "KvStoreLeaseOptions.HeartbeatInterval must be above zero and less than half of HeartbeatTimeout, "
                 + "which is at most 1 day.");
-        builder.AddHocon(KvLease.DefaultConfig(), HoconAddMode.Append).AddSettings(
+        builder.AddSettings(
             ConfigPath,
             [
-                .. Cluster?.Settings ?? [], ("bucket", Bucket), ("heartbeat-timeout", HeartbeatTimeout),
-                ("heartbeat-interval", HeartbeatInterval),
+                .. Cluster?.SettingsOver(lease) ?? [], ("bucket", BucketOption.Given),
+                ("heartbeat-timeout", HeartbeatTimeoutOption.Given), ("heartbeat-interval", HeartbeatIntervalOption.Given),
             ]);
     }
 }

@@ -5,21 +5,24 @@ namespace KvStore.Hosting;
 /// <summary>The options of an embedded node. Any other setting can be added as HOCON under <c>kv-store</c>.</summary>
 public sealed class KvStoreOptions
 {
+    internal const string DefaultDirectory = "kv-data";
+    internal const int DefaultInitialNodes = 3;
+
     /// <summary>The node's data directory, which must outlive the process. Each node needs its own.</summary>
-    public string DataDirectory { get; set; } = "kv-data";
+    public string DataDirectory { get => DataDirectoryOption.Get(DefaultDirectory); set => DataDirectoryOption.Set(value); }
 
     /// <summary>Whether the data is kept only in memory. Each start is then a new node. For development and tests.</summary>
     public bool InMemory { get; set; }
 
     /// <summary>The number of nodes with which a new cluster forms. It tolerates the loss of a node from 3 on.</summary>
-    public int InitialNodes { get; set; } = 3;
+    public int InitialNodes { get => InitialNodesOption.Get(DefaultInitialNodes); set => InitialNodesOption.Set(value); }
 
     /// <summary>
     /// Whether a node that finds an existing cluster joins it at once. Otherwise it waits for <c>kv plan</c> and
     /// <c>kv commit</c>, and its application uses the other nodes meanwhile. A node that has joined stays a member until an
     /// operator removes it.
     /// </summary>
-    public bool JoinAutomatically { get; set; }
+    public bool JoinAutomatically { get => JoinAutomaticallyOption.Get(false); set => JoinAutomaticallyOption.Set(value); }
 
     /// <summary>A lost node whose place this one takes: its HOST:PORT, or four or more digits of its id.</summary>
     public string? Replaces { get; set; }
@@ -46,7 +49,7 @@ public sealed class KvStoreOptions
     public int? ConsolePort { get; set; }
 
     /// <summary>The IP address of the HTTP and Redis ports. Outside loopback they require TLS and a password.</summary>
-    public string ListenAddress { get; set; } = "127.0.0.1";
+    public string ListenAddress { get => ListenAddressOption.Get("127.0.0.1"); set => ListenAddressOption.Set(value); }
 
     /// <summary>The password of the HTTP, Redis and console ports; null for none.</summary>
     public string? Password { get; set; }
@@ -62,4 +65,12 @@ public sealed class KvStoreOptions
 
     /// <summary>The options of the node's own client, which the plugins also use.</summary>
     public KvClientOptions Client { get; set; } = new();
+
+    internal OptionValue<string> DataDirectoryOption { get; } = new();
+
+    internal OptionValue<int> InitialNodesOption { get; } = new();
+
+    internal OptionValue<bool> JoinAutomaticallyOption { get; } = new();
+
+    internal OptionValue<string> ListenAddressOption { get; } = new();
 }

@@ -25,7 +25,7 @@ public sealed class Kv : IExtension
     {
         var setup = system.Settings.Setup.Get<KvSetup>();
         var given = setup.HasValue ? setup.Value : new KvSetup();
-        if (!system.Settings.Config.HasPath(OfDefaults) || !system.Settings.Config.HasPath(Serializer))
+        if (!HasDefaults(system.Settings.Config))
             throw new SettingsException(
                 ["the actor system does not have KvStore's default settings. Put Kv.DefaultConfig() below its own settings: "
                     + "ActorSystem.Create(name, config.WithFallback(Kv.DefaultConfig()))"]);
@@ -63,6 +63,8 @@ public sealed class Kv : IExtension
     /// while a node is down.
     /// </summary>
     public static LogFilterSetup LogFilter() => new([new AkkaLogFilter()]);
+
+    internal static bool HasDefaults(Config config) => config.HasPath(OfDefaults) && config.HasPath(Serializer);
 }
 
 /// <summary>Creates the <see cref="Kv"/> extension of an actor system.</summary>

@@ -7,6 +7,7 @@ using KvStore.Client;
 using KvStore.Node;
 using KvStore.Node.Maintenance;
 using KvStore.Persistence.Query;
+using KvStore.Persistence.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -40,6 +41,7 @@ public sealed class ApplicationSpec(SharedHosts shared)
     [InlineData("kvstore-node")]
     [InlineData("kvstore-client")]
     [InlineData("kvstore-journal")]
+    [InlineData("audit-journal")]
     public async Task Each_health_check_becomes_healthy_and_counts_for_readiness(string check)
     {
         await _group[1].UntilHealth(check, HealthStatus.Healthy);
@@ -62,6 +64,37 @@ public sealed class ApplicationSpec(SharedHosts shared)
             Counter.Ids.Select(Counter.PersistenceIdOf).Order(),
             (await tagged.WaitAsync(HangGuard.Timeout)).Select(one => one.PersistenceId).Order());
         Assert.Contains((await _group[1].Node()).Ring.Buckets.Definitions, bucket => bucket.Name.Value == "events");
+    }
+
+    [Fact]
+    public async Task A_second_journal_has_its_own_events_snapshots_adapters_and_queries()
+    {
+        var (audit, system) = (SharedHosts.Audit, _group[1].System);
+        await Diary.Run(_group[0], "ordered");
+        foreach (var command in (string[])["checked", Diary.Snapshot, "signed"]) await Diary.Run(_group[0], command, audit);
+
+        Assert.Equal("ordered", await Diary.Run(_group[1], Diary.Read));
+        Assert.Equal("[checked] signed", await Diary.Run(_group[1], Diary.Read, audit));
+        Assert.Equal(["audited checked", "audited signed"], await EventsIn(audit.QueryPluginId));
+        Assert.Equal(["counted ordered"], await EventsIn(KvReadJournal.Identifier));
+        Assert.Contains((await _group[1].Node()).Ring.Buckets.Definitions, bucket => bucket.Name.Value == "journal-audit");
+
+        async Task<IEnumerable<string>> EventsIn(string plugin) => await system.ReadJournalFor<KvReadJournal>(plugin)
+            .CurrentEventsByPersistenceId("diary", 0, 9).Select(one => $"{one.Tags.Single()} {one.Event}")
+            .RunWith(Sink.Seq<string>(), system).WaitAsync(HangGuard.Timeout);
+    }
+
+    [Fact]
+    public async Task A_region_follows_the_slices_of_the_journal_that_it_names()
+    {
+        var region = ClusterSharding.Get(_group[0].System).ShardRegion("audited");
+        await HangGuard.Until(
+            async () => (await region.Ask<CurrentRegions>(GetCurrentRegions.Instance, HangGuard.Timeout)).Regions.Count == 3,
+            "all regions have registered");
+        foreach (var host in _group.Hosts) await JournalStore.Of(host.System, SharedHosts.Audit.JournalPluginId).Open();
+        var states = await Task.WhenAll(Counter.Ids.Take(16)
+            .Select(id => region.Ask<CounterState>(new ShardingEnvelope(id, Counter.Read), HangGuard.Timeout)));
+        Assert.Single(states.DistinctBy(state => state.Host));
     }
 
     [Fact]

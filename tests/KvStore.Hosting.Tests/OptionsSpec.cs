@@ -31,6 +31,12 @@ public sealed class OptionsSpec
         ["slices must be a power of two"] = akka => akka.WithKvStorePersistence(new() { Slices = 3 }),
         ["journal.kvstore.bucket"] = akka => akka.WithKvStorePersistence(new() { Bucket = "not a name" }),
         ["at least one contact point"] = akka => akka.WithKvStorePersistence(new() { Cluster = new() }),
+        ["would move the journal"] =
+            akka => akka.WithKvStorePersistence().WithKvStorePersistence(new() { Bucket = "audit", IsDefault = false }),
+        ["cannot both be the default"] =
+            akka => akka.WithKvStorePersistence(new() { PluginIdentifier = "audit" }).WithKvStorePersistence(),
+        ["PluginIdentifier 'a.b'"] = akka => akka.WithKvStorePersistence(new() { PluginIdentifier = "a.b" }),
+        ["PluginIdentifier 'kv'"] = akka => akka.WithKvStorePersistence(new() { PluginIdentifier = "kv" }),
         ["HeartbeatInterval"] = akka => akka.WithKvStoreLease(new() { HeartbeatInterval = TimeSpan.FromMinutes(1) }),
         ["KvStoreLeaseOptions.Bucket"] = akka => akka.WithKvStoreLease(new() { Bucket = "not a name" }),
         ["WithKvStorePersistence"] = akka => Counter.AddRegion(akka),

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Persistence.Journal;
+using KvStore.Persistence;
 
 namespace KvStore.Hosting.Tests;
 
@@ -9,6 +10,14 @@ namespace KvStore.Hosting.Tests;
 [CollectionDefinition(nameof(SharedHosts))]
 public sealed class SharedHosts : IAsyncLifetime, ICollectionFixture<SharedHosts>
 {
+    /// <summary>A second journal.</summary>
+    public static KvStorePersistenceOptions Audit => new()
+    {
+        PluginIdentifier = "audit",
+        Slices = 1,
+        ConfigureJournal = journal => journal.AddWriteEventAdapter<AuditTagger>("tagger", [typeof(string)]),
+    };
+
     public HostGroup Group { get; } = new(3);
 
     /// <summary>The hosts on which the singleton has started.</summary>
@@ -31,6 +40,9 @@ public sealed class SharedHosts : IAsyncLifetime, ICollectionFixture<SharedHosts
                 "one", Props.Create(() => new Singleton(Singletons, host)),
                 new ClusterSingletonOptions { LeaseImplementation = lease, LeaseRetryInterval = TimeSpan.FromMilliseconds(500) },
                 createProxyToo: false);
+            akka.WithKvStorePersistence(Audit).WithKvStoreShardRegion<AuditTagger>(
+                "audited", (_, _, _) => id => Props.Create(() => new Counter($"audited-{id}")),
+                KvSharding.Extractor(_ => null, id => id), new ShardOptions { JournalPluginId = Audit.JournalPluginId });
         };
         return Group.Start();
     }
@@ -40,6 +52,13 @@ public sealed class SharedHosts : IAsyncLifetime, ICollectionFixture<SharedHosts
     private sealed class Singleton : ReceiveActor
     {
         public Singleton(ConcurrentQueue<TestHost> started, TestHost host) => started.Enqueue(host);
+    }
+
+    private sealed class AuditTagger : IWriteEventAdapter
+    {
+        public string Manifest(object evt) => "";
+
+        public object ToJournal(object evt) => new Tagged(evt, ["audited"]);
     }
 
     private sealed class Tagger : IWriteEventAdapter

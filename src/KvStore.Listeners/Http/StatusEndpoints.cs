@@ -37,7 +37,7 @@ internal static class StatusEndpoints
     private static IResult Ready(KvNode node, Address address) =>
         (WhyNotReady(node, address) ?? node.Readiness.DescribeFault()) is { } why
             ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable)
-            : Results.Text("ok");
+            : Results.Text(node.Settings.Storage.MemoryWarning is { } warning ? $"ok\n{warning}" : "ok");
 
     internal static IResult Status(KvNode node, Address address) => Results.Json(new
     {

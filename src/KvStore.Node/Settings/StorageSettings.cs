@@ -23,6 +23,9 @@ public sealed record StorageSettings(
     /// </summary>
     public bool InMemory { get; init; }
 
+    /// <summary>The warning of a node that is in memory without having been asked to; otherwise null.</summary>
+    internal string? MemoryWarning { get; private init; }
+
     /// <summary>The compression of new tables, once the cluster version allows it.</summary>
     internal (Compression Level0, Compression Deeper) Compressions { get; init; }
 
@@ -48,11 +51,18 @@ public sealed record StorageSettings(
             (int)reader.Bytes($"{Section}.batch-bytes", 4 << 10, 16 << 20),
             reader.Int($"{Section}.readers", 1, 256))
         {
-            InMemory = reader.Flag($"{Section}.in-memory") || !OperatingSystem.IsLinux(),
+            InMemory = reader.Flag($"{Section}.in-memory"),
             Compressions = ReadCompressions(reader),
             CacheIncludesIndexes = cacheBytes is null,
-        };
+        }.OnPlatform(OperatingSystem.IsLinux());
     }
+
+    internal StorageSettings OnPlatform(bool isLinux) => isLinux || InMemory ? this : this with
+    {
+        InMemory = true,
+        MemoryWarning = "This node keeps its data only in memory, and loses it when it stops, because the storage engine "
+            + $"requires Linux. Run it on Linux, or accept that with {Section}.in-memory = on (KvStoreOptions.InMemory).",
+    };
 
     internal EngineOptions EngineOptions(NodeStartup startup) => new()
     {

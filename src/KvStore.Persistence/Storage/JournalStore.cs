@@ -19,11 +19,15 @@ namespace KvStore.Persistence.Storage;
 /// </summary>
 internal sealed class JournalStore
 {
+    /// <summary>The bucket that Hosting 0.3.0 used in place of the configured one. It is not a setting for users.</summary>
+    public const string FormerBucketSetting = "former-bucket";
+
     public static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private readonly JournalLayout _wanted;
+    private readonly BucketName? _formerBucket;
     private readonly Lock _gate = new();
     private readonly ulong _source;
     private Task<OpenJournal>? _opening;
@@ -42,6 +46,7 @@ internal sealed class JournalStore
         Bucket = BucketName.TryCreate(config.GetString("bucket"), out var bucket, out var problem)
             ? bucket
             : throw new ConfigurationException($"{pluginId}.bucket: {problem}");
+        if (config.GetString(FormerBucketSetting) is { } former) _formerBucket = BucketName.Create(former);
         Client = SharedClients.Of(system).For(config);
         Serializer = new PayloadSerializer(system, config.GetString("serializer") is { Length: > 0 } name ? name : null);
         _source = Client.NextRandom();
@@ -89,7 +94,8 @@ internal sealed class JournalStore
     {
         try
         {
-            if (!await Exists(cancelled)) return null;
+            if (_opening is not { IsCompletedSuccessfully: true } && !await ExistsIn(Bucket, cancelled))
+                return await FindHiddenJournal(cancelled);
             var journal = await Open().WaitAsync(Client.Options.RequestTimeout, Client.Timers, cancelled);
             var reads = Enumerable.Range(0, journal.Layout.Slices)
                 .Select(slice => Client.Send(new GetRows(journal.Slice(slice), []), cancelled));
@@ -113,9 +119,16 @@ internal sealed class JournalStore
         }
     }
 
-    private async Task<bool> Exists(CancellationToken cancelled) => _opening is { IsCompletedSuccessfully: true }
-        || (await Client.FindBucket(Bucket, cancelled) is { IsStrong: true }
-            && (await Client.Strong(Bucket).GetAsync(JournalLayout.MarkerKey, cancelled)).EnsureDone().Data is not null);
+    private async Task<bool> ExistsIn(BucketName bucket, CancellationToken cancelled) =>
+        await Client.FindBucket(bucket, cancelled) is { IsStrong: true }
+        && (await Client.Strong(bucket).GetAsync(JournalLayout.MarkerKey, cancelled)).EnsureDone().Data is not null;
+
+    /// <summary>Returns why creating the journal could hide the application's events, or null.</summary>
+    private async Task<string?> FindHiddenJournal(CancellationToken cancelled) =>
+        _formerBucket is { } former && await ExistsIn(former, cancelled) && !await ExistsIn(Bucket, cancelled)
+            ? $"The configured bucket '{Bucket}' has no journal, but '{former}' has one, which release 0.3.0 used despite that "
+                + "setting. Nothing was done. Set KvStorePersistenceOptions.Bucket to the bucket that you want."
+            : null;
 
     private async Task<OpenJournal> Repeat(Func<Task<OpenJournal>> attempt)
     {
@@ -138,6 +151,8 @@ internal sealed class JournalStore
         if ((await Client.RequireRing(isFresh: true, CancellationToken.None)).Level < ClusterVersion.V4)
             throw new KvException(
                 $"The journal needs cluster version {ClusterVersion.V4}. Nothing was done. Finish the upgrade of all nodes.");
+        if (await FindHiddenJournal(CancellationToken.None) is { } hidden)
+            throw ResultExtensions.Failure(WriteStatus.WrongType, hidden);
         await Client.EnsureBucketAsync(Bucket.Value, BucketPolicy.Strong);
         var definition = await Client.FindBucket(Bucket, CancellationToken.None);
         var keys = Client.Strong(Bucket);

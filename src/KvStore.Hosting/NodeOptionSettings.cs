@@ -1,0 +1,64 @@
+using Akka.Configuration;
+using KvStore.Node;
+
+namespace KvStore.Hosting;
+
+/// <summary>Turns a node's options into settings. An option that is not set yields to the application's HOCON.</summary>
+internal static class NodeOptionSettings
+{
+    /// <summary>Returns the settings under <c>kv-store</c> to add above a configuration. Null leaves one unchanged.</summary>
+    public static IEnumerable<(string Path, object? Value)> Of(KvStoreOptions options, Config config)
+    {
+        if (options.InitialNodesOption.Given is < 1)
+            throw new ArgumentException("KvStoreOptions.InitialNodes must be at least 1.");
+        if (options.DataDirectoryOption.Given is null && !options.InMemory && Own(config, "storage.directory") is { } directory)
+            RequireNoHiddenData(directory, KvStoreOptions.DefaultDirectory);
+        return
+        [
+            WithDefault("storage.directory", options.DataDirectoryOption.Given, KvStoreOptions.DefaultDirectory),
+            WithDefault("cluster.initial-nodes", options.InitialNodesOption.Given, KvStoreOptions.DefaultInitialNodes),
+            WithDefault("listeners.console.enabled", On(options.ConsolePort is not null), false),
+            // An unused port gets 0, so that it cannot conflict with another.
+            WithDefault("listeners.http.port", options.HttpPort, 0), WithDefault("listeners.resp.port", options.RedisPort, 0),
+            ("listeners.dynamodb.enabled", On(options.DynamoDbPort is not null)),
+            ("listeners.dynamodb.port", options.DynamoDbPort),
+            Host("listeners.http", options.HttpPort), Host("listeners.resp", options.RedisPort),
+            Host("listeners.dynamodb", options.DynamoDbPort),
+            ("listeners.http.password", options.Password), ("listeners.resp.password", options.Password),
+            ("cluster.join-automatically", options.JoinAutomaticallyOption.Given), ("cluster.replaces", options.Replaces),
+            ("cluster.insecure", On(options.Insecure)), ("listeners.insecure", On(options.Insecure)),
+            ("storage.in-memory", On(options.InMemory)), ("node.rack", options.Rack),
+            ("limits.memory-bytes", options.MemoryBytes), ("tls.certificate", Text(options.Tls?.Certificate)),
+            ("tls.key", Text(options.Tls?.Key)), ("tls.ca", Text(options.Tls?.Authority)),
+        ];
+
+        (string, object?) WithDefault(string path, object? given, object byDefault) =>
+            (path, given ?? (Own(config, path) is null ? byDefault : null));
+
+        // A port that only HOCON opens keeps the host of HOCON.
+        (string, object?) Host(string section, int? port) =>
+            ($"{section}.host", port is null ? null : options.ListenAddressOption.Given);
+    }
+
+    /// <summary>Release 0.3.0 ignored the directory in HOCON, so an upgraded node would start without its data.</summary>
+    public static void RequireNoHiddenData(string configured, string former)
+    {
+        if (HasData(former) && !HasData(configured))
+            throw new ConfigurationException(
+                $"The configured directory {configured} has no data, but {former} has, which release 0.3.0 used despite that "
+                + "setting. Nothing was changed. Set KvStoreOptions.DataDirectory to the directory that you want.");
+
+        static bool HasData(string directory) => File.Exists(Path.Combine(directory, "CURRENT"));
+    }
+
+    /// <summary>Returns the application's value of a setting, or null. It may have added the node's defaults itself.</summary>
+    private static string? Own(Config config, string path)
+    {
+        var value = config.GetString($"kv-store.{path}");
+        return Kv.HasDefaults(config) && value == Kv.DefaultConfig().GetString($"kv-store.{path}") ? null : value;
+    }
+
+    private static bool? On(bool flag) => flag ? true : null;
+
+    private static string? Text(string? text) => string.IsNullOrEmpty(text) ? null : text;
+}

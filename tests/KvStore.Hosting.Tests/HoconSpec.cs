@@ -1,0 +1,115 @@
+using Akka.Configuration;
+using Akka.Hosting;
+using KvStore.Client;
+using KvStore.Coordination;
+using KvStore.Node;
+using KvStore.Node.Settings;
+using KvStore.Persistence;
+using KvStore.Persistence.Storage;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace KvStore.Hosting.Tests;
+
+/// <summary>Tests how options combine with the application's HOCON, and that neither hides data silently.</summary>
+public sealed class HoconSpec
+{
+    private const string Journal = KvPersistence.JournalId, Lease = KvLease.ConfigPath;
+
+    private static readonly (string Path, string Value)[] Own =
+    [
+        ("kv-store.storage.directory", "elsewhere"), ("kv-store.cluster.initial-nodes", "5"),
+        ("kv-store.cluster.join-automatically", "on"), ("kv-store.listeners.console.enabled", "on"),
+        ("kv-store.listeners.http.port", "8080"), ("kv-store.listeners.resp.host", "127.0.0.2"), ("kv-store.tls.ca", "ca.pem"),
+        ($"{Journal}.bucket", "events"), ($"{Journal}.slices", "2"), ($"{Journal}.all-events", "off"),
+        ($"{Journal}.timeout", "7s"), ($"{Journal}.serializer", "bytes"), ($"{Journal}.cluster-name", "store"),
+        ($"{Lease}.bucket", "locks"), ($"{Lease}.heartbeat-timeout", "9s"), ($"{Lease}.heartbeat-interval", "1s"),
+    ];
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_option_that_is_not_set_leaves_the_setting_unchanged(bool isBound)
+    {
+        var config = WithOwn()
+            .WithKvStore(Options(new KvStoreOptions { RedisPort = 1, Tls = new() }))
+            .WithKvStorePersistence(Options(new KvStorePersistenceOptions { Cluster = new() { ContactPoints = ["a:1"] } }))
+            .WithKvStoreLease(Options(new KvStoreLeaseOptions())).Current();
+        Assert.Equal(Own, Own.Select(setting => (setting.Path, config.GetString(setting.Path))));
+
+        T Options<T>(T options) => isBound ? Bound(options, "Rack", "east") : options;
+    }
+
+    [Fact]
+    public void An_option_that_is_set_to_its_default_overrides_the_setting()
+    {
+        var config = WithOwn().WithKvStore(Bound(new KvStoreOptions(), "InitialNodes", "3"))
+            .WithKvStorePersistence(new() { Bucket = "journal" }).Current();
+        Assert.Equal((3, "journal"), (config.GetInt("kv-store.cluster.initial-nodes"), config.GetString($"{Journal}.bucket")));
+    }
+
+    [Fact]
+    public void Defaults_that_the_application_has_added_do_not_count_as_its_settings()
+    {
+        var config = With(Kv.DefaultConfig()).WithKvStore().Current().GetConfig("kv-store");
+        Assert.Equal(("kv-data", 0), (config.GetString("storage.directory"), config.GetInt("listeners.http.port")));
+    }
+
+    [Fact]
+    public async Task A_setting_that_an_earlier_release_ignored_does_not_hide_its_data()
+    {
+        await using var group = new HostGroup(1);
+        var former = new KvStorePersistenceOptions { PluginIdentifier = "former", Bucket = "journal" };
+        group.Application = (akka, _) => akka
+            .AddHocon($"{Journal}.bucket = events, akka.persistence.journal.plugin = sql", HoconAddMode.Prepend)
+            .WithKvStorePersistence().WithKvStorePersistence(former);
+        await group.Start();
+        await Diary.Run(group[0], "stored", former);
+
+        var refusal = await Assert.ThrowsAsync<KvException>(JournalStore.Of(group[0].System, Journal).Open);
+        Assert.Contains("Set KvStorePersistenceOptions.Bucket", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(HealthStatus.Unhealthy, (await group[0].Health("kvstore-journal")).Status);
+        await group.UntilLogged("replaces the default journal sql");
+        var data = group[0].Options!.DataDirectory;
+        Assert.Throws<ConfigurationException>(() => NodeOptionSettings.RequireNoHiddenData(group.Folder, data));
+        NodeOptionSettings.RequireNoHiddenData(data, data);
+    }
+
+    [Fact]
+    public async Task A_node_that_its_platform_keeps_in_memory_says_so_in_its_log_and_its_health_checks()
+    {
+        const string warning = "keeps its data only in memory";
+        var port = FreePorts.Next();
+        await using var group = new HostGroup(1);
+        group.Application = (akka, _) =>
+        {
+            akka.AddHocon($"kv-store.listeners.http.port = {port}", HoconAddMode.Prepend);
+            var settings = NodeSettings.Read(akka.Current());
+            Assert.Null((settings.Storage with { InMemory = true }).OnPlatform(isLinux: false).MemoryWarning);
+            akka.AddSetup(new KvSetup { Settings = settings with { Storage = settings.Storage.OnPlatform(isLinux: false) } });
+        };
+        await group[0].Start();
+        await HangGuard.Until(
+            async () => !(await group[0].Health("kvstore-node")).Description!.Contains("is waiting", StringComparison.Ordinal),
+            "the node has started");
+
+        await group[0].UntilHealth("kvstore-node", HealthStatus.Degraded);
+        Assert.Contains(warning, (await group[0].Health("kvstore-node")).Description, StringComparison.Ordinal);
+        await group.UntilLogged(warning);
+        using var http = new HttpClient();
+        Assert.Contains(warning, await http.GetStringAsync($"http://127.0.0.1:{port}/health/ready"), StringComparison.Ordinal);
+    }
+
+    private static T Bound<T>(T options, string key, string value)
+    {
+        new ConfigurationBuilder().AddInMemoryCollection([new(key, value)]).Build().Bind(options);
+        return options;
+    }
+
+    private static AkkaConfigurationBuilder WithOwn() =>
+        With(string.Join('\n', Own.Select(setting => $"{setting.Path} = \"{setting.Value}\"")));
+
+    private static AkkaConfigurationBuilder With(Config config) =>
+        new AkkaConfigurationBuilder(new ServiceCollection(), "shop").AddHocon(config, HoconAddMode.Prepend);
+}
