@@ -112,8 +112,8 @@ internal sealed class KeyValueGateway(
     internal Task<IWireMessage?> Restore(BucketName bucket, RestoreBatch batch, CancellationToken cancelled) =>
         _internal.Run(new BucketKey(bucket, batch.Keys[0].Key), RestoreCodec.Encode(batch), MaxBudget, cancelled);
 
-    /// <summary>Writes sorted rows from a backup. The reply is the same as for a command.</summary>
-    internal Task<IWireMessage?> Restore(WriteRows rows, CancellationToken cancelled) =>
+    /// <summary>Reads or writes sorted rows for a restore. The reply is the same as for a command.</summary>
+    internal Task<IWireMessage?> Restore(SortedRequest rows, CancellationToken cancelled) =>
         _internal.Run(rows.PartitionKey, rows.Encode(), MaxBudget, cancelled);
 
     /// <summary>Returns the coordinator's reply, or null on a timeout. <see cref="RequestSender"/> retries writes.</summary>

@@ -45,6 +45,8 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         foreach (var bucket in backup.WithForeignKeys)
             yield return $"the reserved bucket '{bucket}' has keys that the store did not write. They are left out.";
         foreach (var key in _missing.Order()) yield return $"the backup has no value of the key {key}.";
+        foreach (var table in Tables.WithStreams)
+            yield return $"the stream of table {table} is not restored. If the table has none afterwards, use UpdateTable.";
     }
 
     public void Add(BackupPart part, CancellationToken cancelled)

@@ -31,10 +31,7 @@ internal sealed class RestoreReport(BackupManifest manifest, RestorePlan plan, B
                 bucket.Name.Value, plan.ActionOn(bucket), $"{survey.SizeOf(bucket.Name).Keys}",
                 $"{survey.SizeOf(bucket.Name).Bytes}");
         table.Write(output);
-        foreach (var (bucket, journal) in survey.Journals.Where(journal => journal.Value.Layout is not null))
-            output.WriteLine(journal.IsKept
-                ? $"bucket {bucket} has an event journal, which is kept. To restore the one in the backup, empty the bucket first"
-                : $"bucket {bucket} also gets an event journal of {journal.Rows} rows");
+        foreach (var (bucket, journal) in survey.Journals) output.WriteLine($"bucket {bucket} {journal.Action}");
         if (survey.Tables.Definitions.Count is > 0 and var tables)
             output.WriteLine($"DynamoDB tables: {tables}. Their items are counted as the keys of bucket {TableBucket.Name}");
         if (request.Selection.IsWhole && !manifest.Ring.Accounts.IsEmpty)
@@ -93,9 +90,7 @@ internal sealed class RestoreReport(BackupManifest manifest, RestorePlan plan, B
             restored = outcomes.GetValueOrDefault(bucket.Name).Restored,
             replaced = outcomes.GetValueOrDefault(bucket.Name).Replaced,
             kept = outcomes.GetValueOrDefault(bucket.Name).Kept,
-            journal_rows = survey.Journals.GetValueOrDefault(bucket.Name) is { IsKept: false, Layout: not null } journal
-                ? journal.Rows
-                : 0,
+            journal_rows = survey.Journals.GetValueOrDefault(bucket.Name) is { IsWritten: true } journal ? journal.Rows : 0,
         }),
         warnings = Warnings,
     });

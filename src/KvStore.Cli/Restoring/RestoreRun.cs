@@ -39,7 +39,7 @@ internal sealed class RestoreRun(
         var report = new RestoreReport(manifest, plan, survey, context.WantsJson);
         report.Warn();
         Check(survey, state);
-        foreach (var journal in survey.Journals.Values) await journal.Plan(target, manifest.Name, request, context.Cancelled);
+        foreach (var journal in survey.Journals.Values) await journal.Plan(target, manifest, request, context.Cancelled);
         await survey.Tables.Plan(target, state, context.Cancelled);
         report.ShowPlan(state.Ring.Cluster, request);
         if (request.IsDryRun) return report.Planned();
@@ -133,11 +133,14 @@ internal sealed class RestoreRun(
         foreach (var (bucket, journal) in survey.Journals)
         {
             var rows = parts.Where(part => part.Bucket.Name == bucket).SelectMany(backup.SortedRows);
-            await journal.Write(target, manifest.Name, rows, written =>
+            await journal.Write(target, manifest, rows, written =>
             {
                 if (progress.IsDue) progress.Show($"restoring the journal in bucket {bucket}: {written} of {journal.Rows} rows");
             }, context.Cancelled);
         }
+        // Replacing an unused journal has changed the ring.
+        if (survey.Journals.Count > 0)
+            note = note with { Epoch = $"{(await target.Describe(whole: false, context.Cancelled)).Ring.Epoch}" };
         var items = await survey.Tables.Write(target, parts, request.Replaces, written =>
         {
             if (progress.IsDue) progress.Show($"restoring tables: {written} of {survey.SizeOf(TableBucket.Name).Keys} items");

@@ -1,8 +1,10 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
+using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Restoring;
 
@@ -13,7 +15,7 @@ namespace KvStore.Cli.Restoring;
 /// </summary>
 internal sealed class SavedJournal(BucketName bucket)
 {
-    private const int BatchRows = 2048, BatchBytes = 1 << 20, InFlight = 4;
+    private const int BatchRows = 2048, BatchBytes = 1 << 20, InFlight = 4, MaxReservations = 5;
 
     private readonly JournalRepair _repair = new();
 
@@ -25,8 +27,11 @@ internal sealed class SavedJournal(BucketName bucket)
 
     public long Rows { get; private set; }
 
-    /// <summary>Whether the cluster has a journal in this bucket, which is kept.</summary>
-    public bool IsKept { get; private set; }
+    /// <summary>Whether the plan is to write it.</summary>
+    public bool IsWritten { get; private set; }
+
+    /// <summary>The plan, as a phrase whose subject is the bucket.</summary>
+    public string Action { get; private set; } = "";
 
     /// <summary>Returns the layout if a key is a journal's marker.</summary>
     public static JournalLayout? LayoutIn(RestoredKey key) =>
@@ -41,48 +46,84 @@ internal sealed class SavedJournal(BucketName bucket)
     }
 
     /// <exception cref="CliException">The journal cannot be restored into this cluster.</exception>
-    public async Task Plan(TargetCluster target, string backup, RestoreRequest request, CancellationToken cancelled)
+    public async Task Plan(TargetCluster target, BackupManifest backup, RestoreRequest request, CancellationToken cancelled)
     {
-        if (Layout is null && !request.AcceptsRisk)
+        if (Layout is not { Restoring: null })
+        {
+            var defect = Layout is null ? $"lacks its key {JournalLayout.MarkerKey}" : "was copied during a restore";
+            if (!request.AcceptsRisk)
+                throw Refusal(
+                    $"the backup's journal in bucket '{bucket}' {defect}",
+                    "Choose another backup, or add --accept-risk to restore the rest.");
+            Action = $"does not get the backup's event journal, which {defect}";
+            return;
+        }
+        var found = await target.JournalIn(bucket, cancelled);
+        var restoring = RestoreIn(found);
+        if (restoring?.Backup == backup.Name) _since = restoring.Value.Since;
+        IsWritten = found.Marker.IsEmpty || found.IsUnused || restoring?.Backup == backup.Name;
+        if (IsWritten)
+            Action = $"also gets an event journal of {Rows} rows"
+                + (found.IsUnused ? ", in place of an unused one. Restart the application afterwards" : "");
+        else if (restoring is null && !request.Replaces && (Rows == 0 || found.RestoredFrom == IdOf(backup)))
+            Action = "has an event journal, which is kept: "
+                + (Rows == 0 ? "the backup's is empty" : "it was restored from this backup already");
+        else
             throw Refusal(
-                $"the backup has a journal in bucket '{bucket}', but not its key {JournalLayout.MarkerKey}",
-                "Choose another backup, or add --accept-risk to restore the rest.");
-        var marker = await target.JournalMarkerOf(bucket, cancelled);
-        var restoring = JournalLayout.Parse(marker)?.Restoring;
-        if (restoring?.Backup == backup) _since = restoring.Value.Since;
-        else if (restoring is not null || (marker.Length > 0 && request.Replaces))
-            throw Refusal(
-                $"bucket '{bucket}' has another journal, and two journals cannot be merged",
-                "Stop the application, and empty or drop the bucket first.");
-        else IsKept = marker.Length > 0;
+                $"bucket '{bucket}' has data and another journal, and two journals cannot be merged",
+                "Stop the application, and empty or drop the bucket first. --match '*' restores only the keys.");
     }
 
     public async Task Write(
-        TargetCluster target, string backup, IEnumerable<(Key PartitionKey, Row Row)> rows, Action<long> progress,
+        TargetCluster target, BackupManifest backup, IEnumerable<(Key PartitionKey, Row Row)> rows, Action<long> progress,
         CancellationToken cancelled)
     {
-        if (IsKept || Layout is not { } layout) return;
-        await Mark(target, layout with { Restoring = (_since, backup) }, cancelled);
+        if (!IsWritten || Layout is not { } layout) return;
+        await Reserve(target, layout with { Restoring = (_since, backup.Name) }, cancelled);
         var kept = rows.Where(one => _repair.Keep(one.PartitionKey, one.Row, layout))
             .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));
         var (sent, written) = (new Queue<Task>(), 0L);
-        foreach (var batch in Batches(kept.Concat(_repair.IndexRows(layout, _since))))
+        foreach (var batch in Batches(kept.Concat(_repair.IndexRows(layout, _since, IdOf(backup)))))
         {
             if (sent.Count == InFlight) await sent.Dequeue();
             sent.Enqueue(target.Write(batch, cancelled));
             progress(written += batch.Changes.Count);
         }
         await Task.WhenAll(sent);
-        await Mark(target, layout, cancelled);
+        await Mark(target, layout, replaces: true, cancelled);
     }
 
     private static CliException Refusal(string why, string advice) =>
         new(ExitCode.Failed, $"{why}; nothing was changed. {advice}");
 
-    private Task<OutcomeCounts> Mark(TargetCluster target, JournalLayout layout, CancellationToken cancelled) => target.Write(
-        bucket,
-        new RestoreBatch([new RestoredKey(JournalLayout.MarkerKey, [new RestoredValue(layout.Encode())], 1)], Replaces: true),
-        cancelled);
+    private static string IdOf(BackupManifest backup) => $"{backup.Ring.Cluster}/{backup.Name}";
+
+    private static (long Since, string Backup)? RestoreIn(ExistingJournal found) =>
+        JournalLayout.Parse(found.Marker.Span)?.Restoring;
+
+    /// <summary>
+    /// Writes the marker of the restore. Only emptying the bucket closes an unused journal in the applications that have opened
+    /// it, and they may then create it again before the marker is written.
+    /// </summary>
+    private async Task Reserve(TargetCluster target, JournalLayout marker, CancellationToken cancelled)
+    {
+        for (var attempts = 0; ; attempts++)
+        {
+            var found = await target.JournalIn(bucket, cancelled);
+            if (RestoreIn(found) == marker.Restoring) return;
+            if (attempts == MaxReservations || found is { Marker.IsEmpty: false, IsUnused: false })
+                throw new CliException(
+                    ExitCode.Failed, $"an application has begun to use the journal in bucket '{bucket}'. Stop it first.");
+            if (found.IsUnused) await target.Change(new BucketChange.Empty(bucket), cancelled);
+            await Mark(target, marker, replaces: false, cancelled);
+        }
+    }
+
+    private Task<OutcomeCounts> Mark(TargetCluster target, JournalLayout layout, bool replaces, CancellationToken cancelled) =>
+        target.Write(
+            bucket,
+            new RestoreBatch([new RestoredKey(JournalLayout.MarkerKey, [new RestoredValue(layout.Encode())], 1)], replaces),
+            cancelled);
 
     private IEnumerable<WriteRows> Batches(IEnumerable<(Key PartitionKey, SortedRow Row)> rows)
     {

@@ -20,6 +20,9 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
 
     public IReadOnlyCollection<TableDefinition> Definitions => _tables.Values;
 
+    /// <summary>The names of the tables that had a stream.</summary>
+    public SortedSet<string> WithStreams { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Returns the number and size of a part's items. The part with the catalogue must be the first.</summary>
     /// <exception cref="DamagedCopyException">A copy is corrupt.</exception>
     public (long Items, long Bytes) Survey(BackupPart part, CancellationToken cancelled)
@@ -28,6 +31,7 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
         {
             if (selection.Takes(Key.Of(table.Name))) _tables[table.Id] = table;
         }
+        WithStreams.UnionWith(backup.TableRows(part, rows => rows.WithStreams()).Where(name => selection.Takes(Key.Of(name))));
         _commits.UnionWith(backup.TableRows(part, rows => rows.Commits()));
         var (items, bytes) = (0L, 0L);
         foreach (var (_, item) in ItemsOf(part))

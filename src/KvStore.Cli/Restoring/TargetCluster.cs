@@ -3,6 +3,7 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Core.SortedRows;
@@ -42,7 +43,8 @@ internal sealed class TargetCluster : IDisposable
         var said = await Insist(endpoint => endpoint.Send(HttpMethod.Get, $"/v1/restore?whole={whole}", cancelled), cancelled);
         return new TargetState(
             WireCodec.DecodeRing(said.GetProperty("ring").GetBytesFromBase64()), said.Number("value_bytes"),
-            said.Text("bucket_with_keys"), RestoreMarker.Read(said.GetProperty("note").GetBytesFromBase64()));
+            said.Is("only_unused_journals") ? "" : said.Text("bucket_with_keys"),
+            RestoreMarker.Read(said.GetProperty("note").GetBytesFromBase64()));
     }
 
     public Task Change(BucketChange change, CancellationToken cancelled) =>
@@ -70,14 +72,12 @@ internal sealed class TargetCluster : IDisposable
         return new OutcomeCounts(said.Number("restored"), said.Number("replaced"), said.Number("kept"));
     }
 
-    /// <summary>
-    /// Returns the value of a bucket's <see cref="Core.Journals.JournalLayout.MarkerKey"/>; empty if there is none.
-    /// </summary>
-    public async Task<byte[]> JournalMarkerOf(BucketName bucket, CancellationToken cancelled)
+    public async Task<ExistingJournal> JournalIn(BucketName bucket, CancellationToken cancelled)
     {
         var path = $"/v1/restore/journal?bucket={Uri.EscapeDataString(bucket.Value)}";
-        return (await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled))
-            .GetProperty("marker").GetBytesFromBase64();
+        var said = await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled);
+        return new ExistingJournal(
+            said.GetProperty("marker").GetBytesFromBase64(), said.Is("unused"), said.Text("restored_from"));
     }
 
     public void Dispose() => _nodes.Dispose();

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Text;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Rows;
@@ -69,6 +70,12 @@ internal static class JournalKeys
 
     /// <summary>A missing row counts as 0.</summary>
     public static long ReadCounter(ReadOnlyMemory<byte> value) => value.Length < sizeof(long) ? 0 : NumberOf(value.Span);
+
+    /// <summary>The name of the restored backup precedes the offset, where <see cref="ReadCounter"/> ignores it.</summary>
+    public static byte[] EncodeFloor(long offset, string backup) => [.. Encoding.UTF8.GetBytes(backup), .. EncodeCounter(offset)];
+
+    public static string BackupOf(ReadOnlySpan<byte> floor) =>
+        floor.Length > sizeof(long) ? Encoding.UTF8.GetString(floor[..^sizeof(long)]) : "";
 
     public static Key ReadName(ref FieldReader reader) =>
         reader.Key() is var name && reader.Require(name.Length <= MaxNameBytes) ? name : default;

@@ -63,11 +63,13 @@ internal sealed class JournalRepair
     /// </summary>
     /// <param name="layout">The journal's layout.</param>
     /// <param name="restoredAt">The start of the restore, in milliseconds since 1970.</param>
-    public IEnumerable<(Key PartitionKey, SortedRow Row)> IndexRows(JournalLayout layout, long restoredAt)
+    /// <param name="backup">The backup's cluster and name.</param>
+    public IEnumerable<(Key PartitionKey, SortedRow Row)> IndexRows(JournalLayout layout, long restoredAt, string backup)
     {
         var floor = restoredAt * 1000;
+        var encoded = JournalKeys.EncodeFloor(floor, backup);
         for (var slice = 0; slice < layout.Slices; slice++)
-            yield return (JournalKeys.Slice(slice), new SortedRow(JournalKeys.OffsetFloor, JournalKeys.EncodeCounter(floor)));
+            yield return (JournalKeys.Slice(slice), new SortedRow(JournalKeys.OffsetFloor, encoded));
         var missing = _missing.ToLookup(one => one.Index);
         foreach (var index in _lastOffsets.Keys.Union(missing.Select(group => group.Key)))
         {

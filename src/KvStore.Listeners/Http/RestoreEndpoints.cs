@@ -1,6 +1,5 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
@@ -31,6 +30,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
 
     private readonly RequestMemory _held = new(4L * RequestMemory.CopiesOfWrite * RestoreBatch.MaxBytes);
     private readonly RestoredKeys _keys = new(spaces);
+    private readonly ExistingJournals _journals = new(spaces);
 
     public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces, TableRestore tables)
     {
@@ -52,12 +52,16 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
     private async Task<IResult> Describe(bool whole, CancellationToken cancelled)
     {
         var (ring, inUse, note) = (spaces.Ring, default(string), ReadOnlyMemory<byte>.Empty);
+        string? withUnusedJournal = null;
         foreach (var bucket in ring.Buckets.Definitions.Where(bucket => whole && bucket.Name != RestoreBucket.Name))
         {
             var failed = await new KeyListing(spaces)
                 .Each(bucket.Name, keys => (inUse = keys.Count > 0 ? bucket.Name.Value : null) is null, cancelled);
             if (failed is not null) return Answer(failed);
-            if (inUse is not null) break;
+            if (inUse is null) continue;
+            if (!(await _journals.In(bucket.Name, cancelled)).TryGet(out var journal, out failed)) return Answer(failed);
+            if (!journal.IsUnused) break;
+            (withUnusedJournal, inUse) = (inUse, null);
         }
         try
         {
@@ -84,8 +88,16 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
         }
         // Nodes of release 0.2.0 apply their own setting to a batch.
         var limit = ring.Level >= ClusterVersion.V4 ? RestoreBatch.MaxValueBytes : spaces.Gateway.MaxValueBytes;
-        return Results.Json(
-            new { schema = 1, ring = WireCodec.EncodeClientRing(ring), value_bytes = limit, bucket_with_keys = inUse, note });
+        return Results.Json(new
+        {
+            schema = 1,
+            ring = WireCodec.EncodeClientRing(ring),
+            value_bytes = limit,
+            // The kv of release 0.3.0 would skip the backup's journal if the cluster looked empty.
+            bucket_with_keys = inUse ?? withUnusedJournal,
+            only_unused_journals = inUse is null && withUnusedJournal is not null,
+            note,
+        });
     }
 
     private async Task<IResult> Change(HttpRequest request)
@@ -129,18 +141,12 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
         }
     }
 
-    /// <summary>Returns the marker of a bucket's journal, which is empty if it has none.</summary>
     private async Task<IResult> Journal(string bucket, CancellationToken cancelled)
     {
         if (!BucketName.TryCreate(bucket, out var name, out var wrong)) return Answer(Problem.Wrong(wrong));
-        var marker = ReadOnlyMemory<byte>.Empty;
-        if (spaces.Of(name).TryGet(out var space, out _))
-        {
-            var read = await space.Read(new BucketKey(name, JournalLayout.MarkerKey), cancelled);
-            if (!read.TryGet(out var held, out var problem)) return Answer(problem);
-            marker = held.Bytes;
-        }
-        return Results.Json(new { schema = 1, marker });
+        return (await _journals.In(name, cancelled)).TryGet(out var found, out var problem)
+            ? Results.Json(new { schema = 1, marker = found.Marker, unused = found.IsUnused, restored_from = found.RestoredFrom })
+            : Answer(problem);
     }
 
     private async Task<IResult> WriteRows(HttpRequest request)

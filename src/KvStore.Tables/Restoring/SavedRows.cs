@@ -23,6 +23,10 @@ internal sealed class SavedRows(IRowReader rows, BucketRows bucket)
         .Where(table => table.Status != TableStatus.Deleting)
         .Select(table => DefinitionChanges.Settled(table with { Stream = null }));
 
+    /// <summary>Enumerates the names of the tables whose streams <see cref="Definitions"/> leaves out.</summary>
+    public IEnumerable<string> WithStreams() => rows.Scan(_keys.Entries).Select(Decode)
+        .Where(table => table is { Status: not TableStatus.Deleting, ActiveStream: not null }).Select(table => table.Name);
+
     /// <summary>Enumerates the transactions that the partition has committed, and that may not be applied everywhere.</summary>
     public IEnumerable<TransactionId> Commits() => rows.Scan(RowKeys.Outbox)
         .Select(row => DeferredChange.Decode(row.Value, TableLog.Instance)).OfType<CommitIntent>()

@@ -33,7 +33,7 @@ public sealed class TableBackupSpec : IAsyncLifetime
         await On(_source, "deleted").Create();
         await On(_source, "deleted").Put(Key("a"));
         await On(_source, "deleted").Drop();
-        await On(_source, "empty").Create();
+        await On(_source, "empty").Create(StreamView.KeysOnly);
         await table.Create(Local, Global);
         await table.Service.UpdateTable(Things, definition => definition with
         {
@@ -45,7 +45,9 @@ public sealed class TableBackupSpec : IAsyncLifetime
         var (saved, items) = ((await table.Find())!, await table.Scan());
         await Kv(_source, $"backup {Folder}");
 
-        Assert.Contains("DynamoDB tables: 2.", await Kv(_target, $"restore {Folder}"), StringComparison.Ordinal);
+        var report = await Kv(_target, $"restore {Folder}");
+        Assert.Contains("DynamoDB tables: 2.", report, StringComparison.Ordinal);
+        Assert.Contains("warning: the stream of table empty is not restored", report, StringComparison.Ordinal);
         Assert.Equal(["empty", Things], (await restored.Service.ListTables(null, 9)).Names);
         Assert.Equal(WithoutIdentity(saved), WithoutIdentity((await restored.Find())!));
         Assert.Equal(Sorted(items), Sorted(await restored.Scan()));

@@ -43,7 +43,7 @@ public sealed class JournalModelSpec
             foreach (var (key, row) in JournalRows.SortedRowsOf(backup)) repair.Survey(key, row);
             var rows = JournalRows.SortedRowsOf(backup).Where(one => repair.Keep(one.PartitionKey, one.Row, JournalRows.Layout))
                 .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));
-            foreach (var (key, row) in rows.Concat(repair.IndexRows(JournalRows.Layout, LogWorld.Epoch)))
+            foreach (var (key, row) in rows.Concat(repair.IndexRows(JournalRows.Layout, LogWorld.Epoch, "monday")))
                 restored.Ask(new WriteRows(JournalRows.KeyOf(key), [], [row]));
             AssertIndexesAreExact(restored);
 

@@ -1,0 +1,79 @@
+using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
+using KvStore.Client;
+using KvStore.Core.Identity;
+using KvStore.Persistence;
+using KvStore.Persistence.Query;
+using KvStore.Persistence.Storage;
+
+namespace KvStore.Hosting.Tests;
+
+/// <summary>Runs kv restore against an application that has opened its journal.</summary>
+[Trait("Run", "Release")]
+public sealed class JournalRestoreSpec : IAsyncLifetime
+{
+    private const string Selected = "restore saved --bucket journal --yes", Refusal = "two journals cannot be merged";
+
+    private HostGroup Group { get; } = new(1) { Application = (akka, _) => akka.WithKvStorePersistence() };
+
+    private TestHost Host => Group[0];
+
+    public Task InitializeAsync()
+    {
+        Host.Options!.HttpPort = FreePorts.Next();
+        return Group.Start();
+    }
+
+    public async Task DisposeAsync() => await Group.DisposeAsync();
+
+    [Fact]
+    public async Task A_restore_replaces_an_unused_journal_and_fails_instead_of_skipping_one()
+    {
+        var keys = Host.Client.Bucket<string>("journal");
+        await Diary.Run(Host, "saved");
+        await Kv("backup saved", 0, "");
+        await Kv(Selected, 1, Refusal);
+
+        await StartAfresh(Diary.Snapshot);
+        await Kv(Selected, 1, Refusal);
+        await StartAfresh(Diary.Read);
+        await keys.SetAsync("other", "key");
+        await Kv(Selected, 1, Refusal);
+
+        await StartAfresh(Diary.Read);
+        await Kv("restore saved", 0, "in place of an unused one");
+        await Reopen();
+        Assert.Equal("saved", await Diary.Run(Host, Diary.Read));
+        await Kv(Selected, 0, "restored from this backup already");
+        Assert.Empty(await Host.System.ReadJournalFor<KvReadJournal>(KvReadJournal.Identifier)
+            .CurrentEventsByTag("first used after the backup", Offset.Sequence(7))
+            .RunWith(Sink.Seq<EventEnvelope>(), Host.System));
+
+        await keys.SetAsync("akka-persistence-journal", "format=1 slices=8 all-events=on restoring=1/monday");
+        await Kv("backup partial", 0, "");
+        await StartAfresh(Diary.Read);
+        await Kv("restore partial", 1, "was copied during a restore");
+    }
+
+    private async Task StartAfresh(string command)
+    {
+        (await JournalStore.Of(Host.System, KvPersistence.JournalId).Client.EmptyBucketAsync(BucketName.Create("journal")))
+            .EnsureDone();
+        await Reopen();
+        await Diary.Run(Host, command);
+    }
+
+    /// <summary>The first request after the bucket was emptied fails, and makes the plugins open the journal again.</summary>
+    private async Task Reopen()
+    {
+        var journal = await JournalStore.Of(Host.System, KvPersistence.JournalId).Open();
+        await Assert.ThrowsAsync<KvException>(() => journal.Claim(Key.Of("any")));
+    }
+
+    private async Task Kv(string line, int expected, string words)
+    {
+        var (code, output, errors) =
+            await KvCommand.Run(Group, [.. line.Split(' '), "--node", $"127.0.0.1:{Host.Options!.HttpPort}"]);
+        Assert.True(code == expected && (output + errors).Contains(words, StringComparison.Ordinal), $"{line}: {output}{errors}");
+    }
+}
