@@ -15,6 +15,9 @@ internal sealed record Problem(string Code, string Text)
     /// <summary>The key's actual type, if the problem is a type mismatch and the type is known.</summary>
     public ObjectType? Type { get; init; }
 
+    /// <summary>What has happened, without what follows from it for a single key.</summary>
+    public string Cause => Text.Split(';')[0].Split(". ")[0];
+
     public static Problem Wrong(string text) => new("ERR", text);
 
     /// <summary>Returns the problem for a login's refusal, or null if there is none.</summary>

@@ -45,7 +45,9 @@ internal sealed class RestoredKeys(KeySpaces spaces)
             {
                 if (problem is null && await Send(bucket, part, outcomes, token) is { } failed) problem = failed;
             });
-        return problem is null ? outcomes.Take(asked).ToArray() : problem;
+        if (problem is null) return outcomes.Take(asked).ToArray();
+        // The refusal of one part says nothing about the others.
+        return problem.Code == "TRYAGAIN" ? Unknown(problem.Cause) : problem;
     }
 
     /// <summary>Writes sorted rows. After a problem, they may be written, and can be sent again.</summary>

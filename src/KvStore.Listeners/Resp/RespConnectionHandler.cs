@@ -164,6 +164,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             var read = await memory.AwaitInput(
                 waiting == 0 ? input.ReadAsync(gone.Token) : ReadBehind(holder!, input, waiting, gone.Token), cancelRead);
             var buffer = read.Buffer;
+            if (!buffer.IsEmpty) pipeline.RetryCodes.OnInput();
             session.Activity.LastReadAt = Time.GetTimestamp();
             if (buffer.Length > session.Activity.UnparsedBytes)
                 session.Statistics.RecordRead(buffer.Length - session.Activity.UnparsedBytes);
@@ -172,6 +173,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
                 while ((holder = session.Blocking is { HoldsConnection: true } blocking ? blocking : null) is null
                     && !stopping.IsCancellationRequested && reader.TryRead(ref buffer, out var command))
                 {
+                    pipeline.RetryCodes.OnCommand(hasMoreInput: !buffer.IsEmpty);
                     if (!await pipeline.Begin(command, gone.Token)) return;
                     if (session.IsAuthenticated == wasAuthenticated) continue;
                     wasAuthenticated = session.IsAuthenticated;

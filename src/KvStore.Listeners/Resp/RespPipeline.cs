@@ -73,6 +73,8 @@ internal sealed class RespPipeline(
     /// </summary>
     private long _flushes;
 
+    public RetryCodes RetryCodes { get; } = new(session);
+
     internal TimeProvider Time { get; } = session.Runtime.Time;
 
     private PipelinedCommand? NextToWrite => _written is null ? Volatile.Read(ref _first) : _written.Next;
@@ -226,6 +228,9 @@ internal sealed class RespPipeline(
     private async ValueTask<bool> Write(PipelinedCommand command, CancellationToken closed)
     {
         var reply = command.TakeReply();
+        if (!command.IsSilent && reply is RespReply.Error error && RetryCodes.RepeatsPipeline(error))
+            reply = await RetryCodes.Choose(command, error, closed);
+        RetryCodes.OnReply();
         if (!command.IsSilent && !await Write(reply, command.Version, closed)) return false;
         // Otherwise an old command that is still referenced would keep all later ones alive.
         _written?.Next = null;

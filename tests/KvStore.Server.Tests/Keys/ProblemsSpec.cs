@@ -1,11 +1,16 @@
+using System.Buffers;
 using Akka.Actor;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Restoring;
 using KvStore.Listeners;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
+using KvStore.Node.Coordination;
 using KvStore.Node.Settings;
 using KvStore.Server.Tests.Resp;
 using KvStore.Wire;
@@ -55,7 +60,32 @@ public sealed class ProblemsSpec : ActorSpec
     public async Task A_request_to_a_node_that_is_not_ready_is_to_be_tried_again() =>
         Assert.Equal(new RespReply.Error("TRYAGAIN", "not ready"), await ErrorOf("GET early"));
 
-    private async Task<RespReply.Error> ErrorOf(string command)
+    [Theory]
+    [InlineData("DEL refused", "TRYAGAIN")]
+    [InlineData("DEL refused k", "UNKNOWN")]
+    public async Task A_leaders_refusal_of_one_key_is_reported_and_hides_no_unknown_outcome(string command, string code) =>
+        Assert.Equal(code, (await ErrorOf(command)).Code);
+
+    [Fact]
+    public async Task The_refusal_of_a_restored_key_makes_no_promise_about_its_batch()
+    {
+        var batch = new RestoreBatch([new RestoredKey(Key.Of("k"), [new RestoredValue("v"u8.ToArray(), 0)])], Replaces: false);
+        var outcome = await new RestoredKeys(Spaces()).Write(BucketName.Default, batch, default);
+        Assert.StartsWith("UNKNOWN Full; some keys", $"{outcome.Problem}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_applied_transaction_has_no_reply_that_makes_a_client_repeat_it()
+    {
+        var fails = RespCommandGroup.Generic.Sync("FAIL", 1, CommandFlags.None, "", _ => new RespReply.Error("CLUSTERDOWN", "x"));
+        var transaction = new RespTransaction { Commands = { (TestAccounts.Table([fails]).All.Single(), new("FAIL", [])) } };
+        var replies = Assert.IsType<RespReply.Array>(await ReplyTo("EXEC", transaction));
+        Assert.Equal(new RespReply.Error("BUSY", "x"), Assert.Single(replies.Items));
+    }
+
+    private async Task<RespReply.Error> ErrorOf(string command) => Assert.IsType<RespReply.Error>(await ReplyTo(command));
+
+    private KeySpaces Spaces()
     {
         var config = TestNodes.ConfigOf("""
             kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
@@ -65,13 +95,17 @@ public sealed class ProblemsSpec : ActorSpec
         var ring = RingPlanner.Create(new ClusterId(1, 1), [RingMember.Of(new NodeId(1, 1), "10.0.0.1:4053")], 64, 1);
         ring = RingSteps.Raise(ring, _ => ClusterVersion.Highest)!;
         var coordinator = Sys.ActorOf(Props.Create(() => new Coordinator()));
-        var spaces = new KeySpaces(
+        return new KeySpaces(
             new KeyValueGateway(coordinator, settings), new BucketChanges(ActorRefs.Nobody), () => ring, _metrics);
-        var listener = new RespListener(spaces, new RespConnections(max: 1), TestAccounts.Open(), () => []);
+    }
+
+    private async Task<RespReply> ReplyTo(string command, RespTransaction? transaction = null)
+    {
+        var listener = new RespListener(Spaces(), new RespConnections(max: 1), TestAccounts.Open(), () => []);
         var parts = command.Split(' ').Select(part => (ReadOnlyMemory<byte>)System.Text.Encoding.ASCII.GetBytes(part)).ToList();
         var request = new RespRequest(
-            TestAccounts.Session(), BucketName.Default, command.Split(' ')[0], parts[1..], default);
-        return Assert.IsType<RespReply.Error>((await listener.Commands.Find(request.Name)!.Execute(request)).Reply);
+            TestAccounts.Session(), BucketName.Default, command.Split(' ')[0], parts[1..], default) { Transaction = transaction };
+        return (await listener.Commands.Find(request.Name)!.Execute(request)).Reply;
     }
 
     protected override void Dispose(bool disposing)
@@ -94,6 +128,14 @@ public sealed class ProblemsSpec : ActorSpec
                 get.Request, GetResult.Done, get.Key.Key == Key.Of("absent") ? SiblingSet.Empty : state, default)));
             Receive<ClientProtocol.Put>(put => Sender.Tell(new ClientProtocol.PutDone(
                 put.Request, RequestResult.Unknown, PutReason.Timeout, Refusal.None, default, dot)));
+            Receive<InternalCommand>(
+                run => Sender.Tell(ClientProtocol.BadRequest.Temporary(run.Command.Request, "Full. Nothing was changed.")));
+            var refusal = new ArrayBufferWriter<byte>();
+            ReplyCodec.Write(refusal, new Reply.Error("TRYAGAIN", "no"));
+            Receive<ClientProtocol.RunCommand>(
+                run => Sender.Tell(new ClientProtocol.CommandDone(
+                    run.Request, RequestResult.Done, CommandFailure.None, refusal.WrittenMemory)),
+                run => run.Key.Key == Key.Of("refused"));
             Receive<ClientProtocol.RunCommand>(run => Sender.Tell(new ClientProtocol.CommandDone(
                 run.Request, RequestResult.Unknown, CommandFailure.TooFewPrimaries, default)));
         }

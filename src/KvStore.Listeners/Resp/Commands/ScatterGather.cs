@@ -53,7 +53,7 @@ internal static class ScatterGather
         {
             foreach (var read in reads)
             {
-                if (!read.TryGet(out var reply, out var problem)) return problem;
+                if (!Checked(read).TryGet(out var reply, out var problem)) return problem;
                 replies.Add(reply);
                 bytes += reply is Reply.Bytes value ? value.Value.Length : 0;
             }
@@ -80,14 +80,16 @@ internal static class ScatterGather
             ends.AddRange(some);
 
         var replies = new List<Reply>(ends.Count);
-        Problem? failed = null;
+        var failures = new List<Problem>();
         foreach (var end in ends)
         {
-            if (end.TryGet(out var reply, out var problem)) replies.Add(reply);
-            else failed ??= problem;
+            if (Checked(end).TryGet(out var reply, out var problem)) replies.Add(reply);
+            else failures.Add(problem);
         }
-        if (failed is null) return command.Gather(replies);
-        return AfterSome(failed, replies.Count(reply => reply != Reply.Zero), what);
+        if (failures.Count == 0) return command.Gather(replies);
+        var changed = replies.Count(reply => reply != Reply.Zero);
+        if (wanted.Count == 1 || (changed == 0 && !failures.Exists(failure => failure.Code == "UNKNOWN"))) return failures[0];
+        return InPart(failures, $"{changed} of {wanted.Count} keys were {what}", wanted.Values.First().Space is StrongKeys);
     }
 
     private static Task<Outcome<Reply>> Run(
@@ -116,6 +118,19 @@ internal static class ScatterGather
         return Task.WhenAll(started);
     }
 
-    private static Problem AfterSome(Problem failed, int done, string what) =>
-        new(failed.Code, done == 0 ? failed.Text : $"{failed.Text} (this applies to one key; {done} others were {what})");
+    /// <summary>A leader can refuse a part with an error reply, which must not be gathered as a result.</summary>
+    private static Outcome<Reply> Checked(Outcome<Reply> part) =>
+        part.TryGet(out var reply, out _) && reply is Reply.Error error && ScatterCommand.IsFatal(error)
+            ? new Problem(error.Code, error.Text)
+            : part;
+
+    /// <summary>Returns the problem of a write that has changed some keys, or may have. Only UNKNOWN allows for that.</summary>
+    private static Problem InPart(List<Problem> failures, string done, bool isStrong)
+    {
+        var (cause, unknown) = (failures[0].Cause, failures.Count(failure => failure.Code == "UNKNOWN"));
+        var advice = isStrong || failures.Exists(failure => failure.Code is not ("TRYAGAIN" or "BUSY" or "UNKNOWN"))
+            ? "read the key to find out"
+            : "writing it again is safe";
+        return new Problem("UNKNOWN", $"{cause}; {done}{(unknown > 0 ? $", and {unknown} more may be" : "")}: {advice}");
+    }
 }

@@ -116,13 +116,13 @@ internal static class TransactionCommands
         var (replies, next, bytes) = (new List<RespReply>(steps.Count), 0, 0L);
         foreach (var (info, request, unknown) in steps)
         {
-            replies.Add(unknown is not null ? RespArguments.Error(unknown)
+            replies.Add(unknown is not null ? RetryCodes.InTransaction(RespArguments.Error(unknown))
                 : info.Resolve is not null ? fromLeader.Items[next++]
                 // Any keys that the connection watches by now belong to its next transaction.
                 : info.Name == "UNWATCH" ? RespReply.Ok
                 : bytes > RespLimits.MaxReplyBytes
                     ? new RespReply.Error("ERR", $"the earlier replies are too large, so {info.Name} was not run")
-                : (await info.Execute(request)).Reply);
+                : RetryCodes.InTransaction((await info.Execute(request)).Reply));
             bytes += replies[^1].Size;
         }
         return new RespReply.Array(replies);
