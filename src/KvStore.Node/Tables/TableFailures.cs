@@ -16,8 +16,8 @@ internal static class TableFailures
         ClientProtocol.BadRequest refused => Throttled($"A node has refused the request: {refused.Reason}"),
         ClientProtocol.CommandDone { Failure: CommandFailure.TooFewPrimaries } =>
             Throttled("Too few replicas are reachable, or have disk space."),
-        ClientProtocol.CommandDone { Failure: CommandFailure.OverBudget } => Of(
-            ErrorType.LimitExceeded,
+        // The SDKs would retry LimitExceededException as throttling.
+        ClientProtocol.CommandDone { Failure: CommandFailure.OverBudget } => TableException.Validation(
             "The change is too large for one batch of the log. Nothing was changed. Use fewer indexes or projected attributes."),
         _ => TimedOut(),
     };
@@ -73,6 +73,21 @@ internal static class TableFailures
     public static TableException DefinitionTooLarge() => Of(
         ErrorType.LimitExceeded,
         $"The table's definition exceeds {TableLimits.DefinitionBytes} bytes. Nothing was changed. Use fewer tags or settings.");
+
+    /// <summary>Awaits the independent writes of a batch. The failure of one makes no promise about the others.</summary>
+    public static async Task<T[]> WhenAllWritten<T>(IEnumerable<Task<T>> writes)
+    {
+        try
+        {
+            return await Task.WhenAll(writes);
+        }
+        catch (TableException failure)
+        {
+            throw Of(
+                failure.Error.Type,
+                failure.Error.Message.Replace("Nothing was changed.", "Other items may be written.", StringComparison.Ordinal));
+        }
+    }
 
     private static TableException Throttled(string what) => Of(ErrorType.Throttling, $"{what} Nothing was changed. Try again.");
 

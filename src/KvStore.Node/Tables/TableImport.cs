@@ -25,7 +25,7 @@ internal sealed class TableImport(TableService tables)
         });
         var isAbsent = new Expression(Operator.NotExists, new Expression(DocumentPath.Of(current.Key.Partition.Name)));
         var condition = keepsExisting ? new Condition(isAbsent) : null;
-        var results = await Task.WhenAll(
+        var results = await TableFailures.WhenAllWritten(
             puts.Select(put => tables.WriteItem(put with { Condition = condition }, table => KeyOf(table, put.Item))));
         var errors = results.Select(written => written.Result.Error).OfType<TableError>().ToList();
         return errors.Find(error => error.Type != ErrorType.ConditionalCheckFailed) is { } failure

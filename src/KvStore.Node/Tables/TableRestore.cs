@@ -21,7 +21,9 @@ internal sealed class TableRestore(TableService tables)
         // While a table of that name is being deleted, the creation fails and the batch is repeated.
         if (await tables.FindTable(saved.Name) is { Status: not TableStatus.Deleting } existing) CheckKey(existing, saved);
         else if (batch.Mode != ItemBatchMode.Check) await tables.CreateTable(saved);
-        return batch.Mode == ItemBatchMode.Check ? [] : await Task.WhenAll(batch.Items.Select(item => Write(batch, item)));
+        return batch.Mode == ItemBatchMode.Check
+            ? []
+            : await TableFailures.WhenAllWritten(batch.Items.Select(item => Write(batch, item)));
     }
 
     private static void CheckKey(TableDefinition existing, TableDefinition saved)

@@ -98,7 +98,8 @@ internal sealed class WriteTransaction(
     private TableException? RefusalOf(Vote[] votes)
     {
         if (Has(CallOutcome.TokenMismatch)) return TableFailures.TokenMismatch();
-        if (token is not null && votes[0].Failure is not null) return TableFailures.UnknownTransaction();
+        if (token is not null && votes[0].Failure is { Error.Type: not ErrorType.Validation })
+            return TableFailures.UnknownTransaction();
         if (Has(CallOutcome.InProgress)) return TableFailures.InProgress();
         // A call with an unknown outcome has at most taken locks.
         if (Array.Find(votes, vote => vote.Failure is not null)?.Failure is { } failure)
