@@ -9,6 +9,7 @@ using KvStore.Node.Accounts;
 using KvStore.Node.Memory;
 using KvStore.Node.Tables;
 using KvStore.Tables.Errors;
+using KvStore.Tables.Transactions;
 using KvStore.Tables.Validation;
 using Microsoft.AspNetCore.Http;
 
@@ -106,7 +107,12 @@ internal sealed class DynamoDbApi(
         var body = await guard.ReadBody(request, share);
         login ??= await _logins.Verify(caller, signature, body);
         using var document = RequestJson.Parse(body);
-        var call = new Call(operation, document.RootElement, login, request.Headers.Host.ToString());
+        var call = new Call(operation, document.RootElement, login, request.Headers.Host.ToString())
+        {
+            Invocation = operation.Role != Role.Read && request.Headers["amz-sdk-invocation-id"] is [{ Length: > 0 } id]
+                ? RequestToken.OfInvocation(login.Account, id, operation.Name, body.Span)
+                : null,
+        };
         var reply = await (operation.Role == Role.Admin ? RunAudited(call, caller) : operation.Run(call));
         return (reply, call.IsRead);
     }

@@ -97,10 +97,11 @@ public sealed class BatchesSpec(PortNode node) : IDisposable
         public Task<(Item? Item, ConsumedCapacity? Capacity)> GetItem(GetItemRequest request) =>
             For(request.Key).GetItem(request);
 
-        public Task<(WriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request) =>
-            For(request.Item).WriteItem(request);
+        public Task<(WriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request, RequestToken? invocation) =>
+            For(request.Item).WriteItem(request, invocation);
 
-        public Task<TableDefinition> CreateTable(TableDefinition table) => throw new NotSupportedException();
+        public Task<TableDefinition> CreateTable(TableDefinition table, RequestToken? invocation) =>
+            throw new NotSupportedException();
 
         public Task<TableDefinition?> FindTable(string name) => throw new NotSupportedException();
 
@@ -109,10 +110,11 @@ public sealed class BatchesSpec(PortNode node) : IDisposable
         public Task<(IReadOnlyList<string> Names, bool HasMore)> ListTables(string? after, int limit) =>
             throw new NotSupportedException();
 
-        public Task<TableDefinition?> UpdateTable(string name, Func<TableDefinition, TableDefinition> change) =>
+        public Task<TableDefinition?> UpdateTable(
+            string name, Func<TableDefinition, TableDefinition> change, RequestToken? invocation) =>
             throw new NotSupportedException();
 
-        public Task<TableDefinition?> DeleteTable(string name, Action<TableDefinition> check) =>
+        public Task<TableDefinition?> DeleteTable(string name, Action<TableDefinition> check, RequestToken? invocation) =>
             throw new NotSupportedException();
 
         public Task<(Page Page, ConsumedCapacity? Capacity)> Query(QueryRequest request) => throw new NotSupportedException();

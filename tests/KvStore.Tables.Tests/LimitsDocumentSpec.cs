@@ -26,6 +26,9 @@ public sealed class LimitsDocumentSpec
         ("items of a table that transactions lock in one partition", Number(ItemLimits.LockedItems), "`ThrottlingException`"),
         ("writes of one node to one partition whose replies are kept", Number(Core.PartitionLogs.RecentReplies.MaxUnsettled),
             "`InternalServerError` for an older write that must be repeated. It is not applied twice"),
+        ("replies that a partition keeps for the SDKs' retries. One without attributes takes about 55 bytes",
+            $"those of {Partitions.Receipts.Window / 60_000} minutes, or the latest {Bytes(Partitions.Receipts.GenerationBytes)}",
+            "a retry of an older write may be applied again"),
     ]);
 
     [Fact]

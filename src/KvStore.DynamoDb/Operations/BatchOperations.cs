@@ -107,7 +107,7 @@ internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metr
         foreach (var table in batch.Tables) await tables.Check(table.TableName, table.Check);
         var parts = batch.Tables
             .SelectMany(table => table.Writes, (table, write) => new Part<ItemWrite>(table.Name, write)).ToList();
-        await Task.WhenAll(parts.Select(part => part.Run(Apply)));
+        await Task.WhenAll(parts.Select(part => part.Run(write => Apply(call, write))));
         if (parts.Find(part => part.Error?.Type == ErrorType.InternalServerError) is { Error: { } unknown })
             throw new TableException(unknown);
         RequireProgress(call, parts);
@@ -118,9 +118,9 @@ internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metr
         });
     }
 
-    private async Task<(Item?, ConsumedCapacity?)> Apply(ItemWrite write)
+    private async Task<(Item?, ConsumedCapacity?)> Apply(Call call, ItemWrite write)
     {
-        var (result, _) = await tables.WriteItem(write);
+        var (result, _) = await tables.WriteItem(write, call.Invocation);
         return result.Error is { } error ? throw new TableException(error) : (null, result.Capacity);
     }
 

@@ -3,6 +3,7 @@ using KvStore.Core.Accounts;
 using KvStore.DynamoDb.Protocol;
 using KvStore.Node.Accounts;
 using KvStore.Tables.PartiQL;
+using KvStore.Tables.Transactions;
 
 namespace KvStore.DynamoDb.Operations;
 
@@ -21,6 +22,12 @@ internal sealed record Operation(string Name, Role Role, Func<Call, Task<Reply>>
 internal sealed record Call(Operation Operation, JsonElement Json, Login Login, string Host)
 {
     private Role? _highestRole;
+
+    /// <summary>What an SDK's attempts at one write have in common; null for other clients.</summary>
+    public RequestToken? Invocation { get; init; }
+
+    /// <summary>The idempotency token of a validated transaction, or null.</summary>
+    public RequestToken? TransactionToken => RequestToken.Of(Login.Account, Json) ?? Invocation;
 
     /// <summary>The table that was last authorized or denied; null if validation has failed before that.</summary>
     public string? Table { get; private set; }

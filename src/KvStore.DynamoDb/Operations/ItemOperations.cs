@@ -56,7 +56,7 @@ internal sealed class ItemOperations(ITableService tables)
     private async Task<Reply> Write(Call call, ItemWrite request)
     {
         call.Authorize(request.TableName);
-        var (result, _) = await tables.WriteItem(request);
+        var (result, _) = await tables.WriteItem(request, call.Invocation);
         if (result.Error is { } error) return Reply.Of(ErrorReply.Of(error));
         return new Reply(json =>
         {

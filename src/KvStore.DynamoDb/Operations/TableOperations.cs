@@ -48,13 +48,14 @@ internal sealed class TableOperations(ITableService tables)
     {
         var table = CreateTableRequest.Parse(call.Json);
         call.Authorize(table.Name);
-        return WithoutItems(await tables.CreateTable(table));
+        return WithoutItems(await tables.CreateTable(table, call.Invocation));
     }
 
     private async Task<Reply> Update(Call call)
     {
         var request = new UpdateTableRequest(call.Json);
-        var table = await tables.UpdateTable(call.Authorize(request.Name), request.Apply) ?? throw NotFound(request.Name);
+        var table = await tables.UpdateTable(call.Authorize(request.Name), request.Apply, call.Invocation)
+            ?? throw NotFound(request.Name);
         return Reply.Of(("TableDescription", await Counted(table)));
     }
 
@@ -66,7 +67,7 @@ internal sealed class TableOperations(ITableService tables)
             if (table.DeletionProtection)
                 throw TableException.Validation("Resource cannot be deleted as it is currently protected against deletion. "
                     + "Disable deletion protection first.");
-        });
+        }, call.Invocation);
         return WithoutItems((deleted ?? throw NotFound(name)) with { Status = TableStatus.Deleting });
     }
 
@@ -109,7 +110,7 @@ internal sealed class TableOperations(ITableService tables)
             return isEnabled == table.TimeToLiveAttribute is not null
                 ? throw TableException.Validation($"TimeToLive is already {(isEnabled ? "enabled" : "disabled")}")
                 : table with { TimeToLiveAttribute = isEnabled ? attribute : null };
-        }) ?? throw NotFound(name);
+        }, call.Invocation) ?? throw NotFound(name);
         return Reply.Of((Expiry, ReplyJson.Object(("Enabled", isEnabled), ("AttributeName", attribute))));
     }
 

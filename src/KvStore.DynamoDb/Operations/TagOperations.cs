@@ -48,7 +48,7 @@ internal sealed partial class TagOperations(ITableService tables)
     {
         var (name, tags) = (TableOf(call, TagInput), TagRequests.Read(call.Json));
         if (tags.Count == 0) throw TableException.Validation("Atleast one Tag needs to be provided as Input.");
-        _ = await tables.UpdateTable(name, table => TagRequests.Add(table, tags)) ?? throw NotFound(call);
+        _ = await tables.UpdateTable(name, table => TagRequests.Add(table, tags), call.Invocation) ?? throw NotFound(call);
         return Reply.Empty;
     }
 
@@ -57,7 +57,8 @@ internal sealed partial class TagOperations(ITableService tables)
         var (name, keys) = (TableOf(call, UntagInput), call.Json.Elements("TagKeys").Select(key => key.GetString()).ToHashSet());
         if (keys.Count == 0) throw TableException.Validation("Atleast one Tag Key needs to be provided as Input.");
         var changed = await tables.UpdateTable(
-            name, table => table with { Tags = table.Tags.Where(tag => !keys.Contains(tag.Key)).ToDictionary() });
+            name, table => table with { Tags = table.Tags.Where(tag => !keys.Contains(tag.Key)).ToDictionary() },
+            call.Invocation);
         return changed is null ? throw new TableException(TableError.TableNotFound) : Reply.Empty;
     }
 

@@ -2,7 +2,6 @@ using KvStore.Core.Accounts;
 using KvStore.DynamoDb.Protocol;
 using KvStore.Node.Tables;
 using KvStore.Tables.Requests;
-using KvStore.Tables.Transactions;
 
 namespace KvStore.DynamoDb.Operations;
 
@@ -18,7 +17,7 @@ internal sealed class TransactionOperations(ITableService tables)
     private async Task<Reply> Write(Call call, TransactWriteRequest request)
     {
         var names = request.Actions.Select(action => call.Authorize(action.TableName)).ToList();
-        var capacities = await tables.WriteItems(request.Actions, RequestToken.Of(call.Login.Account, call.Json));
+        var capacities = await tables.WriteItems(request.Actions, call.TransactionToken);
         return new Reply(json => json.WriteCapacities(names.Zip(capacities), request.Capacity));
     }
 

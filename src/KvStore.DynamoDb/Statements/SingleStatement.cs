@@ -28,12 +28,14 @@ internal sealed class SingleStatement(ITableService tables)
     {
         var request = ExecuteStatementRequest.Parse(call.Json);
         call.Authorize(request.Statement);
-        return request.Statement is SelectStatement select ? Select(request, select) : Write((WriteStatement)request.Statement);
+        return request.Statement is SelectStatement select
+            ? Select(request, select)
+            : Write(call, (WriteStatement)request.Statement);
     }
 
-    private async Task<Reply> Write(WriteStatement statement)
+    private async Task<Reply> Write(Call call, WriteStatement statement)
     {
-        var result = await _runner.Write(statement);
+        var result = await _runner.Write(call, statement);
         if (result.Error is { } error) return Reply.Of(ErrorReply.Of(error));
         return new Reply(json =>
         {

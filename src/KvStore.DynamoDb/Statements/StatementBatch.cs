@@ -58,7 +58,7 @@ internal sealed class StatementBatch(ITableService tables)
         foreach (var statement in batch.Statements) call.Authorize(statement);
         await Task.WhenAll(batch.Statements.GroupBy(statement => statement.TableName).Select(RequireDistinctItems));
         var outcomes = await Task.WhenAll(batch.Parts.Select(part =>
-            part.Statement is { } statement ? Run(statement) : Task.FromResult(new Outcome(null, Error: part.Error))));
+            part.Statement is { } statement ? Run(call, statement) : Task.FromResult(new Outcome(null, Error: part.Error))));
         return new Reply(json =>
         {
             json.WriteStartArray("Responses"u8);
@@ -85,7 +85,7 @@ internal sealed class StatementBatch(ITableService tables)
         }
     }
 
-    private async Task<Outcome> Run(Statement statement)
+    private async Task<Outcome> Run(Call call, Statement statement)
     {
         try
         {
@@ -95,7 +95,7 @@ internal sealed class StatementBatch(ITableService tables)
                     select, table => select.PlanItem(table) ?? throw StatementErrors.NeedsKey(Name), tables.GetItem);
                 return new Outcome(statement.TableName, select.RowOf(stored), capacity);
             }
-            var result = await _runner.Write((WriteStatement)statement);
+            var result = await _runner.Write(call, (WriteStatement)statement);
             var returned = result.Attributes is { Size: > 0 } ? result.Attributes : null;
             return new Outcome(statement.TableName, returned, result.Capacity, result.Error);
         }

@@ -24,8 +24,7 @@ internal sealed class StatementTransaction(ITableService tables)
         foreach (var statement in request.Statements) call.Authorize(statement);
         return request.Statements[0] is SelectStatement
             ? Read([.. request.Statements.Cast<SelectStatement>()], request.Capacity)
-            : Write(
-                [.. request.Statements.Cast<WriteStatement>()], request.Capacity, RequestToken.Of(call.Login.Account, call.Json));
+            : Write([.. request.Statements.Cast<WriteStatement>()], request.Capacity, call.TransactionToken);
     }
 
     private async Task<Reply> Read(List<SelectStatement> selects, CapacityDetail detail)

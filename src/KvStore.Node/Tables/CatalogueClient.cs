@@ -60,9 +60,9 @@ internal sealed class CatalogueClient(ITableSender sender)
         (await Send(new ListTables(after ?? "", Math.Min(limit, TableLimits.Tables)), sender.NewDeadline()))
             .Read(ListTables.ReadReply);
 
-    public async Task<TableDefinition> Create(TableDefinition table)
+    public async Task<TableDefinition> Create(TableDefinition table, byte[]? receipt)
     {
-        var reply = await Send(new CreateTable(Limited(table)), sender.NewDeadline());
+        var reply = await Send(new CreateTable(Limited(table)) { Receipt = receipt }, sender.NewDeadline());
         return reply.Outcome switch
         {
             CallOutcome.Done => Remember(reply.Read(DefinitionCodec.Read)),
@@ -73,15 +73,20 @@ internal sealed class CatalogueClient(ITableSender sender)
     }
 
     /// <summary>Updates a table, or deletes it if the change sets that status. Returns null if there is no such table.</summary>
-    public async Task<TableDefinition?> Change(string name, Func<TableDefinition, TableDefinition> change)
+    public async Task<TableDefinition?> Change(string name, byte[]? receipt, Func<TableDefinition, TableDefinition> change)
     {
         var deadline = sender.NewDeadline();
-        for (var attempts = 1; await Find(name, isConsistent: true, deadline) is { Table: var current }; attempts++)
+        for (var attempts = 1; ; attempts++)
         {
+            var entry = await Find(name, isConsistent: true, deadline);
+            // If the entry shows the effect of an earlier attempt, the checks below would refuse this one.
+            if (receipt is not null && await Send(new FindReceipt(receipt), deadline) is { Outcome: CallOutcome.Done } earlier)
+                return earlier.Read(DefinitionCodec.Read);
+            if (entry is not { Table: var current }) return null;
             if (current.Status == TableStatus.Deleting) throw TableFailures.BeingDeleted(name);
             var requested = change(current) with { Id = current.Id, Version = current.Version };
             var isDeletion = requested.Status == TableStatus.Deleting;
-            var reply = await Send(new ChangeTable(isDeletion ? requested : Limited(requested)), deadline);
+            var reply = await Send(new ChangeTable(isDeletion ? requested : Limited(requested)) { Receipt = receipt }, deadline);
             if (reply.Outcome == CallOutcome.OutboxFull) throw TableFailures.OutboxFull();
             if (reply.Outcome == CallOutcome.TooManyStreams) throw TableFailures.TooManyStreams();
             if (reply.Outcome == CallOutcome.Done)
@@ -94,7 +99,6 @@ internal sealed class CatalogueClient(ITableSender sender)
             }
             if (!await sender.Pause(attempts, deadline)) throw TableFailures.TimedOut();
         }
-        return null;
     }
 
     private static bool Passes<T>(TableDefinition table, Func<TableDefinition, T> check, out T result)

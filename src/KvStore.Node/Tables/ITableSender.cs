@@ -10,6 +10,9 @@ internal interface ITableSender
 {
     int PartitionCount { get; }
 
+    /// <summary>Whether the cluster's version allows a <see cref="RecordedCall.Receipt"/>.</summary>
+    bool HasReceipts { get; }
+
     /// <summary>The monotonic clock of deadlines.</summary>
     TimeSpan Now { get; }
 

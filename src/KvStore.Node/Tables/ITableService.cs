@@ -11,6 +11,7 @@ namespace KvStore.Node.Tables;
 /// <para>Every method ends in bounded time, and fails with a <see cref="TableException"/>. After
 /// <see cref="ErrorType.InternalServerError"/> the outcome of a write is unknown; after any other error nothing has changed. An
 /// item request on a missing table fails with <see cref="TableError.TableNotFound"/>.</para>
+/// <para>Of the writes with one invocation, which are an SDK's attempts, one is applied and all get its result.</para>
 /// </summary>
 internal interface ITableService
 {
@@ -19,7 +20,7 @@ internal interface ITableService
     /// <summary>
     /// Creates a table, which is active at once. The ids, versions, statuses and the time of creation are assigned here.
     /// </summary>
-    Task<TableDefinition> CreateTable(TableDefinition table);
+    Task<TableDefinition> CreateTable(TableDefinition table, RequestToken? invocation = null);
 
     /// <summary>Returns the current definition, also of a table that is being deleted; null if there is no such table.</summary>
     Task<TableDefinition?> FindTable(string name);
@@ -38,7 +39,9 @@ internal interface ITableService
     /// <param name="change">Returns the new definition, or throws. It runs again if the table has changed meanwhile. It adds a
     /// global index with the id 0, and deletes one by leaving it out or by setting its status. It adds a stream in the same way.
     /// </param>
-    Task<TableDefinition?> UpdateTable(string name, Func<TableDefinition, TableDefinition> change);
+    /// <param name="invocation">The SDK's call, or null.</param>
+    Task<TableDefinition?> UpdateTable(
+        string name, Func<TableDefinition, TableDefinition> change, RequestToken? invocation = null);
 
     /// <summary>
     /// Deletes a table, and returns its last definition; null if there is no such table. The reply waits until the name is free,
@@ -46,7 +49,8 @@ internal interface ITableService
     /// </summary>
     /// <param name="name">The table.</param>
     /// <param name="check">Throws if this version of the table must not be deleted.</param>
-    Task<TableDefinition?> DeleteTable(string name, Action<TableDefinition> check);
+    /// <param name="invocation">The SDK's call, or null.</param>
+    Task<TableDefinition?> DeleteTable(string name, Action<TableDefinition> check, RequestToken? invocation = null);
 
     /// <summary>
     /// Runs a check of item requests without running them, and returns the definition that passed it, which may be a cached one.
@@ -60,7 +64,7 @@ internal interface ITableService
     /// Applies a put, an update or a delete at most once. An error that depends on the stored item, such as a failed condition,
     /// is not thrown but is in the result.
     /// </summary>
-    Task<(WriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request);
+    Task<(WriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request, RequestToken? invocation = null);
 
     /// <summary>
     /// Applies all actions atomically, and returns the capacity of each if it has asked for that. If any fails, the error is

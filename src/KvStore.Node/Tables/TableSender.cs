@@ -40,6 +40,8 @@ internal sealed class TableSender(RequestContext context, IActorRef coordinator,
 
     public int PartitionCount => _sessions.Length;
 
+    public bool HasReceipts => context.Ring.Level >= ClusterVersion.V5;
+
     public TimeSpan Now => context.Alarms.Now;
 
     public TimeSpan NewDeadline() => Now + context.Timeouts.Request;

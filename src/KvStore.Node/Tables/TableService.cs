@@ -27,7 +27,8 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
 
     public TableStreams Streams { get; } = new(sender);
 
-    public Task<TableDefinition> CreateTable(TableDefinition table) => _catalogue.Create(table);
+    public Task<TableDefinition> CreateTable(TableDefinition table, RequestToken? invocation = null) =>
+        _catalogue.Create(table, Supported(invocation)?.Name);
 
     public async Task<TableDefinition?> FindTable(string name) =>
         (await _catalogue.Find(name, isConsistent: true, sender.NewDeadline()))?.Table;
@@ -48,14 +49,16 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
     public Task<(IReadOnlyList<string> Names, bool HasMore)> ListTables(string? after, int limit) =>
         _catalogue.List(after, limit);
 
-    public Task<TableDefinition?> UpdateTable(string name, Func<TableDefinition, TableDefinition> change) =>
-        _catalogue.Change(name, table => change(table) with { Status = table.Status });
+    public Task<TableDefinition?> UpdateTable(
+        string name, Func<TableDefinition, TableDefinition> change, RequestToken? invocation = null) =>
+        _catalogue.Change(name, Supported(invocation)?.Name, table => change(table) with { Status = table.Status });
 
-    public Task<TableDefinition?> DeleteTable(string name, Action<TableDefinition> check) => _catalogue.Change(name, table =>
-    {
-        check(table);
-        return table with { Status = TableStatus.Deleting };
-    });
+    public Task<TableDefinition?> DeleteTable(string name, Action<TableDefinition> check, RequestToken? invocation = null) =>
+        _catalogue.Change(name, Supported(invocation)?.Name, table =>
+        {
+            check(table);
+            return table with { Status = TableStatus.Deleting };
+        });
 
     public async Task<TableDefinition> Check(string name, Action<TableDefinition> check)
     {
@@ -78,15 +81,22 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
         return request.Evaluate(reply.Read(Item.ReadOptional));
     }
 
-    public Task<(WriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request) => WriteItem(request, request.Check);
+    public Task<(WriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request, RequestToken? invocation = null) =>
+        WriteItem(request, request.Check, invocation);
 
     /// <summary>Applies a write with another check than its own. The check returns the item's key.</summary>
     public async Task<(WriteResult Result, TableDefinition Table)> WriteItem(
-        ItemWrite request, Func<TableDefinition, ItemKey> check)
+        ItemWrite request, Func<TableDefinition, ItemKey> check, RequestToken? invocation = null)
     {
-        var (used, reply) = await Run(request.TableName, table => (
-            Positions.TokenOf(table.Id, index: null, check(table).Partition),
-            new WriteItem(table.Id, table.SchemaVersion, request, waitsForIndexes)));
+        var (used, reply) = await Run(request.TableName, table =>
+        {
+            var key = check(table);
+            var write = new WriteItem(table.Id, table.SchemaVersion, request, waitsForIndexes)
+            {
+                Receipt = Supported(invocation)?.NameFor(Positions.OfItem(table.Id, key)),
+            };
+            return (Positions.TokenOf(table.Id, index: null, key.Partition), write);
+        });
         return (reply.Read(WriteResult.Read), used);
     }
 
@@ -125,6 +135,8 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
             if (!await sender.Pause(attempts, deadline ??= sender.NewDeadline())) throw TableFailures.TimedOut();
         }
     }
+
+    private RequestToken? Supported(RequestToken? invocation) => sender.HasReceipts ? invocation : null;
 
     /// <summary>Runs a call in a token's partition. If necessary, it enrolls the partition or reads a newer definition.</summary>
     private async Task<(TableDefinition Table, CallReply Reply)> Run(

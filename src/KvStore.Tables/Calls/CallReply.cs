@@ -62,4 +62,5 @@ internal enum CallOutcome : byte
     Aborted = 15,
 
     TooManyStreams = 16,
+    NoReceipt = 17,
 }

@@ -107,6 +107,17 @@ internal sealed record ChangeTable(TableDefinition Table) : RecordedCall
     protected override void WriteFields(FieldBuffer fields) => DefinitionCodec.Write(fields, Table);
 }
 
+/// <summary>Returns the reply to the call with a <see cref="RecordedCall.Receipt"/>, if that call is done.</summary>
+internal sealed record FindReceipt(byte[] Receipt) : TableCall
+{
+    public override bool IsRead => true;
+
+    protected override LogResult Run(TableBatch tables, in CallIdentity call) =>
+        tables.Receipts.TryFind(Receipt, out var reply) ? Reply(reply) : Reply(CallOutcome.NoReceipt);
+
+    protected override void WriteFields(FieldBuffer fields) => fields.Bytes(Receipt);
+}
+
 /// <summary>Tells whether a table's last change is complete. If it is not, the reply waits a short time for progress.</summary>
 internal sealed record AwaitTable(ulong Table) : TableCall
 {

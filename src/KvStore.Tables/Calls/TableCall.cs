@@ -17,8 +17,19 @@ namespace KvStore.Tables.Calls;
 /// </summary>
 internal abstract record TableCall : ExtensionRequest
 {
+    /// <summary>Precedes the kind of a call that has a <see cref="RecordedCall.Receipt"/>.</summary>
+    private const int WithReceipt = 20;
+
     /// <summary>Returns null if the kind is unknown.</summary>
-    public static TableCall? Read(ref FieldReader reader) => reader.Count() switch
+    public static TableCall? Read(ref FieldReader reader)
+    {
+        var kind = reader.Count();
+        if (kind != WithReceipt) return Read(kind, ref reader);
+        var receipt = RequestToken.ReadName(ref reader);
+        return Read(reader.Count(), ref reader) is RecordedCall call ? call with { Receipt = receipt } : null;
+    }
+
+    private static TableCall? Read(long kind, ref FieldReader reader) => kind switch
     {
         1 => new FindTable(reader.Text(), reader.Flag()),
         2 => new ListTables(reader.Text(), (int)reader.Count(TableLimits.Tables)),
@@ -39,6 +50,7 @@ internal abstract record TableCall : ExtensionRequest
         17 => new FindStream(StreamId.Read(ref reader)),
         18 => ListStreams.ReadFields(ref reader),
         19 => new ReadShard(ShardId.Read(ref reader), reader.Count(long.MaxValue), (int)reader.Count(ItemLimits.StreamRecords)),
+        21 => new FindReceipt(RequestToken.ReadName(ref reader)),
         _ => null,
     };
 
@@ -66,6 +78,11 @@ internal abstract record TableCall : ExtensionRequest
 
     protected sealed override void Write(FieldBuffer fields)
     {
+        if (this is RecordedCall { Receipt: { } receipt })
+        {
+            fields.Count(WithReceipt);
+            fields.Bytes(receipt);
+        }
         fields.Count(this switch
         {
             FindTable => 1,
@@ -87,6 +104,7 @@ internal abstract record TableCall : ExtensionRequest
             FindStream => 17,
             ListStreams => 18,
             ReadShard => 19,
+            FindReceipt => 21,
             _ => throw new UnreachableException(),
         });
         WriteFields(fields);
@@ -101,6 +119,9 @@ internal abstract record TableCall : ExtensionRequest
 internal abstract record RecordedCall : TableCall
 {
     public sealed override bool IsRead => false;
+
+    /// <summary>Identifies the write across senders (<see cref="Receipts"/>), or null. It needs cluster version 5.</summary>
+    public byte[]? Receipt { get; init; }
 
     protected sealed override LogResult Run(TableBatch tables, in CallIdentity call)
     {
@@ -119,8 +140,18 @@ internal abstract record RecordedCall : TableCall
     {
         if (tables.Replies.EarlierResult(call) is { } earlier) return earlier;
         var written = tables.Rows.Bytes;
-        var result = Change(tables);
+        var result = Receipt is null ? Change(tables) : ChangeOnce(tables, Receipt);
         // A refusal is recorded too if an earlier attempt may still arrive, because that one might succeed.
         return tables.Rows.Bytes == written && !call.MayHaveRun ? result : tables.Replies.Record(call, result);
+    }
+
+    /// <summary>A failed condition gets a receipt too, because a delayed attempt might otherwise pass it later.</summary>
+    private LogResult ChangeOnce(TableBatch tables, byte[] receipt)
+    {
+        if (tables.Receipts.TryFind(receipt, out var earlier)) return Reply(earlier);
+        var result = Change(tables);
+        var reply = new CallReply((ReadOnlyMemory<byte>)result.Answer!);
+        if (reply.Outcome == CallOutcome.Done) tables.Receipts.Add(receipt, reply.Bytes);
+        return result;
     }
 }

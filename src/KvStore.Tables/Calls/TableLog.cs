@@ -19,6 +19,7 @@ internal sealed class TableLog : ILogExtension
     {
         if (TableBatch.Of(batch) is not { } tables) return;
         tables.Replies.Sweep();
+        tables.Receipts.Sweep();
         FragmentTask.RunDue(tables);
         new Ledger(tables).Sweep();
         StreamTask.RunDue(tables);

@@ -21,6 +21,7 @@ internal sealed class TableBatch : IBatchCache
 
     private readonly Dictionary<ulong, Fragment> _fragments = [];
     private SenderReplies? _replies;
+    private Receipts? _receipts;
 
     private TableBatch(BatchContext batch, TableRowKeys keys) => (Batch, Keys) = (batch, keys);
 
@@ -34,6 +35,8 @@ internal sealed class TableBatch : IBatchCache
     public long Now => Batch.Time.WallMilliseconds;
 
     public SenderReplies Replies => _replies ??= new SenderReplies(this);
+
+    public Receipts Receipts => _receipts ??= new Receipts(this);
 
     /// <summary>Returns null if the batch's ring does not have the tables' bucket.</summary>
     public static TableBatch? Of(BatchContext batch) => (TableBatch?)(batch.Cache ??=
@@ -77,5 +80,6 @@ internal sealed class TableBatch : IBatchCache
     {
         foreach (var fragment in _fragments.Values) fragment.Flush();
         _replies?.Flush();
+        _receipts?.Flush();
     }
 }

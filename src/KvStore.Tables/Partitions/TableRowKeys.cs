@@ -21,6 +21,7 @@ internal sealed class TableRowKeys(BucketRows bucket)
     private const byte StreamArea = 0x09;
     private const byte StreamTaskArea = 0x0A;
     private const byte ShardArea = 0x0B;
+    private const byte ReceiptArea = 0x0C;
 
     private const byte SchemaPart = 0x00;
     private const byte StatePart = 0x01;
@@ -54,6 +55,8 @@ internal sealed class TableRowKeys(BucketRows bucket)
 
     public RowRange Shards => RowRange.WithPrefix([.. _prefix, ShardArea]);
 
+    public byte[] ReceiptsHead => [.. _prefix, ReceiptArea];
+
     /// <summary>The id of the table with this name.</summary>
     public byte[] Name(string name) => [.. _prefix, NameArea, .. Encoding.UTF8.GetBytes(name)];
 
@@ -64,6 +67,8 @@ internal sealed class TableRowKeys(BucketRows bucket)
 
     /// <summary>The recent replies to one sender.</summary>
     public byte[] Replies(ulong session) => Numbered(RepliesArea, session, []);
+
+    public byte[] Receipt(long generation, ReadOnlySpan<byte> id) => Numbered(ReceiptArea, (ulong)generation, id);
 
     /// <summary>Marks the time at which a fragment has work to do.</summary>
     public byte[] TaskRow(long time, ulong table) => Numbered(TaskArea, (ulong)time, RowKeys.BigEndian(table));

@@ -9,8 +9,8 @@ using KvStore.Tables.Validation;
 
 namespace KvStore.Tables.Transactions;
 
-/// <summary>A transaction's idempotency token, as hashes.</summary>
-/// <param name="Name">The hash of the account and the ClientRequestToken, so that accounts do not share tokens.</param>
+/// <summary>An idempotency token, as hashes: a transaction's ClientRequestToken, or an SDK's invocation id.</summary>
+/// <param name="Name">The hash of the account and the token, so that accounts do not share tokens.</param>
 /// <param name="Request">The hash of the request.</param>
 internal sealed record RequestToken(byte[] Name, ulong Request)
 {
@@ -29,12 +29,22 @@ internal sealed record RequestToken(byte[] Name, ulong Request)
     public static RequestToken Of(string account, string token, ulong request) =>
         new(SHA256.HashData(Encoding.UTF8.GetBytes($"{account}\0{token}"))[..NameBytes], request);
 
-    public static RequestToken Read(ref FieldReader reader)
+    /// <summary>Returns the token of all attempts of an SDK's call. Another request with that id has another token.</summary>
+    public static RequestToken OfInvocation(string account, string id, string operation, ReadOnlySpan<byte> body) =>
+        Of(account, $"{id}\0{operation}\0{StableHash.Of(body)}", request: 0);
+
+    public static RequestToken Read(ref FieldReader reader) => new(ReadName(ref reader), reader.Number());
+
+    public static byte[] ReadName(ref FieldReader reader)
     {
-        var token = new RequestToken(reader.Bytes().ToArray(), reader.Number());
-        reader.Require(token.Name.Length == NameBytes);
-        return token;
+        var name = reader.Bytes().ToArray();
+        reader.Require(name.Length == NameBytes);
+        return name;
     }
+
+    /// <summary>Returns a name for the write of one item, since a batch has one token for all.</summary>
+    public byte[] NameFor(byte[] position) =>
+        [.. Name.AsSpan(0, sizeof(ulong)), .. RowKeys.BigEndian(StableHash.Of(position, Tag))];
 
     public void Write(FieldBuffer fields)
     {

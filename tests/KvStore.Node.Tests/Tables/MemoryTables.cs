@@ -50,6 +50,8 @@ internal sealed class MemoryTables : ITableSender
 
     public int PartitionCount => _partitions.Length;
 
+    public bool HasReceipts { get; set; } = true;
+
     public TimeSpan Now { get; set; }
 
     public long Seconds => Wall / 1000;

@@ -30,6 +30,12 @@ internal sealed class TableRequests(ITableService service, string name = TableRe
 
     public ITableService Service => service;
 
+    /// <summary>The SDK's call to which the writes of single items belong, or null.</summary>
+    public RequestToken? Invocation { get; private init; }
+
+    /// <summary>Returns requests that are attempts of one call of an SDK.</summary>
+    public TableRequests Invoked(string id) => new(service, name) { Invocation = RequestToken.Of("default", id, request: 0) };
+
     public static string Key(string partition, int sort = 0) => $"'pk':{{'S':'{partition}'}},'sk':{{'N':'{sort}'}}";
 
     public static string? Text(Item? item, string attribute) => item?.Find(Encoding.UTF8.GetBytes(attribute))?.ToString();
@@ -147,5 +153,5 @@ internal sealed class TableRequests(ITableService service, string name = TableRe
     private static byte[] Json(string text) => Encoding.UTF8.GetBytes(text.Replace('\'', '"'));
 
     private async Task<WriteResult> Write(Func<JsonElement, ItemWrite> parse, string members) =>
-        (await service.WriteItem(Parse(parse, members))).Result;
+        (await service.WriteItem(Parse(parse, members), Invocation)).Result;
 }
