@@ -33,8 +33,10 @@ internal static class NodeReports
     {
         var store = node.Disk.Store.Statistics();
         var (free, total) = node.Settings.Storage.InMemory ? default : SpaceAt(node.Settings.Storage.Directory);
+        var rows = node.Disk.Rows;
+        var records = node.Disk.AllKeys + rows.Items + rows.Events;
         return new DiskFigures(
-            node.Disk.Keys.Sum(), store.Levels.Sum(level => level.Bytes) + store.MemtableBytes, free, total, store.DiskIsFull,
+            records, store.Levels.Sum(level => level.Bytes) + store.MemtableBytes, free, total, store.DiskIsFull,
             store.Damage.Count, node.IncompletePartitions);
     }
 

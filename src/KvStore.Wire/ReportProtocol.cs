@@ -34,7 +34,7 @@ internal static class ReportProtocol
 
     /// <summary>
     /// A node's storage figures. <c>Free</c> and <c>Total</c> are bytes of the file system, or 0 without one. <c>Incomplete</c>
-    /// counts the partitions that may lack keys.
+    /// counts the partitions that may lack keys. <c>Keys</c> includes items and events.
     /// </summary>
     public sealed record DiskFigures(long Keys, long Bytes, long Free, long Total, bool IsFull, long Damaged, long Incomplete);
 

@@ -7,6 +7,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
+using KvStore.Node.Counting;
 using KvStore.Releases;
 using KvStore.Simulator.Tables;
 using KvStore.Simulator.Worlds;
@@ -47,6 +48,20 @@ public sealed class StoredClusterSpec
 
             async Task<long> Number(string key) => long.Parse((await Get(node, "transfers", key))!, CultureInfo.InvariantCulture);
         });
+
+    [Fact]
+    public void Strong_keys_items_and_an_idle_journal_are_counted_after_the_upgrade() => Run(StoredCluster.Third, async node =>
+    {
+        var stored = node.Disk.Rows;
+        Assert.Equal((8, 2, 0), (stored.Events, stored.Snapshots, stored.Gaps));
+        Assert.Equal(8 + 2 * StoredCluster.Third.Transfers.Count(), stored.Items);
+
+        var (journal, tables, locks) = (await Count("journal"), await Count("kv.tables"), await Count("locks"));
+        Assert.Equal(stored, journal.Rows.Plus(tables.Rows) with { Keys = journal.Sum.Keys + locks.Sum.Keys });
+
+        Task<QuorumCount.KeysCounted> Count(string bucket) => node.Coordinator.Ask<QuorumCount.KeysCounted>(
+            new QuorumCount.CountKeys(BucketName.Create(bucket), IsEstimate: true) { WithRows = true }, Timeout.InfiniteTimeSpan);
+    });
 
     [Fact]
     public void An_interrupted_migration_ends_with_the_latest_value_of_every_key() => Run(StoredCluster.Migrating, async node =>

@@ -72,6 +72,7 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
     {
         private readonly IndexUpdates _updates = new(JournalKeys.SliceNumberOf(slice)!.Value, indexesAll);
         private readonly bool _isOutboxFull = batch.Agenda.HasOutbox && batch.Outbox.IsFull;
+        private readonly JournalTotals _totals = new(batch, bucket);
         private long? _chunk;
         private int _entries;
 
@@ -106,6 +107,7 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
         public ReplyHold? Finish()
         {
             if (_chunk is { } last) batch.Rows.Put(bucket.Sorted(slice, JournalKeys.Counter), JournalKeys.EncodeCounter(last));
+            _totals.Save();
             return _updates.Send(batch, bucket, removes: false);
         }
 
@@ -115,7 +117,7 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
         {
             var chunk = NextEntry();
             var value = appended.Encode(chunk);
-            batch.Rows.Put(bucket.Sorted(slice, JournalKeys.Event(id, appended.SequenceNr)), value);
+            _totals.Add(bucket.Sorted(slice, JournalKeys.Event(id, appended.SequenceNr)), value);
             _updates.AddEvent(chunk, id, appended, value.Length);
         }
 

@@ -47,7 +47,7 @@ internal sealed record DeleteEvents(BucketKey PartitionKey, bool IndexesAll, Key
         var range = new RowRange(
             bucket.Sorted(slice, JournalKeys.AfterEvent(Id, head.DeletedTo)),
             bucket.Sorted(slice, JournalKeys.AfterEvent(Id, to)));
-        var (keys, cost, reached) = (new List<byte[]>(), 0L, to);
+        var (keys, cost, reached) = (new List<(byte[] Key, int Bytes)>(), 0L, to);
         foreach (var row in batch.Rows.Scan(range))
         {
             var deleted = JournalEvent.Decode(JournalKeys.NumberOf(row.Key), row.Value, out var chunk);
@@ -57,10 +57,12 @@ internal sealed record DeleteEvents(BucketKey PartitionKey, bool IndexesAll, Key
                 break;
             }
             updates.AddEvent(chunk, Id, deleted, bytes: 0);
-            keys.Add(row.Key);
+            keys.Add((row.Key, row.Value.Length));
             cost += deleted.CostFor(Id);
         }
-        keys.ForEach(batch.Rows.Delete);
+        var totals = new JournalTotals(batch, bucket);
+        foreach (var (key, bytes) in keys) totals.Remove(key, bytes);
+        totals.Save();
         batch.BytesRead += cost;
         batch.Rows.Put(headKey, (head with { DeletedTo = reached }).Encode());
         return Reply(reached == to ? DeleteOutcome.Complete : DeleteOutcome.Partial) with

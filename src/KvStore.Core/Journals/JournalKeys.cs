@@ -18,10 +18,12 @@ internal static class JournalKeys
 
     public const byte HeadArea = (byte)'h', EventArea = (byte)'e', ChunkArea = (byte)'o', ChunkOffsetArea = (byte)'r';
 
+    public const byte CounterArea = (byte)'c', SnapshotArea = (byte)'s', PartArea = (byte)'p';
+
     public static readonly Key AllEvents = Key.Of("all"), PersistenceIds = Key.Of("ids");
 
     /// <summary>In a slice, the number of its last chunk. In an index, its last offset.</summary>
-    public static readonly byte[] Counter = [(byte)'c'];
+    public static readonly byte[] Counter = [CounterArea];
 
     /// <summary>In a slice of a restored journal, the offset above which every index continues.</summary>
     public static readonly byte[] OffsetFloor = [(byte)'f'];
@@ -37,6 +39,17 @@ internal static class JournalKeys
             ? number
             : null;
 
+    /// <summary>Returns the rows of the slices whose numbers have one, two and three digits, in order.</summary>
+    public static IEnumerable<RowRange> SlicesIn(BucketRows bucket) =>
+        Enumerable.Range(1, 3).Select(digits => bucket.SortedUnder((byte)(SlicePrefix.Length + digits), SlicePrefix));
+
+    /// <summary>Returns the first byte of the sort key of a row in <see cref="SlicesIn"/>, or 0 for any other row.</summary>
+    public static byte SliceAreaOf(byte[] row) =>
+        BucketRows.WithinBucket(row) is [BucketRows.SortedArea, 0, var length, .. var rest]
+        && length - SlicePrefix.Length is >= 1 and <= 3 && rest.Length > length && rest.StartsWith(SlicePrefix)
+            ? rest[length]
+            : default;
+
     public static Key Tag(Key tag) => Key.Create((byte[])[.. "tag/"u8, .. tag.Span]);
 
     public static byte[] Head(Key id) => [HeadArea, .. id.Span];
@@ -46,12 +59,12 @@ internal static class JournalKeys
     /// <summary>The exclusive upper bound of the events up to a sequence number.</summary>
     public static byte[] AfterEvent(Key id, long sequenceNr) => Numbered(EventArea, id, (ulong)sequenceNr + 1);
 
-    public static byte[] Snapshot(Key id, ulong sequenceNr) => Numbered((byte)'s', id, sequenceNr);
+    public static byte[] Snapshot(Key id, ulong sequenceNr) => Numbered(SnapshotArea, id, sequenceNr);
 
     public static byte[] Upload(Key id) => [(byte)'u', .. id.Span];
 
     public static byte[] SnapshotPart(Key id, UniqueId upload, int part) =>
-        [.. Numbered((byte)'p', id, upload.Source), .. RowKeys.BigEndian(upload.Number), (byte)(part >> 8), (byte)(part & 0xFF)];
+        [.. Numbered(PartArea, id, upload.Source), .. RowKeys.BigEndian(upload.Number), (byte)(part >> 8), (byte)(part & 0xFF)];
 
     /// <summary>An index's chunk, by the last offset that it was given.</summary>
     public static byte[] Chunk(long lastOffset) => [ChunkArea, .. RowKeys.BigEndian((ulong)lastOffset)];
@@ -62,7 +75,7 @@ internal static class JournalKeys
     /// <summary>Returns the number with which the key of an event, a snapshot or a chunk ends.</summary>
     public static long NumberOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt64BigEndian(key[^sizeof(long)..]);
 
-    /// <summary>Returns the persistence id in the sort key of a head or an event.</summary>
+    /// <summary>Returns the persistence id in the sort key of a head, an event or a snapshot.</summary>
     public static Key IdOf(byte[] sortKey) =>
         Key.Create(sortKey[0] == HeadArea ? sortKey.AsMemory(1) : sortKey.AsMemory(3..^sizeof(long)));
 

@@ -115,9 +115,12 @@ internal sealed record RemoveSnapshots(BucketKey PartitionKey, Key Id, SnapshotC
         var (rows, parts) = (new SnapshotRows(batch, bucket, PartitionKey.Key, Id), 0);
         foreach (var header in rows.Matching(Criteria).TakeWhile(header => (parts += header.Parts) - header.Parts < PageParts)
             .ToList())
+        {
             rows.Delete(header);
+            if (batch.HasReadEnough) break;
+        }
         if (rows.Upload is { } upload && Criteria.Matches(upload)) rows.Abandon(upload);
-        return Reply(new[] { (byte)(parts >= PageParts ? 1 : 0) }) with { Version = 1 };
+        return Reply(new[] { (byte)(parts >= PageParts || batch.HasReadEnough ? 1 : 0) }) with { Version = 1 };
     }
 
     protected override void Write(FieldBuffer fields)

@@ -33,7 +33,7 @@ internal sealed class SnapshotRows(BatchContext batch, BucketRows bucket, Key sl
     /// <summary>Stores a part. The last one replaces the snapshot with the same sequence number.</summary>
     public void Put(SnapshotHeader header, int part, ReadOnlyMemory<byte> bytes)
     {
-        batch.Rows.Put(KeyOf(JournalKeys.SnapshotPart(id, header.Upload, part)), bytes);
+        Change(RowWrite.Put(KeyOf(JournalKeys.SnapshotPart(id, header.Upload, part)), bytes));
         if (part + 1 < header.Parts)
         {
             batch.Rows.Put(KeyOf(JournalKeys.Upload(id)), (header with { Parts = part + 1 }).Encode());
@@ -41,13 +41,13 @@ internal sealed class SnapshotRows(BatchContext batch, BucketRows bucket, Key sl
         }
         if (part > 0) batch.Rows.Delete(KeyOf(JournalKeys.Upload(id)));
         if (At(header.SequenceNr) is { } replaced) DeleteParts(replaced);
-        batch.Rows.Put(KeyOf(JournalKeys.Snapshot(id, (ulong)header.SequenceNr)), header.Encode());
+        Change(RowWrite.Put(KeyOf(JournalKeys.Snapshot(id, (ulong)header.SequenceNr)), header.Encode()));
     }
 
     public void Delete(SnapshotHeader header)
     {
         DeleteParts(header);
-        batch.Rows.Delete(KeyOf(JournalKeys.Snapshot(id, (ulong)header.SequenceNr)));
+        Change(RowWrite.Delete(KeyOf(JournalKeys.Snapshot(id, (ulong)header.SequenceNr))));
     }
 
     public void Abandon(SnapshotHeader upload)
@@ -58,8 +58,22 @@ internal sealed class SnapshotRows(BatchContext batch, BucketRows bucket, Key sl
 
     private void DeleteParts(SnapshotHeader header)
     {
+        var totals = new JournalTotals(batch, bucket);
         for (var part = 0; part < header.Parts; part++)
-            batch.Rows.Delete(KeyOf(JournalKeys.SnapshotPart(id, header.Upload, part)));
+        {
+            // Only the last part is read for its size, because the others are full.
+            var key = KeyOf(JournalKeys.SnapshotPart(id, header.Upload, part));
+            if (part + 1 < header.Parts) totals.Remove(key, SnapshotHeader.PartBytes);
+            else totals.Apply(RowWrite.Delete(key));
+        }
+        totals.Save();
+    }
+
+    private void Change(RowWrite write)
+    {
+        var totals = new JournalTotals(batch, bucket);
+        totals.Apply(write);
+        totals.Save();
     }
 
     private SnapshotHeader? Read(byte[] key) => batch.Rows.TryGet(key, out var value) ? SnapshotHeader.Decode(value) : null;

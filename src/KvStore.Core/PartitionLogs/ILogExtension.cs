@@ -1,4 +1,6 @@
 using KvStore.Core.Cells;
+using KvStore.Core.Counting;
+using KvStore.Core.Rows;
 
 namespace KvStore.Core.PartitionLogs;
 
@@ -16,6 +18,12 @@ internal interface ILogExtension
 
     /// <summary>Does a limited part of the work that is due, and schedules the rest. It is part of every sweep.</summary>
     void Sweep(BatchContext batch);
+
+    /// <summary>Enumerates the rows of a bucket that hold totals.</summary>
+    IEnumerable<(byte[] Key, RowCounts Counts)> Totals(IRowReader rows, BucketRows bucket);
+
+    /// <summary>Returns the totals in a row, or null. The key is the part after <see cref="BucketRows.Tables"/>.</summary>
+    RowCounts? CountsIn(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value);
 }
 
 /// <summary>A request that an <see cref="ILogExtension"/> decodes. Only nodes may send it.</summary>

@@ -50,6 +50,8 @@ internal abstract record RowRequest : IRowFunction
             12 => FindSnapshot.Read(ref reader),
             13 => RemoveSnapshots.Read(ref reader),
             14 => extension?.ReadRequest(ref reader),
+            15 => new CountStrongKeys(reader.Bucket(), WithRows: true),
+            16 => new CountJournal(reader.Bucket()),
             _ => null,
         };
         if (request is SortedRequest sorted && reader.Flag()) request = sorted with { BucketEpoch = reader.Epoch() };
@@ -64,7 +66,7 @@ internal abstract record RowRequest : IRowFunction
         {
             OutboxDelivery => 1,
             ListStrongKeys => 2,
-            CountStrongKeys => 3,
+            CountStrongKeys { WithRows: false } => 3,
             FinishImport => 4,
             GetRows => 5,
             ReadRange => 6,
@@ -76,6 +78,8 @@ internal abstract record RowRequest : IRowFunction
             FindSnapshot => 12,
             RemoveSnapshots => 13,
             ExtensionRequest => 14,
+            CountStrongKeys => 15,
+            CountJournal => 16,
             _ => throw new UnreachableException(),
         });
         Write(fields);

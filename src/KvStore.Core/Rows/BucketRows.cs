@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -12,14 +13,13 @@ namespace KvStore.Core.Rows;
 /// </summary>
 internal sealed class BucketRows
 {
-    private const byte TotalsArea = 0x00;
+    public const byte TotalsArea = 0x00, SortedArea = 0x05, TablesArea = 0x07, JournalTotalsArea = 0x08;
+
     private const byte ImportArea = 0x01;
     private const byte KeyArea = 0x02;
     private const byte PageArea = 0x03;
     private const byte DueArea = 0x04;
-    private const byte SortedArea = 0x05;
     private const byte SortedRepliesArea = 0x06;
-    private const byte TablesArea = 0x07;
     private const int EpochSize = sizeof(uint) + sizeof(ulong);
 
     private readonly byte[] _prefix;
@@ -41,6 +41,9 @@ internal sealed class BucketRows
     /// <summary>The number and size of the bucket's keys.</summary>
     public byte[] Totals => [.. _prefix, TotalsArea];
 
+    /// <summary>The number and size of the events and snapshots of the bucket's journal.</summary>
+    public byte[] JournalTotals => [.. _prefix, JournalTotalsArea];
+
     /// <summary>The progress of the migration from registers.</summary>
     public byte[] ImportCursor => [.. _prefix, ImportArea];
 
@@ -58,6 +61,28 @@ internal sealed class BucketRows
         var end = Array.IndexOf(key, (byte)0, 1);
         return (Encoding.ASCII.GetString(key, 1, end - 1), RowRange.WithPrefix(key[..(end + 1 + EpochSize)]));
     }
+
+    /// <summary>
+    /// Enumerates the buckets that have rows, without a ring. Only the name and the epoch of each definition are valid, so
+    /// <see cref="Record"/> cannot be used.
+    /// </summary>
+    public static IEnumerable<BucketRows> In(IRowReader rows)
+    {
+        for (var rest = RowKeys.Buckets; rows.Scan(rest).FirstOrDefault().Key is { } first;)
+        {
+            var (name, (prefix, end)) = OwnerOf(first);
+            rest = rest with { Begin = end };
+            var epoch = new RingEpoch(
+                BinaryPrimitives.ReadUInt32BigEndian(prefix.AsSpan(^EpochSize)),
+                BinaryPrimitives.ReadUInt64BigEndian(prefix.AsSpan(^sizeof(ulong))));
+            yield return new BucketRows(new BucketDefinition(
+                BucketName.Create(name), epoch, BucketPolicy.Strong, Quorum.OfMajorities(1, sloppy: false), null));
+        }
+    }
+
+    /// <summary>Returns a row's key from its area on; empty if the row belongs to no bucket.</summary>
+    public static ReadOnlySpan<byte> WithinBucket(byte[] row) =>
+        row is [RowKeys.BucketSpace, ..] ? row.AsSpan(Array.IndexOf(row, (byte)0, 1) + 1 + EpochSize) : [];
 
     /// <summary>Returns the key whose <see cref="Record"/> a row is, or null for any other row.</summary>
     public static BucketKey? KeyOfRecord(byte[] row)
@@ -93,6 +118,10 @@ internal sealed class BucketRows
 
     /// <summary>A sorted row of a partition key.</summary>
     public byte[] Sorted(Key partitionKey, ReadOnlySpan<byte> sortKey) => Scoped(SortedArea, partitionKey, sortKey);
+
+    /// <summary>The sorted rows of the partition keys that have this length and this beginning.</summary>
+    public RowRange SortedUnder(byte length, ReadOnlySpan<byte> start) =>
+        RowRange.WithPrefix([.. _prefix, SortedArea, 0, length, .. start]);
 
     /// <summary>Parses the key of a row in <see cref="SortedRows"/>.</summary>
     public (Key PartitionKey, byte[] SortKey) ReadSorted(byte[] row)

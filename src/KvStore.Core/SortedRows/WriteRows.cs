@@ -1,6 +1,7 @@
 using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.Leaders;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
@@ -88,7 +89,9 @@ internal sealed record WriteRows(BucketKey PartitionKey, IReadOnlyList<SortedRow
             if (exists != expected is not null || !value.Span.SequenceEqual(expected)) return (WriteOutcome.ConditionFailed, i);
         }
         if (Deferred.Count > 0 && batch.Outbox.IsFull) return (WriteOutcome.OutboxFull, 0);
-        foreach (var change in Changes) batch.Rows.Apply(WriteOf(bucket, PartitionKey.Key, change));
+        var totals = new JournalTotals(batch, bucket);
+        foreach (var change in Changes) totals.Apply(WriteOf(bucket, PartitionKey.Key, change));
+        totals.Save();
         foreach (var changes in Deferred.GroupBy(one => batch.Ring.PartitionOf(PartitionKey with { Key = one.PartitionKey })))
         {
             batch.Outbox.Add(

@@ -1,6 +1,5 @@
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
-using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
@@ -9,6 +8,7 @@ using KvStore.Node.Membership;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using static KvStore.Node.Counting.QuorumCount;
 
 namespace KvStore.Listeners.Http;
 
@@ -46,13 +46,17 @@ internal static class BucketEndpoints
     internal static async Task<IResult> List(Ring ring, Rights rights, KeyCounting counting)
     {
         if (!rights.Keys.IsAll) return List(ring, rights);
-        var (began, counts) = (counting.Time.GetTimestamp(), new Dictionary<BucketName, KeyTotals?>());
+        var (began, counts) = (counting.Time.GetTimestamp(), new Dictionary<BucketName, KeysCounted?>());
         foreach (var bucket in ring.Buckets.Definitions.Where(bucket => MayCount(bucket.Name)))
-            counts[bucket.Name] = await counting.Estimate(bucket.Name, CountTimeout - counting.Time.GetElapsedTime(began));
+            counts[bucket.Name] = await counting.Contents(bucket.Name, CountTimeout - counting.Time.GetElapsedTime(began));
         var left = CountTimeout - counting.Time.GetElapsedTime(began);
         foreach (var (name, tally) in (await counting.WithDatabases(
             BucketName.Default, ring.Buckets.Implicit.Select(database => database.Name).Where(MayCount), left)).InUse)
-            counts[name] = tally;
+        {
+            counts[name] = tally is not { } keys ? null
+                : ring.Buckets.Find(name) is { IsStrong: false } ? new KeysCounted(keys, [])
+                : await counting.Contents(name, CountTimeout - counting.Time.GetElapsedTime(began));
+        }
         return List(ring, rights, counts);
 
         bool MayCount(BucketName bucket) => rights.Allows(Access.ToWholeBucket(Role.Read, bucket));
@@ -60,7 +64,7 @@ internal static class BucketEndpoints
 
     internal static bool MayRead(this Rights rights, BucketName bucket) => rights.Allows(Access.InBucket(Role.Read, bucket));
 
-    private static IResult List(Ring ring, Rights rights, Dictionary<BucketName, KeyTotals?>? counts = null) => Results.Json(new
+    private static IResult List(Ring ring, Rights rights, Dictionary<BucketName, KeysCounted?>? counts = null) => Results.Json(new
     {
         schema = 1,
         epoch = ring.Epoch.ToString(),
@@ -78,8 +82,11 @@ internal static class BucketEndpoints
             dw = bucket.Quorum.DW,
             sloppy = bucket.Quorum.Sloppy,
             ttl_seconds = bucket.DefaultTtl?.TotalSeconds,
-            keys = counts?.GetValueOrDefault(bucket.Name)?.Keys,
-            bytes = counts?.GetValueOrDefault(bucket.Name)?.Bytes,
+            keys = counts?.GetValueOrDefault(bucket.Name)?.Sum.Keys,
+            bytes = counts?.GetValueOrDefault(bucket.Name) is { } count ? count.Sum.Bytes + count.Rows.Bytes : default(long?),
+            items = counts?.GetValueOrDefault(bucket.Name)?.Rows.IfComplete()?.Items,
+            events = counts?.GetValueOrDefault(bucket.Name)?.Rows.IfComplete()?.Events,
+            snapshots = counts?.GetValueOrDefault(bucket.Name)?.Rows.IfComplete()?.Snapshots,
         }),
         databases = ring.Buckets.Implicit.Where(database => rights.MayRead(database.Name)).Select(
             database => new { name = database.Name.Value, empty = counts?.ContainsKey(database.Name) == false }),
@@ -91,8 +98,8 @@ internal static class BucketEndpoints
         }),
     });
 
-    private static IEnumerable<BucketDefinition> Shown(BucketCatalogue buckets, Dictionary<BucketName, KeyTotals?>? counts) =>
-        buckets.Definitions.Concat(buckets.Implicit.Where(database => counts?.GetValueOrDefault(database.Name)?.Keys > 0));
+    private static IEnumerable<BucketDefinition> Shown(BucketCatalogue buckets, Dictionary<BucketName, KeysCounted?>? counts) =>
+        buckets.Definitions.Concat(buckets.Implicit.Where(database => counts?.GetValueOrDefault(database.Name)?.Sum.Keys > 0));
 
     private static Dictionary<string, string> QueryOf(HttpRequest request) =>
         request.Query.ToDictionary(pair => pair.Key, pair => pair.Value.ToString());

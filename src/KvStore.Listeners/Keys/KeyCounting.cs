@@ -34,6 +34,9 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring, TimePr
     public async Task<KeyTotals?> Estimate(BucketName bucket, TimeSpan timeout, IReadOnlySet<PartitionId>? among = null) =>
         (await Within(timeout, bucket, among))?.Sum;
 
+    /// <summary>Like <see cref="Estimate"/>, and also counts items, events and snapshots.</summary>
+    public Task<KeysCounted?> Contents(BucketName bucket, TimeSpan timeout) => Within(timeout, bucket, withRows: true);
+
     /// <summary>
     /// Estimates a bucket and the databases that may have keys. The first round usually shows that the others are empty.
     /// </summary>
@@ -53,12 +56,14 @@ internal sealed class KeyCounting(IActorRef coordinator, Func<Ring> ring, TimePr
         return (own?.Sum, inUse);
     }
 
-    private async Task<KeysCounted?> Within(TimeSpan timeout, BucketName bucket, IReadOnlySet<PartitionId>? among = null)
+    private async Task<KeysCounted?> Within(
+        TimeSpan timeout, BucketName bucket, IReadOnlySet<PartitionId>? among = null, bool withRows = false)
     {
         if (timeout <= TimeSpan.Zero) return null;
         try
         {
-            var counted = await Join(new CountKeys(bucket, IsEstimate: true, among)).WaitAsync(timeout, Time);
+            var question = new CountKeys(bucket, IsEstimate: true, among) { WithRows = withRows };
+            var counted = await Join(question).WaitAsync(timeout, Time);
             return counted.Open.IsEmpty ? counted : null;
         }
         catch (TimeoutException)

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Akka.Actor;
 using KvStore.Core.Causality;
+using KvStore.Core.Counting;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -22,6 +23,8 @@ public sealed class NodeDisk : IExtension
 {
     private readonly ActorSystem _system;
     private readonly bool[] _reopened = new bool[PartitionId.MaxCount];
+    private readonly Lock _rowsGate = new();
+    private RowCounts _rows;
     private DataSet? _data;
     private IDisposable? _gauges;
     private long _lastWriterId;
@@ -77,6 +80,18 @@ public sealed class NodeDisk : IExtension
 
     /// <summary>The number of keys that each replica last reported, indexed by partition.</summary>
     public long[] Keys { get; } = new long[PartitionId.MaxCount];
+
+    /// <summary>The data in this node's partition logs.</summary>
+    internal RowCounts Rows
+    {
+        get
+        {
+            lock (_rowsGate) return _rows;
+        }
+    }
+
+    /// <summary>The keys of the replicas, including tombstones, and the strong keys.</summary>
+    internal long AllKeys => Keys.Sum() + Rows.Keys;
 
     /// <summary>Whether each replica last reported that it may lack keys, indexed by partition.</summary>
     internal bool[] Incomplete { get; } = new bool[PartitionId.MaxCount];
@@ -188,6 +203,11 @@ public sealed class NodeDisk : IExtension
         {
             return RecordLookup.Unreadable;
         }
+    }
+
+    internal void AddRows(RowCounts change)
+    {
+        lock (_rowsGate) _rows = _rows.Plus(change);
     }
 
     /// <summary>Starts to compress new tables once no node can go back to a release that cannot read them.</summary>

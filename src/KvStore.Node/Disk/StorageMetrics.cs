@@ -58,7 +58,10 @@ internal static class StorageMetrics
         var node = new KeyValuePair<string, object?>("node", disk.Data.Identity.Node.ToString());
         var meter = new Meter(MeterName);
         var observed = new WeakReference<NodeDisk>(disk);
-        Gauge("kv.storage.keys", null, "stored keys, including deleted ones", d => d.Keys.Sum());
+        Gauge("kv.storage.keys", null, "stored keys, including deleted ones", d => d.AllKeys);
+        Gauge("kv.storage.items", null, "stored items of DynamoDB tables", d => d.Rows.Items);
+        Gauge("kv.storage.events", null, "stored events of journals", d => d.Rows.IfComplete()?.Events);
+        Gauge("kv.storage.snapshots", null, "stored snapshots of journals", d => d.Rows.IfComplete()?.Snapshots);
         Gauge("kv.storage.behind", null, "1: writes are refused", d => d.IsBehind ? 1 : 0);
         Gauge("kv.storage.table.size", "By", "bytes in tables", d => d.Store.Statistics().Levels.Sum(level => level.Bytes));
         Gauge("kv.storage.memtable.size", "By", "bytes in memtables", d => d.Store.Statistics().MemtableBytes);
@@ -71,13 +74,13 @@ internal static class StorageMetrics
         Gauge("kv.storage.damage", null, "corruptions found by background work", d => d.Store.Statistics().Damage.Count);
         return meter;
 
-        void Gauge(string name, string? unit, string description, Func<NodeDisk, long> value) =>
+        void Gauge(string name, string? unit, string description, Func<NodeDisk, long?> value) =>
             meter.CreateObservableGauge(name, () => Ask(value), unit, description);
 
-        void Count(string name, string? unit, string description, Func<NodeDisk, long> value) =>
+        void Count(string name, string? unit, string description, Func<NodeDisk, long?> value) =>
             meter.CreateObservableCounter(name, () => Ask(value), unit, description);
 
-        Measurement<long>[] Ask(Func<NodeDisk, long> value) =>
-            observed.TryGetTarget(out var target) ? [new Measurement<long>(value(target), node)] : [];
+        Measurement<long>[] Ask(Func<NodeDisk, long?> value) =>
+            observed.TryGetTarget(out var target) && value(target) is { } known ? [new Measurement<long>(known, node)] : [];
     }
 }

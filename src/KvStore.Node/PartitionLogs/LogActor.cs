@@ -42,6 +42,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
     private LogDisk _disk = null!;
     private PostponedCalls _postponed = null!;
     private OutboxCourier _courier = null!;
+    private LogCounter _counter = null!;
     private PartitionLog? _log;
     private bool _isOpening;
     private bool _isUnreadable;
@@ -67,13 +68,18 @@ internal sealed class LogActor : UntypedActor, IWithTimers
 
     public static Props Props(LogContext context, PartitionId partition) => LocalProps.Of(() => new LogActor(context, partition));
 
-    protected override void PreStart() => Open();
+    protected override void PreStart()
+    {
+        _counter = new LogCounter(_context, _partition, Self, Timers);
+        Open();
+    }
 
     protected override void PostStop()
     {
         _log?.Close(CommandFailure.Unreachable, erase: false);
         _clients.Abandon();
         _courier?.ReportSize(0);
+        _counter?.Reset();
         _context.Requests.LogSlots.Release(_held.Count(held => held.Message is Run));
     }
 
@@ -110,12 +116,16 @@ internal sealed class LogActor : UntypedActor, IWithTimers
                 break;
             case Tagged reply:
                 if (_courier.OnReply(reply) is var (delivery, isDone)) _log?.OnDelivered(delivery, isDone, _view);
-                else _postponed.OnReply(reply);
+                else if (!_counter.OnReply(reply)) _postponed.OnReply(reply);
+                break;
+            case LogCounter.Due:
+                _counter.OnDue();
                 break;
             case PostponedCalls.Retry:
                 _postponed.OnRetry(_view.Now);
                 break;
             case CurrentRing.RingChanged:
+                _counter.Update();
                 _log?.OnTick(_view);
                 ReleaseHeld();
                 break;
@@ -141,6 +151,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
     private void OnOpened(LogJob.Open opened, RowsUnavailableException? failure)
     {
         _isOpening = false;
+        _counter.Reset(opened.Tally);
         if (failure is not null && !_isUnreadable)
             _logger.Error(
                 failure, "The log of {Partition} cannot be read. This node does not vote on its strong keys. "
@@ -319,6 +330,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
     private void Store(LogEffect.Store store)
     {
         _disk.Store(store);
+        _counter.OnStore(store);
         if (_context.Requests.Announcements is not { IsInUse: true } announcements) return;
         foreach (var write in store.Changes.OfType<LogChange.WriteRows>().SelectMany(rows => rows.Writes))
         {

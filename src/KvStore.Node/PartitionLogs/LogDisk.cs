@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
@@ -41,7 +42,7 @@ internal sealed class LogDisk(LogContext context, PartitionId partition, IActorR
     public void OnSettled(StorageProtocol.Settled settled)
     {
         _generation = settled.Generation;
-        Run(new LogJob.Open(this));
+        Run(new LogJob.Open(this, new RowTally(context.Options.Extension)));
     }
 
     public void Run(LogJob job) => context.Storage.Tell(job);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core;
+using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
@@ -38,9 +39,11 @@ internal abstract class LogJob(LogDisk disk) : DiskJob(disk.Self, disk.Partition
 
     public sealed record Done(LogJob Job, RowsUnavailableException? Failure) : ILocalMessage;
 
-    public sealed class Open(LogDisk disk) : LogJob(disk)
+    public sealed class Open(LogDisk disk, RowTally tally) : LogJob(disk)
     {
         public override bool Scans => false;
+
+        public RowTally Tally => tally;
 
         public LogState? State { get; private set; }
 
@@ -50,6 +53,7 @@ internal abstract class LogJob(LogDisk disk) : DiskJob(disk.Self, disk.Partition
         {
             State = log.ReadState();
             OpenBatch = State is { Accepted.IsNone: false } ? log.ReadBatch(State.Applied.Slot + 1) : null;
+            if (State is not null) tally.Load(log);
             return (true, 0);
         }
     }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Core.Strong;
 using KvStore.Node.Coordination;
 using KvStore.Node.Counting;
@@ -20,17 +21,19 @@ internal sealed class StrongCount : ReceiveActor
     private const int MaxWhileMigrating = 4;
 
     private readonly RequestContext _context;
-    private readonly BucketName _bucket;
+    private readonly CountStrongKeys _count;
     private readonly IActorRef _client;
     private readonly Queue<PartitionId> _unasked;
     private readonly HashSet<PartitionId> _open;
     private KeyTotals _sum;
+    private RowCounts _rows;
     private DatabaseSet _vacant = DatabaseSet.All;
     private int _awaited;
 
     public StrongCount(RequestContext context, QuorumCount.CountKeys request, IActorRef client)
     {
-        (_context, _bucket, _client) = (context, request.Bucket, client);
+        (_context, _client) = (context, client);
+        _count = new CountStrongKeys(request.Bucket, request.WithRows && context.Ring.Level >= ClusterVersion.V5);
         _open = [.. request.Among ?? context.Ring.Partitions];
         _unasked = new Queue<PartitionId>(_open.Order());
         Receive<Tagged>(OnReply);
@@ -49,7 +52,11 @@ internal sealed class StrongCount : ReceiveActor
     protected override void PostStop()
     {
         Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
-        _client.Tell(new QuorumCount.KeysCounted(_sum, [.. _open.Order()]) { Vacant = _open.Count == 0 ? _vacant : default });
+        _client.Tell(new QuorumCount.KeysCounted(_sum, [.. _open.Order()])
+        {
+            Vacant = _open.Count == 0 ? _vacant : default,
+            Rows = _rows,
+        });
     }
 
     private void OnReply(Tagged reply)
@@ -57,8 +64,8 @@ internal sealed class StrongCount : ReceiveActor
         _awaited--;
         if (PartitionRequests.ReplyIn(reply.Answer) is { } bytes && _open.Remove(new PartitionId((int)reply.Tag)))
         {
-            var (totals, vacant) = CountStrongKeys.ReadReply(bytes);
-            (_sum, _vacant) = (_sum.Plus(totals), _vacant.Intersect(vacant));
+            var (totals, vacant, rows) = CountStrongKeys.ReadReply(bytes);
+            (_sum, _vacant, _rows) = (_sum.Plus(totals), _vacant.Intersect(vacant), _rows.Plus(rows));
         }
         AskMore();
     }
@@ -67,8 +74,7 @@ internal sealed class StrongCount : ReceiveActor
     {
         var limit = _context.Ring.IsMigrating ? MaxWhileMigrating : CountOperation.MaxConcurrentPolls;
         for (; _awaited < limit && _unasked.TryDequeue(out var partition); _awaited++)
-            Context.Parent.Tell(
-                PartitionRequests.To(partition, new CountStrongKeys(_bucket), _context), new TaggedRef(Self, partition.Value));
+            Context.Parent.Tell(PartitionRequests.To(partition, _count, _context), new TaggedRef(Self, partition.Value));
         if (_awaited == 0) Context.Stop(Self);
     }
 }

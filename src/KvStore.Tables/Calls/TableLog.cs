@@ -1,5 +1,8 @@
 using KvStore.Core.Cells;
+using KvStore.Core.Counting;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Rows;
+using KvStore.Tables.Definitions;
 using KvStore.Tables.Partitions;
 using KvStore.Tables.Streams;
 using KvStore.Tables.Transactions;
@@ -23,5 +26,25 @@ internal sealed class TableLog : ILogExtension
         FragmentTask.RunDue(tables);
         new Ledger(tables).Sweep();
         StreamTask.RunDue(tables);
+    }
+
+    public IEnumerable<(byte[] Key, RowCounts Counts)> Totals(IRowReader rows, BucketRows bucket)
+    {
+        var keys = new TableRowKeys(bucket);
+        foreach (var key in keys.TablesIn(rows).Select(keys.State))
+        {
+            if (rows.TryGet(key, out var state)) yield return (key, CountsOf(state));
+        }
+    }
+
+    public RowCounts? CountsIn(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value) =>
+        TableRowKeys.IsState(key) ? CountsOf(value) : null;
+
+    /// <summary>Reads only the first field of a <see cref="FragmentState"/>.</summary>
+    private static RowCounts CountsOf(ReadOnlyMemory<byte> state)
+    {
+        var reader = new FieldReader(state);
+        var (items, bytes) = TableCounts.Read(ref reader).Table;
+        return new RowCounts(Items: items, Bytes: bytes);
     }
 }

@@ -81,6 +81,20 @@ internal sealed class TableRowKeys(BucketRows bucket)
 
     public ulong ReadFragment(byte[] key) => RowKeys.ReadNumber(key, _prefix.Length + 1);
 
+    /// <summary>Enumerates the tables that have a fragment.</summary>
+    public IEnumerable<ulong> TablesIn(IRowReader rows)
+    {
+        for (var rest = Fragments; rows.Scan(rest).FirstOrDefault().Key is { } first;)
+        {
+            var table = ReadFragment(first);
+            rest = rest with { Begin = Fragment(table).End };
+            yield return table;
+        }
+    }
+
+    /// <summary>Whether a key, without the prefix of all tables, is a fragment's <see cref="State"/>.</summary>
+    public static bool IsState(ReadOnlySpan<byte> key) => key is [FragmentArea, .., StatePart] && key.Length == 2 + sizeof(ulong);
+
     public byte[] Schema(ulong table) => Numbered(FragmentArea, table, [SchemaPart]);
 
     public byte[] State(ulong table) => Numbered(FragmentArea, table, [StatePart]);

@@ -37,11 +37,8 @@ internal sealed class SavedRows(IRowReader rows, BucketRows bucket)
     /// <param name="commits">The <see cref="Commits"/> of all partitions. Their intents are applied, and no others.</param>
     public IEnumerable<(ulong Table, Item Item)> Items(Func<ulong, bool> takes, IReadOnlySet<TransactionId> commits)
     {
-        for (var rest = _keys.Fragments; rows.Scan(rest).FirstOrDefault().Key is { } first;)
+        foreach (var table in _keys.TablesIn(rows).Where(takes))
         {
-            var table = _keys.ReadFragment(first);
-            rest = rest with { Begin = _keys.Fragment(table).End };
-            if (!takes(table)) continue;
             foreach (var row in WithIntents(table, commits).Scan(RowRange.WithPrefix(_keys.Index(table, 0))))
                 yield return (table, Item.FromStored(row.Value));
         }

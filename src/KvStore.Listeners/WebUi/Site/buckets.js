@@ -16,7 +16,7 @@ const POLICIES = {
   strong: 'Each request needs a majority of the copies, and fails without one.',
 };
 
-const COLUMNS = ['Bucket', 'Policy', '>N', '>R', '>W', '>Time to live', '>Keys', '>Data'];
+const COLUMNS = ['Bucket', 'Policy', '>N', '>R', '>W', '>Time to live', '>Keys', '>Events', '>Data'];
 
 /** @type {Bucket[]} */
 let all = [];
@@ -40,11 +40,12 @@ export const buckets = {
       problem && callout('bad', problem),
       table('Buckets and their settings', isAdmin() ? [...COLUMNS, '>Change'] : COLUMNS, all.map(bucket => [
         h('a', { href: addressOf({ bucket: bucket.name, hex: '' }) }, bucket.name), bucket.policy, bucket.n, bucket.r, bucket.w,
-        duration((bucket.ttl_seconds ?? 0) * 1e6), bucket.keys === null ? '–' : number(bucket.keys), bucket.bytes === null ? '–' : size(bucket.bytes),
+        duration((bucket.ttl_seconds ?? 0) * 1e6), ...[bucket.keys, bucket.events].map(amount => amount === null ? '–' : number(amount)),
+        bucket.bytes === null ? '–' : size(bucket.bytes),
         ...isAdmin() ? [changesOf(bucket, cluster)] : [],
       ])),
       row(isAdmin() && button('New bucket', () => act(() => create(cluster)), { class: 'primary' }),
-        button('Count again', load), quiet('Keys and data are estimates.'))),
+        button('Count again', load), quiet('Counts and sizes are estimates.'))),
   ],
 };
 
@@ -119,11 +120,13 @@ async function put(name, { policy, n, r, w, ttl }, verb, warning) {
 }
 
 /** @param {Bucket} bucket @param {string} verb */
-async function destroy({ name, keys }, verb) {
+async function destroy({ name, keys, events, snapshots }, verb) {
   const isDrop = verb === 'Drop';
   const typed = await ask({ title: `${verb} ${name}?`, verb, isRisky: true, content: [
     h('p', {}, `All its keys are deleted on all nodes. The bucket is ${isDrop ? 'removed' : 'kept'}. `, keys !== null && `The last count was ${number(keys)}.`),
-    callout('bad', 'This cannot be undone. Only a backup can restore the keys.'),
+    events === null ? h('p', {}, 'Any events and snapshots in it are deleted too. They have not been counted.')
+      : events + (snapshots ?? 0) > 0 && h('p', {}, `Its journal is deleted too: ${count(events, 'event')} and ${count(snapshots ?? 0, 'snapshot')}.`),
+    callout('bad', 'This cannot be undone. Only a backup can restore the data.'),
     input('Type the name of the bucket', 'name', { required: true }),
   ] });
   if (!typed) return;

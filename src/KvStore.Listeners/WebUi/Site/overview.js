@@ -17,7 +17,7 @@ export const overview = {
     h('div.halves', {},
       chart('Requests per second', [{ name: 'answered', of: 'rate', colour: 'var(--accent)' }, { name: 'failed', of: 'failed', colour: 'var(--bad)' }], number),
       chart('Latency', [{ name: 'median', of: 'median', colour: '#1fa58c' }, { name: '99th percentile', of: 'slow', colour: '#9775ee' }], duration)),
-    card('Nodes', table('Node statistics', ['Node', 'State', 'Address', '>Requests/s', '>99th', '>Keys', '>Data', '>Hints for it', '>Disk free'],
+    card('Nodes', table('Node statistics', ['Node', 'State', 'Address', '>Requests/s', '>99th', '>Keys, items, events', '>Data', '>Hints for it', '>Disk free'],
       cluster.members.map(nodeRow))),
     eventsCard(),
   ],

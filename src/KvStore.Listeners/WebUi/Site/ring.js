@@ -52,7 +52,7 @@ function details(cluster, member) {
       row(nodeState(member), member === cluster.self ? quiet('It serves this page.') : pageOf(member)),
       facts([
         ['Share', `${count(member.share, 'partition')}, ${percent(member.share / cluster.ring.owners.length)}`],
-        ['Holds', report ? `${count(report.disk.keys, 'key')}, ${size(report.disk.bytes)}` : '–'],
+        ['Holds', report ? `${count(report.disk.keys, 'key, item or event', 'keys, items and events')}, ${size(report.disk.bytes)}` : '–'],
         ['Heartbeat', heard.get(member.id)?.count ?? '–'],
         ['Address', member.address],
         ['Rack', member.rack || 'none'],

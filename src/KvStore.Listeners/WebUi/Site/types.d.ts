@@ -70,7 +70,10 @@ interface Copy { node_id: string; role: string; answer: string; clock: string; v
 interface Copies { partition: number; copies: Copy[] }
 interface Staged { staged: string[]; newcomers: { node_id: string; address: string; replaces: string }[] }
 interface Plan { changes: string[]; at_risk: boolean; warnings: string[]; moves: { from: string[]; to: string[] }[] }
-interface Bucket { name: string; policy: string; n: number; r: number; w: number; ttl_seconds: number | null; keys: number | null; bytes: number | null }
+interface Bucket {
+  name: string; policy: string; n: number; r: number; w: number; ttl_seconds: number | null;
+  keys: number | null; bytes: number | null; events: number | null; snapshots: number | null;
+}
 interface KeyElement { AttributeName: string }
 interface IndexDescription {
   IndexName: string;

@@ -45,7 +45,8 @@ public sealed class CountingSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
             Assert.Equal($":{keys}", await Ask("DBSIZE"));
         }
         Assert.EndsWith("# Keyspace\r\ndb0:keys=2,expires=1,avg_ttl=0", await Keyspace(), StringComparison.Ordinal);
-        Assert.Contains("\"keys\":2,\"bytes\":6}", await Counted(Buckets, HasCount), StringComparison.Ordinal);
+        Assert.Contains(
+            "\"keys\":2,\"bytes\":6,\"items\":0,\"events\":0,", await Counted(Buckets, HasCount), StringComparison.Ordinal);
         await Ask("FLUSHDB");
         Assert.Equal(":0", await Ask("DBSIZE"));
         Assert.EndsWith("# Keyspace", await Keyspace(), StringComparison.Ordinal);
@@ -65,7 +66,7 @@ public sealed class CountingSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
         var info = await Ask("INFO");
         Assert.Contains("redis_version", info, StringComparison.Ordinal);
         Assert.DoesNotContain("Keyspace", info, StringComparison.Ordinal);
-        Assert.Contains("\"keys\":null,\"bytes\":null}", await Buckets(), StringComparison.Ordinal);
+        Assert.Contains("\"keys\":null,\"bytes\":null,\"items\":null,\"events\":null", await Buckets(), StringComparison.Ordinal);
     }
 
     [Fact]
