@@ -188,6 +188,12 @@ internal static class DataKeys
     /// <summary>The <see cref="Core.Registers.RegisterFloor"/> that summarizes a partition's removed registers.</summary>
     public static byte[] Floor(PartitionId partition) => InPartition(partition, FloorArea);
 
+    /// <summary>Returns the partition of a register or of a log's state, or null for any other key.</summary>
+    public static PartitionId? StrongPartitionOf(ReadOnlySpan<byte> key) =>
+        key is [PartitionSpace, < PartitionId.MaxCount >> 8, _, RegisterArea or LogStateArea, ..]
+            ? new PartitionId(BinaryPrimitives.ReadUInt16BigEndian(key[1..]))
+            : null;
+
     /// <summary>The range of one bucket's states in a partition.</summary>
     public static (byte[] Begin, byte[] End) StatesOf(PartitionId partition, BucketName bucket) =>
         (BucketStart(partition, StateArea, bucket, 0), BucketStart(partition, StateArea, bucket, 1));

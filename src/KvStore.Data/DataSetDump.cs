@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Core.Causality;
+using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Storage;
@@ -20,18 +21,23 @@ internal static class DataSetDump
     /// <param name="directory">The node's data directory. Its files are not changed.</param>
     /// <param name="output">Receives the lines.</param>
     /// <param name="only">The only partition to print; null for all.</param>
-    /// <returns>The number of keys printed.</returns>
+    /// <param name="writeStrong">Prints the strong data of a partition, after its other keys.</param>
+    /// <returns>The number of those other keys.</returns>
     /// <exception cref="DataSetException">The directory does not contain a node's data.</exception>
     /// <exception cref="StorageException">The directory is in use, missing, or damaged.</exception>
-    public static long Write(string directory, TextWriter output, int? only = null)
+    public static long Write(
+        string directory, TextWriter output, int? only = null, Action<LsmStore, PartitionId>? writeStrong = null)
     {
         using var store = OpenUntouched(Path.GetFullPath(directory));
         if (DataSet.ReadIdentity(store, directory) is null)
             throw new DataSetException($"{directory} is empty: it has no node's data.");
         using var iterator = store.NewIterator(new IterateOptions { FillCache = false });
-        long keys = 0;
+        var (keys, withStrong) = (0L, new HashSet<PartitionId>());
         for (iterator.SeekToFirst(); iterator.Valid; iterator.Next())
         {
+            if (DataKeys.StrongPartitionOf(iterator.Key) is { } strong && (only is null || only == strong.Value)
+                && withStrong.Add(strong))
+                writeStrong?.Invoke(store, strong);
             if (!DataKeys.TryReadState(iterator.Key, out var partition, out var name)
                 || (only is { } wanted && wanted != partition.Value))
                 continue;

@@ -153,14 +153,17 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
 
         await _cluster.Down();
         var dumps = new Dictionary<string, ILookup<int, string>>();
-        foreach (var (node, id) in ids) dumps[id] = WithoutTransactions(await DataDumps.Of(_cluster.DataOf(node)));
+        foreach (var (node, id) in ids) dumps[id] = SettledKeys(await DataDumps.Of(_cluster.DataOf(node)));
         DataDumps.AssertAlike(DataDumps.WithoutReaped(dumps, primaries, IsExpired), primaries);
     }
 
-    /// <summary>Their recovery may still be running. The simulator's StoredClusterSpec checks its result.</summary>
-    private static ILookup<int, string> WithoutTransactions(ILookup<int, string> dump) => dump
+    /// <summary>
+    /// Omits transactions, whose recovery may still be running, and strong data, which has no clock and needs only a majority.
+    /// The simulator's StoredClusterSpec checks both.
+    /// </summary>
+    private static ILookup<int, string> SettledKeys(ILookup<int, string> dump) => dump
         .SelectMany(lines => lines, (lines, line) => (Partition: lines.Key, Line: line))
-        .Where(key => key.Line.Split('\t')[1] is not ("kv.transactions" or Transfers))
+        .Where(key => key.Line.Split('\t') is [_, not ("kv.transactions" or Transfers), _, not "", ..])
         .ToLookup(key => key.Partition, key => key.Line);
 
     /// <summary>The stored keys that have expired are named "passes".</summary>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using KvStore.Cli.Backups;
+using KvStore.Cli.Dumps;
 using KvStore.Cli.Output;
 using KvStore.Data;
 using KvStore.Data.Backups;
@@ -76,7 +77,7 @@ internal static class InspectionCommands
         var directory = FileArgument("the data directory of a stopped node");
         var partition = new Option<int?>("--partition") { Description = "only this partition" };
         var json = JsonOption();
-        var command = new Command("dump", "Print the keys of a stopped node, sorted, with hashes of the values.")
+        var command = new Command("dump", "Print the keys, items and events of a stopped node, with hashes of the values.")
         {
             directory, partition, json,
         };
@@ -86,8 +87,12 @@ internal static class InspectionCommands
             {
                 var output = new LongOutput(parsed.GetValue(json) ? new JsonLines(Console.Out) : Console.Out);
                 output.WriteLine(DataSetDump.Header);
-                var keys = DataSetDump.Write(parsed.GetValue(directory)!, output, parsed.GetValue(partition));
-                Console.Error.WriteLine($"{keys} keys");
+                var strong = new StrongDump(parsed.GetValue(directory)!, output);
+                var keys = DataSetDump.Write(parsed.GetValue(directory)!, output, parsed.GetValue(partition), strong.Write);
+                var more = strong.Printed;
+                Console.Error.WriteLine($"{keys + more.Keys} keys" + (more.Items + more.Events + more.Snapshots == 0
+                    ? ""
+                    : $", {more.Items} items, {more.Events} events, {more.Snapshots} snapshots"));
                 return ExitCode.Done;
             }
             catch (Exception problem) when (problem is DataSetException or StorageException)
