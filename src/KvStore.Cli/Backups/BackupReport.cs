@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Cli.Commands;
+using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Identity;
 using KvStore.Data.Backups;
@@ -41,9 +42,11 @@ internal static class BackupReport
                 node.Id.Short(), node.Address, node.IsCopied ? "yes" : "no", $"{node.WholePartitions}",
                 ByteSize.Text(node.Bytes));
         nodes.Write(Console.Out);
-        var buckets = new TextTable("bucket", "keys", "size");
+        var buckets = new TextTable("bucket", "keys", "size", "items", "events", "snapshots");
         foreach (var (name, count) in BucketsOf(backup))
-            buckets.Add(name, count is null ? NotCounted : $"{count.Keys}", count is null ? "" : ByteSize.Text(count.Bytes));
+            buckets.Add(
+                name, TextOf(count?.Keys), count is null ? "" : ByteSize.Text(count.Bytes), TextOf(count?.Items),
+                TextOf(count?.Events), TextOf(count?.Snapshots));
         buckets.Write(Console.Out);
         Console.WriteLine(
             $"backup {backup.Name} is in {folder.Path}: {ByteSize.Text(BytesOf(backup))}, "
@@ -54,7 +57,7 @@ internal static class BackupReport
     /// <returns>The exit code, which indicates failure if a manifest cannot be read.</returns>
     public static int List(BackupFolder folder, bool asJson)
     {
-        var table = new TextTable("backup", "begun", "nodes", "buckets", "keys", "size", "sure");
+        var table = new TextTable("backup", "begun", "nodes", "buckets", "keys", "size", "sure", "items", "events");
         List<object> backups = [], unreadable = [];
         foreach (var name in folder.Names())
         {
@@ -65,15 +68,23 @@ internal static class BackupReport
                 continue;
             }
             backups.Add(JsonOf(backup));
+            var contents = ContentsOf(backup);
             table.Add(
                 name, Begun(backup), $"{backup.Ring.Members.Length - backup.Away.Count()} of {backup.Ring.Members.Length}",
-                $"{BucketsOf(backup).Count()}", KeysOf(backup) is { } keys ? $"{keys}" : NotCounted,
-                ByteSize.Text(BytesOf(backup)), backup.Doubts.Count == 0 ? "yes" : "no");
+                $"{BucketsOf(backup).Count()}", TextOf(contents.Keys), ByteSize.Text(BytesOf(backup)),
+                backup.Doubts.Count == 0 ? "yes" : "no", TextOf(contents.Items), TextOf(contents.Events));
         }
         if (asJson) Json.Write(new { schema = 1, folder = folder.Path, backups, unreadable });
         else table.Write(Console.Out);
         return unreadable.Count == 0 ? ExitCode.Done : ExitCode.Failed;
     }
+
+    /// <summary>Returns the sum of a backup's buckets.</summary>
+    public static BucketContents ContentsOf(BackupManifest backup) => BucketsOf(backup).Select(bucket => bucket.Count).Aggregate(
+        new BucketContents(0, 0, 0, 0, 0),
+        (sum, count) => new BucketContents(
+            sum.Keys + count?.Keys, sum.Items + count?.Items, sum.Events + count?.Events, sum.Snapshots + count?.Snapshots,
+            sum.Bytes + count?.Bytes));
 
     private static object JsonOf(BackupManifest backup) => new
     {
@@ -83,7 +94,10 @@ internal static class BackupReport
         epoch = backup.Ring.Epoch.ToString(),
         sure = backup.Doubts.Count == 0,
         doubts = backup.Doubts,
-        keys = KeysOf(backup),
+        keys = ContentsOf(backup).Keys,
+        items = ContentsOf(backup).Items,
+        events = ContentsOf(backup).Events,
+        snapshots = ContentsOf(backup).Snapshots,
         bytes = BytesOf(backup),
         nodes = NodesOf(backup)
             .Select(node =>
@@ -95,8 +109,15 @@ internal static class BackupReport
                     whole_partitions = node.WholePartitions,
                     bytes = node.Bytes,
                 }).ToList(),
-        buckets = BucketsOf(backup)
-            .Select(bucket => new { name = bucket.Name, keys = bucket.Count?.Keys, bytes = bucket.Count?.Bytes }).ToList(),
+        buckets = BucketsOf(backup).Select(bucket => new
+        {
+            name = bucket.Name,
+            keys = bucket.Count?.Keys,
+            bytes = bucket.Count?.Bytes,
+            items = bucket.Count?.Items,
+            events = bucket.Count?.Events,
+            snapshots = bucket.Count?.Snapshots,
+        }).ToList(),
     };
 
     private static IEnumerable<(NodeId Id, string Address, bool IsCopied, int WholePartitions, long Bytes)>
@@ -112,8 +133,7 @@ internal static class BackupReport
             .Concat(backup.Ring.Buckets.Implicit.IntersectBy(backup.Counts.Select(count => count.Bucket), one => one.Name))
             .Select(bucket => (bucket.Name.Value, backup.Counts.FirstOrDefault(count => count.Bucket == bucket.Name)));
 
-    private static long? KeysOf(BackupManifest backup) =>
-        BucketsOf(backup).Aggregate((long?)0, (sum, bucket) => sum + bucket.Count?.Keys);
+    private static string TextOf(long? count) => count is null ? NotCounted : $"{count}";
 
     private static long BytesOf(BackupManifest backup) => backup.Files.Sum(file => file.Bytes);
 

@@ -43,7 +43,7 @@ internal sealed class HttpBackupSource : IBackupSource, IAsyncDisposable
                 var buckets = (await _endpoints[asked].AskOnce<BucketList>(HttpMethod.Get, "/v1/buckets", cancelled)).Buckets;
                 foreach (var bucket in buckets)
                     if (bucket is { Keys: { } keys, Bytes: { } bytes })
-                        counts.TryAdd(bucket.Name, new BucketCount(bucket.Name, keys, bytes));
+                        counts.TryAdd(bucket.Name, new(bucket.Name, keys, bytes, bucket.Items, bucket.Events, bucket.Snapshots));
                 if (counts.Count >= buckets.Length) break;
             }
         }
@@ -103,5 +103,6 @@ internal sealed class HttpBackupSource : IBackupSource, IAsyncDisposable
 
     private sealed record BucketList(Bucket[] Buckets);
 
-    private sealed record Bucket(BucketName Name, long? Keys = null, long? Bytes = null);
+    private sealed record Bucket(
+        BucketName Name, long? Keys = null, long? Bytes = null, long? Items = null, long? Events = null, long? Snapshots = null);
 }

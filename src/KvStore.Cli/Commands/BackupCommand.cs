@@ -1,6 +1,7 @@
 using System.CommandLine;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 
@@ -32,6 +33,7 @@ internal sealed class BackupCommand
     {
         Description = "list the backups in the directory instead of making one",
     };
+    private readonly Option<bool> _yes = Confirmation.YesOption();
     private readonly ClusterOptions _cluster = new();
 
     public static Command Create()
@@ -39,7 +41,7 @@ internal sealed class BackupCommand
         var verb = new BackupCommand();
         var command = new Command("backup", "Back up the running cluster to a directory. Later backups copy only what is new.")
         {
-            verb._folder, verb._rate, verb._keep, verb._strict, verb._quick, verb._list,
+            verb._folder, verb._rate, verb._keep, verb._strict, verb._quick, verb._list, verb._yes,
         };
         verb._cluster.AddTo(command);
         command.SetAction(verb.Run);
@@ -103,16 +105,31 @@ internal sealed class BackupCommand
             result = await new BackupRun(source, writer, options with { Progress = progress.Show, Remark = HttpVerb.Remark })
                 .Run(context.Cancelled);
         }
-        BackupReport.Write(
-            writer.Folder, result, Prune(writer, context.Parsed.GetValue(_keep) ?? int.MaxValue), context.WantsJson);
+        BackupReport.Write(writer.Folder, result, await Prune(context.Parsed, writer, result.Manifest), context.WantsJson);
         return ExitCode.Done;
     }
 
+    private static async Task<bool> MayRemove(BackupWriter writer, int keep, BackupManifest made)
+    {
+        var surplus = writer.Surplus(keep).Select(old => $"  {old.Name}: {BackupReport.ContentsOf(old.Manifest).Describe()}")
+            .ToList();
+        if (surplus.Count == 0) return true;
+        HttpVerb.Remark(
+            $"The new backup has {BackupReport.ContentsOf(made).Describe()}. "
+            + $"--keep permanently removes {ProgressLine.Count(surplus.Count, "backup")}:");
+        surplus.ForEach(HttpVerb.Remark);
+        if (await Confirmation.IsGiven(CancellationToken.None)) return true;
+        HttpVerb.Remark("yes was not typed; no backup was removed");
+        return false;
+    }
+
     /// <summary>Removes old backups. The new backup is already complete, so a failure here is only a warning.</summary>
-    private static IReadOnlyList<string> Prune(BackupWriter writer, int keep)
+    private async Task<IReadOnlyList<string>> Prune(ParseResult parsed, BackupWriter writer, BackupManifest made)
     {
         try
         {
+            var keep = parsed.GetValue(_keep) ?? int.MaxValue;
+            if (Confirmation.IsNeeded(parsed, _yes) && !await MayRemove(writer, keep, made)) keep = int.MaxValue;
             var (removed, inUse, unreadable) = writer.Prune(keep);
             foreach (var name in inUse)
                 HttpVerb.Remark($"backup {name} was not removed: it is being restored or verified. The next --keep tries again.");

@@ -24,12 +24,14 @@ internal static class BucketCommands
     private static Task<int> List(VerbContext context) => HttpVerb.Show(context, "/v1/buckets", answer =>
     {
         var table = new TextTable(
-            "bucket", "policy", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl s", "created", "placement", "keys", "bytes");
+            "bucket", "policy", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl s", "created", "placement", "keys", "bytes",
+            "items", "events", "snapshots");
         foreach (var bucket in answer.Items("buckets"))
             table.Add(
                 bucket.Text("name"), bucket.Text("policy"), bucket.Text("n"), bucket.Text("r"), bucket.Text("w"),
                 bucket.Text("pr"), bucket.Text("pw"), bucket.Text("dw"), bucket.Text("sloppy"), bucket.Text("ttl_seconds"),
-                bucket.Text("created"), bucket.Text("placement"), bucket.Text("keys"), bucket.Text("bytes"));
+                bucket.Text("created"), bucket.Text("placement"), bucket.Text("keys"), bucket.Text("bytes"),
+                bucket.Text("items"), bucket.Text("events"), bucket.Text("snapshots"));
         table.Write(Console.Out);
     });
 
@@ -89,14 +91,16 @@ internal static class BucketCommands
     private static Command Empty()
     {
         var (name, placement) = (NameArgument(), PlacementOption("tag, key or together (default: unchanged)"));
-        return HttpVerb.Create("empty", "Delete all keys of a bucket. The bucket stays.", context =>
+        var yes = Confirmation.YesOption();
+        return HttpVerb.Create("empty", "Delete everything in a bucket. The bucket stays.", async context =>
         {
             var bucket = context.Parsed.GetValue(name)!;
             var query = context.Parsed.GetValue(placement) is { } placed ? $"?placement={Uri.EscapeDataString(placed)}" : "";
-            return HttpVerb.Do(
+            if (Confirmation.IsNeeded(context.Parsed, yes)) await ConfirmLoss(context, bucket);
+            return await HttpVerb.Do(
                 context, HttpMethod.Post, $"/v1/buckets/{Uri.EscapeDataString(bucket)}/empty{query}",
                 said => $"emptied: bucket {bucket}, from ring {said.Text("epoch")} on");
-        }, name, placement);
+        }, name, placement, yes);
     }
 
     private static Option<string?> PlacementOption(string choices)
@@ -108,14 +112,23 @@ internal static class BucketCommands
 
     private static Command Drop()
     {
-        var name = NameArgument();
-        return HttpVerb.Create("drop", "Drop a bucket with everything in it.", context =>
+        var (name, yes) = (NameArgument(), Confirmation.YesOption());
+        return HttpVerb.Create("drop", "Drop a bucket with everything in it.", async context =>
         {
             var bucket = context.Parsed.GetValue(name)!;
-            return HttpVerb.Do(
+            if (Confirmation.IsNeeded(context.Parsed, yes)) await ConfirmLoss(context, bucket);
+            return await HttpVerb.Do(
                 context, HttpMethod.Delete, $"/v1/buckets/{Uri.EscapeDataString(bucket)}",
                 said => $"dropped: bucket {bucket} with everything in it, from ring {said.Text("epoch")} on");
-        }, name);
+        }, name, yes);
+    }
+
+    /// <summary>An unknown bucket needs no question, because the node refuses the change.</summary>
+    private static async Task ConfirmLoss(VerbContext context, string bucket)
+    {
+        if (!(await BucketContents.OfAll(context)).TryGetValue(bucket, out var contents)) return;
+        HttpVerb.Remark($"This permanently deletes everything in bucket {bucket}: {contents.Describe()}.");
+        await Confirmation.Require(context.Cancelled);
     }
 
     private static Argument<string> NameArgument() => new("name") { Description = "the name of the bucket" };

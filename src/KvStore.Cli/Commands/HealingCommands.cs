@@ -18,7 +18,8 @@ internal static class HealingCommands
             HttpVerb.ShowAll(context, HttpMethod.Post, "/v1/repair", "pairs")),
         HttpVerb.Create("stats", "Show summary statistics for each node.", context => HttpVerb.ShowAll(
             context, HttpMethod.Get, "/v1/stats", "keys", "bytes", "tables", "requests", "writes", "log_syncs", "remote_messages",
-            "remote_items", "redis_connections", "cache_hits", "cache_misses", "damage", "cpu_milliseconds", "memory_bytes")),
+            "remote_items", "redis_connections", "cache_hits", "cache_misses", "damage", "cpu_milliseconds", "memory_bytes",
+            "items", "events")),
     ];
 
     private static async Task<int> Hints(VerbContext context)

@@ -42,9 +42,10 @@ internal sealed class ImportCommand
         Description = "report and skip keys of unsupported types or over a limit, and items that cannot be stored",
     };
     private readonly Option<bool> _dry = new("--dry-run") { Description = "check the file, and write nothing" };
+    private readonly Option<bool> _yes = Confirmation.YesOption();
 
     private Symbol[] All =>
-        [_file, _into, _keep, _skip, _dry, .. _bulk.All, _latest, _unfinished, .. _reading.All, .. _definition.All];
+        [_file, _into, _keep, _skip, _dry, _yes, .. _bulk.All, _latest, _unfinished, .. _reading.All, .. _definition.All];
 
     public static Command Create()
     {
@@ -92,7 +93,7 @@ internal sealed class ImportCommand
                 AllowsUnfinished = parsed.GetValue(_unfinished),
                 SkipsRefused = parsed.GetValue(_skip),
             };
-            return await new TableImportVerb(context, bulk, options, parsed.GetValue(_dry))
+            return await new TableImportVerb(context, bulk, options, parsed.GetValue(_dry), Asks(parsed))
                 .Run(file is null ? new TableInput(path) : new TableInput(file), name);
         }
         catch (Exception problem) when (TransferAbortedException.ReasonOf(problem) is { } reason)
@@ -125,6 +126,7 @@ internal sealed class ImportCommand
             Check(plan, name, options.SkipsRefused, context.Cancelled);
             if (!parsed.GetValue(_dry))
             {
+                if (Asks(parsed)) await ConfirmOverwrite(context, plan);
                 using var folder = FolderOf(file, options, ring, plan);
                 var start = folder.Load<ImportPosition>(bulk.Unfinished, $"an earlier import of {name}")
                     ?? ImportPosition.Beginning();
@@ -146,6 +148,17 @@ internal sealed class ImportCommand
         }
         Report(context, plan, import?.Place, Math.Round(clock.Elapsed.TotalSeconds, 1));
         return ExitCode.Done;
+    }
+
+    private bool Asks(ParseResult parsed) => Confirmation.IsNeeded(parsed, _yes) && !parsed.GetValue(_keep);
+
+    private static async Task ConfirmOverwrite(VerbContext context, ImportPlan plan)
+    {
+        var buckets = await BucketContents.OfAll(context);
+        var atRisk = Math.Min(plan.Keys, plan.Buckets.Sum(bucket => buckets.GetValueOrDefault(bucket.Value)?.Keys ?? plan.Keys));
+        if (atRisk == 0) return;
+        HttpVerb.Remark($"This overwrites up to {ProgressLine.Count(atRisk, "existing key")}. --keep-existing keeps them.");
+        await Confirmation.Require(context.Cancelled);
     }
 
     private static void Check(ImportPlan plan, string name, bool skipsRefused, CancellationToken cancelled)

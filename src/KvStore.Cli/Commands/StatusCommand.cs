@@ -107,16 +107,17 @@ internal static class StatusCommand
             + $"A read needs {now.Text("r")} of them, a write {now.Text("w")}. Each node that joins adds one");
     }
 
-    private static TextTable NewTable() =>
-        new("node", "state", "id", "remoting", "ring epoch", "partitions", "keys", "bytes", "runtime", "version", "level");
+    private static TextTable NewTable() => new(
+        "node", "state", "id", "remoting", "ring epoch", "partitions", "keys", "bytes", "runtime", "version", "level",
+        "items", "events");
 
     private static void AddUp(TextTable table, string name, JsonElement status) => table.Add(
         name, StateOf(status), status.Text("node_id"), status.Text("address"), status.Text("ring_epoch"),
         status.Text("partitions"), status.Text("keys"), status.Text("bytes"), status.Text("runtime"), status.Text("version"),
-        status.Text("level"));
+        status.Text("level"), status.Text("items"), status.Text("events"));
 
     private static void AddDown(TextTable table, string name, string state, string id, string address) =>
-        table.Add(name, state, id, address, "", "", "", "", "", "", "");
+        table.Add(name, state, id, address, "", "", "", "", "", "", "", "", "");
 
     /// <summary>Returns whether the node is ready. Release 0.1.0 does not report this, and counts as ready.</summary>
     private static bool IsReady(JsonElement status) => status.Text("ready") != "no";

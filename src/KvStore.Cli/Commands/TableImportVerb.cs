@@ -7,7 +7,8 @@ using KvStore.Cli.TableFiles;
 namespace KvStore.Cli.Commands;
 
 /// <summary>kv import of DynamoDB's JSON: checks the whole input, creates the missing tables, and writes the items.</summary>
-internal sealed class TableImportVerb(VerbContext context, BulkOptions.Chosen bulk, TableImportOptions options, bool isDryRun)
+internal sealed class TableImportVerb(
+    VerbContext context, BulkOptions.Chosen bulk, TableImportOptions options, bool isDryRun, bool asks)
 {
     /// <param name="input">The files.</param>
     /// <param name="name">Their name in messages.</param>
@@ -19,6 +20,7 @@ internal sealed class TableImportVerb(VerbContext context, BulkOptions.Chosen bu
         TableImportRun? run = null;
         if (!isDryRun)
         {
+            if (asks) await ConfirmOverwrite(plan);
             using var folder = WorkFolder.OfImport(new { content = input.Hashes(), options, cluster.Cluster, plan.Refused });
             var saved = folder.Load<TableImportPosition>(bulk.Unfinished, $"an earlier import of {name}");
             run = new TableImportRun(plan, cluster, folder, options.KeepsExisting);
@@ -41,6 +43,17 @@ internal sealed class TableImportVerb(VerbContext context, BulkOptions.Chosen bu
     private static string? ReasonOf(Exception problem) => problem is CliException refusal
         ? $"{TableClient.ReasonOf(refusal).TrimEnd('.')}."
         : TransferAbortedException.ReasonOf(problem);
+
+    /// <summary>A table's ItemCount omits the partitions that are slow to reply, so it is no upper bound.</summary>
+    private async Task ConfirmOverwrite(TableImportPlan plan)
+    {
+        var existing = plan.Tables.Where(table => table.Definition is null).Select(table => table.Name).ToList();
+        if (existing.Count == 0 || plan.Items == 0) return;
+        HttpVerb.Remark(
+            $"This overwrites up to {ProgressLine.Count(plan.Items, "existing item")} of {string.Join(", ", existing)}. "
+            + "--keep-existing keeps them.");
+        await Confirmation.Require(context.Cancelled);
+    }
 
     private async Task<TableImportPlan> Check(TableClient cluster, TableInput input, string name)
     {

@@ -29,7 +29,7 @@ internal static class AccountsRestore
         var plan = await node.Send(HttpMethod.Post, $"{Route}/plan", new ByteArrayContent(body), context.Cancelled);
         var warnings = Show(manifest, plan, context.WantsJson ? Console.Error : Console.Out);
         if (request.IsDryRun) return End("planned", "nothing was changed (--dry-run)", answer: null);
-        if (!request.IsConfirmed) await RestoreRun.Confirm(context.Cancelled);
+        if (!request.IsConfirmed) await Confirmation.Require(context.Cancelled);
         try
         {
             var answer = await node.Send(HttpMethod.Post, Route, new ByteArrayContent(body), context.Cancelled);

@@ -43,7 +43,7 @@ internal sealed class RestoreRun(
         await survey.Tables.Plan(target, state, context.Cancelled);
         report.ShowPlan(state.Ring.Cluster, request);
         if (request.IsDryRun) return report.Planned();
-        if (!Selection.IsWhole && !request.IsConfirmed) await Confirm(context.Cancelled);
+        if (!Selection.IsWhole && !request.IsConfirmed) await Confirmation.Require(context.Cancelled);
         // Plan again: reading may have taken long, and changing a bucket's placement empties it.
         if (plan.Changes.Count > 0 && !(await Plan(survey)).Plan.Changes.SequenceEqual(plan.Changes))
             throw new CliException(
@@ -113,13 +113,6 @@ internal sealed class RestoreRun(
                 ExitCode.Absent,
                 $"backup {manifest.Name} has no such key in bucket {string.Join(", ", Selection.Buckets)}; nothing was changed. "
                 + "--bucket NAME looks in another bucket, --backup NAME in an older backup.");
-    }
-
-    public static async Task Confirm(CancellationToken cancelled)
-    {
-        await Console.Error.WriteAsync("To continue, type: yes\n> ");
-        if ((await Console.In.ReadLineAsync(cancelled))?.Trim() != "yes")
-            throw new CliException(ExitCode.Failed, "yes was not typed; nothing was changed. In a script, add --yes.");
     }
 
     private async Task<Dictionary<BucketName, OutcomeCounts>> Write(

@@ -67,5 +67,6 @@ internal sealed record BackupFile(string Name, long Bytes, DateTimeOffset Writte
         name.Split('-') is [var node, var sha256] && NodeId.TryParse(node, out _) && Checksum.IsValid(sha256);
 }
 
-/// <summary>The size of a bucket, as the cluster counted it right after the checkpoints.</summary>
-internal sealed record BucketCount(BucketName Bucket, long Keys, long Bytes);
+/// <summary>The size of a bucket, as the cluster counted it right after the checkpoints. Null means not counted.</summary>
+internal sealed record BucketCount(
+    BucketName Bucket, long Keys, long Bytes, long? Items = null, long? Events = null, long? Snapshots = null);

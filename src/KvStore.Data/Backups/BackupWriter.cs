@@ -82,15 +82,11 @@ internal sealed class BackupWriter : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
         List<string> removed = [], inUse = [], unreadable = [];
-        var (needed, hasSure) = (new HashSet<string>(), false);
+        var (needed, surplus) = (new HashSet<string>(), Surplus(keep).Select(backup => backup.Name).ToHashSet());
         foreach (var name in Folder.Names().Reverse())
         {
             if (!Folder.TryRead(name, out var manifest, out _)) unreadable.Add(name);
-            else if (keep-- > 0 || (!hasSure && manifest.Doubts.Count == 0))
-            {
-                hasSure |= manifest.Doubts.Count == 0;
-                needed.UnionWith(manifest.Files.Select(file => file.StoredAs));
-            }
+            else if (!surplus.Contains(name)) needed.UnionWith(manifest.Files.Select(file => file.StoredAs));
             else if (TryDeleteManifest(name)) removed.Insert(0, name);
             else
             {
@@ -105,6 +101,19 @@ internal sealed class BackupWriter : IDisposable
         foreach (var name in _files.List(Folder.FilesPath).Where(BackupFile.IsStoredName).Except(needed))
             _files.Delete($"{Folder.FilesPath}/{name}");
         return result;
+    }
+
+    /// <summary>Enumerates the backups that <see cref="Prune"/> would remove, newest first.</summary>
+    public IEnumerable<(string Name, BackupManifest Manifest)> Surplus(int keep)
+    {
+        var (names, hasSure) = (Folder.Names().Reverse().ToList(), false);
+        if (names.Count <= keep) yield break;
+        foreach (var name in names)
+        {
+            if (!Folder.TryRead(name, out var manifest, out _)) continue;
+            if (keep-- > 0 || (!hasSure && manifest.Doubts.Count == 0)) hasSure |= manifest.Doubts.Count == 0;
+            else yield return (name, manifest);
+        }
     }
 
     public void Dispose() => _lock.Dispose();
