@@ -27,6 +27,17 @@ public sealed class SlowClusterSpec : IDisposable
     private TimeSpan _syncDelay;
     private ulong _requests;
 
+    public static TheoryData<int, int, int> Competitions()
+    {
+        var cases = new TheoryData<int, int, int>();
+        foreach (var seed in LongForm.Seeds(LongForm.IsOn ? 20 : 1))
+        {
+            cases.Add(1000, 0, seed);
+            cases.Add(0, 1000, seed);
+        }
+        return cases;
+    }
+
     [Theory]
     [InlineData(300, 0)]
     [InlineData(2000, 0)]
@@ -73,17 +84,17 @@ public sealed class SlowClusterSpec : IDisposable
     });
 
     [Theory]
-    [InlineData(1000, 0)]
-    [InlineData(0, 1000)]
-    public void One_of_three_competing_ring_changes_wins(int syncMs, int roundTripMs) => Run(syncMs, roundTripMs, async () =>
+    [MemberData(nameof(Competitions))]
+    public void One_of_three_competing_ring_changes_wins(int syncMs, int tripMs, int seed) => Run(syncMs, tripMs, async () =>
     {
         for (var round = 0; round < 8; round++)
         {
             var answers = await Task.WhenAll(Enumerable.Range(0, 3).Select(node => CreateBucket($"b{round}-{node}", node)));
             Assert.Single(answers, answer => answer.Outcome == RingCommands.Outcome.Done);
+            Assert.DoesNotContain(answers, answer => answer.Outcome == RingCommands.Outcome.Unknown);
             await Wait(10);
         }
-    });
+    }, seed: seed);
 
     [Theory]
     [InlineData(1200, 0)]
@@ -115,9 +126,9 @@ public sealed class SlowClusterSpec : IDisposable
 
     private static BucketKey KeyOf(BucketName bucket, string key) => new(bucket, Key.Of(key));
 
-    private void Run(int syncMs, int roundTripMs, Func<Task> test, string settings = "")
+    private void Run(int syncMs, int roundTripMs, Func<Task> test, string settings = "", int seed = 1)
     {
-        var world = _world = new World(new SimulationOptions());
+        var world = _world = new World(new SimulationOptions { Seed = (ulong)seed });
         _cluster = new SimulatedCluster(world, nodes: 3, settings, Scenario.Named("strong")!.Buckets);
         _syncDelay = TimeSpan.FromMilliseconds(syncMs);
         world.Run(async () =>

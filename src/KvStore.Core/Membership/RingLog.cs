@@ -16,8 +16,8 @@ namespace KvStore.Core.Membership;
 /// </summary>
 internal sealed class RingLog
 {
-    /// <summary>A longer round has waited for a network partition to heal, which says nothing of a round trip.</summary>
-    private const int MaxCountedTimeouts = 3;
+    /// <summary>The number of round timeouts for which a rival may make no progress before it is preempted.</summary>
+    private const int RivalTimeouts = 6;
 
     private readonly NodeId _self;
     private readonly BallotSource _ballots;
@@ -28,7 +28,7 @@ internal sealed class RingLog
     private Ring? _ownProposal;
     private Ring? _proposed;
     private Ballot _highest;
-    private int _attempt, _timeouts;
+    private int _attempt;
     private ulong _random;
 
     /// <param name="self">The local node.</param>
@@ -57,6 +57,8 @@ internal sealed class RingLog
     public bool IsProposing => _ownProposal is not null;
 
     private RingEpoch Epoch => Current?.Epoch ?? RingEpoch.None;
+
+    private TimeSpan RivalPause => RivalTimeouts * _options.RoundTimeout;
 
     /// <summary>
     /// Restores the durable state after a restart: the newest ring, and the vote if it is for the following epoch.
@@ -142,16 +144,15 @@ internal sealed class RingLog
 
         // The ballot stays, so that the votes of slow members still count.
         round.OnOverdue();
-        _timeouts++;
         var isLost = round.Stage is RoundStage.Lost;
         if (!isLost)
             RequestVotes(round, effects);
         effects.Add(new RingLogEffect.StartTimer(_attempt, isLost ? PauseAfter(round) : _options.RoundTimeout));
     }
 
-    /// <summary>A rival's two phases are as slow as the lost round was. An earlier retry would make it lose in turn.</summary>
-    private TimeSpan PauseAfter(PaxosRound<Ring> lost) => _backoff.After(lost, _random)
-        + (lost.HasRival ? 2 * Math.Min(_timeouts, MaxCountedTimeouts) * _options.RoundTimeout : default);
+    /// <summary>A rival's decision settles this proposal too, so a retry helps only if the rival has stopped.</summary>
+    private TimeSpan PauseAfter(PaxosRound<Ring> lost) =>
+        lost.Highest.Node != _self ? RivalPause : _backoff.After(lost, _random);
 
     private bool IsForeign(NodeId from, RingLogMessage message, List<RingLogEffect> effects)
     {
@@ -204,6 +205,9 @@ internal sealed class RingLog
         {
             _vote = next;
             effects.Add(new RingLogEffect.PersistVote(slot, next));
+            // The rival is making progress, so the pause starts again.
+            if (from != _self && _round is { Stage: RoundStage.Lost })
+                effects.Add(new RingLogEffect.StartTimer(++_attempt, RivalPause));
         }
 
         effects.Add(new RingLogEffect.Send(from, new RingLogMessage.Answer(Cluster, slot, reply)));
@@ -211,7 +215,7 @@ internal sealed class RingLog
 
     private void BeginRound(List<RingLogEffect> effects)
     {
-        (_attempt, _timeouts) = (_attempt + 1, 0);
+        _attempt++;
         _highest = _round is { } last && last.Highest > _highest ? last.Highest : _highest;
         _round = new PaxosRound<Ring>(_ballots.Next(Epoch.Next(), _highest), Voters());
         RequestVotes(_round, effects);
