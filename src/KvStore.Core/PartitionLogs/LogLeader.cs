@@ -168,11 +168,12 @@ internal sealed class LogLeader(
     /// <summary>
     /// Returns the member that should run the calls while this one backs off, or null. A busy leader preempts in one round, and a
     /// new one needs two or three for a batch, so calls that stayed here could starve. The promise that this member has given
-    /// since its own attempt shows that the rival is alive.
+    /// since its own attempt shows that the rival is alive. One that is behind would hold the calls until it has caught up.
     /// </summary>
     public NodeId? Rival(in LogView view) =>
         _stage == Stage.Following && _backoff > TimeSpan.Zero && view.Now < _retryAt
         && member.State.Promised is var promised && promised > _ballot && view.IsHealthy(promised.Node)
+        && !peers.IsBehind(promised.Node)
             ? promised.Node
             : null;
 

@@ -260,12 +260,21 @@ internal sealed class PartitionLog
     private NodeId? RelayTarget(in LogView view) =>
         (_catchUp.IsDamaged || !State.IsComplete || IsSourceFaster(view))
         && !_catchUp.Source.IsNone && view.IsReachable(_catchUp.Source)
-            ? _catchUp.Source
+            ? HealthyPeer(_catchUp.Source, view)
             : null;
 
-    /// <summary>
-    /// A relayed call cannot be taken back if the source stalls. The leader can recover a single batch without the source.
-    /// </summary>
+    /// <summary>Returns the source, unless it is slow and another primary is not.</summary>
+    private NodeId HealthyPeer(NodeId source, in LogView view)
+    {
+        if (view.IsHealthy(source)) return source;
+        foreach (var node in view.List.Primaries)
+        {
+            if (node != _output.Self && view.IsHealthy(node)) return node;
+        }
+        return source;
+    }
+
+    /// <summary>The source may have stalled, and the leader can recover a single batch without it.</summary>
     private bool IsSourceFaster(in LogView view) =>
         _catchUp.IsOverdue(view.Now) && !_catchUp.AwaitsLastBatch && !_catchUp.Source.IsNone && view.IsHealthy(_catchUp.Source);
 }

@@ -34,6 +34,10 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
     public bool HasApplied(NodeId peer, ulong slot) =>
         _known.TryGetValue(peer, out var known) && known.IsComplete && known.Applied.Slot >= slot;
 
+    /// <summary>Whether the peer lacks more than the last batch. Only the leader of that batch can tell.</summary>
+    public bool IsBehind(NodeId peer) =>
+        member.ChosenAt.Node == output.Self && member.State.Applied.Slot is > 1 and var slot && !HasApplied(peer, slot - 1);
+
     /// <summary>Returns the position after which some member that is not too far behind needs the batches.</summary>
     public LogPosition NeededByMembers(in LogView view)
     {

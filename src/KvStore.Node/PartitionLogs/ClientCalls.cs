@@ -66,18 +66,32 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
                 request.Request, result.Status, result.Failure, result.Answer is ReadOnlyMemory<byte> reply ? reply : default));
     }
 
-    public void Relay(LogEffect.Relay relay)
+    public void Relay(LogEffect.Relay relay, RelayedCalls.Attempt? attempt = null)
     {
         var (client, request, _) = End(relay.Call);
         var identity = relay.Call.Identity;
         var (budget, isRepeat) = (Times.Longest(relay.Call.Deadline - clock(), TimeSpan.Zero), identity.MayHaveRun);
+        var replyTo = RepeatReply.For(client, request, isRepeat && !relay.Call.Function.IsRead);
         context.Peers.Link(relay.To).Tell(
             new LogProtocol.RelayedRequest(
                 request is ClientProtocol.RunCommand command
                     ? command with { Budget = budget, IsRepeat = isRepeat }
                     : (ClientProtocol.DoRegister)request with { Budget = budget, IsRepeat = isRepeat },
                 FirstVersion: identity.IsRepeat ? 0 : identity.ProposedVersion ?? 0),
-            RepeatReply.For(client, request, isRepeat && !relay.Call.Function.IsRead));
+            attempt is null ? replyTo : new RelayReply(replyTo, attempt));
+    }
+
+    /// <summary>Takes a slot for a call that has been taken back. If none is free, it fails the call and returns false.</summary>
+    public bool TryResume(LogCall call)
+    {
+        if (context.LogSlots.TryTake())
+        {
+            _open++;
+            return true;
+        }
+        var (client, request, _) = (Requester)call.Tag!;
+        client.Tell(RoutedReplies.NoQuorum(request, call.Failure(CommandFailure.TooFewPrimaries).Status));
+        return false;
     }
 
     /// <summary>Releases the slots of the calls that get no reply. Their clients time out.</summary>

@@ -11,6 +11,7 @@ using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
+using KvStore.Node.Health;
 using KvStore.Node.Membership;
 using KvStore.Wire;
 using LogMessage = KvStore.Core.PartitionLogs.LogMessage;
@@ -37,6 +38,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
     private readonly PartitionId _partition;
     private readonly PartitionClock _clock;
     private readonly ClientCalls _clients;
+    private readonly RelayedCalls _relayed = new();
     private readonly Func<NodeId, bool> _isReachable;
     private readonly Queue<(object Message, IActorRef Sender)> _held = new();
     private LogDisk _disk = null!;
@@ -78,6 +80,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
     {
         _log?.Close(CommandFailure.Unreachable, erase: false);
         _clients.Abandon();
+        if (!_relayed.IsEmpty) Context.System.EventStream.Unsubscribe(Self);
         _courier?.ReportSize(0);
         _counter?.Reset();
         _context.Requests.LogSlots.Release(_held.Count(held => held.Message is Run));
@@ -123,6 +126,10 @@ internal sealed class LogActor : UntypedActor, IWithTimers
                 break;
             case PostponedCalls.Retry:
                 _postponed.OnRetry(_view.Now);
+                break;
+            case AvailabilityChanged:
+                foreach (var call in _relayed.TakeBack(_view).Where(_clients.TryResume)) OnCall(call);
+                if (_relayed.IsEmpty) Context.System.EventStream.Unsubscribe(Self);
                 break;
             case CurrentRing.RingChanged:
                 _counter.Update();
@@ -176,7 +183,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
             if (effect is LogEffect.Store store) Store(store);
             else if (effect is LogEffect.Reply { Call.Function: not Core.Registers.RegisterImport } reply)
                 _clients.Reply(reply.Call, reply.Result);
-            else if (effect is LogEffect.Relay relay) _clients.Relay(relay);
+            else if (effect is LogEffect.Relay relay) Relay(relay);
         }
         _courier.ReportSize(0);
         Open();
@@ -215,12 +222,19 @@ internal sealed class LogActor : UntypedActor, IWithTimers
     private void OnCall(LogCall call)
     {
         if ((_isUnreadable || _view.IsDiskFull) && call.Origin == CallOrigin.Client && Substitute() is { } other)
-            _clients.Relay(new LogEffect.Relay(call, other));
+            Relay(new LogEffect.Relay(call, other));
         else if (_log is null)
             _clients.Reply(call, call.Failure(_isUnreadable ? CommandFailure.TooFewPrimaries : CommandFailure.StaleRing));
         else if (call.Function.MayStoreValue && _context.Requests.LacksDiskSpace(_view.List, _view.IsDiskFull))
             _clients.Reply(call, call.Failure(CommandFailure.TooFewPrimaries));
         else _log.OnCall(call, _view);
+    }
+
+    private void Relay(LogEffect.Relay relay)
+    {
+        // Before the target's health is read, so that no change is missed.
+        if (_relayed.IsEmpty) Context.System.EventStream.Subscribe(Self, typeof(AvailabilityChanged));
+        _clients.Relay(relay, _relayed.Add(relay, _view));
     }
 
     /// <summary>Returns a primary that can lead without this node's vote, or null.</summary>
@@ -229,7 +243,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
         var others = _view.List.Primaries.Where(node => node != Me && _isReachable(node)).ToList();
         var slow = _context.Requests.Peers.Health.Slow;
         if (!_isUnreadable) others.RemoveAll(node => slow.GetValueOrDefault(node) == SlowReason.DiskFull);
-        return others.Count > _view.List.Primaries.Length / 2 ? others[0] : null;
+        return others.Count > _view.List.Primaries.Length / 2 ? others.MinBy(slow.ContainsKey) : null;
     }
 
     private void OnInspect(BucketKey key, IActorRef requester)
@@ -307,7 +321,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
             case LogEffect.Evaluate evaluate: Evaluate(evaluate.Evaluation); break;
             case LogEffect.Read read: Read(read.Detached); break;
             case LogEffect.Reply reply: OnReply(reply.Call, reply.Result); break;
-            case LogEffect.Relay relay: _clients.Relay(relay); break;
+            case LogEffect.Relay relay: Relay(relay); break;
             case LogEffect.Deliver deliver: _courier.Send(deliver.Delivery); break;
             case LogEffect.Serve serve: _disk.Run(new LogJob.Serve(_disk, serve, _context.Options)); break;
             case LogEffect.ComputeChecksum checksum: _disk.Run(new LogJob.Checksum(_disk, checksum.Slot)); break;

@@ -17,6 +17,9 @@ internal sealed class RepeatReply(IInternalActorRef client, ClientProtocol.IClie
     public static IActorRef For(IActorRef client, ClientProtocol.IClientRequest request, bool mayHaveRun) =>
         mayHaveRun ? new RepeatReply((IInternalActorRef)client, request) : client;
 
+    /// <summary>A type mismatch is no refusal: the log has run the write, and found that no earlier attempt had.</summary>
     protected override void TellInternal(object message, IActorRef sender) =>
-        client.Tell(RoutedReplies.AfterUnknown(request, message), sender);
+        client.Tell(
+            message is ClientProtocol.BadRequest { Mismatch: not null } ? message : RoutedReplies.AfterUnknown(request, message),
+            sender);
 }

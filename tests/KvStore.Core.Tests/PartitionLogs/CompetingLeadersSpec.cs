@@ -94,6 +94,21 @@ public sealed class CompetingLeadersSpec
             RequestResult.Done, _world.Call(node, new Transfer(2), new(new RequestId(++_sessions, 1), Settled: 0))?.Status);
     }
 
+    [Fact]
+    public void Calls_do_not_wait_for_a_rival_that_is_catching_up() => Seeds.Run(1, 10, fresh: 100, seed =>
+    {
+        Begin(seed);
+        var (leader, behind) = (_world.Members[0], _world.Members[1]);
+        _world.Isolate(behind);
+        KeepCalling(leader, ++_sessions, sequence: 1);
+        _world.Run(0.3);
+        _world.Cuts.Clear();
+        _world.Drops = (_, to, message) => to == behind.Id && message is LogMessage.Fetched;
+        behind.Call(new Transfer(2), new CallIdentity(new RequestId(++_sessions, 1)), _ => { }, CallOrigin.Internal);
+        _world.Run(1);
+        AssertEachCallRanOnce();
+    });
+
     private void Begin(int seed)
     {
         (_world, _isStopped) = (new LogWorld(seed, options: new LogOptions()) { ChecksRows = false }, false);

@@ -190,6 +190,10 @@ public sealed class CoordinatorSpec : ActorSpec
 
         if (isProposed) Assert.IsType<RegisterOutcome.Unknown>(client.ExpectMsg<ClientProtocol.RegisterDone>().Outcome);
         else client.ExpectMsg<ClientProtocol.Busy>();
+
+        var mismatch = new ClientProtocol.BadRequest(request.Request, "") { Mismatch = new(default, 1, 0) };
+        LastSender.Tell(mismatch);
+        client.ExpectMsg(mismatch);
     }
 
     /// <summary>Starts in a two-node ring whose other node is reachable and is the key's first primary in both buckets.</summary>
