@@ -18,11 +18,12 @@ internal static class ProtobufFields
     public static IEnumerable<object> All(ByteString message, int number)
     {
         using var input = message.CreateCodedInput();
+        var origin = input.Position;
         while (input.ReadTag() is not 0 and var tag)
         {
             object? value = WireFormat.GetTagFieldNumber(tag) != number ? null : WireFormat.GetTagWireType(tag) switch
             {
-                WireFormat.WireType.LengthDelimited => input.ReadBytes(),
+                WireFormat.WireType.LengthDelimited => Slice(message, input, origin),
                 WireFormat.WireType.Varint => input.ReadUInt64(),
                 WireFormat.WireType.Fixed64 => input.ReadFixed64(),
                 _ => null,
@@ -58,5 +59,15 @@ internal static class ProtobufFields
     {
         output.WriteTag(number, WireFormat.WireType.Fixed64);
         output.WriteFixed64(value);
+    }
+
+    /// <summary>Reads a length-delimited field without copying it.</summary>
+    private static ByteString Slice(ByteString message, CodedInputStream input, long origin)
+    {
+        var start = (int)(input.Position - origin);
+        input.SkipLastField();
+        var field = message.Memory[start..(int)(input.Position - origin)];
+        var lengthBytes = field.Span.IndexOfAnyInRange((byte)0, (byte)0x7F) + 1;
+        return UnsafeByteOperations.UnsafeWrap(field[lengthBytes..]);
     }
 }

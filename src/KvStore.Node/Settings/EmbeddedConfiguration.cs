@@ -19,6 +19,7 @@ internal static class EmbeddedConfiguration
         "akka.actor.provider", "akka.actor.serializers", "akka.actor.serialization-bindings",
         "akka.actor.serialization-identifiers", "akka.persistence.journal.kv", "akka.persistence.snapshot-store.kv",
         $"{Tcp}.transport-class", $"{Tcp}.hostname", $"{Tcp}.port", $"{Tcp}.maximum-frame-size",
+        "akka.remote.adapters.kv-guard", $"{Tcp}.applied-adapters",
         "akka.remote.retry-gate-closed-for", "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout",
     ];
 
