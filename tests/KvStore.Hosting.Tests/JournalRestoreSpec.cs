@@ -1,3 +1,4 @@
+using Akka.Hosting;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using KvStore.Client;
@@ -21,7 +22,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
     public Task InitializeAsync()
     {
         Host.Options!.HttpPort = FreePorts.Next();
-        return Group.Start();
+        return Task.CompletedTask;
     }
 
     public async Task DisposeAsync() => await Group.DisposeAsync();
@@ -29,6 +30,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
     [Fact]
     public async Task A_restore_replaces_an_unused_journal_and_fails_instead_of_skipping_one()
     {
+        await Group.Start();
         var keys = Host.Client.Bucket<string>("journal");
         await Diary.Run(Host, "saved");
         await Kv("backup saved", 0, "");
@@ -55,10 +57,26 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         await Kv("restore partial", 1, "was copied during a restore");
     }
 
+    [Fact]
+    public async Task A_journal_in_a_Redis_database_without_keys_is_restored()
+    {
+        Group.Application = (akka, _) => akka
+            .AddHocon("kv-store.cluster.policy = strong", HoconAddMode.Prepend).WithKvStorePersistence(new() { Bucket = "db1" });
+        await Group.Start();
+        await Diary.Run(Host, "saved");
+        await Kv("backup saved", 0, "");
+        await StartAfresh(Diary.Read);
+
+        await Kv("restore saved --bucket db1 --yes", 0, "in place of an unused one");
+
+        await Reopen();
+        Assert.Equal("saved", await Diary.Run(Host, Diary.Read));
+    }
+
     private async Task StartAfresh(string command)
     {
-        (await JournalStore.Of(Host.System, KvPersistence.JournalId).Client.EmptyBucketAsync(BucketName.Create("journal")))
-            .EnsureDone();
+        var store = JournalStore.Of(Host.System, KvPersistence.JournalId);
+        (await store.Client.EmptyBucketAsync(store.Bucket)).EnsureDone();
         await Reopen();
         await Diary.Run(Host, command);
     }

@@ -12,14 +12,15 @@ namespace KvStore.Cli.Restoring;
 internal sealed record RestorePlan(
     IReadOnlyList<BucketDefinition> Buckets, IReadOnlyList<BucketChange> Changes, int From, IReadOnlyList<string> Warnings)
 {
-    /// <summary>Builds the plan. An implicit bucket is included only if the survey found keys in it.</summary>
+    /// <summary>Builds the plan. An implicit bucket is included only if the survey found keys or a journal in it.</summary>
     /// <exception cref="CliException">The backup cannot be restored into this cluster.</exception>
     public static RestorePlan Of(
         BackupManifest manifest, RestoreSelection selection, TargetState target, bool syncsEveryWrite, BackupSurvey? survey)
     {
         var (saved, existing, hasKeys) = (manifest.Ring.Buckets, target.Ring.Buckets, target.BucketWithKeys.Length > 0);
         var buckets = selection.BucketsOf(manifest.Ring)
-            .Where(bucket => !saved.IsImplicit(bucket.Name) || survey?.SizeOf(bucket.Name).Keys > 0).ToList();
+            .Where(bucket => !saved.IsImplicit(bucket.Name) || survey?.SizeOf(bucket.Name).Keys > 0
+                || survey?.Journals.ContainsKey(bucket.Name) == true).ToList();
         var from = selection.IsWhole && hasKeys ? TakeUp(manifest, target, syncsEveryWrite) : 0;
         if (from == manifest.Ring.PartitionCount) return new RestorePlan([], [], from, []);
 
