@@ -77,7 +77,8 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
 
     private Task<bool> Delete(string persistenceId, SnapshotCriteria criteria) => InOrder(persistenceId, async (journal, id) =>
     {
-        while (RemoveSnapshots.ReadReply(await journal.Send(new RemoveSnapshots(journal.SliceOf(id), id, criteria))))
+        var request = await journal.SnapshotRemoval(id, criteria);
+        while (request is not null && RemoveSnapshots.ReadReply(await journal.Send(request)))
         {
         }
         return true;

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
 
 namespace KvStore.Core.PartitionLogs;
@@ -41,9 +42,11 @@ internal sealed class RelayedCalls
 
     /// <summary>
     /// Without a settled number, <see cref="RecentReplies"/> soon forgets a write. The other row requests do not depend on it.
+    /// A late save would restore a deleted snapshot, and a late delete from a client of release 0.3.0 would remove a newer one.
     /// </summary>
     private static bool AllowsConcurrentAttempts(LogCall call) =>
-        call.Function.IsRead || call.Identity.Settled is not null || call.Function is RowRequest and not WriteRows;
+        call.Function is not (PutSnapshotPart or RemoveSnapshots)
+        && (call.Function.IsRead || call.Identity.Settled is not null || call.Function is RowRequest and not WriteRows);
 
     private void RemoveEnded(TimeSpan now)
     {

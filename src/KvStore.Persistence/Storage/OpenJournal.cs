@@ -115,6 +115,29 @@ internal sealed class OpenJournal
         }
     }
 
+    /// <summary>
+    /// Returns a request that deletes the matching snapshots and upload, or null if there are none. It is bounded by those that
+    /// exist now, so that a late attempt spares a newer snapshot.
+    /// </summary>
+    public async Task<RemoveSnapshots?> SnapshotRemoval(Key id, SnapshotCriteria criteria)
+    {
+        var (found, end) = (new List<SnapshotHeader>(), (ulong)criteria.MaxSequenceNr + 1);
+        for (var next = (ulong)criteria.MinSequenceNr; next < end;)
+        {
+            var request = new ReadRange(
+                SliceOf(id), JournalKeys.Snapshot(id, next), JournalKeys.Snapshot(id, end), Descending: false, int.MaxValue);
+            var page = ReadRange.ReadReply(await Send(request with { Counter = JournalKeys.Upload(id) }));
+            if (!page.Counter.IsEmpty) found.Add(SnapshotHeader.Decode(page.Counter));
+            found.AddRange(page.Rows.Select(row => SnapshotHeader.Decode(row.Value)));
+            if (!page.HasMore) break;
+            if (page.Rows.Count > 0) next = (ulong)found[^1].SequenceNr + 1;
+        }
+        found = found.FindAll(criteria.Matches);
+        if (found.Count == 0) return null;
+        var (number, time) = (found.Max(header => header.SequenceNr), found.Max(header => header.Timestamp));
+        return new RemoveSnapshots(SliceOf(id), id, criteria with { MaxSequenceNr = number, MaxTimestamp = time });
+    }
+
     private string IndexBehind =>
         $"The journal in bucket '{Store.Bucket}' takes no more changes until its indexes have caught up. "
         + "Too many nodes of an index are down or slow: kv status lists them.";

@@ -1,5 +1,6 @@
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 
 namespace KvStore.Core.Tests.PartitionLogs;
@@ -27,6 +28,19 @@ public sealed class RelayedCallsSpec
 
     [Fact]
     public void A_write_that_could_be_applied_twice_is_not_taken_back() => Assert.Null(Relay(settled: null));
+
+    [Fact]
+    public void A_change_of_snapshots_is_not_taken_back()
+    {
+        var key = Nodes.SomeKey;
+        RowRequest[] requests =
+            [new RemoveSnapshots(key, key.Key, default), new PutSnapshotPart(key, key.Key, new(1, 1, default, 1), 0, default)];
+        foreach (var request in requests)
+        {
+            var call = new LogCall(request, _world.Now + LogWorld.Budget) { Identity = new(new RequestId(1, 1), Settled: 0) };
+            Assert.Null(_relayed.Add(new LogEffect.Relay(call, Target.Id), View));
+        }
+    }
 
     [Fact]
     public void A_member_that_takes_a_copy_relays_to_a_healthy_member_instead_of_its_slow_source()

@@ -4,6 +4,7 @@ using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using KvStore.Client;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Persistence;
 using KvStore.Persistence.Storage;
 using KvStore.Simulator.Applications;
@@ -52,6 +53,30 @@ public sealed class JournalOutageSpec : ApplicationScript
 
         Assert.Equal(2, await late);
         Assert.NotNull(await later.Append("third"));
+    });
+
+    [Fact]
+    public void A_late_attempt_to_delete_all_snapshots_spares_newer_ones() => Run(async app =>
+    {
+        var journal = await JournalStore.Of(app.System, KvPersistence.JournalId).Open();
+        var (id, all) = (Key.Of("a"), new SnapshotCriteria(0, long.MaxValue, 0, DateTime.MaxValue.Ticks));
+        await Save(number: 1, time: 9);
+        await Save(number: 2, time: 5);
+        await Save(number: 3, time: 6, parts: 2);
+        var removal = (await journal.SnapshotRemoval(id, all))!;
+        await journal.Send(removal);
+        Assert.Null(await journal.SnapshotRemoval(id, all));
+
+        foreach (var (number, time) in new[] { (2, 10), (4, 7) })
+        {
+            await Save(number, time);
+            await journal.Send(removal);
+            var newest = FindSnapshot.ReadReply(await journal.Send(new FindSnapshot(journal.SliceOf(id), id, all)));
+            Assert.Equal(number, newest?.Header.SequenceNr);
+        }
+
+        async Task Save(long number, long time, int parts = 1) => await journal.Send(
+            new PutSnapshotPart(journal.SliceOf(id), id, new(number, time, journal.Store.NextId(), parts), 0, new byte[1]));
     });
 
     [Fact]
