@@ -46,7 +46,7 @@ internal static class Touches
         return SiblingSet.Wrap(state.Context, siblings).With(cells);
     }
 
-    private static bool HasAny(SiblingSet state)
+    public static bool HasAny(SiblingSet state)
     {
         foreach (var sibling in state.Siblings)
         {

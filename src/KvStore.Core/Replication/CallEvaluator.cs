@@ -67,9 +67,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     }
 
     /// <summary>Records the requests, timestamps and conflicts of a merge that a fetch has computed.</summary>
-    public void ObserveFetched(PendingKey pending, SiblingSet merged, ReplicaTime time)
+    public void ObserveFetched(PendingKey pending, SiblingSet incoming, SiblingSet merged, ReplicaTime time)
     {
-        if (merged.HeadCount > 1)
+        if (IsConflict(pending.StoredState!, incoming, merged))
             state.Replies.RecentConflicts.Add(pending.Key, time.Now);
         writes.Observe(pending.StoredState!, merged, time);
     }
@@ -117,13 +117,21 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     {
         writes.Observe(held, incoming, time);
         var merged = MergeOf(held, incoming, seenBySender).Result();
-        // Distrust cached replies after concurrent writes. Concurrent increments leave no siblings, but two leaders may have
-        // replied with the same number.
-        if (merged.HeadCount > 1
-            || (!merged.IsPlain && !held.Context.Covers(incoming.Context) && !incoming.Context.Covers(held.Context)))
+        if (IsConflict(held, incoming, merged))
             state.Replies.RecentConflicts.Add(key, time.Now);
         return merged;
     }
+
+    /// <summary>
+    /// Whether a merge shows concurrent writes, after which cached replies are unreliable. Increments and touches leave no second
+    /// head, but two leaders may have replied with the same number, or one may have renewed a lock that the other has granted.
+    /// </summary>
+    private static bool IsConflict(SiblingSet held, SiblingSet incoming, SiblingSet merged) =>
+        merged.HeadCount > 1
+        || ((MayHideConflict(held) || MayHideConflict(incoming))
+            && !held.Context.Covers(incoming.Context) && !incoming.Context.Covers(held.Context));
+
+    private static bool MayHideConflict(SiblingSet input) => !input.IsPlain || Touches.HasAny(input);
 
     private LargeMerge MergeOf(SiblingSet held, SiblingSet incoming, SeenEvents seenBySender) =>
         new(held, incoming, SeenAsPrimary, seenBySender);

@@ -31,7 +31,7 @@ internal sealed class PendingFetches(
         var (call, result) = (new PendingCall(CallId.None, CallKind.Merge, state.Fence.Epoch), fetch.Result);
         if (result.IsEmpty)
             DropStagedPages(pending, effects);
-        evaluator.ObserveFetched(pending, result, time);
+        evaluator.ObserveFetched(pending, fetch.Cause, result, time);
         queues.Enter(call);
         pending.InFlight.Add(call);
         stores.Store(pending, result, state.Incarnation.LastMinted, effects);

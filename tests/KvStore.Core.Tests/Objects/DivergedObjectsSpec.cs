@@ -196,6 +196,19 @@ public sealed class DivergedObjectsSpec
     });
 
     [Fact]
+    public void The_reply_to_a_renewal_that_a_concurrent_write_supersedes_is_not_given_again() => InBothForms((_, a, b) =>
+    {
+        b.Merge(a.Run(Set("first")));
+        b.Merge(a.Run(ExpireAt(a.Now.WallMilliseconds + 1000)));
+        Assert.Null(b.Replica.CachedReplies.RecentConflicts.AgeOf(Nodes.SomeKey, b.Now.Now));
+        var (renewed, taken) = (a.Run(ExpireAt(a.Now.WallMilliseconds + 2000)), b.Run(Set("second")));
+        a.Merge(taken);
+        b.Merge(renewed);
+        Assert.Equal(1, a.State.HeadCount);
+        Assert.All([a, b], one => Assert.NotNull(one.Replica.CachedReplies.RecentConflicts.AgeOf(Nodes.SomeKey, one.Now.Now)));
+    });
+
+    [Fact]
     public void A_counter_gets_no_more_totals_when_other_buckets_are_emptied() => InBothForms((_, a, _) =>
     {
         var first = a.Run(IncrBy(1));
