@@ -28,7 +28,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
     public async Task DisposeAsync() => await Group.DisposeAsync();
 
     [Fact]
-    public async Task A_restore_replaces_an_unused_journal_and_fails_instead_of_skipping_one()
+    public async Task A_restore_replaces_an_unused_journal_only_on_request_and_fails_instead_of_skipping_one()
     {
         await Group.Start();
         var keys = Host.Client.Bucket<string>("journal");
@@ -43,7 +43,9 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         await Kv(Selected, 1, Refusal);
 
         await StartAfresh(Diary.Read);
-        await Kv("restore saved", 0, "in place of an unused one");
+        await Kv("restore saved", 1, "requires an empty cluster");
+        await Kv(Selected, 1, "--bucket journal --replace");
+        await Kv($"{Selected} --replace", 0, "in place of an unused one");
         await Reopen();
         Assert.Equal("saved", await Diary.Run(Host, Diary.Read));
         await Kv(Selected, 0, "restored from this backup already");
@@ -54,7 +56,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         await keys.SetAsync("akka-persistence-journal", "format=1 slices=8 all-events=on restoring=1/monday");
         await Kv("backup partial", 0, "");
         await StartAfresh(Diary.Read);
-        await Kv("restore partial", 1, "was copied during a restore");
+        await Kv("restore partial --bucket journal --yes", 1, "was copied during a restore");
     }
 
     [Fact]
@@ -67,7 +69,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         await Kv("backup saved", 0, "");
         await StartAfresh(Diary.Read);
 
-        await Kv("restore saved --bucket db1 --yes", 0, "in place of an unused one");
+        await Kv("restore saved --bucket db1 --replace --yes", 0, "in place of an unused one");
 
         await Reopen();
         Assert.Equal("saved", await Diary.Run(Host, Diary.Read));

@@ -131,9 +131,6 @@ internal sealed class RestoreRun(
                 if (progress.IsDue) progress.Show($"restoring the journal in bucket {bucket}: {written} of {journal.Rows} rows");
             }, context.Cancelled);
         }
-        // Replacing an unused journal has changed the ring.
-        if (survey.Journals.Count > 0)
-            note = note with { Epoch = $"{(await target.Describe(whole: false, context.Cancelled)).Ring.Epoch}" };
         var items = await survey.Tables.Write(target, parts, request.Replaces, written =>
         {
             if (progress.IsDue) progress.Show($"restoring tables: {written} of {survey.SizeOf(TableBucket.Name).Keys} items");

@@ -22,6 +22,9 @@ internal sealed class SavedJournal(BucketName bucket)
     /// <summary>The start of the restore, which a resumed run takes from the marker.</summary>
     private long _since = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
+    /// <summary>Whether the user has asked to replace an unused journal. The check and the emptying are not atomic.</summary>
+    private bool _replaces;
+
     /// <summary>Null if the backup has rows but no marker.</summary>
     public JournalLayout? Layout { get; set; }
 
@@ -61,13 +64,20 @@ internal sealed class SavedJournal(BucketName bucket)
         var found = await target.JournalIn(bucket, cancelled);
         var restoring = RestoreIn(found);
         if (restoring?.Backup == backup.Name) _since = restoring.Value.Since;
-        IsWritten = found.Marker.IsEmpty || found.IsUnused || restoring?.Backup == backup.Name;
+        _replaces = found.IsUnused && request.Replaces;
+        IsWritten = found.Marker.IsEmpty || _replaces || restoring?.Backup == backup.Name;
         if (IsWritten)
             Action = $"also gets an event journal of {Rows} rows"
-                + (found.IsUnused ? ", in place of an unused one. Restart the application afterwards" : "");
+                + (_replaces
+                    ? ", in place of an unused one. Anything persisted meanwhile is erased. Restart the application afterwards"
+                    : "");
         else if (restoring is null && !request.Replaces && (Rows == 0 || found.RestoredFrom == IdOf(backup)))
             Action = "has an event journal, which is kept: "
                 + (Rows == 0 ? "the backup's is empty" : "it was restored from this backup already");
+        else if (found.IsUnused)
+            throw Refusal(
+                $"an application has opened the journal in bucket '{bucket}', and may persist an event at any time",
+                $"Stop its persistent actors, and restore this bucket first with --bucket {bucket} --replace.");
         else
             throw Refusal(
                 $"bucket '{bucket}' has data and another journal, and two journals cannot be merged",
@@ -111,7 +121,7 @@ internal sealed class SavedJournal(BucketName bucket)
         {
             var found = await target.JournalIn(bucket, cancelled);
             if (RestoreIn(found) == marker.Restoring) return;
-            if (attempts == MaxReservations || found is { Marker.IsEmpty: false, IsUnused: false })
+            if (attempts == MaxReservations || !(found.Marker.IsEmpty || (found.IsUnused && _replaces)))
                 throw new CliException(
                     ExitCode.Failed, $"an application has begun to use the journal in bucket '{bucket}'. Stop it first.");
             if (found.IsUnused) await target.Change(new BucketChange.Empty(bucket), cancelled);

@@ -43,8 +43,7 @@ internal sealed class TargetCluster : IDisposable
         var said = await Insist(endpoint => endpoint.Send(HttpMethod.Get, $"/v1/restore?whole={whole}", cancelled), cancelled);
         return new TargetState(
             WireCodec.DecodeRing(said.GetProperty("ring").GetBytesFromBase64()), said.Number("value_bytes"),
-            said.Is("only_unused_journals") ? "" : said.Text("bucket_with_keys"),
-            RestoreMarker.Read(said.GetProperty("note").GetBytesFromBase64()));
+            said.Text("bucket_with_keys"), RestoreMarker.Read(said.GetProperty("note").GetBytesFromBase64()));
     }
 
     public Task Change(BucketChange change, CancellationToken cancelled) =>

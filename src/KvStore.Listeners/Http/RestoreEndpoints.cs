@@ -52,16 +52,12 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
     private async Task<IResult> Describe(bool whole, CancellationToken cancelled)
     {
         var (ring, inUse, note) = (spaces.Ring, default(string), ReadOnlyMemory<byte>.Empty);
-        string? withUnusedJournal = null;
         foreach (var bucket in ring.Buckets.Definitions.Where(bucket => whole && bucket.Name != RestoreBucket.Name))
         {
             var failed = await new KeyListing(spaces)
                 .Each(bucket.Name, keys => (inUse = keys.Count > 0 ? bucket.Name.Value : null) is null, cancelled);
             if (failed is not null) return Answer(failed);
-            if (inUse is null) continue;
-            if (!(await _journals.In(bucket.Name, cancelled)).TryGet(out var journal, out failed)) return Answer(failed);
-            if (!journal.IsUnused) break;
-            (withUnusedJournal, inUse) = (inUse, null);
+            if (inUse is not null) break;
         }
         try
         {
@@ -88,16 +84,8 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
         }
         // Nodes of release 0.2.0 apply their own setting to a batch.
         var limit = ring.Level >= ClusterVersion.V4 ? RestoreBatch.MaxValueBytes : spaces.Gateway.MaxValueBytes;
-        return Results.Json(new
-        {
-            schema = 1,
-            ring = WireCodec.EncodeClientRing(ring),
-            value_bytes = limit,
-            // The kv of release 0.3.0 would skip the backup's journal if the cluster looked empty.
-            bucket_with_keys = inUse ?? withUnusedJournal,
-            only_unused_journals = inUse is null && withUnusedJournal is not null,
-            note,
-        });
+        return Results.Json(
+            new { schema = 1, ring = WireCodec.EncodeClientRing(ring), value_bytes = limit, bucket_with_keys = inUse, note });
     }
 
     private async Task<IResult> Change(HttpRequest request)
