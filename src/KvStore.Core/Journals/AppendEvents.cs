@@ -86,8 +86,9 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
             if (isOwner && write.WriteId.Number < head.LastWrite.Number) return (AppendOutcome.Fenced, head.Highest);
             if (write.IsClaim)
             {
+                if (write.IsSupersededBy(head)) return (AppendOutcome.Superseded, head.Highest);
                 // An id without a head gets none, or every lookup of an unknown entity would take space for ever.
-                if (exists && !write.IsSupersededBy(head))
+                if (exists)
                     batch.Rows.Put(key, (head with { LastWrite = write.WriteId, Generation = GenerationAfter(head) }).Encode());
                 return (AppendOutcome.Done, head.Highest);
             }
@@ -145,4 +146,7 @@ internal enum AppendOutcome
 
     /// <summary>The outbox is full, because an index has been unavailable for a long time.</summary>
     IndexBehind = 3,
+
+    /// <summary>Another source has already begun the generation that a claim names.</summary>
+    Superseded = 4,
 }

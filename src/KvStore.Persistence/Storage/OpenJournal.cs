@@ -9,6 +9,11 @@ namespace KvStore.Persistence.Storage;
 /// <summary>A journal whose layout is known, and the operations on the events of its persistence ids. Thread-safe.</summary>
 internal sealed class OpenJournal
 {
+    private const int MaxClaims = 3;
+
+    /// <summary>Shorter than the time after which a cluster moves an unresponsive node's actors.</summary>
+    private static readonly TimeSpan ReclaimWithin = TimeSpan.FromSeconds(1);
+
     private readonly RingEpoch _bucketEpoch;
     private readonly BucketKey[] _slices;
     private readonly SliceQueue[] _queues;
@@ -54,27 +59,25 @@ internal sealed class OpenJournal
 
     /// <summary>Runs an append or a claim, after all earlier ones for its slice. Returns the highest sequence number.</summary>
     /// <exception cref="KvException">It failed, or its outcome is unknown.</exception>
-    public async Task<long> Run(JournalWrite write)
-    {
-        var (outcome, highest) = await _queues[Layout.SliceOf(write.Id.Span)].Submit(write);
-        if (outcome == AppendOutcome.Done) return highest;
-        // An earlier attempt without a reply may have been stored before the outcome changed.
-        throw ResultExtensions.Failure(WriteStatus.Unknown, outcome == AppendOutcome.IndexBehind
-            ? IndexBehind
-            : $"Another actor has recovered or written persistence id {write.Id}, which is at sequence number {highest}. "
-            + "This actor is stale, and must recover again. Check that only one actor has this id.");
-    }
+    public async Task<long> Run(JournalWrite write) => (await Submit(write)).Highest;
 
     /// <summary>
     /// Makes this source the writer of an id, and returns its highest sequence number. The claim names the next generation of the
-    /// head, so that it has no effect if it arrives after a later recovery.
+    /// head, so that it has no effect if it arrives after a later recovery. A prompt claim that is superseded may have lost to
+    /// the delayed claim of an older actor, so it is made again unless the id has new events.
     /// </summary>
     public async Task<long> Claim(Key id)
     {
-        var generation = (await Client.RequireRing(isFresh: false, CancellationToken.None)).Level >= ClusterVersion.V5
-            ? JournalHead.Decode(await Get(SliceOf(id), JournalKeys.Head(id))).Generation + 1
-            : 0;
-        return await Run(JournalWrite.Claim(id, default, generation));
+        var began = Client.Now;
+        if ((await Client.RequireRing(isFresh: false, CancellationToken.None)).Level < ClusterVersion.V5)
+            return await Run(JournalWrite.Claim(id, default));
+        for (var claims = 1; ; claims++)
+        {
+            var head = JournalHead.Decode(await Get(SliceOf(id), JournalKeys.Head(id)));
+            var (outcome, highest) = await Submit(JournalWrite.Claim(id, default, head.Generation + 1));
+            var mayBeNewer = highest == head.Highest && Client.Now - began < ReclaimWithin;
+            if (outcome == AppendOutcome.Done || !mayBeNewer || claims == MaxClaims) return highest;
+        }
     }
 
     /// <summary>Returns the value of a row; empty if there is none.</summary>
@@ -136,6 +139,17 @@ internal sealed class OpenJournal
         if (found.Count == 0) return null;
         var (number, time) = (found.Max(header => header.SequenceNr), found.Max(header => header.Timestamp));
         return new RemoveSnapshots(SliceOf(id), id, criteria with { MaxSequenceNr = number, MaxTimestamp = time });
+    }
+
+    private async Task<(AppendOutcome Outcome, long Highest)> Submit(JournalWrite write)
+    {
+        var (outcome, highest) = await _queues[Layout.SliceOf(write.Id.Span)].Submit(write);
+        if (outcome is AppendOutcome.Done or AppendOutcome.Superseded) return (outcome, highest);
+        // An earlier attempt without a reply may have been stored before the outcome changed.
+        throw ResultExtensions.Failure(WriteStatus.Unknown, outcome == AppendOutcome.IndexBehind
+            ? IndexBehind
+            : $"Another actor has recovered or written persistence id {write.Id}, which is at sequence number {highest}. "
+            + "This actor is stale, and must recover again. Check that only one actor has this id.");
     }
 
     private string IndexBehind =>

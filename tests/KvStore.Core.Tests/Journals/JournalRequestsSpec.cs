@@ -35,7 +35,7 @@ public sealed class JournalRequestsSpec
         var late = NextClaim(new(2, 1));
         if (isDuplicate) _rows.Write(late);
         _rows.Write(NextClaim(new(laterSource, 2)));
-        Assert.Equal((AppendOutcome.Done, 1), _rows.Write(late));
+        Assert.Equal((AppendOutcome.Superseded, 1), _rows.Write(late));
         Assert.Equal((AppendOutcome.Fenced, 1), Append(new(2, 2), 2));
         Assert.Equal((AppendOutcome.Done, 2), Append(new(laterSource, 3), 2));
     }

@@ -79,6 +79,29 @@ public sealed class JournalOutageSpec : ApplicationScript
             new PutSnapshotPart(journal.SliceOf(id), id, new(number, time, journal.Store.NextId(), parts), 0, new byte[1]));
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_later_of_two_overlapping_recoveries_becomes_the_writer(bool isEarlierPaused) => Run(async app =>
+    {
+        var id = Key.Of("a");
+        var later = await JournalStore.Of(NewApplication().System, KvPersistence.JournalId).Open();
+        await later.Claim(id);
+        await new Entity(app, "a").Append("first");
+        var earlier = await JournalStore.Of(app.System, KvPersistence.JournalId).Open();
+        World.Network.ExtraDelay = Second / 50;
+        var delayed = earlier.Claim(id);
+        await World.Delay(Second / 40);
+        if (isEarlierPaused) app.Machine.Pause();
+
+        await later.Claim(id);
+        await World.Delay(Second);
+        if (isEarlierPaused) app.Machine.Resume();
+        await delayed;
+
+        Assert.Equal(2, await later.Run(new JournalWrite(id, default, First: 2, Last: 2, [])));
+    });
+
     [Fact]
     public void An_unknown_outcome_is_a_failure_and_the_write_cannot_land_after_the_next_recovery() => Run(async app =>
     {
