@@ -13,14 +13,23 @@ internal sealed class PoolQueue
     private const string LocalsType = "System.Threading.ThreadPoolWorkQueueThreadLocals, System.Private.CoreLib";
     private const BindingFlags Any = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
 
+    private static readonly Type StealableQueues = Type.GetType(QueueType)!.GetNestedType("WorkStealingQueueList", Any)!;
+
     private readonly object _queue = typeof(ThreadPool).GetField("s_workQueue", Any)!.GetValue(null)!;
     private readonly object _locals;
+
+    /// <summary>The pool divides by the number of stealable queues, so one must outlive its idle threads.</summary>
+    static PoolQueue()
+    {
+        var add = StealableQueues.GetMethod("Add", Any)!;
+        add.Invoke(null, [Activator.CreateInstance(add.GetParameters()[0].ParameterType, nonPublic: true)]);
+    }
 
     public PoolQueue()
     {
         _locals = _queue.GetType().GetMethod("GetOrCreateThreadLocals", Any)!.Invoke(_queue, null)!;
         var own = _locals.GetType().GetField("workStealingQueue", Any)!.GetValue(_locals);
-        _queue.GetType().GetNestedType("WorkStealingQueueList", Any)!.GetMethod("Remove", Any)!.Invoke(null, [own]);
+        StealableQueues.GetMethod("Remove", Any)!.Invoke(null, [own]);
     }
 
     /// <summary>Runs work items, in the pool's order, until none is left.</summary>
