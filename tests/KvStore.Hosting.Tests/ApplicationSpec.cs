@@ -70,11 +70,11 @@ public sealed class ApplicationSpec(SharedHosts shared)
     public async Task A_second_journal_has_its_own_events_snapshots_adapters_and_queries()
     {
         var (audit, system) = (SharedHosts.Audit, _group[1].System);
-        await Diary.Run(_group[0], "ordered");
-        foreach (var command in (string[])["checked", Diary.Snapshot, "signed"]) await Diary.Run(_group[0], command, audit);
+        await _group[0].AskDiary("ordered");
+        foreach (var command in (string[])["checked", Diary.Snapshot, "signed"]) await _group[0].AskDiary(command, audit);
 
-        Assert.Equal("ordered", await Diary.Run(_group[1], Diary.Read));
-        Assert.Equal("[checked] signed", await Diary.Run(_group[1], Diary.Read, audit));
+        Assert.Equal("ordered", await _group[1].AskDiary(Diary.Read));
+        Assert.Equal("[checked] signed", await _group[1].AskDiary(Diary.Read, audit));
         Assert.Equal(["audited checked", "audited signed"], await EventsIn(audit.QueryPluginId));
         Assert.Equal(["counted ordered"], await EventsIn(KvReadJournal.Identifier));
         Assert.Contains((await _group[1].Node()).Ring.Buckets.Definitions, bucket => bucket.Name.Value == "journal-audit");

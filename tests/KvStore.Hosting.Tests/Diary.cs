@@ -28,10 +28,13 @@ public sealed class Diary : ReceivePersistentActor
 
     public override string PersistenceId => "diary";
 
-    /// <summary>Recovers a new actor, by default from the default plugins. Any other text than a command is persisted.</summary>
-    public static Task<string> Run(TestHost host, string command, KvStorePersistenceOptions? plugins = null) => host.System
-        .ActorOf(Props.Create<Diary>(plugins?.JournalPluginId ?? "", plugins?.SnapshotPluginId ?? ""))
-        .Ask<string>(command, HangGuard.Timeout);
-
     private void Reply() => _asker.Tell(string.Join(' ', _entries));
+}
+
+internal static class DiaryCalls
+{
+    /// <summary>Recovers a new actor, by default from the default plugins. Any other text than a command is persisted.</summary>
+    public static Task<string> AskDiary(this TestHost host, string command, KvStorePersistenceOptions? plugins = null) =>
+        host.System.ActorOf(Props.Create<Diary>(plugins?.JournalPluginId ?? "", plugins?.SnapshotPluginId ?? ""))
+            .Ask<string>(command, HangGuard.Timeout);
 }

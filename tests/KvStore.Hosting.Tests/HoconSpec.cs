@@ -65,7 +65,7 @@ public sealed class HoconSpec
             .AddHocon($"{Journal}.bucket = events, akka.persistence.journal.plugin = sql", HoconAddMode.Prepend)
             .WithKvStorePersistence().WithKvStorePersistence(former);
         await group.Start();
-        await Diary.Run(group[0], "stored", former);
+        await group[0].AskDiary("stored", former);
 
         var refusal = await Assert.ThrowsAsync<KvException>(JournalStore.Of(group[0].System, Journal).Open);
         Assert.Contains("Set KvStorePersistenceOptions.Bucket", refusal.Message, StringComparison.Ordinal);

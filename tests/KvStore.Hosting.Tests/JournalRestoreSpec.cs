@@ -32,7 +32,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
     {
         await Group.Start();
         var keys = Host.Client.Bucket<string>("journal");
-        await Diary.Run(Host, "saved");
+        await Host.AskDiary("saved");
         await Kv("backup saved", 0, "");
         await Kv(Selected, 1, Refusal);
 
@@ -47,7 +47,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         await Kv(Selected, 1, "--bucket journal --replace");
         await Kv($"{Selected} --replace", 0, "in place of an unused one");
         await Reopen();
-        Assert.Equal("saved", await Diary.Run(Host, Diary.Read));
+        Assert.Equal("saved", await Host.AskDiary(Diary.Read));
         await Kv(Selected, 0, "restored from this backup already");
         Assert.Empty(await Host.System.ReadJournalFor<KvReadJournal>(KvReadJournal.Identifier)
             .CurrentEventsByTag("first used after the backup", Offset.Sequence(7))
@@ -65,14 +65,14 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         Group.Application = (akka, _) => akka
             .AddHocon("kv-store.cluster.policy = strong", HoconAddMode.Prepend).WithKvStorePersistence(new() { Bucket = "db1" });
         await Group.Start();
-        await Diary.Run(Host, "saved");
+        await Host.AskDiary("saved");
         await Kv("backup saved", 0, "");
         await StartAfresh(Diary.Read);
 
         await Kv("restore saved --bucket db1 --replace --yes", 0, "in place of an unused one");
 
         await Reopen();
-        Assert.Equal("saved", await Diary.Run(Host, Diary.Read));
+        Assert.Equal("saved", await Host.AskDiary(Diary.Read));
     }
 
     private async Task StartAfresh(string command)
@@ -80,7 +80,7 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         var store = JournalStore.Of(Host.System, KvPersistence.JournalId);
         (await store.Client.EmptyBucketAsync(store.Bucket)).EnsureDone();
         await Reopen();
-        await Diary.Run(Host, command);
+        await Host.AskDiary(command);
     }
 
     /// <summary>The first request after the bucket was emptied fails, and makes the plugins open the journal again.</summary>
