@@ -9,9 +9,9 @@ using KvStore.Core.Placement;
 namespace KvStore.Data;
 
 /// <summary>
-/// The keys of a node's engine, as specified in docs/formats/node-data.md. A partition's keys share a prefix, so each partition
-/// is one range. Node-wide keys sort before all partitions. Methods that return a range return an inclusive begin and an
-/// exclusive end.
+/// The keys of a node's engine, as specified in docs/internals/formats/node-data.md. A partition's keys share a prefix, so each
+/// partition is one range. Node-wide keys sort before all partitions. Methods that return a range return an inclusive begin and
+/// an exclusive end.
 /// <para>Invariants: (1) within a partition, states are ordered by <see cref="BucketKey"/>; (2) no two records share a key; (3)
 /// an area's number is never reused.</para>
 /// </summary>

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Data;
 
-/// <summary>The engine keys of a partition's replicated log, as specified in docs/formats/partition-log.md.</summary>
+/// <summary>The engine keys of a partition's replicated log, as specified in docs/internals/formats/partition-log.md.</summary>
 internal sealed class LogKeys(PartitionId partition)
 {
     private readonly byte[] _batches = DataKeys.InPartition(partition, DataKeys.LogBatchArea);

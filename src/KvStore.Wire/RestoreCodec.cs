@@ -8,8 +8,8 @@ using KvStore.Wire.Formats;
 namespace KvStore.Wire;
 
 /// <summary>
-/// Encodes a <see cref="RestoreBatch"/>; docs/concepts/restore.md has the grammar. The bytes are the body of an HTTP request, and
-/// are forwarded to the keys' leader in place of a command.
+/// Encodes a <see cref="RestoreBatch"/>; docs/internals/restore.md has the grammar. The bytes are the body of an HTTP request,
+/// and are forwarded to the keys' leader in place of a command.
 /// </summary>
 internal static class RestoreCodec
 {

@@ -7,7 +7,9 @@ using KvStore.Storage;
 
 namespace KvStore.Compatibility;
 
-/// <summary>Names the kinds of records in a node's engine, by the layouts in docs/formats at cluster version 4.</summary>
+/// <summary>
+/// Names the kinds of records in a node's engine, by the layouts in docs/internals/formats at cluster version 4.
+/// </summary>
 internal static class StoredKinds
 {
     /// <summary>Returns one name for each record of a known kind.</summary>

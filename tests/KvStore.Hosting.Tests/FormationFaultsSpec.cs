@@ -14,7 +14,7 @@ public sealed class FormationFaultsSpec
         await group.Start();
         var cluster = (await group[0].Node()).Ring.Cluster;
         await group.Stop();
-        // The area of the ring's journal: docs/formats/node-data.md.
+        // The area of the ring's journal: docs/internals/formats/node-data.md.
         using (var store = LsmStore.Open(group[0].Options!.DataDirectory!, new EngineOptions()))
             store.Write(new WriteBatch().DeleteRange([0x00, 0x20], [0x00, 0x21])).ThrowIfRefused();
 

@@ -22,7 +22,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
         kv-store.quorum { n = 1, r = 1, w = 1, sloppy = off }
         """;
 
-    /// <summary>The first byte of the engine keys of partitions (docs/formats/node-data.md).</summary>
+    /// <summary>The first byte of the engine keys of partitions (docs/internals/formats/node-data.md).</summary>
     private const byte PartitionSpace = 1;
 
     private static readonly TimeSpan Timeout = HangGuard.Timeout;

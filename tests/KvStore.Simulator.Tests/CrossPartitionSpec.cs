@@ -97,7 +97,7 @@ public sealed class CrossPartitionSpec : IDisposable
         });
 
     /// <summary>
-    /// Shows a known defect (docs/concepts/transactions.md, "Limits of the guarantee"): every key should end at 2. Recovery runs
+    /// Shows a known defect (docs/internals/transactions.md, "Limits of the guarantee"): every key should end at 2. Recovery runs
     /// the part again under a new dot, so the two increments merge as concurrent ones. The leader need not crash for this: it
     /// also discards its commit if the one primary that has stored it crashes before acknowledging it.
     /// </summary>

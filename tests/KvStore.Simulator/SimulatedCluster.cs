@@ -29,7 +29,7 @@ internal sealed class SimulatedCluster
 {
     private const int Port = 4053;
 
-    /// <summary>The first byte of the engine keys of partitions (docs/formats/node-data.md).</summary>
+    /// <summary>The first byte of the engine keys of partitions (docs/internals/formats/node-data.md).</summary>
     private const byte PartitionSpace = 1;
 
     private readonly World _world;

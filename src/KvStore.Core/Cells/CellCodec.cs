@@ -4,7 +4,9 @@ using KvStore.Core.Objects;
 
 namespace KvStore.Core.Cells;
 
-/// <summary>Encodes cells, sorted by name, for a record, page or message. docs/formats/objects.md has the grammar.</summary>
+/// <summary>
+/// Encodes cells, sorted by name, for a record, page or message. docs/internals/formats/objects.md has the grammar.
+/// </summary>
 internal static class CellCodec
 {
     private const int MaxVersions = 1024;

@@ -3,7 +3,7 @@ using KvStore.Core.Causality;
 
 namespace KvStore.Core.Cells;
 
-/// <summary>Encodes one page of a large object. docs/formats/objects.md has the grammar.</summary>
+/// <summary>Encodes one page of a large object. docs/internals/formats/objects.md has the grammar.</summary>
 internal static class PageCodec
 {
     public const int MaxHeight = 64;

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Counting;
 
 /// <summary>
-/// The totals of a bucket in one partition, as stored with each change. See <c>total</c> in docs/formats/node-data.md.
+/// The totals of a bucket in one partition, as stored with each change. See <c>total</c> in docs/internals/formats/node-data.md.
 /// </summary>
 /// <param name="CreatedAt">The bucket's creation epoch.</param>
 /// <param name="AsOf">The totals omit the keys that had expired at this time.</param>

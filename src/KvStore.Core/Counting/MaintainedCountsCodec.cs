@@ -6,7 +6,7 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Core.Counting;
 
-/// <summary>Encodes a partition's counts for a clean stop. See <c>counts</c> in docs/formats/node-data.md.</summary>
+/// <summary>Encodes a partition's counts for a clean stop. See <c>counts</c> in docs/internals/formats/node-data.md.</summary>
 internal static class MaintainedCountsCodec
 {
     private const byte Format = 1;

@@ -9,7 +9,7 @@ namespace KvStore.Core.Journals;
 
 /// <summary>
 /// The partition keys and sort keys of a journal's rows. A slice holds the events and snapshots of some persistence ids, and an
-/// index lists events in the order of their offsets. docs/formats/event-journal.md specifies both.
+/// index lists events in the order of their offsets. docs/internals/formats/event-journal.md specifies both.
 /// </summary>
 internal static class JournalKeys
 {

@@ -8,7 +8,7 @@ namespace KvStore.Core.Journals;
 
 /// <summary>
 /// The settings that a journal keeps for its whole life. They are stored as text under an ordinary key of its bucket, so that the
-/// bucket does not look empty. docs/concepts/event-journal.md describes the journal.
+/// bucket does not look empty. docs/internals/event-journal.md describes the journal.
 /// </summary>
 /// <param name="Slices">The number of slices: a power of two, up to <see cref="Shards"/>.</param>
 /// <param name="IndexesAll">Whether it has an index of all events.</param>

@@ -6,7 +6,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Objects;
 
 /// <summary>
-/// Encodes the part that follows the siblings in a state with cells or totals. docs/formats/objects.md has the grammar.
+/// Encodes the part that follows the siblings in a state with cells or totals. docs/internals/formats/objects.md has the grammar.
 /// </summary>
 internal static class ObjectCodec
 {

@@ -7,7 +7,7 @@ using KvStore.Core.Rows;
 namespace KvStore.Core.PartitionLogs;
 
 /// <summary>
-/// One node's part in the replicated log of a partition: docs/concepts/partition-log.md describes the protocol. It passes each
+/// One node's part in the replicated log of a partition: docs/internals/partition-log.md describes the protocol. It passes each
 /// event to its parts, and then lets each of them take its next step. The driver performs and clears <see cref="Effects"/> after
 /// every call, and calls <see cref="OnTick"/> at <see cref="NextTick"/> and when the ring changes.
 /// <para>Owned by an actor; not thread-safe. The driver closes the log when it <see cref="IsObsolete"/>, and delivers a message

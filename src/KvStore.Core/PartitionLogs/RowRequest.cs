@@ -9,7 +9,7 @@ namespace KvStore.Core.PartitionLogs;
 
 /// <summary>
 /// A function that the store or a plugin sends to a partition's leader, in place of a command. Its reply is encoded as bytes.
-/// docs/formats/partition-log.md has the grammar.
+/// docs/internals/formats/partition-log.md has the grammar.
 /// </summary>
 internal abstract record RowRequest : IRowFunction
 {

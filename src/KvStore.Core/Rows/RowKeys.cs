@@ -5,7 +5,7 @@ namespace KvStore.Core.Rows;
 
 /// <summary>
 /// The keys of the rows that belong to a partition as a whole. <see cref="BucketRows"/> has those of a bucket, and
-/// docs/formats/partition-log.md specifies both.
+/// docs/internals/formats/partition-log.md specifies both.
 /// </summary>
 internal static class RowKeys
 {

@@ -32,7 +32,7 @@ internal readonly record struct StrongValue(ulong Version, bool Exists, ReadOnly
 
 /// <summary>
 /// The row of a strong key. A deleted key keeps a record without a value, a tombstone, for its version and its recent replies.
-/// docs/formats/partition-log.md has the grammar.
+/// docs/internals/formats/partition-log.md has the grammar.
 /// </summary>
 internal readonly record struct StrongRecord(StrongValue Value, RecentReplies Replies)
 {

@@ -6,7 +6,7 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Data.Backups;
 
 /// <summary>
-/// Reads a folder of backups (docs/formats/backup.md). It changes nothing, so the folder may be read-only. Thread-safe.
+/// Reads a folder of backups (docs/internals/formats/backup.md). It changes nothing, so the folder may be read-only. Thread-safe.
 /// </summary>
 internal sealed class BackupFolder
 {

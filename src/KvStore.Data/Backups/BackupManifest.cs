@@ -4,7 +4,7 @@ using KvStore.Core.Placement;
 
 namespace KvStore.Data.Backups;
 
-/// <summary>The contents of one backup, as specified in docs/formats/backup.md. Immutable.</summary>
+/// <summary>The contents of one backup, as specified in docs/internals/formats/backup.md. Immutable.</summary>
 /// <param name="Name">Unique in its folder. Later backups have names that sort later.</param>
 /// <param name="BegunAt">The backup contains all writes acknowledged before this time, except as noted in
 /// <paramref name="Doubts"/>.</param>

@@ -10,7 +10,8 @@ using KvStore.Core.Rows;
 namespace KvStore.Persistence.Storage;
 
 /// <summary>
-/// Converts events and snapshots with the actor system's serializers. docs/formats/event-journal.md has the format. Thread-safe.
+/// Converts events and snapshots with the actor system's serializers. docs/internals/formats/event-journal.md has the format.
+/// Thread-safe.
 /// </summary>
 /// <param name="system">The actor system.</param>
 /// <param name="fallback">The name of the serializer for types without a binding; null for the system's.</param>

@@ -13,7 +13,7 @@ namespace KvStore.Tables.Calls;
 
 /// <summary>
 /// A request on tables to the leader of one partition. Its reply is a <see cref="CallOutcome"/>, followed by its own fields.
-/// docs/formats/tables.md has the grammar.
+/// docs/internals/formats/tables.md has the grammar.
 /// </summary>
 internal abstract record TableCall : ExtensionRequest
 {

@@ -9,7 +9,7 @@ using KvStore.Tables.Transactions;
 
 namespace KvStore.Tables.Calls;
 
-/// <summary>Adds tables to the partition logs. docs/concepts/tables.md describes how they work.</summary>
+/// <summary>Adds tables to the partition logs. docs/internals/tables.md describes how they work.</summary>
 internal sealed class TableLog : ILogExtension
 {
     public static readonly TableLog Instance = new();

@@ -4,7 +4,9 @@ using KvStore.Tables.Values;
 
 namespace KvStore.Tables.Definitions;
 
-/// <summary>The stored and sent form of a <see cref="TableDefinition"/>, which docs/formats/tables.md specifies.</summary>
+/// <summary>
+/// The stored and sent form of a <see cref="TableDefinition"/>, which docs/internals/formats/tables.md specifies.
+/// </summary>
 internal static class DefinitionCodec
 {
     private const int Format = 1;

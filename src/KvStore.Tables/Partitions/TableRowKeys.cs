@@ -6,7 +6,7 @@ using KvStore.Tables.Transactions;
 
 namespace KvStore.Tables.Partitions;
 
-/// <summary>The keys of the tables' rows in a partition, which docs/formats/tables.md specifies. Immutable.</summary>
+/// <summary>The keys of the tables' rows in a partition, which docs/internals/formats/tables.md specifies. Immutable.</summary>
 internal sealed class TableRowKeys(BucketRows bucket)
 {
     private const byte HeadArea = 0x00;

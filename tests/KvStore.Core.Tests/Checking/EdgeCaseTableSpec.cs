@@ -11,7 +11,7 @@ public sealed partial class EdgeCaseTableSpec
     [Fact]
     public void Each_test_and_each_planted_bug_that_the_table_names_exists()
     {
-        var table = File.ReadAllText(Path.Combine(Root, "docs", "edge-cases.md"));
+        var table = File.ReadAllText(Path.Combine(Root, "docs", "internals", "edge-cases.md"));
         var tests = typeof(EdgeCaseTableSpec).Assembly.GetTypes().SelectMany(type => type.GetTypeInfo().DeclaredMethods)
             .Select(method => method.Name).ToHashSet();
         var named = Name().Matches(table).Select(match => match.Groups[1].Value).Distinct().ToList();

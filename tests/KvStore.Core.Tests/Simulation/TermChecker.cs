@@ -4,8 +4,8 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Tests.Simulation;
 
 /// <summary>
-/// Checks the guarantees of docs/concepts/leaders.md: T1 a term is won at most once, T2 a replica acknowledges no write below its
-/// promise, T3 a request is not applied twice by the attempts of its origin, T4 in a strict quorum a leader stores a write
+/// Checks the guarantees of docs/internals/leaders.md: T1 a term is won at most once, T2 a replica acknowledges no write below
+/// its promise, T3 a request is not applied twice by the attempts of its origin, T4 in a strict quorum a leader stores a write
 /// only after another primary has.
 /// <para>T3 has the documented exception: each other primary that accepted the first attempt was, at the repetition, unhealthy
 /// as the new leader saw it, or was no longer a primary, or had lost its record of the attempt.</para>

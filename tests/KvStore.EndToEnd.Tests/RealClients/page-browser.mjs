@@ -82,7 +82,7 @@ export async function inTheDark(body) {
 export async function picture(name, screen = DESK) {
   if (!process.env.KV_REWRITE) return;
   await page.setViewportSize(screen);
-  await page.screenshot({ path: new URL(`../../docs/operations/page/${name}.png`, import.meta.url).pathname, fullPage: screen === DESK });
+  await page.screenshot({ path: new URL(`../../docs/operations/web-ui/${name}.png`, import.meta.url).pathname, fullPage: screen === DESK });
   await page.setViewportSize(DESK);
 }
 

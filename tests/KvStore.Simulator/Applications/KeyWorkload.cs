@@ -42,7 +42,7 @@ internal sealed class KeyWorkload(World world) : IApplicationWorkload
             var strong = await client.Strong(BucketOf(kind)).GetAsync(key);
             return strong.IsDone ? strong.Text ?? "0" : strong.Problem;
         }
-        // A repeated put can have two versions with one value (docs/concepts/leaders.md).
+        // A repeated put can have two versions with one value (docs/internals/leaders.md).
         var read = await client.GetAsync(key);
         var values = read.Siblings.Select(value => System.Text.Encoding.UTF8.GetString(value.Span)).DefaultIfEmpty("0");
         return read.IsKnown ? string.Join(" and ", kind == ChangeKind.Put ? values.Distinct() : values) : read.Problem;

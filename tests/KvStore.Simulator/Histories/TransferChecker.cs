@@ -32,7 +32,7 @@ internal static class TransferChecker
 
     /// <summary>
     /// A part is applied twice if its commit reaches only one primary, and that primary is unavailable during recovery
-    /// (docs/concepts/transactions.md). That is rare, so the balances are corrected for only one part of one transfer whose
+    /// (docs/internals/transactions.md). That is rare, so the balances are corrected for only one part of one transfer whose
     /// outcome is unknown. A missing part is always a violation.
     /// </summary>
     private static TransferCall[] WithoutRepeatedPart(TransferCall[] calls)

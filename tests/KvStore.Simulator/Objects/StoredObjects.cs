@@ -34,7 +34,7 @@ internal sealed class StoredObjects : IPageStore
 
     public NodeId Holder => _node.Settings.Id;
 
-    /// <summary>Returns the keys of all pages in the node's engine (docs/formats/node-data.md).</summary>
+    /// <summary>Returns the keys of all pages in the node's engine (docs/internals/formats/node-data.md).</summary>
     public static byte[][] PagesOf(KvNode node) =>
         [.. Records(node).Select(record => record.Key).Where(key => key is [1, _, _, 0x12, ..])];
 

@@ -50,7 +50,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
 
     /// <summary>
     /// Whether the checker tolerates one part of a transaction that was applied twice. That is a known defect, which needs
-    /// a commit that reaches one primary, and a fault of that primary during recovery (docs/concepts/transactions.md).
+    /// a commit that reaches one primary, and a fault of that primary during recovery (docs/internals/transactions.md).
     /// </summary>
     public bool MayRepeatPart { get; init; }
 
