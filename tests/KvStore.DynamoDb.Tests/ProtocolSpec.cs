@@ -10,12 +10,15 @@ public sealed class ProtocolSpec(PortNode node)
 {
     private const string Section = "kv-store.listeners.dynamodb", Tls = "kv-store.tls { certificate = c, key = k, ca = a }\n";
 
-    [Fact]
-    public void The_checksum_is_that_of_IEEE_802_3()
+    [Theory]
+    [InlineData("", "0")]
+    [InlineData("123456789", "3421780262")]
+    [InlineData("The quick brown fox jumps over the lazy dog", "1095738169")]
+    public void A_reply_carries_the_checksum_of_IEEE_802_3(string body, string expected)
     {
-        Assert.Equal(0u, Crc32.Of([]));
-        Assert.Equal(0xCBF43926, Crc32.Of("123456789"u8));
-        Assert.Equal(0x414FA339u, Crc32.Of("The quick brown fox jumps over the lazy dog"u8));
+        var response = new Microsoft.AspNetCore.Http.DefaultHttpContext().Response;
+        ReplyWriter.Write(response, 200, Encoding.ASCII.GetBytes(body));
+        Assert.Equal(expected, response.Headers["x-amz-crc32"].ToString());
     }
 
     [Fact]

@@ -7,18 +7,20 @@ internal static class BanExemptions
     public static readonly IReadOnlyDictionary<string, string> ByFile = new Dictionary<string, string>
     {
         // The source that the simulator replaces, and the waits that use it.
-        ["Runtime/ListenerRuntime"] = @"TimeProvider\.System|Environment\.TickCount64|Random\.Shared",
-        ["Runtime/Waits"] = @"Task\.Delay\(delay, time|\.ConfigureAwait\(ConfigureAwaitOptions",
+        ["Listeners/Runtime/ListenerRuntime"] = @"TimeProvider\.System|Environment\.TickCount64|Random\.Shared",
+        ["Listeners/Runtime/Waits"] = @"Task\.Delay\(delay, time|\.ConfigureAwait\(ConfigureAwaitOptions",
         // Secrets must be unpredictable.
-        ["Security/NewCredentials"] = "RandomNumberGenerator",
+        ["Listeners/Security/NewCredentials"] = "RandomNumberGenerator",
         // Work that would block the event loop.
-        ["Resp/Accounts/AclChanges"] = @"Task\.Run",
-        ["Resp/Commands/RdbTransfer"] = @"\.ConfigureAwait\(ConfigureAwaitOptions",
-        ["WebUi/Playing/Playground"] = @"Task\.Run",
+        ["Listeners/Resp/Accounts/AclChanges"] = @"Task\.Run",
+        ["Listeners/Resp/Commands/RdbTransfer"] = @"\.ConfigureAwait\(ConfigureAwaitOptions",
+        ["Listeners/WebUi/Playing/Playground"] = @"Task\.Run",
         // Threads that do file I/O, and are slowed on purpose.
-        ["Http/CheckpointEndpoints"] = @"Thread\.Sleep",
-        ["WebUi/Playing/SlowDisk"] = @"Thread\.Sleep",
+        ["Listeners/Http/CheckpointEndpoints"] = @"Thread\.Sleep",
+        ["Listeners/WebUi/Playing/SlowDisk"] = @"Thread\.Sleep",
         // It only limits the requests that a restore has in flight.
-        ["Keys/RestoredKeys"] = @"Parallel\.ForEachAsync",
-    }.ToDictionary(entry => $"src/KvStore.Listeners/{entry.Key}.cs", entry => entry.Value);
+        ["Listeners/Keys/RestoredKeys"] = @"Parallel\.ForEachAsync",
+        // Hashing does no I/O, despite its namespace.
+        ["Core/Placement/StableHash"] = @"System\.IO\.Hashing",
+    }.ToDictionary(entry => $"src/KvStore.{entry.Key}.cs", entry => entry.Value);
 }

@@ -52,15 +52,16 @@ public sealed partial class LayeringSpec
             "A new project needs a row in LayeringSpec and in ARCHITECTURE.md:");
 
     [Fact]
-    public void Storage_and_the_pure_projects_depend_only_on_the_BCL_and_two_codecs() =>
+    public void Storage_and_the_pure_projects_depend_only_on_the_BCL_codecs_and_hashes() =>
         Repository.AssertNone(
             from project in (string[])["KvStore.Storage", "KvStore.Core", "KvStore.Commands", "KvStore.Tables"]
             from line in Repository.Text($"src/{project}/{project}.csproj").Split('\n')
             where line.Contains("PackageReference", StringComparison.Ordinal)
                 || line.Contains("FrameworkReference", StringComparison.Ordinal)
             where project != "KvStore.Storage" || line.Split('"') is not [_, "K4os.Compression.LZ4" or "ZstdSharp.Port", _]
+            where project != "KvStore.Core" || line.Split('"') is not [_, "System.IO.Hashing", _]
             select $"{project}: {line.Trim()}",
-            "These use no packages, except for the engine's codecs:");
+            "These use no packages, except for the engine's codecs and Core's hash:");
 
     [Fact]
     public void Nothing_in_src_references_tests() =>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.IO.Hashing;
 using System.Text.Json;
 using KvStore.Tables.Values;
 using Microsoft.AspNetCore.Http;
@@ -36,7 +37,7 @@ internal static class ReplyWriter
     {
         (response.StatusCode, response.ContentType, response.ContentLength) = (status, contentType, body.Length);
         response.Headers["x-amzn-RequestId"] = response.HttpContext.TraceIdentifier;
-        response.Headers["x-amz-crc32"] = Crc32.Of(body).ToString(CultureInfo.InvariantCulture);
+        response.Headers["x-amz-crc32"] = Crc32.HashToUInt32(body).ToString(CultureInfo.InvariantCulture);
         response.BodyWriter.Write(body);
     }
 }

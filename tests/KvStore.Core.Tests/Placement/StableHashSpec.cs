@@ -30,6 +30,13 @@ public sealed class StableHashSpec
     public void The_hash_gives_the_values_of_the_reference_test(int length, ulong seed, ulong expected) =>
         Assert.Equal(expected, StableHash.Of(SanityBytes(length), seed));
 
+    /// <summary>Each hash seeds the next, so half of the seeds have the sign bit. The value is that of libxxhash 0.8.1.</summary>
+    [Fact]
+    public void The_hash_agrees_with_the_reference_for_every_short_length_and_64_bit_seeds() =>
+        Assert.Equal(
+            0x69482649BCD87BF3UL,
+            Enumerable.Range(0, 300).Aggregate(ulong.MaxValue, (seed, length) => StableHash.Of(SanityBytes(length), seed)));
+
     private static byte[] SanityBytes(int length)
     {
         var bytes = new byte[length];
