@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
 using System.Net.Sockets;
+using KvStore.Cli.Help;
 
 namespace KvStore.Benchmarks;
 
@@ -79,7 +80,7 @@ internal sealed class Options
     private static string Line(Option option)
     {
         var left = $"--{option.Name}{(option.Value is null ? "" : " " + option.Value)}";
-        return $"  {left,-22} {option.Summary}{(option.Value is null ? "" : $" [{option.Default}]")}\n";
+        return HelpColumns.Row(left, 22, option.Value is null ? option.Summary : $"{option.Summary} [{option.Default}]");
     }
 }
 

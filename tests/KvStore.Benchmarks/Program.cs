@@ -1,3 +1,5 @@
+using KvStore.Cli.Help;
+
 namespace KvStore.Benchmarks;
 
 /// <summary>`./kv bench NAME [OPTIONS]`: one table of benchmarks, one line each.</summary>
@@ -61,7 +63,7 @@ internal static class Program
     private static string Usage(string[] arguments) =>
         (arguments is [] or ["--help" or "-h" or "help"] ? "" : $"There is no benchmark '{arguments[0]}'. Nothing was run.\n")
         + "usage: ./kv bench NAME [OPTIONS]     (./kv bench NAME --help lists the options)\n"
-        + string.Concat(Benchmarks.Select(benchmark => $"  {benchmark.Name,-10} {benchmark.Summary}\n"));
+        + string.Concat(Benchmarks.Select(benchmark => HelpColumns.Row(benchmark.Name, 10, benchmark.Summary)));
 
     private sealed record Benchmark(string Name, string Summary, Func<string[], int> Run);
 }

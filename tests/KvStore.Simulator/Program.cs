@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using KvStore.Cli.Help;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
@@ -90,7 +91,7 @@ internal static class Program
         Console.WriteLine(Usage);
         Console.WriteLine("scenarios:");
         foreach (var scenario in Scenario.Known)
-            Console.WriteLine($"  {scenario.Name,-21} {scenario.Description}");
+            Console.Write(HelpColumns.Row(scenario.Name, 21, scenario.Description));
         return 0;
     }
 

@@ -10,10 +10,10 @@ internal static class ScriptVerbs
 {
     public static IEnumerable<Command> Create() =>
     [
-        ScriptOnly("test", "Run the test suite: ./kv test [--fast|--release|--long] [PROJECT...]."),
-        ScriptOnly("bench", "Measure: ./kv bench actors|engine|core|start [--json] ...; ./kv bench --help lists the options."),
-        ScriptOnly("sim", "Run simulated clusters with faults: ./kv sim [--seed S] [--count N] [--scenario NAME]."),
-        ScriptOnly("pack", "Write the NuGet packages: ./kv pack [FOLDER]."),
+        ScriptOnly("test", "Run the test suite."),
+        ScriptOnly("bench", "Run a benchmark."),
+        ScriptOnly("sim", "Run simulated clusters with faults."),
+        ScriptOnly("pack", "Write the NuGet packages."),
     ];
 
     private static Command ScriptOnly(string name, string description)

@@ -4,9 +4,11 @@ using System.CommandLine.Invocation;
 
 namespace KvStore.Cli.Help;
 
-/// <summary>The --help action of every command: prints the standard help, followed by examples.</summary>
+/// <summary>The --help action of every command: prints its help, followed by examples.</summary>
 internal sealed class HelpWithExamples(HelpAction usual) : SynchronousCommandLineAction
 {
+    private const int MinWidth = 60;
+
     public static Option Option()
     {
         var option = new HelpOption();
@@ -19,17 +21,21 @@ internal sealed class HelpWithExamples(HelpAction usual) : SynchronousCommandLin
 
     public override int Invoke(ParseResult parseResult)
     {
-        var exit = usual.Invoke(parseResult);
-        var command = parseResult.CommandResult.Command;
-        Write("Examples", HelpExamples.Of(command).Select(line => $"{Installation.Kv} {line}"));
-        if (command == parseResult.RootCommandResult.Command && Installation.Manual is { } manual)
-            Write("Manual", [Path.Combine(manual, "docs", "README.md")]);
-        return exit;
+        var (command, output) = (parseResult.CommandResult.Command, parseResult.InvocationConfiguration.Output);
+        var isRoot = command == parseResult.RootCommandResult.Command;
+        // The default is the terminal's width, and unlimited in a pipe.
+        usual.MaxWidth = Math.Clamp(usual.MaxWidth, MinWidth, HelpColumns.MaxWidth);
+        if (isRoot) CommandOverview.Write(output, command, usual.MaxWidth);
+        else usual.Invoke(parseResult);
+        Write(output, "Examples", HelpExamples.Of(command).Select(line => $"{Installation.Kv} {line}"));
+        if (isRoot && Installation.Manual is { } manual)
+            Write(output, "Manual", [Path.Combine(manual, "docs", "README.md")]);
+        return ExitCode.Done;
     }
 
-    private static void Write(string title, IEnumerable<string> lines)
+    private static void Write(TextWriter output, string title, IEnumerable<string> lines)
     {
         var all = lines.ToList();
-        if (all.Count > 0) Console.WriteLine($"{title}:\n  {string.Join("\n  ", all)}\n");
+        if (all.Count > 0) output.WriteLine($"{title}:\n  {string.Join("\n  ", all)}\n");
     }
 }
