@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace KvStore.Packages;
 
 /// <summary>
-/// Extracts the commands and programs from the README and the packages' readmes, so that tests can run them as a reader would.
+/// Extracts the commands of the install page and the programs of the readmes, so that tests can run them as a reader would.
 /// </summary>
 internal static partial class Readme
 {
@@ -13,9 +13,11 @@ internal static partial class Readme
 
     private static readonly string Text = File.ReadAllText(Path.Combine(FreshUser.Repository, "README.md"));
 
+    private static readonly string Install = File.ReadAllText(Path.Combine(FreshUser.Repository, "docs", "start", "install.md"));
+
     /// <summary>Returns the command lines of the block that contains the given one.</summary>
     public static IReadOnlyList<string> Commands(string one) =>
-        [.. Block(Text, one).Split('\n').Where(line => line.StartsWith("$ ", StringComparison.Ordinal))
+        [.. Block(Install, one).Split('\n').Where(line => line.StartsWith("$ ", StringComparison.Ordinal))
             .Select(line => Moved(line[2..]))];
 
     /// <summary>The program in the readme of that package.</summary>
