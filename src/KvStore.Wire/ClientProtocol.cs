@@ -173,11 +173,13 @@ internal static class ClientProtocol
     /// </summary>
     /// <param name="Request">The request id, which is the same for every attempt.</param>
     /// <param name="Key">The key that the command operates on.</param>
-    /// <param name="Invocation">The encoded command name and arguments.</param>
+    /// <param name="Invocation">The encoded command, or another <see cref="InvocationKind"/>.</param>
     /// <param name="Budget">The client's remaining time.</param>
     public sealed record RunCommand(RequestId Request, BucketKey Key, ReadOnlyMemory<byte> Invocation, TimeSpan Budget)
         : ILeaderRequest
     {
+        public InvocationKind Kind => InvocationFormat.KindOf(Invocation);
+
         /// <summary>
         /// Whether an earlier attempt with the same <paramref name="Request"/> may have run, or still may. If it did, this
         /// attempt returns its result.

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
 using KvStore.Core.Restoring;
@@ -13,20 +14,15 @@ namespace KvStore.Wire;
 /// </summary>
 internal static class RestoreCodec
 {
-    /// <summary>No command begins with these bytes.</summary>
-    private const byte Format = 0x52, WithObjects = 0x53;
-
     /// <summary>
     /// The highest restorable version. Clients see versions as signed numbers, and a restored key needs room to grow.
     /// </summary>
     private const ulong MaxVersion = long.MaxValue / 2;
 
-    public static bool IsEncodedIn(ReadOnlyMemory<byte> bytes) => bytes.Span is [Format or WithObjects, ..];
-
     public static byte[] Encode(RestoreBatch batch)
     {
         var writer = new WireWriter();
-        writer.Byte(batch.HasObjects ? WithObjects : Format);
+        writer.Byte(batch.HasObjects ? InvocationFormat.RestoreWithObjects : InvocationFormat.Restore);
         writer.Flag(batch.Replaces);
         writer.List(batch.Keys, Write);
         if (batch.HasObjects)
@@ -41,14 +37,14 @@ internal static class RestoreCodec
     public static bool TryRead(ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out RestoreBatch? batch)
     {
         batch = null;
-        if (!IsEncodedIn(bytes) || bytes.Length > RestoreBatch.MaxBytes) return false;
+        if (InvocationFormat.KindOf(bytes) != InvocationKind.Restore || bytes.Length > RestoreBatch.MaxBytes) return false;
         try
         {
             var reader = new WireReader(bytes[1..]);
             var (replaces, room) = (reader.Flag(), RestoreBatch.MaxValues);
             var keys = reader.List(RestoreBatch.MaxValues, itemSize: 4, (ref WireReader source) => Read(ref source, ref room));
             var run = 0u;
-            if (bytes.Span[0] == WithObjects)
+            if (bytes.Span[0] == InvocationFormat.RestoreWithObjects)
             {
                 run = (uint)reader.Number(uint.MaxValue);
                 var all = keys.ToArray();

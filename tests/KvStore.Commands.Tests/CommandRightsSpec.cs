@@ -61,7 +61,7 @@ public sealed class CommandRightsSpec
 
     [Fact]
     public void Only_an_invocation_passes_whatever_the_rights() => Assert.NotNull(CommandRights.Authorize(
-        Rights.All, "a", new BucketKey(BucketName.Default, Key.Of("k")), new byte[] { InvocationCodec.Format + 1 }, out _));
+        Rights.All, "a", new BucketKey(BucketName.Default, Key.Of("k")), new byte[] { InvocationFormat.Command + 1 }, out _));
 
     [Fact]
     public void A_script_takes_its_rights_to_the_leader_also_in_a_transaction()

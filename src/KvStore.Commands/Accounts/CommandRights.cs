@@ -31,7 +31,7 @@ internal static class CommandRights
         Rights rights, string account, BucketKey routedBy, ReadOnlyMemory<byte> encoded, out ReadOnlyMemory<byte> toSend)
     {
         toSend = encoded;
-        if (encoded.Span is not [InvocationCodec.Format, ..]) return Damaged;
+        if (InvocationFormat.KindOf(encoded) != InvocationKind.Command) return Damaged;
         if (rights.IsUnrestricted) return null;
         if (!InvocationCodec.TryRead(encoded, out var invocation)) return Damaged;
         if (!CommandTable.TryParse(invocation, out var command, out var wrong))

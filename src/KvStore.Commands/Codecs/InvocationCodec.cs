@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Core.Causality;
+using KvStore.Core.Identity;
 
 namespace KvStore.Commands.Codecs;
 
@@ -9,9 +10,6 @@ namespace KvStore.Commands.Codecs;
 /// </summary>
 internal static class InvocationCodec
 {
-    /// <summary>The format number, which is never reused.</summary>
-    public const byte Format = 1;
-
     /// <summary>A bound on the encoded size, in bytes.</summary>
     public static long MaxSize(Invocation invocation)
     {
@@ -30,7 +28,7 @@ internal static class InvocationCodec
     /// <summary>Writes a command; returns its length, at most <see cref="MaxSize"/>.</summary>
     public static int Write(Span<byte> target, Invocation invocation)
     {
-        target[0] = Format;
+        target[0] = InvocationFormat.Command;
         var length = 1 + ClockCodec.WriteVarint(target[1..], (ulong)invocation.Name.Length);
         length += Encoding.ASCII.GetBytes(invocation.Name, target[length..]);
         length += ClockCodec.WriteVarint(target[length..], (ulong)invocation.Arguments.Count);
@@ -53,7 +51,7 @@ internal static class InvocationCodec
     {
         invocation = default;
         var rest = source.Span;
-        if (source.Length is 0 or > CommandLimits.MaxBytes || rest[0] != Format) return false;
+        if (source.Length is 0 or > CommandLimits.MaxBytes || rest[0] != InvocationFormat.Command) return false;
         rest = rest[1..];
         if (!Fields.TryReadBytes(source, ref rest, CommandLimits.MaxName, out var name) || !IsName(name.Span)) return false;
         // Each argument takes at least one byte, for its length.

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using KvStore.Core.Cells;
+using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
@@ -13,9 +14,6 @@ namespace KvStore.Core.PartitionLogs;
 /// </summary>
 internal abstract record RowRequest : IRowFunction
 {
-    /// <summary>No command and no restore batch begins with this byte.</summary>
-    private const byte Format = 0x54;
-
     public abstract bool IsRead { get; }
 
     public virtual bool MayStoreValue => !IsRead;
@@ -24,34 +22,34 @@ internal abstract record RowRequest : IRowFunction
 
     public virtual Evaluation Evaluation => Evaluation.InBatch;
 
-    public static bool IsEncodedIn(ReadOnlyMemory<byte> bytes) => bytes.Span is [Format, ..];
-
     /// <summary>Whether the bytes are a request that a client may send: one on sorted rows, except an arbitrary write.</summary>
-    public static bool IsOpenToClients(ReadOnlyMemory<byte> bytes) => bytes.Span is [Format, 5 or 6 or >= 8 and <= 13, ..];
+    public static bool IsOpenToClients(ReadOnlyMemory<byte> bytes) =>
+        KindOf(bytes) is RequestKind.GetRows or RequestKind.ReadRange or RequestKind.AwaitOutbox or RequestKind.AppendEvents
+            or RequestKind.DeleteEvents or RequestKind.PutSnapshotPart or RequestKind.FindSnapshot or RequestKind.RemoveSnapshots;
 
     /// <summary>Returns null if the bytes are malformed or exceed the request's limits.</summary>
     public static RowRequest? Decode(ReadOnlyMemory<byte> bytes, ILogExtension? extension = null)
     {
         var reader = new FieldReader(bytes);
-        reader.Require(reader.Count() == Format);
-        RowRequest? request = reader.Count() switch
+        reader.Require(reader.Count() == InvocationFormat.Rows);
+        RowRequest? request = (RequestKind)reader.Count(byte.MaxValue) switch
         {
-            1 => OutboxDelivery.Read(ref reader, extension),
-            2 => ListStrongKeys.Read(ref reader),
-            3 => new CountStrongKeys(reader.Bucket()),
-            4 => new FinishImport(),
-            5 => GetRows.Read(ref reader),
-            6 => ReadRange.Read(ref reader),
-            7 => WriteRows.Read(ref reader),
-            8 => AwaitOutbox.Read(ref reader),
-            9 => AppendEvents.Read(ref reader),
-            10 => DeleteEvents.Read(ref reader),
-            11 => PutSnapshotPart.Read(ref reader),
-            12 => FindSnapshot.Read(ref reader),
-            13 => RemoveSnapshots.Read(ref reader),
-            14 => extension?.ReadRequest(ref reader),
-            15 => new CountStrongKeys(reader.Bucket(), WithRows: true),
-            16 => new CountJournal(reader.Bucket()),
+            RequestKind.OutboxDelivery => OutboxDelivery.Read(ref reader, extension),
+            RequestKind.ListStrongKeys => ListStrongKeys.Read(ref reader),
+            RequestKind.CountStrongKeys => new CountStrongKeys(reader.Bucket()),
+            RequestKind.FinishImport => new FinishImport(),
+            RequestKind.GetRows => GetRows.Read(ref reader),
+            RequestKind.ReadRange => ReadRange.Read(ref reader),
+            RequestKind.WriteRows => WriteRows.Read(ref reader),
+            RequestKind.AwaitOutbox => AwaitOutbox.Read(ref reader),
+            RequestKind.AppendEvents => AppendEvents.Read(ref reader),
+            RequestKind.DeleteEvents => DeleteEvents.Read(ref reader),
+            RequestKind.PutSnapshotPart => PutSnapshotPart.Read(ref reader),
+            RequestKind.FindSnapshot => FindSnapshot.Read(ref reader),
+            RequestKind.RemoveSnapshots => RemoveSnapshots.Read(ref reader),
+            RequestKind.Extension => extension?.ReadRequest(ref reader),
+            RequestKind.CountStrongKeysWithRows => new CountStrongKeys(reader.Bucket(), WithRows: true),
+            RequestKind.CountJournal => new CountJournal(reader.Bucket()),
             _ => null,
         };
         if (request is SortedRequest sorted && reader.Flag()) request = sorted with { BucketEpoch = reader.Epoch() };
@@ -61,27 +59,28 @@ internal abstract record RowRequest : IRowFunction
     public ReadOnlyMemory<byte> Encode()
     {
         var fields = new FieldBuffer();
-        fields.Count(Format);
-        fields.Count(this switch
+        fields.Count(InvocationFormat.Rows);
+        var kind = this switch
         {
-            OutboxDelivery => 1,
-            ListStrongKeys => 2,
-            CountStrongKeys { WithRows: false } => 3,
-            FinishImport => 4,
-            GetRows => 5,
-            ReadRange => 6,
-            WriteRows => 7,
-            AwaitOutbox => 8,
-            AppendEvents => 9,
-            DeleteEvents => 10,
-            PutSnapshotPart => 11,
-            FindSnapshot => 12,
-            RemoveSnapshots => 13,
-            ExtensionRequest => 14,
-            CountStrongKeys => 15,
-            CountJournal => 16,
+            OutboxDelivery => RequestKind.OutboxDelivery,
+            ListStrongKeys => RequestKind.ListStrongKeys,
+            CountStrongKeys { WithRows: false } => RequestKind.CountStrongKeys,
+            FinishImport => RequestKind.FinishImport,
+            GetRows => RequestKind.GetRows,
+            ReadRange => RequestKind.ReadRange,
+            WriteRows => RequestKind.WriteRows,
+            AwaitOutbox => RequestKind.AwaitOutbox,
+            AppendEvents => RequestKind.AppendEvents,
+            DeleteEvents => RequestKind.DeleteEvents,
+            PutSnapshotPart => RequestKind.PutSnapshotPart,
+            FindSnapshot => RequestKind.FindSnapshot,
+            RemoveSnapshots => RequestKind.RemoveSnapshots,
+            ExtensionRequest => RequestKind.Extension,
+            CountStrongKeys => RequestKind.CountStrongKeysWithRows,
+            CountJournal => RequestKind.CountJournal,
             _ => throw new UnreachableException(),
-        });
+        };
+        fields.Count((int)kind);
         Write(fields);
         if (this is SortedRequest sorted) fields.Flag(sorted.BucketEpoch is not null);
         if (this is SortedRequest { BucketEpoch: { } epoch }) fields.Epoch(epoch);
@@ -93,4 +92,27 @@ internal abstract record RowRequest : IRowFunction
     protected static LogResult Reply(ReadOnlyMemory<byte> bytes) => LogResult.Done(bytes);
 
     protected abstract void Write(FieldBuffer fields);
+
+    private static RequestKind? KindOf(ReadOnlyMemory<byte> bytes) =>
+        bytes.Span is [InvocationFormat.Rows, var kind, ..] ? (RequestKind)kind : null;
+
+    private enum RequestKind : byte
+    {
+        OutboxDelivery = 1,
+        ListStrongKeys = 2,
+        CountStrongKeys = 3,
+        FinishImport = 4,
+        GetRows = 5,
+        ReadRange = 6,
+        WriteRows = 7,
+        AwaitOutbox = 8,
+        AppendEvents = 9,
+        DeleteEvents = 10,
+        PutSnapshotPart = 11,
+        FindSnapshot = 12,
+        RemoveSnapshots = 13,
+        Extension = 14,
+        CountStrongKeysWithRows = 15,
+        CountJournal = 16,
+    }
 }

@@ -47,9 +47,6 @@ internal enum StepKind : byte
 /// </summary>
 internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
 {
-    /// <summary>Distinguishes a step from the other encodings of a command.</summary>
-    private const byte Format = 0x55;
-
     /// <summary>For a reservation: a key in the deciding partition.</summary>
     public Key Decider { get; init; }
 
@@ -61,12 +58,10 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
 
     public bool HasPart => Kind is StepKind.Reserve or StepKind.TryReserve or StepKind.Decide or StepKind.DecideReserved;
 
-    public static bool IsEncodedIn(ReadOnlyMemory<byte> bytes) => bytes.Span is [Format, ..];
-
     public ReadOnlyMemory<byte> Encode()
     {
         var fields = new FieldBuffer(Commands.Length + Decider.Length + 32);
-        fields.Number(Format);
+        fields.Number(InvocationFormat.TransactionStep);
         fields.Number((byte)Kind);
         fields.Number(Transaction.Session);
         fields.Number(Transaction.Sequence);
@@ -80,7 +75,7 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
     public static TransactionStep? Decode(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
-        fields.Require(fields.Number() == Format);
+        fields.Require(fields.Number() == InvocationFormat.TransactionStep);
         var kind = (StepKind)fields.Count((long)StepKind.DecideReserved);
         var step = new TransactionStep(kind, new RequestId(fields.Number(), fields.Number()))
         {

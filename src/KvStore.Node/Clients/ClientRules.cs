@@ -80,8 +80,8 @@ internal static class ClientRules
 
     private static string? RefusalOf(Login login, RunCommand run, ref IWireMessage request)
     {
-        if (RestoreCodec.IsEncodedIn(run.Invocation)) return Need(login, Access.Of(Role.Admin));
-        if (RowRequest.IsEncodedIn(run.Invocation)) return RefusalOfRows(login, run);
+        if (run.Kind == InvocationKind.Restore) return Need(login, Access.Of(Role.Admin));
+        if (run.Kind == InvocationKind.Rows) return RefusalOfRows(login, run);
         if (CommandRights.Authorize(login.Rights, login.Account, run.Key, run.Invocation, out var toSend) is { } refusal)
             return refusal.Denial == Denial.None ? refusal.Message : DenialText.OfRequest(refusal.Message);
         if (!toSend.Equals(run.Invocation)) request = run with { Invocation = toSend };

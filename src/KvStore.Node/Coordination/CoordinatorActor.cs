@@ -9,7 +9,6 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Routing;
-using KvStore.Core.Transactions;
 using KvStore.Node.Counting;
 using KvStore.Node.Health;
 using KvStore.Node.PartitionLogs;
@@ -275,13 +274,14 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         if (request.Key.Bucket.IsReserved && Sender is not Links.ReplyRef && !InternalBuckets.OnlyReads(request))
             Refuse(request, Sender, InternalBuckets.Refusal(request.Key.Bucket));
-        else if (IsOnlyForNodes(request.Invocation) && Sender is not Links.ReplyRef)
+        else if (IsOnlyForNodes(request) && Sender is not Links.ReplyRef)
             Refuse(request, Sender, "The command is damaged. Nothing was done.");
         else OnCommand(request, ArrivalOf(request));
     }
 
-    private static bool IsOnlyForNodes(ReadOnlyMemory<byte> command) =>
-        TransactionStep.IsEncodedIn(command) || (RowRequest.IsEncodedIn(command) && !RowRequest.IsOpenToClients(command));
+    private static bool IsOnlyForNodes(ClientProtocol.RunCommand request) =>
+        request.Kind == InvocationKind.TransactionStep
+        || (request.Kind == InvocationKind.Rows && !RowRequest.IsOpenToClients(request.Invocation));
 
     private void OnCommand(ClientProtocol.RunCommand request, in Arrival arrival)
     {
@@ -406,7 +406,7 @@ internal sealed class CoordinatorActor : UntypedActor
 
     private BucketDefinition? BucketOf(ClientProtocol.IClientRequest request) =>
         _context.Ring.Buckets.Find(request.Key.Bucket)
-        ?? (request is ClientProtocol.RunCommand { Key.Bucket.IsReserved: true } run && RowRequest.IsEncodedIn(run.Invocation)
+        ?? (request is ClientProtocol.RunCommand { Key.Bucket.IsReserved: true, Kind: InvocationKind.Rows }
             ? PartitionKeys.In(_context.Ring)
             : null);
 

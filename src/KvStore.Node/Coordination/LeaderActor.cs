@@ -95,12 +95,12 @@ internal sealed class LeaderActor : UntypedActor
     private void OnRun(Run run)
     {
         var request = run.Request;
-        if (RestoreCodec.TryRead(request.Invocation, out var batch))
+        if (request.Kind == InvocationKind.Restore && RestoreCodec.TryRead(request.Invocation, out var batch))
         {
             if (ReceivedRestoreBatch.Refusal(batch, request, _context) is { } refusal) Refuse(request, refusal);
             else Call(run, [.. batch.Keys.Select(key => request.Key with { Key = key.Key })], batch);
         }
-        else if (TransactionStep.IsEncodedIn(request.Invocation))
+        else if (request.Kind == InvocationKind.TransactionStep)
         {
             OnStep(run);
         }

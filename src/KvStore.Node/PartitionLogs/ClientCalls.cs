@@ -124,13 +124,13 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         refusal = null;
         if (request is not ClientProtocol.RunCommand run)
             return new StrongCommand(request.Key, ((ClientProtocol.DoRegister)request).Command);
-        if (RowRequest.IsEncodedIn(run.Invocation))
+        if (run.Kind == InvocationKind.Rows)
         {
             var decoded = RowRequest.Decode(run.Invocation, extension);
             refusal = RefusalOf(decoded, run.Key);
             return refusal is null ? decoded : null;
         }
-        if (RestoreCodec.TryRead(run.Invocation, out var batch))
+        if (run.Kind == InvocationKind.Restore && RestoreCodec.TryRead(run.Invocation, out var batch))
         {
             refusal = ReceivedRestoreBatch.Refusal(batch, run, context);
             return refusal is null ? new StrongRestore(run.Key.Bucket, batch) : null;

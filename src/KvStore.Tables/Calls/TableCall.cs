@@ -17,40 +17,40 @@ namespace KvStore.Tables.Calls;
 /// </summary>
 internal abstract record TableCall : ExtensionRequest
 {
-    /// <summary>Precedes the kind of a call that has a <see cref="RecordedCall.Receipt"/>.</summary>
-    private const int WithReceipt = 20;
-
     /// <summary>Returns null if the kind is unknown.</summary>
     public static TableCall? Read(ref FieldReader reader)
     {
-        var kind = reader.Count();
-        if (kind != WithReceipt) return Read(kind, ref reader);
+        var kind = ReadKind(ref reader);
+        if (kind != CallKind.WithReceipt) return Read(kind, ref reader);
         var receipt = RequestToken.ReadName(ref reader);
-        return Read(reader.Count(), ref reader) is RecordedCall call ? call with { Receipt = receipt } : null;
+        return Read(ReadKind(ref reader), ref reader) is RecordedCall call ? call with { Receipt = receipt } : null;
     }
 
-    private static TableCall? Read(long kind, ref FieldReader reader) => kind switch
+    private static CallKind ReadKind(ref FieldReader reader) => (CallKind)reader.Count(byte.MaxValue);
+
+    private static TableCall? Read(CallKind kind, ref FieldReader reader) => kind switch
     {
-        1 => new FindTable(reader.Text(), reader.Flag()),
-        2 => new ListTables(reader.Text(), (int)reader.Count(TableLimits.Tables)),
-        3 => new CreateTable(DefinitionCodec.Read(ref reader)),
-        4 => new ChangeTable(DefinitionCodec.Read(ref reader)),
-        5 => new AwaitTable(reader.Number()),
-        6 => new EnrollPartition(reader.Number(), reader.Partition()),
-        7 => new ReadItem(reader.Number(), reader.Bytes().ToArray(), reader.Flag()),
-        8 => new WriteItem(reader.Number(), reader.Number(), ItemWrite.Read(ref reader), reader.Flag()),
-        9 => ReadPage.ReadFields(ref reader),
-        10 => new CountItems(reader.Number()),
-        11 => new PrepareItems(PartActions.Read(ref reader), reader.Partition()),
-        12 => DecideTransaction.ReadFields(ref reader),
-        13 => new ClaimToken(RequestToken.Read(ref reader)),
-        14 => new AbortItems(reader.Number(), TransactionId.Read(ref reader)),
-        15 => new AwaitDeliveries(),
-        16 => ReadItems.ReadFields(ref reader),
-        17 => new FindStream(StreamId.Read(ref reader)),
-        18 => ListStreams.ReadFields(ref reader),
-        19 => new ReadShard(ShardId.Read(ref reader), reader.Count(long.MaxValue), (int)reader.Count(ItemLimits.StreamRecords)),
-        21 => new FindReceipt(RequestToken.ReadName(ref reader)),
+        CallKind.FindTable => new FindTable(reader.Text(), reader.Flag()),
+        CallKind.ListTables => new ListTables(reader.Text(), (int)reader.Count(TableLimits.Tables)),
+        CallKind.CreateTable => new CreateTable(DefinitionCodec.Read(ref reader)),
+        CallKind.ChangeTable => new ChangeTable(DefinitionCodec.Read(ref reader)),
+        CallKind.AwaitTable => new AwaitTable(reader.Number()),
+        CallKind.EnrollPartition => new EnrollPartition(reader.Number(), reader.Partition()),
+        CallKind.ReadItem => new ReadItem(reader.Number(), reader.Bytes().ToArray(), reader.Flag()),
+        CallKind.WriteItem => new WriteItem(reader.Number(), reader.Number(), ItemWrite.Read(ref reader), reader.Flag()),
+        CallKind.ReadPage => ReadPage.ReadFields(ref reader),
+        CallKind.CountItems => new CountItems(reader.Number()),
+        CallKind.PrepareItems => new PrepareItems(PartActions.Read(ref reader), reader.Partition()),
+        CallKind.DecideTransaction => DecideTransaction.ReadFields(ref reader),
+        CallKind.ClaimToken => new ClaimToken(RequestToken.Read(ref reader)),
+        CallKind.AbortItems => new AbortItems(reader.Number(), TransactionId.Read(ref reader)),
+        CallKind.AwaitDeliveries => new AwaitDeliveries(),
+        CallKind.ReadItems => ReadItems.ReadFields(ref reader),
+        CallKind.FindStream => new FindStream(StreamId.Read(ref reader)),
+        CallKind.ListStreams => ListStreams.ReadFields(ref reader),
+        CallKind.ReadShard =>
+            new ReadShard(ShardId.Read(ref reader), reader.Count(long.MaxValue), (int)reader.Count(ItemLimits.StreamRecords)),
+        CallKind.FindReceipt => new FindReceipt(RequestToken.ReadName(ref reader)),
         _ => null,
     };
 
@@ -80,39 +80,67 @@ internal abstract record TableCall : ExtensionRequest
     {
         if (this is RecordedCall { Receipt: { } receipt })
         {
-            fields.Count(WithReceipt);
+            fields.Count((int)CallKind.WithReceipt);
             fields.Bytes(receipt);
         }
-        fields.Count(this switch
+        var kind = this switch
         {
-            FindTable => 1,
-            ListTables => 2,
-            CreateTable => 3,
-            ChangeTable => 4,
-            AwaitTable => 5,
-            EnrollPartition => 6,
-            ReadItem => 7,
-            WriteItem => 8,
-            ReadPage => 9,
-            CountItems => 10,
-            PrepareItems => 11,
-            DecideTransaction => 12,
-            ClaimToken => 13,
-            AbortItems => 14,
-            AwaitDeliveries => 15,
-            ReadItems => 16,
-            FindStream => 17,
-            ListStreams => 18,
-            ReadShard => 19,
-            FindReceipt => 21,
+            FindTable => CallKind.FindTable,
+            ListTables => CallKind.ListTables,
+            CreateTable => CallKind.CreateTable,
+            ChangeTable => CallKind.ChangeTable,
+            AwaitTable => CallKind.AwaitTable,
+            EnrollPartition => CallKind.EnrollPartition,
+            ReadItem => CallKind.ReadItem,
+            WriteItem => CallKind.WriteItem,
+            ReadPage => CallKind.ReadPage,
+            CountItems => CallKind.CountItems,
+            PrepareItems => CallKind.PrepareItems,
+            DecideTransaction => CallKind.DecideTransaction,
+            ClaimToken => CallKind.ClaimToken,
+            AbortItems => CallKind.AbortItems,
+            AwaitDeliveries => CallKind.AwaitDeliveries,
+            ReadItems => CallKind.ReadItems,
+            FindStream => CallKind.FindStream,
+            ListStreams => CallKind.ListStreams,
+            ReadShard => CallKind.ReadShard,
+            FindReceipt => CallKind.FindReceipt,
             _ => throw new UnreachableException(),
-        });
+        };
+        fields.Count((int)kind);
         WriteFields(fields);
     }
 
     protected abstract void WriteFields(FieldBuffer fields);
 
     protected abstract LogResult Run(TableBatch tables, in CallIdentity call);
+
+    private enum CallKind : byte
+    {
+        FindTable = 1,
+        ListTables = 2,
+        CreateTable = 3,
+        ChangeTable = 4,
+        AwaitTable = 5,
+        EnrollPartition = 6,
+        ReadItem = 7,
+        WriteItem = 8,
+        ReadPage = 9,
+        CountItems = 10,
+        PrepareItems = 11,
+        DecideTransaction = 12,
+        ClaimToken = 13,
+        AbortItems = 14,
+        AwaitDeliveries = 15,
+        ReadItems = 16,
+        FindStream = 17,
+        ListStreams = 18,
+        ReadShard = 19,
+
+        /// <summary>Precedes the kind of a call that has a <see cref="RecordedCall.Receipt"/>.</summary>
+        WithReceipt = 20,
+        FindReceipt = 21,
+    }
 }
 
 /// <summary>A write that runs at most once however often it is sent. Every attempt gets the same whole reply.</summary>

@@ -20,19 +20,19 @@ internal abstract record TableChange : DeferredChange
     public override bool MayStoreValue => false;
 
     /// <summary>Returns null if the kind is unknown.</summary>
-    public static TableChange? Read(ref FieldReader reader) => reader.Count() switch
+    public static TableChange? Read(ref FieldReader reader) => (ChangeKind)reader.Count(byte.MaxValue) switch
     {
-        1 => new InstallSchema(DefinitionCodec.Read(ref reader)),
-        2 => new DropFragment(reader.Number(), reader.Number()),
-        3 => new ConfirmSchema(reader.Number(), reader.Partition(), reader.Number()),
-        4 => new RequestSchema(reader.Number(), reader.Partition()),
-        5 => WriteIndexEntries.ReadFields(ref reader),
-        6 => new CommitIntent(reader.Number(), TransactionId.Read(ref reader), reader.Action()),
-        7 => new AskDecision(reader.Number(), TransactionId.Read(ref reader), reader.Partition()),
-        8 => new ReleaseIntents(reader.Number(), TransactionId.Read(ref reader)),
-        9 => new AppendRecord(ShardId.Read(ref reader), reader.Bytes()),
-        10 => new EndRecords(ShardId.Read(ref reader)),
-        11 => new CloseShard(ShardId.Read(ref reader), (int)reader.Count(PartitionId.MaxCount)),
+        ChangeKind.InstallSchema => new InstallSchema(DefinitionCodec.Read(ref reader)),
+        ChangeKind.DropFragment => new DropFragment(reader.Number(), reader.Number()),
+        ChangeKind.ConfirmSchema => new ConfirmSchema(reader.Number(), reader.Partition(), reader.Number()),
+        ChangeKind.RequestSchema => new RequestSchema(reader.Number(), reader.Partition()),
+        ChangeKind.WriteIndexEntries => WriteIndexEntries.ReadFields(ref reader),
+        ChangeKind.CommitIntent => new CommitIntent(reader.Number(), TransactionId.Read(ref reader), reader.Action()),
+        ChangeKind.AskDecision => new AskDecision(reader.Number(), TransactionId.Read(ref reader), reader.Partition()),
+        ChangeKind.ReleaseIntents => new ReleaseIntents(reader.Number(), TransactionId.Read(ref reader)),
+        ChangeKind.AppendRecord => new AppendRecord(ShardId.Read(ref reader), reader.Bytes()),
+        ChangeKind.EndRecords => new EndRecords(ShardId.Read(ref reader)),
+        ChangeKind.CloseShard => new CloseShard(ShardId.Read(ref reader), (int)reader.Count(PartitionId.MaxCount)),
         _ => null,
     };
 
@@ -43,27 +43,43 @@ internal abstract record TableChange : DeferredChange
     protected sealed override void Write(FieldBuffer fields)
     {
         fields.Count((int)Kind.Extension);
-        fields.Count(this switch
+        var kind = this switch
         {
-            InstallSchema => 1,
-            DropFragment => 2,
-            ConfirmSchema => 3,
-            RequestSchema => 4,
-            WriteIndexEntries => 5,
-            CommitIntent => 6,
-            AskDecision => 7,
-            ReleaseIntents => 8,
-            AppendRecord => 9,
-            EndRecords => 10,
-            CloseShard => 11,
+            InstallSchema => ChangeKind.InstallSchema,
+            DropFragment => ChangeKind.DropFragment,
+            ConfirmSchema => ChangeKind.ConfirmSchema,
+            RequestSchema => ChangeKind.RequestSchema,
+            WriteIndexEntries => ChangeKind.WriteIndexEntries,
+            CommitIntent => ChangeKind.CommitIntent,
+            AskDecision => ChangeKind.AskDecision,
+            ReleaseIntents => ChangeKind.ReleaseIntents,
+            AppendRecord => ChangeKind.AppendRecord,
+            EndRecords => ChangeKind.EndRecords,
+            CloseShard => ChangeKind.CloseShard,
             _ => throw new UnreachableException(),
-        });
+        };
+        fields.Count((int)kind);
         WriteFields(fields);
     }
 
     protected abstract void WriteFields(FieldBuffer fields);
 
     protected abstract void Apply(TableBatch tables);
+
+    private enum ChangeKind : byte
+    {
+        InstallSchema = 1,
+        DropFragment = 2,
+        ConfirmSchema = 3,
+        RequestSchema = 4,
+        WriteIndexEntries = 5,
+        CommitIntent = 6,
+        AskDecision = 7,
+        ReleaseIntents = 8,
+        AppendRecord = 9,
+        EndRecords = 10,
+        CloseShard = 11,
+    }
 }
 
 /// <summary>From the catalogue: the first or the next version of a table's schema.</summary>

@@ -30,12 +30,13 @@ internal abstract record ItemWrite(string TableName, Item Item)
 
     public static ItemWrite Read(ref FieldReader reader)
     {
-        var (kind, item, expressions) = (reader.Count(3), Item.Read(ref reader), new ExpressionReader());
+        var kind = (WriteKind)reader.Count((int)WriteKind.ConditionCheck);
+        var (item, expressions) = (Item.Read(ref reader), new ExpressionReader());
         ItemWrite write = kind switch
         {
-            0 => new PutItemRequest("", item),
-            1 => new DeleteItemRequest("", item),
-            2 => new UpdateItemRequest("", item, expressions.ReadUpdate(ref reader)),
+            WriteKind.Put => new PutItemRequest("", item),
+            WriteKind.Delete => new DeleteItemRequest("", item),
+            WriteKind.Update => new UpdateItemRequest("", item, expressions.ReadUpdate(ref reader)),
             _ => new ConditionCheckRequest("", item),
         };
         return write with
@@ -51,7 +52,14 @@ internal abstract record ItemWrite(string TableName, Item Item)
     public void Write(FieldBuffer fields)
     {
         var expressions = new ExpressionWriter(fields);
-        fields.Count(this switch { PutItemRequest => 0, DeleteItemRequest => 1, UpdateItemRequest => 2, _ => 3 });
+        var kind = this switch
+        {
+            PutItemRequest => WriteKind.Put,
+            DeleteItemRequest => WriteKind.Delete,
+            UpdateItemRequest => WriteKind.Update,
+            _ => WriteKind.ConditionCheck,
+        };
+        fields.Count((int)kind);
         fields.Bytes(Item.Bytes.Span);
         if (this is UpdateItemRequest request) expressions.Write(request.Update);
         expressions.Write(Condition);
@@ -118,6 +126,14 @@ internal abstract record ItemWrite(string TableName, Item Item)
         ReturnsCollectionMetrics = json.Text("ReturnItemCollectionMetrics") == "SIZE",
         Capacity = Parameters.ReadCapacity(json),
     };
+
+    private enum WriteKind : byte
+    {
+        Put = 0,
+        Delete = 1,
+        Update = 2,
+        ConditionCheck = 3,
+    }
 }
 
 /// <summary>The values are part of the wire format.</summary>
