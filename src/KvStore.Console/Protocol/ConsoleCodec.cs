@@ -31,28 +31,28 @@ internal static class ConsoleCodec
         switch (message)
         {
             case ConsoleMessage.Hello { User.Length: > 0 } hello:
-                body.Byte(8).Byte(hello.Version).Text(hello.Password).Text(hello.User);
+                body.Byte((byte)FrameKind.HelloWithUser).Byte(hello.Version).Text(hello.Password).Text(hello.User);
                 break;
             case ConsoleMessage.Hello hello:
-                body.Byte(1).Byte(hello.Version).Text(hello.Password);
+                body.Byte((byte)FrameKind.Hello).Byte(hello.Version).Text(hello.Password);
                 break;
             case ConsoleMessage.Welcome welcome:
-                body.Byte(2).Byte(welcome.Version).Text(welcome.Host).List(welcome.Palettes, WritePalette);
+                body.Byte((byte)FrameKind.Welcome).Byte(welcome.Version).Text(welcome.Host).List(welcome.Palettes, WritePalette);
                 break;
             case ConsoleMessage.Refused refused:
-                body.Byte(3).Text(refused.Why);
+                body.Byte((byte)FrameKind.Refused).Text(refused.Why);
                 break;
             case ConsoleMessage.Run run:
-                body.Byte(4).Text(run.Line);
+                body.Byte((byte)FrameKind.Run).Text(run.Line);
                 break;
             case ConsoleMessage.Output output:
-                body.Byte(5).Text(output.Text);
+                body.Byte((byte)FrameKind.Output).Text(output.Text);
                 break;
             case ConsoleMessage.End end:
-                body.Byte(6).Flag(end.HasFailed).Text(end.Text);
+                body.Byte((byte)FrameKind.End).Flag(end.HasFailed).Text(end.Text);
                 break;
             case ConsoleMessage.Cancel:
-                body.Byte(7);
+                body.Byte((byte)FrameKind.Cancel);
                 break;
             default:
                 throw new UnreachableException();
@@ -79,17 +79,17 @@ internal static class ConsoleCodec
         return true;
     }
 
-    private static ConsoleMessage Read(ref FrameReader body) => body.Byte() switch
+    private static ConsoleMessage Read(ref FrameReader body) => (FrameKind)body.Byte() switch
     {
-        1 => new ConsoleMessage.Hello(body.Byte(), body.Text()),
-        2 => new ConsoleMessage.Welcome(body.Byte(), body.Text(), body.List(ReadPalette)),
-        3 => new ConsoleMessage.Refused(body.Text()),
-        4 => new ConsoleMessage.Run(body.Text()),
-        5 => new ConsoleMessage.Output(body.Text()),
-        6 => new ConsoleMessage.End(body.Flag(), body.Text()),
-        7 => new ConsoleMessage.Cancel(),
-        8 => new ConsoleMessage.Hello(body.Byte(), body.Text()) { User = body.Text() },
-        var kind => throw new ConsoleProtocolException($"a frame of kind {kind}, which is unknown"),
+        FrameKind.Hello => new ConsoleMessage.Hello(body.Byte(), body.Text()),
+        FrameKind.Welcome => new ConsoleMessage.Welcome(body.Byte(), body.Text(), body.List(ReadPalette)),
+        FrameKind.Refused => new ConsoleMessage.Refused(body.Text()),
+        FrameKind.Run => new ConsoleMessage.Run(body.Text()),
+        FrameKind.Output => new ConsoleMessage.Output(body.Text()),
+        FrameKind.End => new ConsoleMessage.End(body.Flag(), body.Text()),
+        FrameKind.Cancel => new ConsoleMessage.Cancel(),
+        FrameKind.HelloWithUser => new ConsoleMessage.Hello(body.Byte(), body.Text()) { User = body.Text() },
+        var kind => throw new ConsoleProtocolException($"a frame of kind {(byte)kind}, which is unknown"),
     };
 
     private static void WritePalette(FrameWriter body, PaletteInfo palette) =>
@@ -112,4 +112,16 @@ internal static class ConsoleCodec
     private static void WriteText(FrameWriter body, string text) => body.Text(text);
 
     private static string ReadText(ref FrameReader body) => body.Text();
+
+    private enum FrameKind : byte
+    {
+        Hello = 1,
+        Welcome = 2,
+        Refused = 3,
+        Run = 4,
+        Output = 5,
+        End = 6,
+        Cancel = 7,
+        HelloWithUser = 8,
+    }
 }

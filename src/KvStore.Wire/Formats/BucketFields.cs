@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -65,16 +66,16 @@ internal static class BucketFields
     }
 
     /// <summary>
-    /// Writes a change as <c>kind (1 create, 2 alter, 3 drop, 4 empty) | name</c>, followed for the first two by <c>[policy] |
-    /// quorum | TTL in ms</c>. Kinds 5 and 6 are 1 and 4 with a trailing placement. They are separate kinds because an earlier
-    /// release rejects an unknown kind, but would silently skip an unknown field.
+    /// Writes a change as <c>kind | name</c>, followed for Create and Alter by <c>[policy] | quorum | TTL in ms</c>. A change
+    /// with a trailing placement has its own kind, because an earlier release rejects an unknown kind, but would silently
+    /// skip an unknown field.
     /// </summary>
     public static void BucketChange(this WireWriter writer, BucketChange change)
     {
         switch (change)
         {
             case Core.Buckets.BucketChange.Create create:
-                writer.Byte(create.Placement is null ? (byte)1 : (byte)5);
+                writer.Byte((byte)(create.Placement is null ? ChangeKind.Create : ChangeKind.CreateWithPlacement));
                 writer.Bucket(create.Name);
                 writer.Byte((byte)create.Policy);
                 writer.Quorum(create.Quorum);
@@ -83,7 +84,7 @@ internal static class BucketFields
                     writer.Byte((byte)asked);
                 break;
             case Core.Buckets.BucketChange.Alter alter:
-                writer.Byte(2);
+                writer.Byte((byte)ChangeKind.Alter);
                 writer.Bucket(alter.Name);
                 writer.Quorum(alter.Quorum);
                 writer.Number((ulong)(alter.DefaultTtl?.TotalMilliseconds ?? 0));
@@ -91,25 +92,27 @@ internal static class BucketFields
             case Core.Buckets.BucketChange.Empty { WithDatabases: true }:
                 throw new ArgumentException("Only a node's own Redis port empties all databases.", nameof(change));
             case Core.Buckets.BucketChange.Empty { Placement: { } placement }:
-                writer.Byte(6);
+                writer.Byte((byte)ChangeKind.EmptyWithPlacement);
                 writer.Bucket(change.Name);
                 writer.Byte((byte)placement);
                 break;
             default:
-                writer.Byte(change is Core.Buckets.BucketChange.Drop ? (byte)3 : (byte)4);
+                writer.Byte((byte)(change is Core.Buckets.BucketChange.Drop ? ChangeKind.Drop : ChangeKind.Empty));
                 writer.Bucket(change.Name);
                 break;
         }
     }
 
-    public static BucketChange BucketChange(this ref WireReader reader) => reader.Choice(6, first: 1) switch
+    public static BucketChange BucketChange(this ref WireReader reader) => reader.Choice<ChangeKind>() switch
     {
-        1 => reader.Creation(),
-        2 => new Core.Buckets.BucketChange.Alter(reader.Bucket(), reader.Quorum(), reader.Ttl()),
-        3 => new Core.Buckets.BucketChange.Drop(reader.Bucket()),
-        4 => new Core.Buckets.BucketChange.Empty(reader.Bucket()),
-        5 => reader.Creation() with { Placement = reader.Choice<KeyPlacement>() },
-        _ => new Core.Buckets.BucketChange.Empty(reader.Bucket()) { Placement = reader.Choice<KeyPlacement>() },
+        ChangeKind.Create => reader.Creation(),
+        ChangeKind.Alter => new Core.Buckets.BucketChange.Alter(reader.Bucket(), reader.Quorum(), reader.Ttl()),
+        ChangeKind.Drop => new Core.Buckets.BucketChange.Drop(reader.Bucket()),
+        ChangeKind.Empty => new Core.Buckets.BucketChange.Empty(reader.Bucket()),
+        ChangeKind.CreateWithPlacement => reader.Creation() with { Placement = reader.Choice<KeyPlacement>() },
+        ChangeKind.EmptyWithPlacement =>
+            new Core.Buckets.BucketChange.Empty(reader.Bucket()) { Placement = reader.Choice<KeyPlacement>() },
+        _ => throw new UnreachableException(),
     };
 
     public static void QuorumOrNone(this WireWriter writer, Quorum? quorum)
@@ -148,4 +151,14 @@ internal static class BucketFields
         reader.Number((ulong)BucketDefinition.MaxTtl.TotalMilliseconds) is var milliseconds and > 0
             ? TimeSpan.FromMilliseconds(milliseconds)
             : null;
+
+    private enum ChangeKind : byte
+    {
+        Create = 1,
+        Alter = 2,
+        Drop = 3,
+        Empty = 4,
+        CreateWithPlacement = 5,
+        EmptyWithPlacement = 6,
+    }
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Diagnostics;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Identity;
 
@@ -21,30 +22,30 @@ internal static class ExchangeFields
         switch (step)
         {
             case ExchangeMessage.Open open:
-                writer.Byte(1);
+                writer.Byte((byte)StepKind.Open);
                 writer.Epoch(open.Epoch);
                 writer.Count(open.Depth);
                 writer.Hash(open.Root);
                 writer.SeenClaim(open.SeenClaim);
                 break;
             case ExchangeMessage.Opened opened:
-                writer.Byte(2);
+                writer.Byte((byte)StepKind.Opened);
                 writer.Count(opened.Depth);
                 writer.Hash(opened.Root);
                 writer.SeenClaim(opened.SeenClaim);
                 break;
             case ExchangeMessage.Declined declined:
-                writer.Byte(3);
+                writer.Byte((byte)StepKind.Declined);
                 writer.Byte((byte)declined.Reason);
                 writer.Epoch(declined.Fence);
                 break;
             case ExchangeMessage.GetSums get:
-                writer.Byte(4);
+                writer.Byte((byte)StepKind.GetSums);
                 writer.Count(get.Level);
                 writer.Numbers(get.Parents);
                 break;
             case ExchangeMessage.Sums sums:
-                writer.Byte(5);
+                writer.Byte((byte)StepKind.Sums);
                 writer.Count(sums.Level);
                 writer.Numbers(sums.Parents);
                 writer.Hashes(sums.Children);
@@ -62,24 +63,25 @@ internal static class ExchangeFields
         return reader.Step() with { Step = number, Responder = responder };
     }
 
-    private static ExchangeMessage Step(this ref WireReader reader) => reader.Choice(15, first: 1) switch
+    private static ExchangeMessage Step(this ref WireReader reader) => reader.Choice<StepKind>() switch
     {
-        1 => new ExchangeMessage.Open(reader.Epoch(), reader.Count(HashTree.MaxDepth), reader.Hash(), reader.SeenClaim()),
-        2 => new ExchangeMessage.Opened(reader.Count(HashTree.MaxDepth), reader.Hash(), reader.SeenClaim()),
-        3 => new ExchangeMessage.Declined(reader.Choice<ExchangeEnd>(), reader.Epoch()),
-        4 => new ExchangeMessage.GetSums(reader.Count(HashTree.MaxDepth), reader.Numbers()),
-        5 => new ExchangeMessage.Sums(
+        StepKind.Open =>
+            new ExchangeMessage.Open(reader.Epoch(), reader.Count(HashTree.MaxDepth), reader.Hash(), reader.SeenClaim()),
+        StepKind.Opened => new ExchangeMessage.Opened(reader.Count(HashTree.MaxDepth), reader.Hash(), reader.SeenClaim()),
+        StepKind.Declined => new ExchangeMessage.Declined(reader.Choice<ExchangeEnd>(), reader.Epoch()),
+        StepKind.GetSums => new ExchangeMessage.GetSums(reader.Count(HashTree.MaxDepth), reader.Numbers()),
+        StepKind.Sums => new ExchangeMessage.Sums(
             reader.Count(HashTree.MaxDepth), reader.Numbers(), reader.Hashes()),
-        8 => new ExchangeMessage.Push(reader.KeyStates()),
-        9 => new ExchangeMessage.Pushed(reader.KeyStates(), reader.Keys()),
-        10 => new ExchangeMessage.Pull(reader.Keys()),
-        11 => new ExchangeMessage.Pulled(reader.KeyStates(), reader.Keys()),
-        12 => new ExchangeMessage.Failed(),
-        13 => new ExchangeMessage.Complete(),
-        14 => new ExchangeMessage.GetKeys(
+        StepKind.Push => new ExchangeMessage.Push(reader.KeyStates()),
+        StepKind.Pushed => new ExchangeMessage.Pushed(reader.KeyStates(), reader.Keys()),
+        StepKind.Pull => new ExchangeMessage.Pull(reader.Keys()),
+        StepKind.Pulled => new ExchangeMessage.Pulled(reader.KeyStates(), reader.Keys()),
+        StepKind.Failed => new ExchangeMessage.Failed(),
+        StepKind.Complete => new ExchangeMessage.Complete(),
+        StepKind.GetKeys => new ExchangeMessage.GetKeys(
             reader.Count(HashTree.MaxDepth), reader.Numbers(), reader.Range(), reader.Count(WireLimits.MaxList), reader.Hashes()),
-        15 => new ExchangeMessage.Listed(reader.KeyHashes(), reader.Numbers(), reader.KeyOrNone()),
-        var retired => throw new WireFormatException($"{retired} is a retired exchange step"),
+        StepKind.Listed => new ExchangeMessage.Listed(reader.KeyHashes(), reader.Numbers(), reader.KeyOrNone()),
+        _ => throw new UnreachableException(),
     };
 
     public static void KeyHash(this WireWriter writer, KeyHash entry)
@@ -130,7 +132,7 @@ internal static class ExchangeFields
         switch (step)
         {
             case ExchangeMessage.GetKeys get:
-                writer.Byte(14);
+                writer.Byte((byte)StepKind.GetKeys);
                 writer.Count(get.Level);
                 writer.Numbers(get.Leaves);
                 writer.KeyOrNone(get.Range.After);
@@ -139,7 +141,7 @@ internal static class ExchangeFields
                 writer.Hashes(get.Marks);
                 break;
             case ExchangeMessage.Listed listed:
-                writer.Byte(15);
+                writer.Byte((byte)StepKind.Listed);
                 writer.Count(listed.Entries.Count);
                 foreach (var entry in listed.Entries)
                     writer.KeyHash(entry);
@@ -147,25 +149,25 @@ internal static class ExchangeFields
                 writer.KeyOrNone(listed.Through);
                 break;
             case ExchangeMessage.Push push:
-                writer.States(8, push.States);
+                writer.States(StepKind.Push, push.States);
                 break;
             case ExchangeMessage.Pushed pushed:
-                writer.States(9, pushed.Differing);
+                writer.States(StepKind.Pushed, pushed.Differing);
                 writer.Keys(pushed.Rest);
                 break;
             case ExchangeMessage.Pull pull:
-                writer.Byte(10);
+                writer.Byte((byte)StepKind.Pull);
                 writer.Keys(pull.Keys);
                 break;
             case ExchangeMessage.Pulled pulled:
-                writer.States(11, pulled.States);
+                writer.States(StepKind.Pulled, pulled.States);
                 writer.Keys(pulled.Rest);
                 break;
             case ExchangeMessage.Failed:
-                writer.Byte(12);
+                writer.Byte((byte)StepKind.Failed);
                 break;
             case ExchangeMessage.Complete:
-                writer.Byte(13);
+                writer.Byte((byte)StepKind.Complete);
                 break;
         }
     }
@@ -177,9 +179,9 @@ internal static class ExchangeFields
             writer.Key(key);
     }
 
-    private static void States(this WireWriter writer, byte kind, IReadOnlyList<KeyState> states)
+    private static void States(this WireWriter writer, StepKind kind, IReadOnlyList<KeyState> states)
     {
-        writer.Byte(kind);
+        writer.Byte((byte)kind);
         writer.KeyStates(states);
     }
 
@@ -215,4 +217,21 @@ internal static class ExchangeFields
 
     private static ImmutableArray<int> Numbers(this ref WireReader reader) =>
         reader.List(WireLimits.MaxList, 1, static (ref WireReader source) => source.Count(int.MaxValue));
+
+    private enum StepKind : byte
+    {
+        Open = 1,
+        Opened = 2,
+        Declined = 3,
+        GetSums = 4,
+        Sums = 5,
+        Push = 8,
+        Pushed = 9,
+        Pull = 10,
+        Pulled = 11,
+        Failed = 12,
+        Complete = 13,
+        GetKeys = 14,
+        Listed = 15,
+    }
 }

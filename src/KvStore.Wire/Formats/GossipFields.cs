@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
@@ -17,7 +18,7 @@ internal static class GossipFields
         switch (message)
         {
             case GossipMessage.Offer offer:
-                writer.Byte(1);
+                writer.Byte((byte)GossipKind.Offer);
                 writer.Cluster(offer.Cluster);
                 writer.List(offer.Digests, static (target, digest) =>
                 {
@@ -27,30 +28,32 @@ internal static class GossipFields
                 });
                 break;
             case GossipMessage.Exchange exchange:
-                writer.Byte(2);
+                writer.Byte((byte)GossipKind.Exchange);
                 writer.Cluster(exchange.Cluster);
                 writer.List(exchange.Newer, static (target, beat) => target.Enclosed(beat, Heartbeat));
                 writer.List(exchange.Requested, static (target, node) => target.Node(node));
                 break;
             case GossipMessage.Rest rest:
-                writer.Byte(3);
+                writer.Byte((byte)GossipKind.Rest);
                 writer.Cluster(rest.Cluster);
                 writer.List(rest.Newer, static (target, beat) => target.Enclosed(beat, Heartbeat));
                 break;
         }
     }
 
-    public static GossipMessage Gossip(this ref WireReader reader) => reader.Choice(3, first: 1) switch
+    public static GossipMessage Gossip(this ref WireReader reader) => reader.Choice<GossipKind>() switch
     {
-        1 => new GossipMessage.Offer(reader.Cluster(), reader.List(Ring.MaxMembers, MinDigest, static (ref WireReader source) =>
-            new HeartbeatDigest(source.Node(), (uint)source.Number(uint.MaxValue), source.Number()))),
-        2 => new GossipMessage.Exchange(
+        GossipKind.Offer =>
+            new GossipMessage.Offer(reader.Cluster(), reader.List(Ring.MaxMembers, MinDigest, static (ref WireReader source) =>
+                new HeartbeatDigest(source.Node(), (uint)source.Number(uint.MaxValue), source.Number()))),
+        GossipKind.Exchange => new GossipMessage.Exchange(
             reader.Cluster(),
             reader.List(Ring.MaxMembers, MinHeartbeat, static (ref WireReader source) => source.Enclosed(Heartbeat)),
             reader.List(Ring.MaxMembers, NodeId.Size, static (ref WireReader source) => source.Node())),
-        _ => new GossipMessage.Rest(
+        GossipKind.Rest => new GossipMessage.Rest(
             reader.Cluster(),
             reader.List(Ring.MaxMembers, MinHeartbeat, static (ref WireReader source) => source.Enclosed(Heartbeat))),
+        _ => throw new UnreachableException(),
     };
 
     public static void ClockStamp(this WireWriter writer, ClockStamp? stamp)
@@ -75,47 +78,48 @@ internal static class GossipFields
         switch (message)
         {
             case RingLogMessage.Prepare prepare:
-                writer.Byte(1);
+                writer.Byte((byte)RingLogKind.Prepare);
                 writer.Cluster(prepare.Cluster);
                 writer.Epoch(prepare.Slot);
                 writer.Ballot(prepare.Ballot);
                 break;
             case RingLogMessage.Accept accept:
-                writer.Byte(2);
+                writer.Byte((byte)RingLogKind.Accept);
                 writer.Cluster(accept.Cluster);
                 writer.Ballot(accept.Ballot);
                 writer.Enclosed(accept.Ring, RingFields.Ring);
                 break;
             case RingLogMessage.Answer answer:
-                writer.Byte(3);
+                writer.Byte((byte)RingLogKind.Answer);
                 writer.Cluster(answer.Cluster);
                 writer.Epoch(answer.Slot);
                 writer.Reply(answer.Reply);
                 break;
             case RingLogMessage.Learned learned:
-                writer.Byte(4);
+                writer.Byte((byte)RingLogKind.Learned);
                 writer.Enclosed(learned.Ring, RingFields.Ring);
                 break;
             case RingLogMessage.Behind behind:
-                writer.Byte(5);
+                writer.Byte((byte)RingLogKind.Behind);
                 writer.Cluster(behind.Cluster);
                 writer.Epoch(behind.Current);
                 break;
             case RingLogMessage.OtherCluster other:
-                writer.Byte(6);
+                writer.Byte((byte)RingLogKind.OtherCluster);
                 writer.Cluster(other.Cluster);
                 break;
         }
     }
 
-    public static RingLogMessage RingLog(this ref WireReader reader) => reader.Choice(6, first: 1) switch
+    public static RingLogMessage RingLog(this ref WireReader reader) => reader.Choice<RingLogKind>() switch
     {
-        1 => new RingLogMessage.Prepare(reader.Cluster(), reader.Epoch(), reader.Ballot()),
-        2 => new RingLogMessage.Accept(reader.Cluster(), reader.Ballot(), reader.Enclosed(RingFields.Ring)),
-        3 => new RingLogMessage.Answer(reader.Cluster(), reader.Epoch(), reader.RingReply()),
-        4 => new RingLogMessage.Learned(reader.Enclosed(RingFields.Ring)),
-        5 => new RingLogMessage.Behind(reader.Cluster(), reader.Epoch()),
-        _ => new RingLogMessage.OtherCluster(reader.Cluster()),
+        RingLogKind.Prepare => new RingLogMessage.Prepare(reader.Cluster(), reader.Epoch(), reader.Ballot()),
+        RingLogKind.Accept => new RingLogMessage.Accept(reader.Cluster(), reader.Ballot(), reader.Enclosed(RingFields.Ring)),
+        RingLogKind.Answer => new RingLogMessage.Answer(reader.Cluster(), reader.Epoch(), reader.RingReply()),
+        RingLogKind.Learned => new RingLogMessage.Learned(reader.Enclosed(RingFields.Ring)),
+        RingLogKind.Behind => new RingLogMessage.Behind(reader.Cluster(), reader.Epoch()),
+        RingLogKind.OtherCluster => new RingLogMessage.OtherCluster(reader.Cluster()),
+        _ => throw new UnreachableException(),
     };
 
     private static void Heartbeat(this WireWriter writer, Heartbeat beat)
@@ -145,4 +149,21 @@ internal static class GossipFields
             RedisCluster = reader.HasMore ? reader.Text() : "",
         },
     };
+
+    private enum GossipKind : byte
+    {
+        Offer = 1,
+        Exchange = 2,
+        Rest = 3,
+    }
+
+    private enum RingLogKind : byte
+    {
+        Prepare = 1,
+        Accept = 2,
+        Answer = 3,
+        Learned = 4,
+        Behind = 5,
+        OtherCluster = 6,
+    }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using KvStore.Core.Handoff;
 
 namespace KvStore.Wire.Formats;
@@ -9,7 +10,7 @@ internal static class HandoffFields
 
     public static void Handoff(this WireWriter writer, HandoffMessage message)
     {
-        writer.Byte(KindOf(message));
+        writer.Byte((byte)KindOf(message));
         writer.Partition(message.Handoff.Partition);
         writer.Node(message.Handoff.Source);
         writer.Node(message.Handoff.Receiver);
@@ -35,28 +36,28 @@ internal static class HandoffFields
 
     public static HandoffMessage Handoff(this ref WireReader reader)
     {
-        var kind = reader.Choice(6, first: 1);
+        var kind = reader.Choice<MessageKind>();
         var handoff = new HandoffId(reader.Partition(), reader.Node(), reader.Node(), reader.Epoch());
         var session = reader.Number();
         return kind switch
         {
-            1 => new HandoffMessage.Request(handoff, session, reader.KeyOrNone()),
-            3 => new HandoffMessage.Acknowledge(handoff, session, reader.Number()),
-            4 => new HandoffMessage.Cancel(handoff, session),
-            6 => new HandoffMessage.Batch(
+            MessageKind.Request => new HandoffMessage.Request(handoff, session, reader.KeyOrNone()),
+            MessageKind.Acknowledge => new HandoffMessage.Acknowledge(handoff, session, reader.Number()),
+            MessageKind.Cancel => new HandoffMessage.Cancel(handoff, session),
+            MessageKind.Batch => new HandoffMessage.Batch(
                 handoff, session, reader.Number(), reader.KeyOrNone(),
                 reader.List(WireLimits.MaxList, MinItem, static (ref WireReader source) => source.Item()), reader.Flag(),
                 reader.Vector()),
-            _ => throw new WireFormatException($"{kind} is a retired handoff message"),
+            _ => throw new UnreachableException(),
         };
     }
 
-    private static byte KindOf(HandoffMessage message) => message switch
+    private static MessageKind KindOf(HandoffMessage message) => message switch
     {
-        HandoffMessage.Request => 1,
-        HandoffMessage.Batch => 6,
-        HandoffMessage.Acknowledge => 3,
-        _ => 4,
+        HandoffMessage.Request => MessageKind.Request,
+        HandoffMessage.Batch => MessageKind.Batch,
+        HandoffMessage.Acknowledge => MessageKind.Acknowledge,
+        _ => MessageKind.Cancel,
     };
 
     private static void Item(this WireWriter writer, HandoffItem item)
@@ -73,5 +74,13 @@ internal static class HandoffFields
     {
         var key = reader.Key();
         return reader.Flag() ? HandoffItem.Of(key, reader.RegisterState()) : HandoffItem.Of(key, reader.State());
+    }
+
+    private enum MessageKind : byte
+    {
+        Request = 1,
+        Acknowledge = 3,
+        Cancel = 4,
+        Batch = 6,
     }
 }

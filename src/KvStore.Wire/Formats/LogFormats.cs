@@ -119,36 +119,36 @@ internal static class LogFormats
         switch (message)
         {
             case LogMessage.Prepare prepare:
-                writer.Vote(1, prepare.Ballot);
+                writer.Vote(StepKind.Prepare, prepare.Ballot);
                 break;
             case LogMessage.Promise promise:
-                writer.Vote(2, promise.Ballot);
+                writer.Vote(StepKind.Promise, promise.Ballot);
                 writer.Position(promise.Applied);
                 writer.Ballot(promise.OpenBallot);
                 writer.Flag(promise.Open is not null);
                 if (promise.Open is { } open) writer.Bytes(open.Encoded.Span);
                 break;
             case LogMessage.Accept accept:
-                writer.Vote(3, accept.Ballot);
+                writer.Vote(StepKind.Accept, accept.Ballot);
                 writer.Number(accept.Slot);
                 writer.Bytes(accept.Batch.Encoded.Span);
                 writer.Ballot(accept.PreviousChosenAt);
                 writer.Position(accept.KeepAfter);
                 break;
             case LogMessage.Accepted accepted:
-                writer.Vote(4, accepted.Ballot);
+                writer.Vote(StepKind.Accepted, accepted.Ballot);
                 writer.Position(accepted.Applied);
                 break;
             case LogMessage.Confirm confirm:
-                writer.Vote(5, confirm.Ballot);
+                writer.Vote(StepKind.Confirm, confirm.Ballot);
                 writer.Number(confirm.Round);
                 break;
             case LogMessage.Confirmed confirmed:
-                writer.Vote(6, confirmed.Ballot);
+                writer.Vote(StepKind.Confirmed, confirmed.Ballot);
                 writer.Number(confirmed.Round);
                 break;
             case LogMessage.Rejected rejected:
-                writer.Vote(7, rejected.Ballot);
+                writer.Vote(StepKind.Rejected, rejected.Ballot);
                 writer.Ballot(rejected.Promised);
                 break;
             default:
@@ -162,22 +162,22 @@ internal static class LogFormats
         switch (message)
         {
             case LogMessage.Commit commit:
-                writer.Byte(8);
+                writer.Byte((byte)StepKind.Commit);
                 writer.Number(commit.Slot);
                 writer.Ballot(commit.ChosenAt);
                 break;
             case LogMessage.Progress progress:
-                writer.Byte(9);
+                writer.Byte((byte)StepKind.Progress);
                 writer.Position(progress.Applied);
                 writer.Flag(progress.IsComplete);
                 break;
             case LogMessage.Fetch fetch:
-                writer.Byte(10);
+                writer.Byte((byte)StepKind.Fetch);
                 writer.Position(fetch.After);
                 writer.RowKeyOrNone(fetch.CopyFrom);
                 break;
             case LogMessage.Fetched fetched:
-                writer.Byte(11);
+                writer.Byte((byte)StepKind.Fetched);
                 writer.Position(fetched.Start);
                 writer.List([.. fetched.Batches], static (WireWriter target, LogBatch batch) => target.Bytes(batch.Encoded.Span));
                 writer.Number(fetched.SourceSlot);
@@ -192,7 +192,7 @@ internal static class LogFormats
                 writer.RowKeyOrNone(page.Next);
                 break;
             case LogMessage.Checksum checksum:
-                writer.Byte(12);
+                writer.Byte((byte)StepKind.Checksum);
                 writer.Number(checksum.Slot);
                 writer.Number(checksum.Hash);
                 break;
@@ -201,27 +201,30 @@ internal static class LogFormats
         }
     }
 
-    private static LogMessage Step(this ref WireReader reader) => reader.Choice(12, first: 1) switch
+    private static LogMessage Step(this ref WireReader reader) => reader.Choice<StepKind>() switch
     {
-        1 => new LogMessage.Prepare(reader.Ballot()),
-        2 => new LogMessage.Promise(reader.Ballot(), reader.Position(), reader.Ballot(), reader.Flag() ? reader.Batch() : null),
-        3 => new LogMessage.Accept(reader.Ballot(), reader.Number(), reader.Batch(), reader.Ballot(), reader.Position()),
-        4 => new LogMessage.Accepted(reader.Ballot(), reader.Position()),
-        5 => new LogMessage.Confirm(reader.Ballot(), reader.Number()),
-        6 => new LogMessage.Confirmed(reader.Ballot(), reader.Number()),
-        7 => new LogMessage.Rejected(reader.Ballot(), reader.Ballot()),
-        8 => new LogMessage.Commit(reader.Number(), reader.Ballot()),
-        9 => new LogMessage.Progress(reader.Position(), reader.Flag()),
-        10 => new LogMessage.Fetch(reader.Position(), reader.RowKeyOrNone()),
-        11 => new LogMessage.Fetched(
+        StepKind.Prepare => new LogMessage.Prepare(reader.Ballot()),
+        StepKind.Promise =>
+            new LogMessage.Promise(reader.Ballot(), reader.Position(), reader.Ballot(), reader.Flag() ? reader.Batch() : null),
+        StepKind.Accept =>
+            new LogMessage.Accept(reader.Ballot(), reader.Number(), reader.Batch(), reader.Ballot(), reader.Position()),
+        StepKind.Accepted => new LogMessage.Accepted(reader.Ballot(), reader.Position()),
+        StepKind.Confirm => new LogMessage.Confirm(reader.Ballot(), reader.Number()),
+        StepKind.Confirmed => new LogMessage.Confirmed(reader.Ballot(), reader.Number()),
+        StepKind.Rejected => new LogMessage.Rejected(reader.Ballot(), reader.Ballot()),
+        StepKind.Commit => new LogMessage.Commit(reader.Number(), reader.Ballot()),
+        StepKind.Progress => new LogMessage.Progress(reader.Position(), reader.Flag()),
+        StepKind.Fetch => new LogMessage.Fetch(reader.Position(), reader.RowKeyOrNone()),
+        StepKind.Fetched => new LogMessage.Fetched(
             reader.Position(), reader.List(WireLimits.MaxPage, itemSize: 2, static (ref WireReader source) => source.Batch()),
             reader.Number(), reader.Flag() ? reader.Page() : null),
-        _ => new LogMessage.Checksum(reader.Number(), reader.Number()),
+        StepKind.Checksum => new LogMessage.Checksum(reader.Number(), reader.Number()),
+        _ => throw new UnreachableException(),
     };
 
-    private static void Vote(this WireWriter writer, byte kind, Ballot ballot)
+    private static void Vote(this WireWriter writer, StepKind kind, Ballot ballot)
     {
-        writer.Byte(kind);
+        writer.Byte((byte)kind);
         writer.Ballot(ballot);
     }
 
@@ -255,4 +258,20 @@ internal static class LogFormats
             WireLimits.MaxPage, itemSize: 2,
             static (ref WireReader source) => new Row(source.RowKey(), source.Bytes(LogBatch.MaxBytes))),
         reader.RowKeyOrNone());
+
+    private enum StepKind : byte
+    {
+        Prepare = 1,
+        Promise = 2,
+        Accept = 3,
+        Accepted = 4,
+        Confirm = 5,
+        Confirmed = 6,
+        Rejected = 7,
+        Commit = 8,
+        Progress = 9,
+        Fetch = 10,
+        Fetched = 11,
+        Checksum = 12,
+    }
 }

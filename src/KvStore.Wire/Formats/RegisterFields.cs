@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
@@ -150,7 +151,7 @@ internal static class RegisterFields
         switch (reply)
         {
             case AcceptorReply<TValue>.Promised promised:
-                writer.Byte(1);
+                writer.Byte((byte)ReplyKind.Promised);
                 writer.Ballot(promised.Ballot);
                 writer.Ballot(promised.AcceptedAt);
                 writer.Flag(promised.Value is not null);
@@ -158,16 +159,16 @@ internal static class RegisterFields
                     write(writer, promised.Value);
                 break;
             case AcceptorReply<TValue>.Accepted accepted:
-                writer.Byte(2);
+                writer.Byte((byte)ReplyKind.Accepted);
                 writer.Ballot(accepted.Ballot);
                 break;
             case AcceptorReply<TValue>.Rejected rejected:
-                writer.Byte(3);
+                writer.Byte((byte)ReplyKind.Rejected);
                 writer.Ballot(rejected.Ballot);
                 writer.Ballot(rejected.Highest);
                 break;
             case AcceptorReply<TValue>.ReadReply holds:
-                writer.Byte(4);
+                writer.Byte((byte)ReplyKind.ReadReply);
                 writer.Ballot(holds.AcceptedAt);
                 writer.Flag(holds.Value is not null);
                 if (holds.Value is not null)
@@ -177,11 +178,21 @@ internal static class RegisterFields
     }
 
     private static AcceptorReply<TValue> Reply<TValue>(this ref WireReader reader, ReadItem<TValue> read)
-        where TValue : class => reader.Choice(4, first: 1) switch
+        where TValue : class => reader.Choice<ReplyKind>() switch
         {
-            1 => new AcceptorReply<TValue>.Promised(reader.Ballot(), reader.Ballot(), reader.Flag() ? read(ref reader) : null),
-            2 => new AcceptorReply<TValue>.Accepted(reader.Ballot()),
-            3 => new AcceptorReply<TValue>.Rejected(reader.Ballot(), reader.Ballot()),
-            _ => new AcceptorReply<TValue>.ReadReply(reader.Ballot(), reader.Flag() ? read(ref reader) : null),
+            ReplyKind.Promised =>
+                new AcceptorReply<TValue>.Promised(reader.Ballot(), reader.Ballot(), reader.Flag() ? read(ref reader) : null),
+            ReplyKind.Accepted => new AcceptorReply<TValue>.Accepted(reader.Ballot()),
+            ReplyKind.Rejected => new AcceptorReply<TValue>.Rejected(reader.Ballot(), reader.Ballot()),
+            ReplyKind.ReadReply => new AcceptorReply<TValue>.ReadReply(reader.Ballot(), reader.Flag() ? read(ref reader) : null),
+            _ => throw new UnreachableException(),
         };
+
+    private enum ReplyKind : byte
+    {
+        Promised = 1,
+        Accepted = 2,
+        Rejected = 3,
+        ReadReply = 4,
+    }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using KvStore.Core.Registers;
 
 namespace KvStore.Wire.Formats;
@@ -143,17 +144,17 @@ internal static class RegisterFormats
         switch (command)
         {
             case RegisterCommand.Get:
-                writer.Byte(1);
+                writer.Byte((byte)CommandKind.Get);
                 break;
             case RegisterCommand.Put put:
-                writer.Byte(2);
+                writer.Byte((byte)CommandKind.Put);
                 writer.Bytes(put.Data.Span);
                 break;
             case RegisterCommand.Delete:
-                writer.Byte(3);
+                writer.Byte((byte)CommandKind.Delete);
                 break;
             case RegisterCommand.CompareAndSet set:
-                writer.Byte(4);
+                writer.Byte((byte)CommandKind.CompareAndSet);
                 Write(writer, set.Expected);
                 writer.Data(set.Data);
                 break;
@@ -162,12 +163,13 @@ internal static class RegisterFormats
         }
     }
 
-    private static RegisterCommand ReadCommand(ref WireReader reader) => reader.Choice(4, first: 1) switch
+    private static RegisterCommand ReadCommand(ref WireReader reader) => reader.Choice<CommandKind>() switch
     {
-        1 => new RegisterCommand.Get(),
-        2 => new RegisterCommand.Put(reader.Bytes(WireLimits.MaxValue)),
-        3 => new RegisterCommand.Delete(),
-        _ => new RegisterCommand.CompareAndSet(ReadExpectation(ref reader), reader.Data()),
+        CommandKind.Get => new RegisterCommand.Get(),
+        CommandKind.Put => new RegisterCommand.Put(reader.Bytes(WireLimits.MaxValue)),
+        CommandKind.Delete => new RegisterCommand.Delete(),
+        CommandKind.CompareAndSet => new RegisterCommand.CompareAndSet(ReadExpectation(ref reader), reader.Data()),
+        _ => throw new UnreachableException(),
     };
 
     private static void Write(WireWriter writer, RegisterExpectation expected)
@@ -175,24 +177,25 @@ internal static class RegisterFormats
         switch (expected)
         {
             case RegisterExpectation.IsAbsent:
-                writer.Byte(1);
+                writer.Byte((byte)ExpectationKind.IsAbsent);
                 break;
             case RegisterExpectation.HasVersion version:
-                writer.Byte(2);
+                writer.Byte((byte)ExpectationKind.HasVersion);
                 writer.Number(version.Version);
                 break;
             case RegisterExpectation.HasData data:
-                writer.Byte(3);
+                writer.Byte((byte)ExpectationKind.HasData);
                 writer.Bytes(data.Data.Span);
                 break;
         }
     }
 
-    private static RegisterExpectation ReadExpectation(ref WireReader reader) => reader.Choice(3, first: 1) switch
+    private static RegisterExpectation ReadExpectation(ref WireReader reader) => reader.Choice<ExpectationKind>() switch
     {
-        1 => new RegisterExpectation.IsAbsent(),
-        2 => new RegisterExpectation.HasVersion(reader.Number()),
-        _ => new RegisterExpectation.HasData(reader.Bytes(WireLimits.MaxValue)),
+        ExpectationKind.IsAbsent => new RegisterExpectation.IsAbsent(),
+        ExpectationKind.HasVersion => new RegisterExpectation.HasVersion(reader.Number()),
+        ExpectationKind.HasData => new RegisterExpectation.HasData(reader.Bytes(WireLimits.MaxValue)),
+        _ => throw new UnreachableException(),
     };
 
     private static void Write(WireWriter writer, RegisterOutcome outcome)
@@ -200,33 +203,57 @@ internal static class RegisterFormats
         switch (outcome)
         {
             case RegisterOutcome.Done done:
-                writer.Byte(1);
+                writer.Byte((byte)OutcomeKind.Done);
                 writer.Value(done.Value);
                 writer.Number(done.Version);
                 break;
             case RegisterOutcome.Mismatch mismatch:
-                writer.Byte(2);
+                writer.Byte((byte)OutcomeKind.Mismatch);
                 writer.Value(mismatch.Value);
                 break;
             case RegisterOutcome.NotDone notDone:
-                writer.Byte(3);
+                writer.Byte((byte)OutcomeKind.NotDone);
                 writer.Byte((byte)notDone.Reason);
                 break;
             case RegisterOutcome.Unknown unknown:
-                writer.Byte(4);
+                writer.Byte((byte)OutcomeKind.Unknown);
                 writer.Byte((byte)unknown.Reason);
                 break;
         }
     }
 
-    private static RegisterOutcome ReadOutcome(ref WireReader reader) => reader.Choice(4, first: 1) switch
+    private static RegisterOutcome ReadOutcome(ref WireReader reader) => reader.Choice<OutcomeKind>() switch
     {
-        1 => new RegisterOutcome.Done(reader.Value(), reader.Number()),
-        2 => new RegisterOutcome.Mismatch(reader.Value()),
-        3 => new RegisterOutcome.NotDone(ReadFailure(ref reader)),
-        _ => new RegisterOutcome.Unknown(ReadFailure(ref reader)),
+        OutcomeKind.Done => new RegisterOutcome.Done(reader.Value(), reader.Number()),
+        OutcomeKind.Mismatch => new RegisterOutcome.Mismatch(reader.Value()),
+        OutcomeKind.NotDone => new RegisterOutcome.NotDone(ReadFailure(ref reader)),
+        OutcomeKind.Unknown => new RegisterOutcome.Unknown(ReadFailure(ref reader)),
+        _ => throw new UnreachableException(),
     };
 
     private static RegisterFailure ReadFailure(ref WireReader reader) =>
         reader.Choice<RegisterFailure>();
+
+    private enum CommandKind : byte
+    {
+        Get = 1,
+        Put = 2,
+        Delete = 3,
+        CompareAndSet = 4,
+    }
+
+    private enum ExpectationKind : byte
+    {
+        IsAbsent = 1,
+        HasVersion = 2,
+        HasData = 3,
+    }
+
+    private enum OutcomeKind : byte
+    {
+        Done = 1,
+        Mismatch = 2,
+        NotDone = 3,
+        Unknown = 4,
+    }
 }

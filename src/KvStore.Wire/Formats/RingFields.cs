@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -110,20 +111,20 @@ internal static class RingFields
         switch (change)
         {
             case RingChange.Join join:
-                writer.Byte(1);
+                writer.Byte((byte)ChangeKind.Join);
                 writer.Member(join.Member);
                 writer.Count(join.Level);
                 break;
             case RingChange.Leave leave:
-                writer.Byte(2);
+                writer.Byte((byte)ChangeKind.Leave);
                 writer.Node(leave.Leaver);
                 break;
             case RingChange.Remove remove:
-                writer.Byte(3);
+                writer.Byte((byte)ChangeKind.Remove);
                 writer.Node(remove.Lost);
                 break;
             case RingChange.Replace replace:
-                writer.Byte(4);
+                writer.Byte((byte)ChangeKind.Replace);
                 writer.Node(replace.Lost);
                 writer.Member(replace.Member);
                 writer.Count(replace.Level);
@@ -131,12 +132,14 @@ internal static class RingFields
         }
     }
 
-    public static RingChange Change(this ref WireReader reader) => reader.Choice(4, first: 1) switch
+    public static RingChange Change(this ref WireReader reader) => reader.Choice<ChangeKind>() switch
     {
-        1 => new RingChange.Join(reader.Member()) { Level = reader.Count(ClusterVersion.Most) },
-        2 => new RingChange.Leave(reader.Node()),
-        3 => new RingChange.Remove(reader.Node()),
-        _ => new RingChange.Replace(reader.Node(), reader.Member()) { Level = reader.Count(ClusterVersion.Most) },
+        ChangeKind.Join => new RingChange.Join(reader.Member()) { Level = reader.Count(ClusterVersion.Most) },
+        ChangeKind.Leave => new RingChange.Leave(reader.Node()),
+        ChangeKind.Remove => new RingChange.Remove(reader.Node()),
+        ChangeKind.Replace =>
+            new RingChange.Replace(reader.Node(), reader.Member()) { Level = reader.Count(ClusterVersion.Most) },
+        _ => throw new UnreachableException(),
     };
 
     private static ImmutableArray<NodeId> Owners(this ref WireReader reader, int count, ImmutableArray<RingMember> members)
@@ -155,5 +158,13 @@ internal static class RingFields
         for (var i = 0; i < count; i++)
             phases.Add(reader.Choice<MovePhase>());
         return phases.MoveToImmutable();
+    }
+
+    private enum ChangeKind : byte
+    {
+        Join = 1,
+        Leave = 2,
+        Remove = 3,
+        Replace = 4,
     }
 }
