@@ -9,7 +9,7 @@ namespace KvStore.Core.PartitionLogs;
 internal sealed class DetachedRead(LogCall call, LogMember member, in LogView view, LogOptions options)
 {
     /// <summary>The result of such a read in a batch. The read itself starts once the batch has ended.</summary>
-    public static readonly LogResult Admitted = LogResult.Done(new object());
+    public static readonly LogResult Admitted = LogResult.Done(new LogAnswer.ReadAdmitted());
 
     private readonly IReadOnlyList<RowWrite>[] _unstored = member.UnstoredRows();
     private readonly LogAgenda _agenda = member.State.Agenda;

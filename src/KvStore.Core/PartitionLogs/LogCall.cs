@@ -57,7 +57,7 @@ internal readonly record struct CallIdentity(RequestId Request, ulong? Settled =
 /// <param name="Status">Done, not done or unknown.</param>
 /// <param name="Failure">The reason that it was not done or is unknown.</param>
 /// <param name="Answer">The reply of its function, if it was done.</param>
-internal readonly record struct LogResult(RequestResult Status, CommandFailure Failure, object? Answer)
+internal readonly record struct LogResult(RequestResult Status, CommandFailure Failure, LogAnswer? Answer)
 {
     /// <summary>The version under which the function recorded the request; 0 if it has recorded nothing.</summary>
     public ulong Version { get; init; }
@@ -65,9 +65,15 @@ internal readonly record struct LogResult(RequestResult Status, CommandFailure F
     /// <summary>What the reply waits for; null if it is sent as soon as its batch has ended.</summary>
     public ReplyHold? Hold { get; init; }
 
-    public static LogResult Done(object? answer = null) => new(RequestResult.Done, CommandFailure.None, answer);
+    public static LogResult Done(LogAnswer? answer = null) => new(RequestResult.Done, CommandFailure.None, answer);
 
     public static LogResult NotDone(CommandFailure reason) => new(RequestResult.NotDone, reason, Answer: null);
+
+    public static LogResult OfReply(ReadOnlyMemory<byte> bytes) => Done(new LogAnswer.Encoded(bytes));
+
+    /// <summary>Returns the reply of a call that is known to have an encoded one.</summary>
+    public ReadOnlyMemory<byte> EncodedReply() =>
+        Answer is LogAnswer.Encoded reply ? reply.Bytes : throw new InvalidOperationException($"{this} has no encoded reply.");
 }
 
 /// <summary>

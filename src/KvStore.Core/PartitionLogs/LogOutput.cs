@@ -28,7 +28,7 @@ internal sealed class LogOutput(NodeId self)
     public void Reply(LogCall call, LogResult result)
     {
         if (call.Tag is null) OwnReplies.Enqueue(new LogEffect.Reply(call, result));
-        else if (result.Answer == DetachedRead.Admitted.Answer) ToRead.Enqueue(call);
+        else if (result.Answer is LogAnswer.ReadAdmitted) ToRead.Enqueue(call);
         else if (result.Hold is not null) ToHold.Enqueue(new LogEffect.Reply(call, result));
         else Effects.Add(new LogEffect.Reply(call, result));
     }

@@ -84,8 +84,8 @@ internal sealed class RecentReplies
     }
 
     /// <summary>
-    /// Returns the result of a write that must not run, or null if it may. If it has run, the answer is its
-    /// <see cref="RecordedReply"/>.
+    /// Returns the result of a write that must not run, or null if it may. If it has run, the answer is
+    /// <see cref="LogAnswer.Recorded"/>.
     /// </summary>
     /// <param name="call">The write.</param>
     /// <param name="earliestVersion">The lowest version that an attempt at another leader can have produced.</param>
@@ -97,7 +97,7 @@ internal sealed class RecentReplies
             if (entry.Request != call.Request) continue;
             var reply = entry.Reply;
             if (entry.RowTime != 0) rows.TryGet(RowKeys.Reply(entry.RowTime, entry.Request), out reply);
-            return LogResult.Done(entry with { Reply = reply });
+            return LogResult.Done(new LogAnswer.Recorded(entry with { Reply = reply }));
         }
         var sender = IndexOfSender(call.Request.Session);
         var isSettled = sender >= 0 && call.Request.Sequence <= Settled[sender].Sequence;

@@ -89,7 +89,7 @@ internal abstract record RowRequest : IRowFunction
 
     public abstract LogResult Run(BatchContext batch, in CallIdentity call);
 
-    protected static LogResult Reply(ReadOnlyMemory<byte> bytes) => LogResult.Done(bytes);
+    protected static LogResult Reply(ReadOnlyMemory<byte> bytes) => LogResult.OfReply(bytes);
 
     protected abstract void Write(FieldBuffer fields);
 

@@ -49,7 +49,7 @@ internal sealed record WriteRows(BucketKey PartitionKey, IReadOnlyList<SortedRow
         if (batch.Rows.TryGet(repliesKey, out var stored) && new FieldReader(stored) is var reader)
             replies = RecentReplies.Read(ref reader);
         if (replies.EarlierResult(call, earliestVersion: 1, batch.Rows) is { } earlier)
-            return earlier.Answer is RecordedReply recorded ? Reply(recorded.Reply) : earlier;
+            return earlier.Answer is LogAnswer.Recorded(var recorded) ? Reply(recorded.Reply) : earlier;
 
         var (outcome, condition) = Apply(batch, bucket);
         var reply = new FieldBuffer();

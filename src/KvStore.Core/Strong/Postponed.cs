@@ -1,10 +1,11 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
 
 namespace KvStore.Core.Strong;
 
 /// <summary>The answer of a function that has done nothing yet. The driver submits its call again.</summary>
-internal abstract record Postponed
+internal abstract record Postponed : LogAnswer
 {
     private Postponed()
     {

@@ -47,7 +47,7 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
 
             if (Postponement(batch, stored, keys) is { } postponed) return LogResult.Done(postponed);
             if (!IsRead && keys[0].Replies.EarlierResult(call, EarliestVersion, batch.Rows) is { } earlier)
-                return earlier.Answer is RecordedReply recorded ? earlier with { Answer = AnswerOf(recorded) } : earlier;
+                return earlier.Answer is LogAnswer.Recorded(var entry) ? earlier with { Answer = AnswerOf(entry) } : earlier;
 
             foreach (var key in keys)
             {
@@ -71,12 +71,12 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
         BatchContext batch, IReadOnlyList<StrongKey> keys, StrongValue?[] changes, int evaluation);
 
     /// <summary>Returns the answer to a request that an earlier attempt has applied.</summary>
-    protected virtual object AnswerOf(RecordedReply recorded) => recorded.Reply;
+    protected virtual LogAnswer AnswerOf(RecordedReply recorded) => new LogAnswer.Encoded(recorded.Reply);
 
     /// <summary>Returns the version below which a key's next one must not be.</summary>
     protected static ulong FloorOf(BatchContext batch, in StrongValue value) => value.Version == 0 ? batch.Keys.Floor : 0;
 
-    private static object? Postponement(BatchContext batch, StrongBucketKeys stored, StrongKey[] keys)
+    private static Postponed? Postponement(BatchContext batch, StrongBucketKeys stored, StrongKey[] keys)
     {
         if (batch.Ring.IsMigrating && stored.Imported is var cursor
             && keys.Where(key => !key.HasRecord && !cursor.Covers(key.Name)).Select(key => key.Name).ToList() is [_, ..] missing)
@@ -141,7 +141,7 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
 
 /// <param name="Answer">The answer to the requester.</param>
 /// <param name="Reply">The encoded reply that is recorded for repetitions.</param>
-internal readonly record struct StrongDecision(object Answer, ReadOnlyMemory<byte> Reply)
+internal readonly record struct StrongDecision(LogAnswer Answer, ReadOnlyMemory<byte> Reply)
 {
     /// <summary>Whether the answer can be rebuilt from the record even if the request changed nothing.</summary>
     public bool IsRecordable { get; init; } = true;
@@ -149,5 +149,5 @@ internal readonly record struct StrongDecision(object Answer, ReadOnlyMemory<byt
     /// <inheritdoc cref="IKeyFunction.MissingKeys"/>
     public ImmutableArray<BucketKey> MissingKeys { get; init; } = [];
 
-    public static StrongDecision Of(ReadOnlyMemory<byte> reply) => new(reply, reply);
+    public static StrongDecision Of(ReadOnlyMemory<byte> reply) => new(new LogAnswer.Encoded(reply), reply);
 }

@@ -5,6 +5,7 @@ using KvStore.Core.Leaders;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Core.Strong;
 using KvStore.Node.Coordination;
 using KvStore.Wire;
 
@@ -45,7 +46,7 @@ internal static class LeaderReports
     public static void OnLogged(this NodeAnnouncements announcements, ClientProtocol.ILeaderRequest request, in LogResult result)
     {
         if (result.Status != RequestResult.Done) return;
-        if (result.Answer is CommandResult { Effects: { } effects })
+        if (result.Answer is ReplyWithEffects { Effects: var effects })
         {
             foreach (var key in effects.Commands.SelectMany(command => command.Keys).Reverse()
                 .DistinctBy(key => key.Key, Commands.BytesComparer.Instance).Reverse())
@@ -55,7 +56,7 @@ internal static class LeaderReports
             }
         }
         else if (request is ClientProtocol.DoRegister { Command: not RegisterCommand.Get and var command }
-            && result.Answer is RegisterOutcome.Done done)
+            && result.Answer is StrongCommand.Decided(RegisterOutcome.Done done))
         {
             announcements.Events.OnWritten(request.Key, isDelete: command.NewData is null, expires: command.ExpiresAt != 0);
             announcements.OnAcknowledged(request.Key, command.NewData is not null, done.Version, request.Request);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.PartitionLogs;
 
 namespace KvStore.Node.Coordination;
 
@@ -14,3 +15,6 @@ internal readonly record struct CommandResult(Reply Reply, ReadOnlyMemory<byte> 
     /// <inheritdoc cref="IKeyFunction.MissingKeys"/>
     public ImmutableArray<BucketKey> MissingKeys { get; init; } = [];
 }
+
+/// <summary>The answer of a command on strong keys whose effects are passed on after the acknowledgment.</summary>
+internal sealed record ReplyWithEffects(ReadOnlyMemory<byte> Bytes, CommandEffects Effects) : LogAnswer.Encoded(Bytes);

@@ -51,19 +51,17 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     {
         var (client, request, since) = End(call);
         context.Announcements.OnLogged(request, result);
-        if (result.Answer is CommandResult { Effects: { } effects } ran)
-        {
-            if (result.Status == RequestResult.Done) context.OnAcknowledged(request.Key.Bucket, effects);
-            result = result with { Answer = ran.Answer };
-        }
+        if (result is { Status: RequestResult.Done, Answer: ReplyWithEffects ran })
+            context.OnAcknowledged(request.Key.Bucket, ran.Effects);
 
-        if (call.Function is not RowRequest) context.Requests.OnRegister(result.Status, result.Answer, clock() - since);
-        if (result.Answer is TypeMismatch mismatch)
+        if (call.Function is not RowRequest)
+            context.Requests.OnRegister(result.Status, (result.Answer as StrongCommand.Decided)?.Outcome, clock() - since);
+        if (result.Answer is StrongCommand.WrongType(var mismatch))
             client.Tell(ClientProtocol.BadRequest.WrongType(request.Request, mismatch.Type) with { Mismatch = mismatch });
         else if (request is ClientProtocol.DoRegister) client.Tell(RegisterReply(request, result));
         else
             client.Tell(new ClientProtocol.CommandDone(
-                request.Request, result.Status, result.Failure, result.Answer is ReadOnlyMemory<byte> reply ? reply : default));
+                request.Request, result.Status, result.Failure, result.Answer is LogAnswer.Encoded(var reply) ? reply : default));
     }
 
     public void Relay(LogEffect.Relay relay, RelayedCalls.Attempt? attempt = null)
@@ -112,7 +110,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         };
         return new ClientProtocol.RegisterDone(request.Request, result.Status switch
         {
-            RequestResult.Done => (RegisterOutcome)result.Answer!,
+            RequestResult.Done => ((StrongCommand.Decided)result.Answer!).Outcome,
             RequestResult.NotDone => new RegisterOutcome.NotDone(reason),
             RequestResult.Unknown => new RegisterOutcome.Unknown(reason),
             _ => throw new UnreachableException(),

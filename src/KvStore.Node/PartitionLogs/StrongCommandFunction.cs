@@ -11,8 +11,8 @@ using KvStore.Node.Coordination;
 namespace KvStore.Node.PartitionLogs;
 
 /// <summary>
-/// Adapts a command to the function that a partition's log runs on strong keys. Its answer is the encoded reply, or the
-/// <see cref="CommandResult"/> if it has effects. All evaluations use one random number, because key names may derive from it.
+/// Adapts a command to the function that a partition's log runs on strong keys. Its answer is the encoded reply, with its
+/// effects if it has any. All evaluations use one random number, because key names may derive from it.
 /// </summary>
 internal sealed class StrongCommandFunction(
     ReceivedCommand command, RequestContext context, Func<TimeSpan> clock, ulong random)
@@ -62,9 +62,9 @@ internal sealed class StrongCommandFunction(
                 RestoreMark = keepsMark ? before.RestoreMark : default,
             };
         }
-        return new StrongDecision(result.Effects is null ? result.Answer : result, result.Answer)
-        {
-            MissingKeys = result.MissingKeys,
-        };
+        var answer = result.Effects is { } effects
+            ? new ReplyWithEffects(result.Answer, effects)
+            : new LogAnswer.Encoded(result.Answer);
+        return new StrongDecision(answer, result.Answer) { MissingKeys = result.MissingKeys };
     }
 }

@@ -154,7 +154,7 @@ internal abstract record RecordedCall : TableCall
     protected sealed override LogResult Run(TableBatch tables, in CallIdentity call)
     {
         var result = RunOnce(tables, call);
-        return result.Answer is ReadOnlyMemory<byte> reply && HoldOf(tables, new CallReply(reply).Outcome, call) is { } hold
+        return result.Answer is LogAnswer.Encoded(var reply) && HoldOf(tables, new CallReply(reply).Outcome, call) is { } hold
             ? result with { Hold = hold }
             : result;
     }
@@ -178,7 +178,7 @@ internal abstract record RecordedCall : TableCall
     {
         if (tables.Receipts.TryFind(receipt, out var earlier)) return Reply(earlier);
         var result = Change(tables);
-        var reply = new CallReply((ReadOnlyMemory<byte>)result.Answer!);
+        var reply = new CallReply(result.EncodedReply());
         if (reply.Outcome == CallOutcome.Done) tables.Receipts.Add(receipt, reply.Bytes);
         return result;
     }

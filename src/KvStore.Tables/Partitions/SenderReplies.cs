@@ -16,13 +16,13 @@ internal sealed class SenderReplies(TableBatch tables)
     public LogResult? EarlierResult(in CallIdentity call)
     {
         var earlier = Of(call.Request.Session).EarlierResult(call, call.Request.Sequence, tables.Rows);
-        return earlier?.Answer is RecordedReply recorded ? LogResult.Done(recorded.Reply) : earlier;
+        return earlier?.Answer is LogAnswer.Recorded(var recorded) ? LogResult.OfReply(recorded.Reply) : earlier;
     }
 
     public LogResult Record(in CallIdentity call, LogResult result)
     {
         var replies = Of(call.Request.Session);
-        replies.Record(call, call.Request.Sequence, (ReadOnlyMemory<byte>)result.Answer!, tables.Batch);
+        replies.Record(call, call.Request.Sequence, result.EncodedReply(), tables.Batch);
         _bySession[call.Request.Session] = (replies, true);
         tables.Batch.SweepBy(replies.ChangedAt + RecentReplies.WindowMilliseconds);
         return result with { Version = call.Request.Sequence };

@@ -39,8 +39,8 @@ internal sealed class JournalRows(int level = ClusterVersion.Highest)
     /// <summary>Sends a request in its encoded form, and returns its reply.</summary>
     public ReadOnlyMemory<byte> Ask(SortedRequest request) => Run(
         _ring.PartitionOf(request.PartitionKey),
-        batch => (ReadOnlyMemory<byte>)RowRequest.Decode(request.Encode())!
-            .Run(batch, new CallIdentity(new RequestId(1, ++_requests), _requests - 1)).Answer!);
+        batch => RowRequest.Decode(request.Encode())!
+            .Run(batch, new CallIdentity(new RequestId(1, ++_requests), _requests - 1)).EncodedReply());
 
     public (AppendOutcome Outcome, long Highest) Write(JournalWrite write) =>
         AppendEvents.ReadReply(Ask(new AppendEvents(SliceOf(write.Id), Layout.IndexesAll, [write]))).Single();

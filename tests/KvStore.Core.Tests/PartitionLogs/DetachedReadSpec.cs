@@ -27,17 +27,17 @@ public sealed class DetachedReadSpec
         Write(Leader, 2);
         Assert.Null(read);
         _world.Run(1);
-        Assert.Equal(1, read?.Answer);
+        Assert.Equal(new Found(1), read?.Answer);
     }
 
     [Fact]
     public void An_unconfirmed_read_at_the_leader_sends_nothing_and_sees_the_last_write()
     {
         var sent = _world.Sent;
-        Assert.Equal(1, Read(Leader, Evaluation.Unconfirmed).Answer);
+        Assert.Equal(new Found(1), Read(Leader, Evaluation.Unconfirmed).Answer);
         Assert.Equal(sent, _world.Sent);
         Write(Leader, 2);
-        Assert.Equal(2, Read(_world.Members[1], Evaluation.Unconfirmed).Answer);
+        Assert.Equal(new Found(2), Read(_world.Members[1], Evaluation.Unconfirmed).Answer);
     }
 
     [Fact]
@@ -46,10 +46,10 @@ public sealed class DetachedReadSpec
         _world.IsDetectorBlind = true;
         _world.Isolate(Leader);
         Write(_world.Members[1], 2);
-        Assert.Equal(1, Read(Leader, Evaluation.Unconfirmed).Answer);
+        Assert.Equal(new Found(1), Read(Leader, Evaluation.Unconfirmed).Answer);
         Assert.Equal(RequestResult.NotDone, Read(Leader, Evaluation.AfterBatch).Status);
         _world.Heal();
-        Assert.Equal(2, Read(Leader, Evaluation.AfterBatch).Answer);
+        Assert.Equal(new Found(2), Read(Leader, Evaluation.AfterBatch).Answer);
     }
 
     private LogResult Read(LogNode node, Evaluation evaluation) => _world.Call(node, new ReadRow(evaluation))!.Value;
@@ -60,13 +60,15 @@ public sealed class DetachedReadSpec
             node, new WriteRows(Table, [], [new SortedRow([1], [value])]),
             new CallIdentity(new RequestId(1, ++_sequence), _sequence - 1))?.Status);
 
+    private sealed record Found(int Value) : LogAnswer;
+
     private sealed class ReadRow(Evaluation evaluation) : IRowFunction
     {
         public bool IsRead => true;
 
         public Evaluation Evaluation => evaluation;
 
-        public LogResult Run(BatchContext batch, in CallIdentity call) => LogResult.Done(
-            batch.Rows.TryGet(new BucketRows(LogWorld.Bucket).Sorted(Table.Key, [1]), out var value) ? (int)value.Span[0] : 0);
+        public LogResult Run(BatchContext batch, in CallIdentity call) => LogResult.Done(new Found(
+            batch.Rows.TryGet(new BucketRows(LogWorld.Bucket).Sorted(Table.Key, [1]), out var value) ? value.Span[0] : 0));
     }
 }

@@ -28,7 +28,7 @@ public sealed class HeldRepliesSpec
         Assert.Empty(_replies);
         Write([1], [5]);
         _world.Run(0.05);
-        Assert.Single(ReadRange.ReadReply((ReadOnlyMemory<byte>)Assert.Single(_replies).Answer!).Rows);
+        Assert.Single(ReadRange.ReadReply(Assert.Single(_replies).EncodedReply()).Rows);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ internal sealed class LogClient(LogWorld world, ulong session, List<RegisterCall
     public bool IsIdle { get; private set; }
 
     public static long CountIn(LogResult? result) =>
-        GetRows.ReadReply((ReadOnlyMemory<byte>)result!.Value.Answer!)[0] is { } value
+        GetRows.ReadReply(result!.Value.EncodedReply())[0] is { } value
             ? long.Parse(Encoding.ASCII.GetString(value))
             : 0;
 

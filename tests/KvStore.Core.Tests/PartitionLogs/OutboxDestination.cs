@@ -40,6 +40,6 @@ internal sealed class OutboxDestination(LogWorld world)
         var result = delivery.Run(batch, default);
         _rows = _rows.With(batch.Rows.ToWrites());
         Assert.True(Number >= before, "an older entry of the outbox was applied after a newer one");
-        return result.Answer as ReadOnlyMemory<byte>? ?? default;
+        return result.Answer is LogAnswer.Encoded(var reply) ? reply : default;
     }
 }

@@ -177,7 +177,7 @@ public sealed class PartitionLogSpec
         _world.Run(2);
         A.Reset(A.Disk with { Damaged = RowOf(7) });
         var read = _world.Call(A, new GetRows(LogClient.Counter, [[7]]))!.Value;
-        Assert.Equal([7], GetRows.ReadReply((ReadOnlyMemory<byte>)read.Answer!)[0]![..1]);
+        Assert.Equal([7], GetRows.ReadReply(read.EncodedReply())[0]![..1]);
         _world.Run(5);
         Assert.Null(A.Disk.Damaged);
         _world.AssertMembersAreEqual();

@@ -19,7 +19,7 @@ internal sealed class Transfer(long added, long? expected = null)
 
     /// <summary>Returns the number after the transaction, and whether it has changed it.</summary>
     public static (long Number, bool IsChanged) ReadReply(LogResult? result) =>
-        (ReadOnlyMemory<byte>)result!.Value.Answer! is var reply && reply.Length > 0
+        result!.Value.EncodedReply() is var reply && reply.Length > 0
             ? (BinaryPrimitives.ReadInt64BigEndian(reply.Span), reply.Span[8] == 1)
             : throw new InvalidOperationException("The reply of a repeated request was not kept.");
 

@@ -46,10 +46,14 @@ internal sealed class StrongRows
 
     /// <summary>Sends a request in its encoded form, and returns its reply.</summary>
     public ReadOnlyMemory<byte> Ask(RowRequest request, CallIdentity? identity = null) =>
-        (ReadOnlyMemory<byte>)Run(RowRequest.Decode(request.Encode())!, identity).Answer!;
+        Run(RowRequest.Decode(request.Encode())!, identity).EncodedReply();
 
     public object? Do(string key, RegisterCommand command, CallIdentity? identity = null) =>
-        Run(new StrongCommand(LogWorld.KeyOf(key), command), identity).Answer;
+        Run(new StrongCommand(LogWorld.KeyOf(key), command), identity).Answer switch
+        {
+            StrongCommand.Decided decided => decided.Outcome,
+            var other => (object?)other,
+        };
 
     public ulong Put(string key, byte value, long expiresAt = 0) =>
         ((RegisterOutcome.Done)Do(key, new RegisterCommand.Put(new[] { value }) { ExpiresAt = expiresAt })!).Version;

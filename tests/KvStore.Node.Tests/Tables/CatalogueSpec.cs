@@ -143,10 +143,10 @@ public sealed class CatalogueSpec
         await _first.Put(Key("a") + $",'pad':{{'S':'{new string('x', 5000)}'}}");
         var (partition, add) = (MemoryTables.PartitionOf(table.Id, "a"), Add(table));
         var identity = new CallIdentity(new RequestId(9, 1), Settled: 0);
-        var first = (ReadOnlyMemory<byte>)_cluster.Run(partition, add, identity).Answer!;
+        var first = _cluster.Run(partition, add, identity).EncodedReply();
         await _first.Drop();
         _cluster.Settle();
-        var again = (ReadOnlyMemory<byte>)_cluster.Run(partition, add, identity with { IsRepeat = true }).Answer!;
+        var again = _cluster.Run(partition, add, identity with { IsRepeat = true }).EncodedReply();
         Assert.Equal(first.ToArray(), again.ToArray());
         Assert.Equal(5000, Text(new CallReply(again).Read(WriteResult.Read).Attributes, "pad")!.Length);
     }
@@ -157,7 +157,7 @@ public sealed class CatalogueSpec
         var table = await _first.Create();
         var (partition, add) = (MemoryTables.PartitionOf(table.Id, "a"), Add(table));
         var identity = new CallIdentity(new RequestId(9, 1), Settled: 0);
-        var refusal = (ReadOnlyMemory<byte>)_cluster.Run(partition, add, identity with { IsRepeat = true }).Answer!;
+        var refusal = _cluster.Run(partition, add, identity with { IsRepeat = true }).EncodedReply();
         Assert.Equal(CallOutcome.NotEnrolled, new CallReply(refusal).Outcome);
         Assert.Null(await _first.Get(Key("a")));
         _cluster.Run(partition, add, identity);

@@ -81,7 +81,7 @@ internal sealed class MemoryTables : ITableSender
         {
             before();
             var repeated = Run(partition, call, identity with { IsRepeat = true });
-            Assert.Equal(((ReadOnlyMemory<byte>)result.Answer!).ToArray(), ((ReadOnlyMemory<byte>)repeated.Answer!).ToArray());
+            Assert.Equal(result.EncodedReply().ToArray(), repeated.EncodedReply().ToArray());
         }
         if (result.Hold is ReplyHold.UntilChanged) Now += Options.WatchFor;
         foreach (var mark in (result.Hold as ReplyHold.UntilDelivered)?.Marks ?? []) Deliver(partition, mark.Destination);
@@ -89,7 +89,7 @@ internal sealed class MemoryTables : ITableSender
             && marks.Any(mark => Unreachable.Contains(mark.Destination)))
             throw call.IsRead ? TableFailures.TimedOut() : TableFailures.Unknown();
         Assert.Equal(RequestResult.Done, result.Status);
-        return Task.FromResult(new CallReply((ReadOnlyMemory<byte>)result.Answer!));
+        return Task.FromResult(new CallReply(result.EncodedReply()));
     }
 
     public Task<bool> Pause(int attempts, TimeSpan deadline) =>
@@ -118,7 +118,7 @@ internal sealed class MemoryTables : ITableSender
             Assert.Equal(RequestResult.Done, result.Status);
             InBatch(source, batch =>
             {
-                var last = delivery.AppliedBy((ReadOnlyMemory<byte>)result.Answer!).Entries[^1].Sequence;
+                var last = delivery.AppliedBy(result.EncodedReply()).Entries[^1].Sequence;
                 batch.Outbox.Remove(new Dictionary<PartitionId, ulong> { [delivery.Destination] = last });
                 return 0;
             });

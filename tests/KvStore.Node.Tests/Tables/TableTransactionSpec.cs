@@ -118,7 +118,7 @@ public sealed class TableTransactionSpec : IAsyncLifetime
         var repeat = new CallIdentity(new RequestId(1, 1000), Settled: 0, IsRepeat: true);
         var result = _cluster.Run(MemoryTables.PartitionOf(Id, Names[1]), decisions[0], repeat);
 
-        Assert.Equal(CallOutcome.Aborted, new CallReply((ReadOnlyMemory<byte>)result.Answer!).Outcome);
+        Assert.Equal(CallOutcome.Aborted, new CallReply(result.EncodedReply()).Outcome);
         Assert.Equal(away, Assert.Single(Assert.IsType<ReplyHold.UntilDelivered>(result.Hold).Marks).Destination);
     }
 

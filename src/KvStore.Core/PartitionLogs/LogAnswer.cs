@@ -1,0 +1,14 @@
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>What an <see cref="IRowFunction"/> returns when it is done. Functions on strong keys add their own cases.</summary>
+internal abstract record LogAnswer
+{
+    /// <summary>The reply to a command, restore batch or row request, as it is sent.</summary>
+    public record Encoded(ReadOnlyMemory<byte> Bytes) : LogAnswer;
+
+    /// <summary>An earlier attempt has run. The function rebuilds its answer from the entry.</summary>
+    public sealed record Recorded(RecordedReply Entry) : LogAnswer;
+
+    /// <summary>The call is a <see cref="DetachedRead"/>, which starts once the batch has ended.</summary>
+    public sealed record ReadAdmitted : LogAnswer;
+}
