@@ -122,32 +122,24 @@ internal static class ClientProtocol
     /// </summary>
     public sealed record BadRequest(RequestId Request, string Text) : IWireMessage
     {
-        /// <summary>
-        /// The prefix that marks this error, because programs of earlier releases can read and show only the text.
-        /// </summary>
-        private const string WrongTypeMark = "WRONGTYPE ";
-
-        private const string TemporaryMark = "TRYAGAIN ";
+        public BadRequestKind Kind => BadRequestCodec.KindOf(Text);
 
         /// <summary>Whether the request is valid, but the node does not serve requests yet.</summary>
-        public bool IsTemporary => Text.StartsWith(TemporaryMark, StringComparison.Ordinal);
+        public bool IsTemporary => Kind == BadRequestKind.Temporary;
 
         /// <summary>The text of a temporary refusal without its prefix.</summary>
-        public string Reason => IsTemporary ? Text[TemporaryMark.Length..] : Text;
+        public string Reason => BadRequestCodec.ReasonOf(Text);
 
-        public static BadRequest Temporary(RequestId request, string reason) => new(request, TemporaryMark + reason);
+        public static BadRequest Temporary(RequestId request, string reason) => new(request, BadRequestCodec.Temporary(reason));
 
-        public bool IsWrongType => Text.StartsWith(WrongTypeMark, StringComparison.Ordinal);
+        public bool IsWrongType => Kind == BadRequestKind.WrongType;
 
         /// <summary>The object that the key holds, if the request was for a string in a strong bucket.</summary>
         public TypeMismatch? Mismatch { get; init; }
 
         /// <summary>Creates the error for a value request on a key that holds an object. The type is null if unknown.</summary>
         public static BadRequest WrongType(RequestId request, ObjectType? type) =>
-            new(request, WrongTypeMark + ObjectTypes.NoValue(type));
-
-        /// <summary>Returns the text for a bucket that the node's ring lacks. Clients recognize the error by it.</summary>
-        public static string NoBucketText(BucketName bucket) => $"There is no bucket '{bucket}'. Nothing was done.";
+            new(request, BadRequestCodec.WrongType(ObjectTypes.NoValue(type)));
     }
 
     /// <summary>An operation on a strong key. The reply is <see cref="RegisterDone"/>.</summary>

@@ -438,7 +438,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         ((ClientProtocol.Put)message).Request, RequestResult.Done, PutReason.None, Refusal.None, default, new Dot(Writer, 9));
 
     private static ClientProtocol.BadRequest NoBucket(IWireMessage message) =>
-        new(((ClientProtocol.Put)message).Request, ClientProtocol.BadRequest.NoBucketText(NewKey.Bucket));
+        new(((ClientProtocol.Put)message).Request, BadRequestCodec.NoBucket(NewKey.Bucket));
 
     private static ClientProtocol.GetDone Unreachable(IWireMessage message) => new(
         ((ClientProtocol.Get)message).Request, GetResult.QuorumImpossible, SiblingSet.Empty, default);

@@ -57,6 +57,23 @@ public sealed class ClientProtocolSpec
         Assert.Equal(TimeSpan.Zero, RoundTrip(conflicted).ConflictAge);
     }
 
+    [Fact]
+    public void Each_kind_of_refusal_keeps_the_text_that_released_clients_compare()
+    {
+        Check(BadRequestKind.NoBucket, "There is no bucket 'default'. Nothing was done.", BadRequestCodec.NoBucket(Fruit.Bucket));
+        Check(BadRequestKind.Temporary, "TRYAGAIN why", BadRequestCodec.Temporary("why"));
+        Check(BadRequestKind.WrongType, "WRONGTYPE why", BadRequestCodec.WrongType("why"));
+        Check(BadRequestKind.Denied, "NOPERM why", DenialText.OfRequest("why"));
+        Check(BadRequestKind.Denied, "NOAUTH why", DenialText.OfLogin("why"));
+        Assert.Equal(BadRequestKind.Invalid, BadRequestCodec.KindOf("There is no bucket 'default'."));
+
+        static void Check(BadRequestKind kind, string released, string text)
+        {
+            var received = RoundTrip(new ClientProtocol.BadRequest(new RequestId(1, 2), text));
+            Assert.Equal((kind, released), (received.Kind, received.Text));
+        }
+    }
+
     private static T RoundTrip<T>(T message) where T : IWireMessage =>
         Assert.IsType<T>(WireCodec.Decode(WireCodec.ManifestOf(message), WireCodec.Encode(message)));
 }

@@ -35,8 +35,14 @@ internal sealed class ConsoleLink : IDisposable
             var port = int.Parse(place[(colon + 1)..], CultureInfo.InvariantCulture);
             await link._client.ConnectAsync(place[..colon].Trim('[', ']'), port, limit.Token);
             await link.Say(new ConsoleMessage.Hello(ConsoleCodec.Version, password) { User = user });
-            link.Welcome = await link.Hear(limit.Token) as ConsoleMessage.Welcome
-                ?? throw new ConsoleProtocolException("no welcome");
+            link.Welcome = await link.Receive(limit.Token) switch
+            {
+                ConsoleMessage.Welcome welcome => welcome,
+                ConsoleMessage.Refused { IsUnknownFrame: true } when user.Length > 0 => throw new CliException(
+                    ExitCode.Failed, $"the node at {place} runs a release without accounts; nothing was done. Unset KV_USER."),
+                ConsoleMessage.Refused refused => throw link.FailureOf(refused),
+                _ => throw new ConsoleProtocolException("no welcome"),
+            };
             return link;
         }
         catch (Exception problem)
@@ -44,10 +50,6 @@ internal sealed class ConsoleLink : IDisposable
             link.Dispose();
             throw problem switch
             {
-                CliException when user.Length > 0 && problem.Message.Contains("frame of kind", StringComparison.Ordinal) =>
-                    new CliException(
-                        ExitCode.Failed,
-                        $"the node at {place} runs a release without accounts; nothing was done. Unset KV_USER."),
                 ConsoleProtocolException => new CliException(
                     ExitCode.NothingThere,
                     $"the server at {place} is not a console ({problem.Message}); nothing was done. Check the port. A node "
@@ -105,7 +107,15 @@ internal sealed class ConsoleLink : IDisposable
 
     private async Task Say(ConsoleMessage message) => await _client.GetStream().WriteAsync(ConsoleCodec.Write(message));
 
+    private CliException FailureOf(ConsoleMessage.Refused refused) => new(ExitCode.Failed, $"{_place}: {refused.Why}");
+
     private async Task<ConsoleMessage> Hear(CancellationToken cancelled)
+    {
+        var message = await Receive(cancelled);
+        return message is ConsoleMessage.Refused refused ? throw FailureOf(refused) : message;
+    }
+
+    private async Task<ConsoleMessage> Receive(CancellationToken cancelled)
     {
         while (true)
         {
@@ -113,9 +123,7 @@ internal sealed class ConsoleLink : IDisposable
             {
                 _input.AsSpan(consumed, _filled - consumed).CopyTo(_input);
                 _filled -= consumed;
-                return message is ConsoleMessage.Refused refused
-                    ? throw new CliException(ExitCode.Failed, $"{_place}: {refused.Why}")
-                    : message!;
+                return message!;
             }
             if (_filled == _input.Length)
                 Array.Resize(ref _input, Math.Min(2 * _input.Length, ConsoleCodec.MaxFromHost + sizeof(uint)));

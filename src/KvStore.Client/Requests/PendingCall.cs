@@ -45,9 +45,8 @@ internal sealed class PendingCall(
     /// </summary>
     public bool DisagreesOnBucket(ReplyVerdict? verdict, Ring ring, RingEpoch changedIn)
     {
-        if (verdict?.Answer is not ClientProtocol.BadRequest refusal) return false;
+        if (verdict?.Answer is not ClientProtocol.BadRequest { Kind: BadRequestKind.NoBucket }) return false;
         var named = (Call as KeyCall)?.Key.Bucket ?? (Call as ListCall)?.Bucket ?? (Call as WatchCall)?.Interest.Bucket;
-        return named is { } bucket && (ring.Buckets.Find(bucket) is not null || changedIn > ring.Epoch)
-            && refusal.Text == ClientProtocol.BadRequest.NoBucketText(bucket);
+        return named is { } bucket && (ring.Buckets.Find(bucket) is not null || changedIn > ring.Epoch);
     }
 }

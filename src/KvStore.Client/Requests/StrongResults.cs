@@ -32,7 +32,7 @@ internal static class StrongResults
             Attempts = attempts,
             Problem = ObjectTypes.NoValue(wrong.Mismatch?.Type),
         },
-        ClientProtocol.BadRequest bad when DenialText.IsDenial(bad.Text) && (isRead || !mayBeApplied) =>
+        ClientProtocol.BadRequest { Kind: BadRequestKind.Denied } bad when isRead || !mayBeApplied =>
             new StrongResult { Status = StrongStatus.NotDone, Attempts = attempts, Problem = bad.Text },
         var answer => new StrongResult
         {

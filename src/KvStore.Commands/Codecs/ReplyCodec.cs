@@ -16,6 +16,9 @@ internal static class ReplyCodec
 {
     private const byte Status = 1, Error = 2, Integer = 3, Bytes = 4, Nothing = 5, List = 6, Map = 7, Marked = 8;
 
+    /// <summary>Whether an error says that nothing was changed, as Redis's own do not. The format has no flag for it.</summary>
+    public static bool StatesOutcome(Reply.Error error) => error.Text.Contains("nothing was", StringComparison.OrdinalIgnoreCase);
+
     public static void Write(IBufferWriter<byte> target, Reply reply)
     {
         switch (reply)

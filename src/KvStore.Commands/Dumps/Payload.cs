@@ -37,7 +37,7 @@ internal static class Payload
         var work = at.Work ?? new WorkBudget();
         if (bytes.Length < Trailer
             || BinaryPrimitives.ReadUInt64LittleEndian(bytes[^sizeof(ulong)..]) != CrcOf(bytes[..^sizeof(ulong)], work))
-            throw new RefusedException("DUMP payload version or checksum are wrong");
+            throw new RefusedException(RestoreErrors.Checksum);
         try
         {
             return Decode(
@@ -46,7 +46,7 @@ internal static class Payload
         }
         catch (RdbFormatException)
         {
-            throw new RefusedException("Bad data format");
+            throw new RefusedException(RestoreErrors.DataFormat);
         }
         catch (RefusedException refused) when (refused.Error == MemberBuffer.TooMany)
         {

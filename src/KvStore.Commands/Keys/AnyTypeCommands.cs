@@ -51,15 +51,15 @@ internal static class AnyTypeCommands
                 throw RefusedException.Syntax();
             else if (arguments.Integer(++i) is >= 0 and var number && (keyword == "IDLETIME" || number <= byte.MaxValue))
                 forEviction = keyword;
-            else throw new RefusedException($"Invalid {keyword} value, must be >= 0{(keyword == "FREQ" ? " and <= 255" : "")}");
+            else throw new RefusedException(keyword == "FREQ" ? RestoreErrors.Frequency : RestoreErrors.IdleTime);
         }
         return (current, at) =>
         {
-            if (current.Exists && !replaces) return Decision.Only(new Reply.Error("BUSYKEY", "Target key name already exists."));
+            if (current.Exists && !replaces) return Decision.Only(RestoreErrors.KeyExists);
             var time = arguments.Integer(1) is >= 0 and var given
                 ? given
-                : throw new RefusedException("Invalid TTL value, must be >= 0");
-            if (!isAbsolute && time > long.MaxValue - at.Now) return Decision.Only(CommandErrors.ExpireTime(arguments.Name));
+                : throw new RefusedException(RestoreErrors.Ttl);
+            if (!isAbsolute && time > long.MaxValue - at.Now) return Decision.Only(RestoreErrors.ExpireTime);
             var made = Payload.Read(arguments[2], at) with { ExpiresAt = time == 0 || isAbsolute ? time : at.Now + time };
             return new Decision(
                 !made.IsPast(at.ExpiryTime) ? Change.CopyOf(made) : current.Exists ? Change.Deletion : null, Reply.Ok);

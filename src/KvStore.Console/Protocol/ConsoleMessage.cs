@@ -20,7 +20,11 @@ internal abstract record ConsoleMessage
     public sealed record Welcome(byte Version, string Host, IReadOnlyList<PaletteInfo> Palettes) : ConsoleMessage;
 
     /// <summary>The reason why the host refuses or ends the session. The host then closes the connection.</summary>
-    public sealed record Refused(string Why) : ConsoleMessage;
+    public sealed record Refused(string Why) : ConsoleMessage
+    {
+        /// <summary>Whether the host does not know the kind of a frame that it has received.</summary>
+        public bool IsUnknownFrame => ConsoleCodec.ReportsUnknownFrame(Why);
+    }
 
     /// <summary>A command line as typed. The client may send the next one after this one has ended.</summary>
     public sealed record Run(string Line) : ConsoleMessage;

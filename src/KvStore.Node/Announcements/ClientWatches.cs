@@ -70,7 +70,7 @@ internal sealed class ClientWatches(NodeContext node, Subscriptions subscription
     private string? RefusalOf(AnnouncementProtocol.Watch request) =>
         node.Ring.Value!.Level < ClusterVersion.V4 ? AnnouncementProtocol.Watch.NotYet
         : node.Ring.Value.Buckets.Find(request.Interest.Bucket) is null || request.Interest.Kind == InterestKind.Expiries
-            ? ClientProtocol.BadRequest.NoBucketText(request.Interest.Bucket)
+            ? BadRequestCodec.NoBucket(request.Interest.Bucket)
         : _watches.Count >= MaxWatches && !_watches.ContainsKey(request.Id)
             ? $"A node serves at most {MaxWatches} watches. Nothing was done. Watch a prefix instead of many keys."
         : null;

@@ -392,7 +392,7 @@ internal sealed class CoordinatorActor : UntypedActor
         if (_requestSlots.IsFull) RefuseAsBusy(request, client);
         else if (!VersionGate.IsOpen(_context.Ring)) Hold(request, client);
         else if (BucketOf(request) is not { } found)
-            Refuse(request, client, ClientProtocol.BadRequest.NoBucketText(request.Key.Bucket));
+            Refuse(request, client, BadRequestCodec.NoBucket(request.Key.Bucket));
         else if (!found.Admits(asRegister, asked, out quorum, out var error)) Refuse(request, client, error);
         else
         {
@@ -447,7 +447,7 @@ internal sealed class CoordinatorActor : UntypedActor
         if (_requestSlots.IsFull) Sender.Tell(new ClientProtocol.Busy(request.Request));
         else if (!VersionGate.IsOpen(_context.Ring)) Hold(request, Sender);
         else if (_context.Ring.Buckets.Find(request.Bucket) is not { } bucket)
-            Refuse(request, Sender, ClientProtocol.BadRequest.NoBucketText(request.Bucket));
+            Refuse(request, Sender, BadRequestCodec.NoBucket(request.Bucket));
         else if (bucket.IsStrong && _context.Ring.LogsSince is not null)
             StartChild(StrongListing.Props(_context, request, Sender), "list");
         else

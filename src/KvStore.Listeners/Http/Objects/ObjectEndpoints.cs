@@ -1,5 +1,6 @@
 using KvStore.Commands;
 using KvStore.Commands.Calls;
+using KvStore.Commands.Codecs;
 using KvStore.Listeners.Keys;
 using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Builder;
@@ -73,10 +74,7 @@ internal sealed class ObjectEndpoints(KeySpaces spaces)
     {
         ObjectCalls.WrongType => new Problem(wrong.Code, ObjectCalls.OtherType),
         "ERR" => new Problem(
-            KeyUpdates.Unfit,
-            wrong.Text.Contains("nothing was", StringComparison.OrdinalIgnoreCase)
-                ? wrong.Text
-                : $"{wrong.Text}. Nothing was changed"),
+            KeyUpdates.Unfit, ReplyCodec.StatesOutcome(wrong) ? wrong.Text : $"{wrong.Text}. Nothing was changed"),
         _ => new Problem(wrong.Code, wrong.Text),
     };
 

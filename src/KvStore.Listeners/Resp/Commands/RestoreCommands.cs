@@ -6,7 +6,7 @@ namespace KvStore.Listeners.Resp.Commands;
 
 /// <summary>
 /// RESTORE, and RESTORE-ASKING, which a Redis Cluster node sends instead. MIGRATE sends one per key and relays an error without
-/// identifying the key, so the errors name it.
+/// identifying the key, so the errors name it, except for <see cref="RestoreErrors"/>.
 /// </summary>
 internal static class RestoreCommands
 {
@@ -14,15 +14,6 @@ internal static class RestoreCommands
 
     /// <summary>The index of the payload among the arguments, the command's name included.</summary>
     public const int PayloadIndex = 3;
-
-    /// <summary>
-    /// The prefixes of errors that Redis also returns. These errors stay unchanged, because migration tools match them.
-    /// </summary>
-    private static readonly string[] RedisErrors =
-    [
-        "Target key name", "DUMP payload", "Bad data format", "syntax error", "Invalid ", "invalid expire time",
-        "value is not an integer",
-    ];
 
     /// <summary>Returns both commands, given the table's entry for RESTORE.</summary>
     public static RespCommandInfo[] All(RespCommandInfo entry, KeyAccess keys)
@@ -54,8 +45,7 @@ internal static class RestoreCommands
     private static async ValueTask<RespResult> Execute(KeyAccess keys, RespRequest request)
     {
         var reply = await keys.Run(request, InvocationOf(request));
-        return reply.Reply is RespReply.Error error
-            && !Array.Exists(RedisErrors, start => error.Text.StartsWith(start, StringComparison.Ordinal))
+        return reply.Reply is RespReply.Error error && !RestoreErrors.Includes(new Reply.Error(error.Code, error.Text))
             ? Named(request.Arguments[0], error)
             : reply;
     }
