@@ -5,6 +5,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
+using KvStore.Core.Routing;
 using KvStore.Core.SortedRows;
 using KvStore.Listeners.Requests;
 using KvStore.Listeners.Runtime;
@@ -25,12 +26,10 @@ namespace KvStore.Listeners;
 internal sealed class KeyValueGateway(
     IActorRef coordinator, NodeSettings settings, IWorkQueue? queue = null, ListenerRuntime? runtime = null)
 {
-    /// <summary>The extra wait beyond a request's budget, so that the coordinator's own timeout reply arrives first.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
-
     private readonly ulong _session = (runtime ?? ListenerRuntime.Machine).NewSession();
-    private readonly RequestSender _sender = new(coordinator, Grace, runtime) { Queue = queue ?? ThreadPoolQueue.Instance };
-    private readonly RequestSender _internal = new(coordinator, Grace, runtime) { IsInternal = true };
+    private readonly RequestSender _sender =
+        new(coordinator, RequestAttempts.Grace, runtime) { Queue = queue ?? ThreadPoolQueue.Instance };
+    private readonly RequestSender _internal = new(coordinator, RequestAttempts.Grace, runtime) { IsInternal = true };
     private ulong _lastRequest;
 
     internal IActorRef Coordinator => coordinator;
@@ -116,7 +115,7 @@ internal sealed class KeyValueGateway(
     internal Task<IWireMessage?> Restore(SortedRequest rows, CancellationToken cancelled) =>
         _internal.Run(rows.PartitionKey, rows.Encode(), MaxBudget, cancelled);
 
-    /// <summary>Returns the coordinator's reply, or null on a timeout. <see cref="RequestSender"/> retries writes.</summary>
+    /// <summary>Returns the coordinator's reply, or null on a timeout. <see cref="RequestAttempts"/> retries writes.</summary>
     public Task<IWireMessage?> Ask(ClientProtocol.IClientRequest request, CancellationToken cancelled) =>
         _sender.Send(request, cancelled);
 

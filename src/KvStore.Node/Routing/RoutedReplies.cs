@@ -8,18 +8,46 @@ namespace KvStore.Node.Routing;
 /// <summary>Classifies the replies to routed requests, and builds the failure replies that the origin generates. Pure.</summary>
 internal static class RoutedReplies
 {
-    /// <summary>Returns why the request needs another attempt, or null if the reply is final.</summary>
+    /// <summary>Classifies a reply. Null stands for a timeout.</summary>
+    public static ReplyKind KindOf(object? reply) => reply switch
+    {
+        null => ReplyKind.Lost,
+        ClientProtocol.PutDone put => (put.Result, put.Refusal) switch
+        {
+            (RequestResult.Done, _) => ReplyKind.Answered,
+            (RequestResult.Unknown, Refusal.Unreachable or Refusal.StaleEpoch) => ReplyKind.Interrupted,
+            (RequestResult.Unknown, _) => ReplyKind.Unconfirmed,
+            (_, Refusal.Unreachable or Refusal.StaleEpoch) => ReplyKind.Unavailable,
+            (_, Refusal.None or Refusal.NotReady or Refusal.Busy) => ReplyKind.NoQuorum,
+            _ => ReplyKind.Rejected,
+        },
+        ClientProtocol.CommandDone command => (command.Result, command.Failure) switch
+        {
+            (RequestResult.Done, _) => ReplyKind.Answered,
+            (RequestResult.Unknown, CommandFailure.Unreachable or CommandFailure.StaleRing) => ReplyKind.Interrupted,
+            (RequestResult.Unknown, CommandFailure.Forgotten) => ReplyKind.Lost,
+            (RequestResult.Unknown, _) => ReplyKind.Unconfirmed,
+            (_, CommandFailure.Unreachable or CommandFailure.StaleRing) => ReplyKind.Unavailable,
+            (_, CommandFailure.TooFewPrimaries or CommandFailure.Contention) => ReplyKind.NoQuorum,
+            _ => ReplyKind.Rejected,
+        },
+        ClientProtocol.Busy => ReplyKind.Busy,
+        ClientProtocol.BadRequest bad => bad.Kind == BadRequestKind.NoBucket ? ReplyKind.NoBucket : ReplyKind.Rejected,
+        _ => ReplyKind.Answered,
+    };
+
+    /// <summary>Returns why the router must make another attempt, or null if it passes the reply on.</summary>
     public static AttemptFailure? FailureOf(object reply) => reply switch
     {
-        ClientProtocol.PutDone { Result: RequestResult.Done } or ClientProtocol.CommandDone { Result: RequestResult.Done } =>
-            null,
         LeaderProtocol.NotRouted notRouted => notRouted.Failure,
-        ClientProtocol.PutDone { Refusal: Refusal.Unreachable or Refusal.StaleEpoch } put => FailureOf(put.Result),
         ClientProtocol.PutDone { Result: RequestResult.NotDone, Refusal: Refusal.NotReady } => AttemptFailure.Unavailable,
         ClientProtocol.PutDone { Result: RequestResult.NotDone, Refusal: Refusal.Busy } => AttemptFailure.Busy,
-        ClientProtocol.CommandDone { Failure: CommandFailure.Unreachable or CommandFailure.StaleRing } command =>
-            FailureOf(command.Result),
-        _ => null,
+        _ => KindOf(reply) switch
+        {
+            ReplyKind.Unavailable => AttemptFailure.Unavailable,
+            ReplyKind.Interrupted => AttemptFailure.Interrupted,
+            _ => null,
+        },
     };
 
     /// <summary>Returns the reply to a call that gets no further attempt.</summary>
@@ -54,7 +82,4 @@ internal static class RoutedReplies
                 ? new RegisterOutcome.Unknown(RegisterFailure.NoMajority)
                 : new RegisterOutcome.NotDone(RegisterFailure.NoMajority)),
     };
-
-    private static AttemptFailure FailureOf(RequestResult result) =>
-        result == RequestResult.Unknown ? AttemptFailure.Interrupted : AttemptFailure.Unavailable;
 }

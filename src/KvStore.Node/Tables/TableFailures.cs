@@ -10,7 +10,7 @@ namespace KvStore.Node.Tables;
 /// <summary>The errors for failures of the cluster. The SDKs retry a throttled request and an internal server error.</summary>
 internal static class TableFailures
 {
-    public static TableException NotDone(object reply) => reply switch
+    public static TableException NotDone(IWireMessage? reply) => reply switch
     {
         ClientProtocol.Busy => Throttled("The node has too many requests in flight."),
         ClientProtocol.BadRequest refused => Throttled($"A node has refused the request: {refused.Reason}"),

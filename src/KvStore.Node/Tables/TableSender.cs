@@ -5,8 +5,10 @@ using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
+using KvStore.Core.Routing;
 using KvStore.Node.Coordination;
 using KvStore.Node.Membership;
+using KvStore.Node.Routing;
 using KvStore.Tables.Calls;
 using KvStore.Tables.Transactions;
 using KvStore.Wire;
@@ -14,19 +16,16 @@ using KvStore.Wire;
 namespace KvStore.Node.Tables;
 
 /// <summary>
-/// Sends calls on tables to their partitions' leaders through this node's coordinator. Thread-safe; one for each node.
-/// <para>Invariants: (1) all attempts of a write have one request id, and follow an attempt with an unknown outcome only as
-/// repeats; (2) after such an attempt, a failure is never reported as "nothing was changed".</para>
+/// Sends calls on tables to their partitions' leaders through this node's coordinator, as often as <see cref="RequestAttempts"/>
+/// decides. Thread-safe; one for each node.
 /// </summary>
 /// <param name="context">The coordinator's context.</param>
 /// <param name="coordinator">The coordinator.</param>
 /// <param name="process">A number that no other process has.</param>
 internal sealed class TableSender(RequestContext context, IActorRef coordinator, ulong process) : ITableSender
 {
+    /// <summary>For callers that start over with a new call, such as after a change of the table.</summary>
     private static readonly RetrySchedule Retries = new(MaxAttempts: int.MaxValue, ImmediateRetries: 2, MaxDoublings: 4);
-
-    /// <summary>The wait beyond a deadline, so that the coordinator's own reply to a timeout arrives first.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Other calls are idempotent, so they need no request id of their own.</summary>
     private static readonly RequestId AnyRequest = new(1, 1);
@@ -52,24 +51,22 @@ internal sealed class TableSender(RequestContext context, IActorRef coordinator,
     {
         if (context.Ring.Buckets.Find(TableBucket.Name) is null) await CreateBucketOnce();
         var session = call is RecordedCall ? LazyInitializer.EnsureInitialized(ref _sessions[partition.Value]) : null;
-        var (key, encoded, mayHaveRun) = (PartitionKeys.Of(partition, PartitionCount), call.Encode(), false);
+        var (key, encoded) = (PartitionKeys.Of(partition, PartitionCount), call.Encode());
         var id = session is null ? AnyRequest : new RequestId(process + (ulong)partition.Value, session.Begin());
         try
         {
-            for (var attempts = 1; deadline - Now is var budget && budget > TimeSpan.Zero; attempts++)
+            var kind = session is null ? RequestKind.IdempotentTableCall : RequestKind.RecordedTableCall;
+            var attempts = new RequestAttempts(kind, deadline);
+            IWireMessage? reply = null;
+            while (attempts.Begin(Now) is { } budget)
             {
-                var command = new ClientProtocol.RunCommand(id, key, encoded, budget)
-                {
-                    IsRepeat = mayHaveRun, Settled = session?.Settled ?? 0,
-                };
-                var reply = await Ask(coordinator, new InternalCommand(command), budget + Grace);
-                if (reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) return new CallReply(done.Answer);
-                mayHaveRun |= session is not null
-                    && reply is Alarm or ClientProtocol.CommandDone { Result: RequestResult.Unknown };
-                if (!MaySucceedLater(reply, mayHaveRun) || !await Pause(attempts, deadline))
-                    throw mayHaveRun ? TableFailures.Unknown() : TableFailures.NotDone(reply);
+                var command = attempts.CommandFor(new(id, key, encoded, budget) { Settled = session?.Settled ?? 0 }, budget);
+                reply = await Ask(coordinator, new InternalCommand(command), budget + RequestAttempts.Grace) as IWireMessage;
+                if (attempts.OnReply(RoutedReplies.KindOf(reply), Now) is not { } pause) break;
+                await Delay(pause);
             }
-            throw mayHaveRun ? TableFailures.Unknown() : TableFailures.TimedOut();
+            if (reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) return new CallReply(done.Answer);
+            throw attempts.MayHaveRun ? TableFailures.Unknown() : TableFailures.NotDone(reply);
         }
         finally
         {
@@ -81,18 +78,12 @@ internal sealed class TableSender(RequestContext context, IActorRef coordinator,
     {
         var pause = Retries.PauseAfter(attempts);
         if (Now + pause >= deadline) return false;
-        if (pause > TimeSpan.Zero) await new PendingReply(context.Alarms, coordinator, pause).Reply;
+        await Delay(pause);
         return true;
     }
 
-    /// <summary>A node refuses a call as a bad request until its ring has the bucket.</summary>
-    private static bool MaySucceedLater(object reply, bool mayHaveRun) => reply switch
-    {
-        ClientProtocol.CommandDone { Failure: CommandFailure.Forgotten } => false,
-        ClientProtocol.CommandDone { Failure: CommandFailure.Unreachable or CommandFailure.StaleRing } => true,
-        ClientProtocol.BadRequest => true,
-        _ => mayHaveRun,
-    };
+    private Task Delay(TimeSpan pause) =>
+        pause > TimeSpan.Zero ? new PendingReply(context.Alarms, coordinator, pause).Reply : Task.CompletedTask;
 
     private Task<object> Ask(IActorRef recipient, object request, TimeSpan timeout)
     {

@@ -2,25 +2,21 @@ using Akka.Actor;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.Routing;
 using KvStore.Core.Transactions;
 using KvStore.Node.Coordination;
+using KvStore.Node.Routing;
 using KvStore.Wire;
 
 namespace KvStore.Node.Transactions;
 
 /// <summary>
-/// Sends transaction steps to their leaders through this node's coordinator, and retries them as a listener retries a command.
+/// Sends transaction steps to their leaders through this node's coordinator, as often as <see cref="RequestAttempts"/> decides.
 /// Owned by the <see cref="TransactionsActor"/>, which passes it the <see cref="Tagged"/> messages.
-/// <para>Invariants: (1) each step gets one result; (2) all its attempts have one request ID, and follow an attempt with an
-/// unknown outcome only as repeats.</para>
+/// <para>Invariant: each step gets one result.</para>
 /// </summary>
 internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IActorRef self, ulong session)
 {
-    private static readonly RetrySchedule Retries = new(MaxAttempts: int.MaxValue, ImmediateRetries: 1, MaxDoublings: 4);
-
-    /// <summary>The wait beyond a step's deadline, so that the coordinator's own reply to a timeout arrives first.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
-
     private readonly Dictionary<long, Sent> _sent = [];
     private readonly SessionNumbers _numbers = new();
 
@@ -29,32 +25,15 @@ internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IAc
         var number = _numbers.Begin();
         var command = new ClientProtocol.RunCommand(new RequestId(session, number), request.Key, request.Step.Encode(), default);
         var sent = _sent[(long)number] = new Sent(command, request.Deadline, new TaggedRef(self, (long)number), done);
-        AttemptAfter(sent, request.Delay);
+        if (alarms.Now + request.Delay < request.Deadline) AttemptAfter(sent, request.Delay);
+        else End(sent);
     }
 
     public void OnMessage(Tagged message)
     {
-        if (!_sent.TryGetValue(message.Tag, out var sent)) return;
-        switch (message.Answer)
-        {
-            case Alarm alarm when alarm != sent.Alarm:
-                break;
-            case Alarm when sent.IsPausing:
-                AttemptAfter(sent, TimeSpan.Zero);
-                break;
-            case Alarm:
-                End(sent, new StepResult(StepOutcome.Unknown, Failure: CommandFailure.TooFewPrimaries));
-                break;
-            case ClientProtocol.CommandDone done:
-                OnResult(sent, StepResult.Of(done.Result, done.Failure, done.Answer));
-                break;
-            case ClientProtocol.Busy:
-                OnResult(sent, new StepResult(StepOutcome.NotDone, Failure: CommandFailure.Unreachable));
-                break;
-            default:
-                OnResult(sent, new StepResult(StepOutcome.NotDone, Failure: CommandFailure.TooFewPrimaries));
-                break;
-        }
+        if (!_sent.TryGetValue(message.Tag, out var sent) || (message.Answer is Alarm alarm && alarm != sent.Alarm)) return;
+        if (sent.Attempts.IsInFlight) OnReply(sent, message.Answer as IWireMessage);
+        else if (message.Answer is Alarm) Attempt(sent);
     }
 
     public void Stop()
@@ -64,48 +43,45 @@ internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IAc
 
     private void AttemptAfter(Sent sent, TimeSpan pause)
     {
-        var budget = sent.Deadline - alarms.Now;
-        if (budget <= pause)
+        if (pause > TimeSpan.Zero) alarms.Set(ref sent.Alarm, pause, sent.Address);
+        else Attempt(sent);
+    }
+
+    private void Attempt(Sent sent)
+    {
+        if (sent.Attempts.Begin(alarms.Now) is not { } budget)
         {
-            End(sent, new StepResult(StepOutcome.NotDone, Failure: CommandFailure.TooFewPrimaries));
+            End(sent);
             return;
         }
 
-        var alarm = sent.Alarm;
-        sent.IsPausing = pause > TimeSpan.Zero;
-        alarms.Set(ref alarm, sent.IsPausing ? pause : budget + Grace, sent.Address);
-        sent.Alarm = alarm;
-        if (sent.IsPausing) return;
-        sent.Attempts++;
-        coordinator().Tell(
-            new InternalCommand(sent.Command with { Budget = budget, IsRepeat = sent.MayHaveRun, Settled = _numbers.Settled }),
-            sent.Address);
+        alarms.Set(ref sent.Alarm, budget + RequestAttempts.Grace, sent.Address);
+        var command = sent.Command with { Budget = budget, Settled = _numbers.Settled };
+        coordinator().Tell(new InternalCommand(sent.Attempts.CommandFor(command, budget)), sent.Address);
     }
 
-    private void OnResult(Sent sent, StepResult result)
+    private void OnReply(Sent sent, IWireMessage? reply)
     {
-        sent.MayHaveRun |= result.Outcome == StepOutcome.Unknown;
-        if (result.HasRun || result.Failure is not (CommandFailure.Unreachable or CommandFailure.StaleRing)) End(sent, result);
-        else AttemptAfter(sent, Retries.PauseAfter(sent.Attempts));
+        sent.LastReply = reply;
+        if (sent.Attempts.OnReply(RoutedReplies.KindOf(reply), alarms.Now) is { } pause) AttemptAfter(sent, pause);
+        else End(sent);
     }
 
-    private void End(Sent sent, StepResult result)
+    private void End(Sent sent)
     {
         var number = sent.Command.Request.Sequence;
         _sent.Remove((long)number);
         _numbers.End(number);
         alarms.Cancel(sent.Alarm);
-        sent.Done(sent.MayHaveRun && !result.HasRun ? result with { Outcome = StepOutcome.Unknown } : result);
+        sent.Done(sent.Attempts.FinalReply(sent.Command, sent.LastReply) is ClientProtocol.CommandDone done
+            ? StepResult.Of(done.Result, done.Failure, done.Answer)
+            : new StepResult(StepOutcome.NotDone, Failure: CommandFailure.TooFewPrimaries));
     }
 
     private sealed record Sent(ClientProtocol.RunCommand Command, TimeSpan Deadline, IActorRef Address, Action<StepResult> Done)
     {
-        public Alarm? Alarm { get; set; }
-
-        public bool IsPausing { get; set; }
-
-        public bool MayHaveRun { get; set; }
-
-        public int Attempts { get; set; }
+        public RequestAttempts Attempts = new(RequestKind.Step, Deadline);
+        public Alarm? Alarm;
+        public IWireMessage? LastReply;
     }
 }

@@ -39,6 +39,7 @@ public sealed class KeyValueGatewaySpec : ActorSpec
         Respond(put, RequestResult.Unknown, PutReason.Refused, Refusal.StaleEpoch);
         ExpectMsg<ClientProtocol.Put>(Patience);
         LastSender.Tell(new ClientProtocol.Busy(put.Request));
+        Respond(put, RequestResult.NotDone, PutReason.Refused, Refusal.Unreachable);
         Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.PutDone>(await asked).Result);
     }
 

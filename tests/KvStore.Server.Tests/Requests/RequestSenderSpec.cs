@@ -46,16 +46,15 @@ public sealed class RequestSenderSpec : ActorSpec
         Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_busy_reply_or_a_rejection_after_an_unknown_outcome_is_reported_as_unknown(bool isBusy)
+    [Fact]
+    public async Task After_an_unknown_outcome_a_busy_reply_is_retried_and_a_rejection_is_reported_as_unknown()
     {
         var sent = Send();
         Respond(RequestResult.Unknown, CommandFailure.StaleRing);
         var retry = ExpectMsg<ClientProtocol.RunCommand>(Long);
-        if (isBusy) LastSender.Tell(new ClientProtocol.Busy(retry.Request));
-        else LastSender.Tell(ClientProtocol.BadRequest.Temporary(retry.Request, "The node is not ready; nothing was done."));
+        LastSender.Tell(new ClientProtocol.Busy(retry.Request));
+        Assert.True(ExpectMsg<ClientProtocol.RunCommand>(Long).IsRepeat);
+        LastSender.Tell(ClientProtocol.BadRequest.Temporary(retry.Request, "The node is not ready; nothing was done."));
         Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 

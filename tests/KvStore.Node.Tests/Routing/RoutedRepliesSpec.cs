@@ -1,0 +1,39 @@
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Routing;
+using KvStore.Node.Routing;
+using KvStore.Wire;
+
+namespace KvStore.Node.Tests.Routing;
+
+public sealed class RoutedRepliesSpec
+{
+    private static readonly RequestId Id = new(1, 1);
+
+    [Fact]
+    public void A_missing_bucket_is_told_apart_from_a_permanent_refusal()
+    {
+        var noBucket = new ClientProtocol.BadRequest(Id, BadRequestCodec.NoBucket(BucketName.Default));
+        Assert.Equal(ReplyKind.NoBucket, RoutedReplies.KindOf(noBucket));
+        Assert.Equal(ReplyKind.Rejected, RoutedReplies.KindOf(new ClientProtocol.BadRequest(Id, "The request is damaged.")));
+    }
+
+    [Theory]
+    [InlineData(RequestResult.NotDone)]
+    [InlineData(RequestResult.Unknown)]
+    internal void A_failure_keeps_its_outcome_whatever_its_reason(RequestResult result)
+    {
+        IWireMessage[] replies =
+        [
+            .. Enum.GetValues<CommandFailure>().Select(why => new ClientProtocol.CommandDone(Id, result, why, default)),
+            .. Enum.GetValues<Refusal>().Select(
+                why => new ClientProtocol.PutDone(Id, result, PutReason.Refused, why, default, Dot: null)),
+        ];
+        foreach (var kind in replies.Select(reply => RoutedReplies.KindOf(reply)))
+        {
+            Assert.NotEqual(ReplyKind.Answered, kind);
+            Assert.Equal(
+                result == RequestResult.Unknown, kind is ReplyKind.Interrupted or ReplyKind.Unconfirmed or ReplyKind.Lost);
+        }
+    }
+}
