@@ -61,7 +61,7 @@ internal static class Problems
         ClientProtocol.CommandDone { Result: RequestResult.Done } done => ReplyCodec.TryRead(done.Answer, out var said)
             ? said
             : new Problem("UNKNOWN", "the command was done, but this node cannot decode its reply: read the key to find out"),
-        ClientProtocol.CommandDone { Failure: CommandFailure.TooLarge } => Problem.Wrong(
+        ClientProtocol.CommandDone { Result: RequestResult.NotDone, Failure: CommandFailure.TooLarge } => Problem.Wrong(
             "the key with all its siblings would be too large; nothing was changed. "
             + "Read it (KV.GET), merge, and write with that context."),
         ClientProtocol.CommandDone { Result: RequestResult.NotDone, Failure: CommandFailure.OverBudget } => Problem.Wrong(
@@ -128,6 +128,7 @@ internal static class Problems
         CommandFailure.Contention => "competing requests for the key interrupted this one until the deadline",
         CommandFailure.StaleRing => "the ring has just changed",
         CommandFailure.Unreachable => "the node that was to run the command can't be reached",
+        CommandFailure.TooLarge => "the key with all its siblings would be too large",
         CommandFailure.OverBudget =>
             $"an atomic operation can read at most {CommandBatch.MaxRead} bytes of values and write "
             + $"{CommandBatch.MaxWrittenBytes}",

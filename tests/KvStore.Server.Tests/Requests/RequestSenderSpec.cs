@@ -4,6 +4,7 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Listeners.Keys;
 using KvStore.Listeners.Requests;
 using KvStore.Wire;
 
@@ -37,13 +38,17 @@ public sealed class RequestSenderSpec : ActorSpec
         Assert.Equal(RequestResult.Done, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
     }
 
-    [Fact]
-    public async Task A_command_that_may_have_run_is_not_reported_as_not_done()
+    [Theory]
+    [InlineData(CommandFailure.TooFewPrimaries)]
+    [InlineData(CommandFailure.TooLarge)]
+    [InlineData(CommandFailure.OverBudget)]
+    internal async Task A_command_that_may_have_run_is_not_reported_as_not_done(CommandFailure failure)
     {
         var sent = Send();
         Respond(RequestResult.Unknown, CommandFailure.Unreachable);
-        Respond(RequestResult.NotDone, CommandFailure.TooFewPrimaries);
-        Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await sent).Result);
+        Respond(RequestResult.NotDone, failure);
+        Assert.False(Problems.OfCommand(await sent, onlyReads: false).TryGet(out _, out var problem));
+        Assert.Equal("UNKNOWN", problem.Code);
     }
 
     [Fact]
