@@ -1,5 +1,6 @@
-using KvStore.Listeners;
-namespace KvStore.Server.Tests.Limits;
+using KvStore.Node.Memory;
+
+namespace KvStore.Node.Tests.Memory;
 
 /// <summary>Tests the memory that the Redis listener reserves for a value that it has not read yet.</summary>
 public sealed class ValueSizeEstimateSpec

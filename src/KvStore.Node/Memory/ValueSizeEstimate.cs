@@ -1,4 +1,4 @@
-namespace KvStore.Listeners;
+namespace KvStore.Node.Memory;
 
 /// <summary>
 /// The memory that the Redis listener reserves for a value that it has not read yet. Reserving the limit for every read would
