@@ -53,11 +53,8 @@ internal sealed class KeyValueGateway(
 
     public int MaxValueBytes => settings.Limits.ValueBytes;
 
-    /// <summary>Shared by all Redis connections of the node.</summary>
-    public ValueSizeEstimate ValueSizes { get; } = new(settings.Limits.ValueBytes);
-
     /// <summary>The memory that the requests of all listeners share.</summary>
-    public RequestMemory Memory { get; init; } = new(settings.Memory.RequestBytes);
+    public RequestMemory Memory { get; init; } = new(settings.Memory.RequestBytes, settings.Limits.ValueBytes);
 
     /// <summary>The node's entry to publish/subscribe.</summary>
     public PubSubHub PubSub { get; init; } = new();

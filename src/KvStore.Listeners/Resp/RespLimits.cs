@@ -49,7 +49,7 @@ internal sealed record RespLimits
     /// <summary>
     /// The size to reserve for each value that a command may return. Null reserves <see cref="MaxValueBytes"/>.
     /// </summary>
-    public ValueSizeEstimate? ValueSizes { get; init; }
+    public ValueSizeEstimate? ValueSizes => Memory?.ValueSizes;
 
     /// <summary>
     /// The maximum bytes in flight per connection: the arguments of unfinished commands, the values that they may return, and
@@ -93,7 +93,6 @@ internal sealed record RespLimits
     /// <summary>The limits of a node with the gateway's settings.</summary>
     public static RespLimits Of(KeyValueGateway gateway) => new()
     {
-        MaxValueBytes = gateway.MaxValueBytes, ValueSizes = gateway.ValueSizes, Memory = gateway.Memory,
-        Pushes = new PushMemory(gateway.Memory),
+        MaxValueBytes = gateway.MaxValueBytes, Memory = gateway.Memory, Pushes = new PushMemory(gateway.Memory),
     };
 }

@@ -10,7 +10,7 @@ namespace KvStore.Node.Memory;
 ///    than the limit runs, and requests that have partly arrived never deadlock.
 /// 4. Only one share at a time exceeds the limit with a request that is still arriving. It then goes first.</para>
 /// </summary>
-internal sealed class RequestMemory(long limit)
+internal sealed class RequestMemory(long limit, int maxValueBytes = 1024 * 1024)
 {
     /// <summary>The size of a small request. A connection has buffers of about this size anyway.</summary>
     public const int SmallBytes = 16 * 1024;
@@ -32,6 +32,9 @@ internal sealed class RequestMemory(long limit)
     private Share? _overdrawn;
 
     public long Limit => limit;
+
+    /// <summary>The size to reserve for a value that has not been read yet.</summary>
+    public ValueSizeEstimate ValueSizes { get; } = new(maxValueBytes);
 
     public long Held => Volatile.Read(ref _held);
 

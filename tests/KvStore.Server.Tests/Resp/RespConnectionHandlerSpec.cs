@@ -119,11 +119,11 @@ public sealed class RespConnectionHandlerSpec : IDisposable
     [Fact]
     public async Task A_single_command_of_a_new_connection_does_not_wait_behind_large_ones_if_values_are_small()
     {
-        var (memory, sizes) = (new RequestMemory(1 << 20), new ValueSizeEstimate(1 << 20));
-        for (var i = 0; i < 2000; i++) sizes.ObserveRecent(100);
+        var memory = new RequestMemory(1 << 20);
+        for (var i = 0; i < 2000; i++) memory.ValueSizes.ObserveRecent(100);
         using var full = memory.Open();
         Assert.True(full.TryTake(memory.Limit));
-        using var connection = new ConnectionMemory(new RespLimits { Memory = memory, ValueSizes = sizes });
+        using var connection = new ConnectionMemory(new RespLimits { Memory = memory });
 
         await connection.Take(connection.ReservationFor(100, keys: 1, 1 << 20), input: 0, default).AsTask().WaitAsync(Timeout);
         Assert.True(connection.ReservationFor(100, keys: 1, 1 << 20) > RequestMemory.SmallBytes);

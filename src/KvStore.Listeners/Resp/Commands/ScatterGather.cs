@@ -108,7 +108,7 @@ internal static class ScatterGather
 
     /// <summary>Returns the number of keys to read concurrently, given the bytes already read.</summary>
     private static int Room(KeyAccess keys, long taken) =>
-        (int)Math.Clamp((RespLimits.MaxReplyBytes - taken) / keys.Spaces.Gateway.ValueSizes.Bytes, 1, MaxWindow);
+        (int)Math.Clamp((RespLimits.MaxReplyBytes - taken) / keys.Spaces.Gateway.Memory.ValueSizes.Bytes, 1, MaxWindow);
 
     /// <summary>Runs the next items concurrently. An empty result means that none are left.</summary>
     private static Task<TResult[]> Window<T, TResult>(IEnumerator<T> of, int count, Func<T, Task<TResult>> work)
