@@ -4,7 +4,7 @@ namespace KvStore.Listeners.Resp;
 
 /// <summary>
 /// Replaces an error's code with BUSY, which no client retries, where it would make a client repeat other commands too.
-/// docs/clients/errors.md has the clients' rules.
+/// docs/reference/redis-differences.md has the clients' rules.
 /// <para>Owner: one connection. Its reader reports the input, and its reply writer the replies.</para>
 /// </summary>
 internal sealed class RetryCodes(RespSession session)

@@ -28,7 +28,7 @@ public sealed class ScriptsAsRedisSpec
         return Compare([$"{locals} return v1 + v200", $"return (function() {locals} return v200 end)()"]);
     }
 
-    /// <summary>Each is valid Lua 5.1 or fails in Redis, and docs/clients/scripts.md lists the difference.</summary>
+    /// <summary>Each is valid Lua 5.1 or fails in Redis, and docs/reference/redis-differences.md lists it.</summary>
     [Theory]
     [Trait("Run", "Release")]
     [InlineData("local goto = 1 return goto", ":1", "-ERR Error compiling")]

@@ -11,7 +11,7 @@ using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Resp;
 
-/// <summary>Checks that docs/clients/redis.md matches the command table. KV_REWRITE=1 regenerates it.</summary>
+/// <summary>Checks that docs/reference/redis-commands.md matches the command table. KV_REWRITE=1 regenerates it.</summary>
 public sealed class RedisDocumentSpec
 {
     private const string Header = "|---|---|---|---|---|";
@@ -75,5 +75,5 @@ public sealed class RedisDocumentSpec
     }
 
     private static string Document([CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..", "docs", "clients", "redis.md");
+        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..", "docs", "reference", "redis-commands.md");
 }

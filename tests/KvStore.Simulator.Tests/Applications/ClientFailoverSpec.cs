@@ -4,7 +4,7 @@ using KvStore.Simulator.Machines;
 
 namespace KvStore.Simulator.Tests.Applications;
 
-/// <summary>The outcomes and times in docs/clients/dotnet.md, "When a node is slow or dies", with the default options.</summary>
+/// <summary>The outcomes and times in docs/reference/dotnet-client.md, "Failover", with the default options.</summary>
 public sealed class ClientFailoverSpec : ApplicationScript
 {
     private static readonly ChangeKind[] Kinds = Enum.GetValues<ChangeKind>();

@@ -6,7 +6,7 @@ using static KvStore.Simulator.Tests.Redis.RedisScript;
 
 namespace KvStore.Simulator.Tests.Redis;
 
-/// <summary>Clients that retry by themselves, with the rules in docs/clients/errors.md.</summary>
+/// <summary>Clients that retry by themselves, with the rules in docs/reference/redis-differences.md.</summary>
 public sealed class ClientRetriesSpec
 {
     /// <summary>Each library's name, and whether it sends a whole pipeline again after these replies.</summary>
