@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace KvStore.Tidy;
 
-/// <summary>Checks that the messages in docs/operations/troubleshooting.md exist in the program.</summary>
+/// <summary>Checks that the messages in docs/reference/log-messages.md exist in the program.</summary>
 public sealed partial class TroubleshootingSpec
 {
     /// <summary>Messages that come from Akka.NET.</summary>
@@ -14,8 +14,8 @@ public sealed partial class TroubleshootingSpec
     {
         var sources = string.Join(
             '\n', Repository.FilesUnder("src", ".cs").Select(file => Joined().Replace(Repository.Text(file), "")));
-        var messages = Repository.Lines("docs/operations/troubleshooting.md")
-            .SkipWhile(line => line != "## By message").Select(line => FirstColumn().Match(line).Value)
+        var messages = Repository.Lines("docs/reference/log-messages.md")
+            .Select(line => FirstColumn().Match(line).Value)
             .SelectMany(column => Code().Matches(column)).Select(code => code.Groups[1].Value).Except(OfAkka).ToList();
         Assert.True(messages.Count > 20, $"{messages.Count} are too few to be all");
         Repository.AssertNone(
