@@ -18,7 +18,7 @@ internal sealed class UndeclaredKeys(ReadOnlyMemory<byte> routedBy = default)
 
     public static readonly Reply.Error TooMany = new(
         "ERR",
-        $"the command uses too many undeclared keys (the limit is {CommandBatch.MaxKeys} keys, found in {MaxEvaluations} "
+        $"the command uses too many undeclared keys (the limit is {BatchLimits.MaxKeys} keys, found in {MaxEvaluations} "
         + "evaluations); nothing was changed. Declare the keys, or use fewer at a time.");
 
     private const int MaxShown = 128;

@@ -116,7 +116,7 @@ internal static class RestoreCodec
         if (type == ObjectType.Bytes) return true;
         var (source, isFirst, isLast) = (reader.Number(ulong.MaxValue), reader.Flag(), reader.Flag());
         if (key.Values is not [{ Bytes.IsEmpty: true }]
-            || !MembersCodec.TryDecode(type, reader.Bytes(CommandBatch.MaxWrittenBytes), out var members))
+            || !MembersCodec.TryDecode(type, reader.Bytes(BatchLimits.MaxWrittenBytes), out var members))
             return false;
         key = key with { Part = new RestoredPart(members, source, isFirst, isLast) };
         return true;

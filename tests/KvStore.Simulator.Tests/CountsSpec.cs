@@ -134,8 +134,8 @@ public sealed class CountsSpec : IDisposable
         }
     }
 
-    private Task<QuorumCount.KeysCounted> Count(BucketName bucket) =>
-        Ask<QuorumCount.KeysCounted>(new QuorumCount.CountKeys(bucket, IsEstimate: false));
+    private Task<KeysCounted> Count(BucketName bucket) =>
+        Ask<KeysCounted>(new CountKeys(bucket, IsEstimate: false));
 
     private Task<T> Ask<T>(object request) => _cluster.Coordinator(0)!.Ask<T>(request, Timeout.InfiniteTimeSpan);
 }

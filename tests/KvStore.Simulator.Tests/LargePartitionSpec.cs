@@ -196,8 +196,8 @@ public sealed class LargePartitionSpec : IDisposable
 
     private async Task<long> Count()
     {
-        var counted = await Ask<QuorumCount.KeysCounted>(
-            new QuorumCount.CountKeys(BucketName.Default, IsEstimate: false, new HashSet<PartitionId> { Partition }));
+        var counted = await Ask<KeysCounted>(
+            new CountKeys(BucketName.Default, IsEstimate: false, new HashSet<PartitionId> { Partition }));
         Assert.Empty(counted.Open);
         return counted.Sum.Keys;
     }

@@ -59,8 +59,8 @@ public sealed class StoredClusterSpec
         var (journal, tables, locks) = (await Count("journal"), await Count("kv.tables"), await Count("locks"));
         Assert.Equal(stored, journal.Rows.Plus(tables.Rows) with { Keys = journal.Sum.Keys + locks.Sum.Keys });
 
-        Task<QuorumCount.KeysCounted> Count(string bucket) => node.Coordinator.Ask<QuorumCount.KeysCounted>(
-            new QuorumCount.CountKeys(BucketName.Create(bucket), IsEstimate: true) { WithRows = true }, Timeout.InfiniteTimeSpan);
+        Task<KeysCounted> Count(string bucket) => node.Coordinator.Ask<KeysCounted>(
+            new CountKeys(BucketName.Create(bucket), IsEstimate: true) { WithRows = true }, Timeout.InfiniteTimeSpan);
     });
 
     [Fact]

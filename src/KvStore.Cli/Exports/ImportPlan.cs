@@ -224,8 +224,8 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             return "Streams and expiries of hash fields can be stored only after all nodes have been upgraded.";
         if (entry.LargestValue is var longest && longest > target.MaxValueBytes)
             return $"A member has {longest:N0} bytes, and the cluster's limit is {Limit}.";
-        if (entry.Rows.Sum(row => row.Bytes) + entry.Rows[0].Key.Length > CommandBatch.MaxWrittenBytes)
-            return $"A field and its value have more than {CommandBatch.MaxWrittenBytes:N0} bytes with their key. Shorten them.";
+        if (entry.Rows.Sum(row => row.Bytes) + entry.Rows[0].Key.Length > BatchLimits.MaxWrittenBytes)
+            return $"A field and its value have more than {BatchLimits.MaxWrittenBytes:N0} bytes with their key. Shorten them.";
         return target.HasRegisters && bucket.IsStrong && entry.IsFirst
             && (!entry.IsLast || entry.ToMembers().Bytes > target.MaxValueBytes)
             ? $"In a strong bucket a {type} has at most {target.MaxValueBytes:N0} bytes until all nodes have been upgraded. "

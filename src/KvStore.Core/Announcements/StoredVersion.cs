@@ -2,8 +2,6 @@ using KvStore.Core.Causality;
 using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Rows;
-using KvStore.Core.Strong;
 
 namespace KvStore.Core.Announcements;
 
@@ -25,22 +23,6 @@ internal readonly record struct StoredVersion(BucketKey Key, ulong Version, long
         var isInvisible = after.IsEmpty || before?.Hash == after.Hash
             || (before is not null && stored.ExpiresAt == 0 && IsAbsent(after, now) && IsAbsent(before, now));
         return isInvisible ? null : stored;
-    }
-
-    /// <summary>Returns null if the row is not the record of a strong key.</summary>
-    public static StoredVersion? OfRow(byte[] row, ReadOnlyMemory<byte> value)
-    {
-        if (BucketRows.KeyOfRecord(row) is not { } key) return null;
-        try
-        {
-            var content = StrongRecord.Decode(value).Value;
-            return new StoredVersion(key, content.Version, content.Exists ? content.EndsAt : 0);
-        }
-        catch (RowsUnavailableException)
-        {
-            // The log repairs a damaged record when it reads it.
-            return new StoredVersion(key, Version: 0, ExpiresAt: 0);
-        }
     }
 
     private static bool IsAbsent(SiblingSet state, long now) =>

@@ -22,15 +22,6 @@ namespace KvStore.Core.Leaders;
 /// </summary>
 internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition bucket, IReadOnlyList<BatchCall> calls)
 {
-    /// <summary>The maximum number of keys in one command.</summary>
-    public const int MaxKeys = 4096;
-
-    /// <summary>The maximum bytes of keys and values that a batch writes. They are sent in one message.</summary>
-    public const int MaxWrittenBytes = 16 * 1024 * 1024;
-
-    /// <summary>The maximum bytes of values or pages that a batch reads.</summary>
-    public const int MaxRead = 64 * 1024 * 1024;
-
     private CachedReply[] _replies = [];
     private KeyContent[] _before = [];
     private KeyContent?[] _after = [];
@@ -86,7 +77,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             (Keys[i].Content, Keys[i].Cells, Keys[i].IsChanged) =
                 (KeyContent.Of(stored[i], Keys[i].PolicyIn(Bucket), time.ExpiryTime), stored[i].Cells, false);
         (_readBudget, _reservations, IsVoid) = (null, ReservationCheck.Of(this, reserved), false);
-        foreach (var key in Keys) key.Cells.Pages?.ReadBudget = _readBudget ??= new PageReadBudget(MaxRead);
+        foreach (var key in Keys) key.Cells.Pages?.ReadBudget = _readBudget ??= new PageReadBudget(BatchLimits.MaxRead);
         try
         {
             RunCalls(replyCache, time);
@@ -187,12 +178,12 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     }
 
     /// <summary>
-    /// Runs a command; returns null if the batch would read more than <see cref="MaxRead"/> bytes of collection pages. The sender
-    /// then retries the command, unless it exceeded the limit on its own.
+    /// Runs a command; returns null if the batch would read more than <see cref="BatchLimits.MaxRead"/> bytes of collection
+    /// pages. The sender then retries the command, unless it exceeded the limit on its own.
     /// </summary>
     private ReadOnlyMemory<byte>? Execute(BatchCall call, ReplicaTime time)
     {
-        var (hasFullReadBudget, keys) = (_readBudget?.Left == MaxRead, call.KeyIndexes.Length - call.GuardCount);
+        var (hasFullReadBudget, keys) = (_readBudget?.Left == BatchLimits.MaxRead, call.KeyIndexes.Length - call.GuardCount);
         try
         {
             return call.Function.Run(_before.AsSpan(0, keys), _after.AsSpan(0, keys), time);
@@ -206,8 +197,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     }
 
     /// <summary>
-    /// Counts a command's changes toward <see cref="MaxWrittenBytes"/>. If they do not fit, fails the command and returns false.
-    /// The sender then retries it, unless the command exceeds the limit on its own.
+    /// Counts a command's changes toward <see cref="BatchLimits.MaxWrittenBytes"/>. If they do not fit, fails the command and
+    /// returns false. The sender then retries it, unless the command exceeds the limit on its own.
     /// </summary>
     private bool TryReserveBytes(BatchCall call)
     {
@@ -219,12 +210,12 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             own += key.BytesOf(changed);
             if (key.IsChanged) replaced += key.BytesOf(key.Content);
         }
-        var fits = _writtenBytes - replaced + own <= MaxWrittenBytes;
+        var fits = _writtenBytes - replaced + own <= BatchLimits.MaxWrittenBytes;
         if (fits) _writtenBytes += own - replaced;
         else
             (call.Result, call.Failure) =
                 (RequestResult.NotDone,
-                    own - replaced > MaxWrittenBytes ? CommandFailure.OverBudget : CommandFailure.Unreachable);
+                    own - replaced > BatchLimits.MaxWrittenBytes ? CommandFailure.OverBudget : CommandFailure.Unreachable);
         return fits;
     }
 

@@ -41,6 +41,8 @@ internal sealed class RegisterImport(BucketDefinition bucket, IReadOnlyDictionar
         return LogResult.Done();
     }
 
+    public static StrongCopy CopyOf(RegisterValue value) => StrongCopy.Of(ValueOf(value), value.History?.ChangedAt ?? 0);
+
     internal static StrongValue ValueOf(RegisterValue value) => PackedMembers.Of(value.Type, value.Data) is { } packed
         ? new StrongValue(value.Version, Exists: true, ExpiresAt: value.ExpiresAt) { Members = packed.Members }
         : new StrongValue(value.Version, value.Data is not null, value.Data ?? default, value.ExpiresAt);

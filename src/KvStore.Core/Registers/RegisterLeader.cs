@@ -286,7 +286,7 @@ internal sealed class RegisterLeader(BallotSource ballots, RegisterOptions optio
     /// <summary>Extends the round timeout of this batch to fit its largest value.</summary>
     private void ExtendTimeoutFor(RegisterValue value)
     {
-        var more = options.TransferTime(value) - _transferAllowance;
+        var more = options.TransferTime(value.Data) - _transferAllowance;
         if (more <= TimeSpan.Zero)
             return;
         _transferAllowance += more;

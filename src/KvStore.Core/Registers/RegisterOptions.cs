@@ -18,7 +18,7 @@ internal sealed record RegisterOptions
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns the additional timeout of a round that carries this value, since each resend carries all of it.</summary>
-    public TimeSpan TransferTime(RegisterValue value) => RoundTimeout / 2 * ((value.Data?.Length ?? 0) >> 20);
+    public TimeSpan TransferTime(ReadOnlyMemory<byte>? value) => RoundTimeout / 2 * ((value?.Length ?? 0) >> 20);
 
     /// <summary>Returns the exponential backoff before attempt <paramref name="attempt"/>, jittered down to half.</summary>
     public TimeSpan Backoff(int attempt, ulong random)

@@ -49,8 +49,8 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
     public void OnReply(NodeId from, AcceptorReply<RegisterValue> reply, ulong random, List<RegisterRewriteEffect> effects)
     {
         if (reply is AcceptorReply<RegisterValue>.Promised { Value: { } value }
-            && options.TransferTime(value) > _transferAllowance)
-            _transferAllowance = options.TransferTime(value);
+            && options.TransferTime(value.Data) > _transferAllowance)
+            _transferAllowance = options.TransferTime(value.Data);
         if (_replied || _round is null || reply.Ballot != _round.Ballot)
             return;
         _random = random;

@@ -37,7 +37,7 @@ internal sealed record GetRows(BucketKey PartitionKey, IReadOnlyList<byte[]> Sor
             var exists = batch.Rows.TryGet(bucket.Sorted(PartitionKey.Key, sortKey), out var value);
             reply.Flag(exists);
             if (exists) reply.Bytes(value.Span);
-            if (reply.Written.Length > CommandBatch.MaxWrittenBytes) return LogResult.NotDone(CommandFailure.OverBudget);
+            if (reply.Written.Length > BatchLimits.MaxWrittenBytes) return LogResult.NotDone(CommandFailure.OverBudget);
         }
         batch.Charge(reply.Written.Length);
         return Reply(reply.Written);

@@ -43,7 +43,7 @@ internal sealed record WriteRows(BucketKey PartitionKey, IReadOnlyList<SortedRow
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
-        if (Bytes > CommandBatch.MaxWrittenBytes) return LogResult.NotDone(CommandFailure.OverBudget);
+        if (Bytes > BatchLimits.MaxWrittenBytes) return LogResult.NotDone(CommandFailure.OverBudget);
         var repliesKey = bucket.SortedReplies(PartitionKey.Key);
         var replies = new RecentReplies();
         if (batch.Rows.TryGet(repliesKey, out var stored) && new FieldReader(stored) is var reader)

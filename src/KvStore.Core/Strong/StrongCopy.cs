@@ -1,6 +1,5 @@
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 
 namespace KvStore.Core.Strong;
 
@@ -22,6 +21,4 @@ internal sealed record StrongCopy(
     public static StrongCopy Of(StrongValue value, long changedAt) => new(
         value.Version, value.Exists ? value.Type : null, value.Size, value.Members?.Count ?? 0, StableHash.Of(value.Bytes.Span),
         value.Bytes[..Math.Min(value.Bytes.Length, MaxStartBytes)], changedAt, value.ExpiresAt);
-
-    public static StrongCopy Of(RegisterValue register) => Of(RegisterImport.ValueOf(register), register.History?.ChangedAt ?? 0);
 }

@@ -27,7 +27,7 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
     /// <summary>The lowest version that an attempt at another leader can have produced.</summary>
     protected virtual ulong EarliestVersion => 1;
 
-    protected virtual long MaxWrittenBytes => CommandBatch.MaxWrittenBytes;
+    protected virtual long MaxWrittenBytes => BatchLimits.MaxWrittenBytes;
 
     public LogResult Run(BatchContext batch, in CallIdentity call)
     {
@@ -42,7 +42,7 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
                 if (batch.Ring.PartitionOf(new BucketKey(bucket, wanted[i])) != batch.Partition)
                     return LogResult.NotDone(CommandFailure.StaleRing);
                 keys[i] = stored[wanted[i]];
-                if (batch.BytesRead - readBefore > CommandBatch.MaxRead) return LogResult.NotDone(CommandFailure.OverBudget);
+                if (batch.BytesRead - readBefore > BatchLimits.MaxRead) return LogResult.NotDone(CommandFailure.OverBudget);
             }
 
             if (Postponement(batch, stored, keys) is { } postponed) return LogResult.Done(postponed);
@@ -95,7 +95,7 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
         BatchContext batch, StrongBucketKeys stored, StrongKey[] keys, StrongValue?[] changes, int evaluation)
     {
         PageReadBudget? budget = null;
-        foreach (var key in keys) key.LargeCells?.Pages?.ReadBudget = budget ??= new PageReadBudget(CommandBatch.MaxRead);
+        foreach (var key in keys) key.LargeCells?.Pages?.ReadBudget = budget ??= new PageReadBudget(BatchLimits.MaxRead);
         try
         {
             var (decision, written) = (Decide(batch, keys, changes, evaluation), 0L);

@@ -97,7 +97,7 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
         }
 
         if (!Part!.IsApplied) return StepResult.Encode(StepOutcome.Rejected, reply);
-        if (written + Key.MaxLength > CommandBatch.MaxWrittenBytes) return StepResult.Encode(StepOutcome.OverBudget);
+        if (written + Key.MaxLength > BatchLimits.MaxWrittenBytes) return StepResult.Encode(StepOutcome.OverBudget);
         var reservation = new Reservation(
             step.Transaction, bucket.Name, bucket.CreatedAt, step.Decider, [.. Part.Keys.Select(key => key.Key)],
             Part.Pin(step.Commands, found[1..]));

@@ -4,11 +4,11 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Node;
+using KvStore.Node.Counting;
 using KvStore.Node.Membership;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using static KvStore.Node.Counting.QuorumCount;
 
 namespace KvStore.Listeners.Http;
 

@@ -66,7 +66,7 @@ internal static class StatusEndpoints
         max_value = node.Settings.Limits.ValueBytes,
         quorum = NumbersOf(QuorumOf(node.Ring)),
         quorum_now = NumbersOf(node.Ring.InForce(QuorumOf(node.Ring))),
-        clock = ClockOf(NodeClock.Of(node).Cluster),
+        clock = ClockOf(NodeClock.Get(node.Disk.ActorSystem).Cluster),
         members = node.Ring.Members.Select(member => new
         {
             node_id = member.Id.ToString(),

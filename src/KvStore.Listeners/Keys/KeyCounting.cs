@@ -3,7 +3,7 @@ using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Runtime;
-using static KvStore.Node.Counting.QuorumCount;
+using KvStore.Node.Counting;
 
 namespace KvStore.Listeners.Keys;
 

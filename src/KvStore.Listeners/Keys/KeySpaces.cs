@@ -43,7 +43,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     public static KeySpaces For(KvNode node, ListenerMetrics metrics, IWorkQueue? queue, ListenerRuntime runtime) => new(
         new KeyValueGateway(node.Coordinator, node.Settings, queue, runtime)
         {
-            Clock = NodeClock.Of(node),
+            Clock = NodeClock.Get(node.Disk.ActorSystem),
             Memory = node.RequestMemory,
             PubSub = node.PubSub,
             Announcements = node.Announcements,

@@ -27,7 +27,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     public static readonly Problem InTwoBuckets = new(CrossSlot, $"{Apart} Watch and change keys of one bucket.");
 
     public static readonly Problem TooMany = Problem.Wrong(
-        $"at most {CommandBatch.MaxKeys} keys can be processed atomically; nothing was done. Use fewer keys at a time.");
+        $"at most {BatchLimits.MaxKeys} keys can be processed atomically; nothing was done. Use fewer keys at a time.");
 
     public static readonly Problem TooLong = Problem.Wrong(
         $"an atomic operation can have at most {CommandLimits.MaxAtomicBytes} bytes; nothing was done. Send less at a time.");
@@ -106,9 +106,9 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
 
         var current = ring();
         PartitionId PartitionOf(ReadOnlyMemory<byte> key) => current.PartitionOf(bucket.TokenOf(Key.Create(key)));
-        if (transaction.Keys.Count > CommandBatch.MaxKeys
+        if (transaction.Keys.Count > BatchLimits.MaxKeys
             && transaction.Keys.Distinct(BytesComparer.Instance).CountBy(PartitionOf)
-                .Any(keys => keys.Value > CommandBatch.MaxKeys))
+                .Any(keys => keys.Value > BatchLimits.MaxKeys))
             return TooMany;
         var split = transaction.Split(PartitionOf);
         var parts = split.Parts.Select(part => (Key: new BucketKey(bucket.Name, Key.Create(part.Key)), part.Transaction))
@@ -134,7 +134,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
             if (++count == 1) first = key;
             else if (HasRegisters(bucket) || !bucket.KeepsTogether(first, key))
                 return new Problem(CrossSlot, $"{Apart} {Advice(bucket)}");
-            else if (count > CommandBatch.MaxKeys) return TooMany;
+            else if (count > BatchLimits.MaxKeys) return TooMany;
         }
 
         return null;

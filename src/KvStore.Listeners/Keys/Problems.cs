@@ -130,8 +130,8 @@ internal static class Problems
         CommandFailure.Unreachable => "the node that was to run the command can't be reached",
         CommandFailure.TooLarge => "the key with all its siblings would be too large",
         CommandFailure.OverBudget =>
-            $"an atomic operation can read at most {CommandBatch.MaxRead} bytes of values and write "
-            + $"{CommandBatch.MaxWrittenBytes}",
+            $"an atomic operation can read at most {BatchLimits.MaxRead} bytes of values and write "
+            + $"{BatchLimits.MaxWrittenBytes}",
         CommandFailure.Forgotten => "the connection broke while the command was in flight, and no node has a record of it",
         _ => throw new UnreachableException(),
     };

@@ -15,10 +15,10 @@ internal sealed class ConfirmationActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    private readonly NodeContext _node;
+    private readonly ClusterContext _node;
     private readonly RingConfirmation _confirmation;
 
-    public ConfirmationActor(NodeContext node, IActorRef ringOwner)
+    public ConfirmationActor(ClusterContext node, IActorRef ringOwner)
     {
         (_node, _confirmation) = (node, new RingConfirmation(node.Self.Id));
         Receive<Tick>(_ =>
@@ -38,7 +38,7 @@ internal sealed class ConfirmationActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node, IActorRef ringOwner) =>
+    public static Props Props(ClusterContext node, IActorRef ringOwner) =>
         LocalProps.Of(() => new ConfirmationActor(node, ringOwner));
 
     protected override void PreStart() => Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TimeSpan.Zero, Interval);

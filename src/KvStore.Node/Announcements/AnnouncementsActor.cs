@@ -17,7 +17,8 @@ namespace KvStore.Node.Announcements;
 /// </summary>
 internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
 {
-    private readonly NodeContext _node;
+    private readonly ClusterContext _node;
+    private readonly NodeAnnouncements _announcements;
     private readonly Announcer _announcer;
     private readonly Subscriptions _subscriptions;
     private readonly ClientWatches _watches;
@@ -29,22 +30,25 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
     private bool _isFlushDue, _isTicking;
 
     public AnnouncementsActor(
-        NodeContext node, Subscriptions subscriptions, ClientWatches watches, IActorRef storage, Func<IActorRef?> coordinator)
+        ClusterContext node, NodeAnnouncements announcements, Subscriptions subscriptions, ClientWatches watches,
+        IActorRef storage, Func<IActorRef?> coordinator)
     {
-        (_node, _subscriptions, _watches, _ring) = (node, subscriptions, watches, node.Ring.Value!);
-        node.Announcements.Filter.Clear();
-        _announcer = new Announcer(node.Self.Id, node.Announcements.Filter);
-        _expiries = new ExpiryWatch(node, _announcer, storage, coordinator, Self);
+        (_node, _announcements, _subscriptions, _watches) = (node, announcements, subscriptions, watches);
+        _ring = node.Ring.Value!;
+        announcements.Filter.Clear();
+        _announcer = new Announcer(node.Self.Id, announcements.Filter);
+        _expiries = new ExpiryWatch(node, announcements, _announcer, storage, coordinator, Self);
         _view = ViewOf(_ring);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node, IActorRef storage, Func<IActorRef?> coordinator)
+    public static Props Props(
+        ClusterContext node, NodeAnnouncements announcements, IActorRef storage, Func<IActorRef?> coordinator)
     {
         var subscriptions = new Subscriptions(node.Self.Id, (ulong)node.Start.Number << 32);
         var watches = new ClientWatches(node, subscriptions);
-        return LocalProps.Of(() => new AnnouncementsActor(node, subscriptions, watches, storage, coordinator));
+        return LocalProps.Of(() => new AnnouncementsActor(node, announcements, subscriptions, watches, storage, coordinator));
     }
 
     protected override void PreStart()
@@ -81,7 +85,7 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
                 _expiries.OnAcknowledged(change);
                 break;
             case NodeAnnouncements.Stored { State: var state }:
-                if (_node.Announcements.Filter.MayContain(state.Key)) _announcer.OnStored(state.Key, state.Version);
+                if (_announcements.Filter.MayContain(state.Key)) _announcer.OnStored(state.Key, state.Version);
                 _expiries.OnStored(state);
                 break;
             case AnnouncementProtocol.Announced announced:
@@ -112,7 +116,7 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
     private void Adopt(EventSetting setting)
     {
         _subscriptions.Adopt(setting);
-        if (_subscriptions.Setting != default) _node.Announcements.Events.Classes = (EventClasses)_subscriptions.Setting.Classes;
+        if (_subscriptions.Setting != default) _announcements.Events.Classes = (EventClasses)_subscriptions.Setting.Classes;
     }
 
     private void OnRing(Ring ring)

@@ -10,7 +10,7 @@ namespace KvStore.Node.Announcements;
 /// The watches of the .NET clients that use this node. A client has one request open for each, which is answered when there are
 /// changes. Owned by the <see cref="AnnouncementsActor"/>.
 /// </summary>
-internal sealed class ClientWatches(NodeContext node, Subscriptions subscriptions)
+internal sealed class ClientWatches(ClusterContext node, Subscriptions subscriptions)
 {
     public const int MaxWatches = 4096;
 

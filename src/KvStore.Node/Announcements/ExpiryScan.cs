@@ -5,6 +5,7 @@ using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Rows;
+using KvStore.Core.Strong;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Storage;
@@ -70,7 +71,7 @@ internal sealed class ExpiryScan(IActorRef replyTo, Ring ring, NodeId self, long
         foreach (var entry in log.Scan(new RowRange(rows.DueBy(after).End, rows.DueBy(until).End)).TakeWhile(_ => !IsFull))
         {
             var record = rows.Record(rows.ReadOrdered(entry.Key).Key);
-            if (log.TryGet(record, out var value) && StoredVersion.OfRow(record, value) is { } state) Add(state);
+            if (log.TryGet(record, out var value) && RowVersion.Of(record, value) is { } state) Add(state);
         }
     }
 

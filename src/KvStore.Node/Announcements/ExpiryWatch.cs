@@ -15,7 +15,8 @@ namespace KvStore.Node.Announcements;
 /// stored state, which reaches readers only if that announcement does not. Owned by the <see cref="AnnouncementsActor"/>.
 /// </summary>
 internal sealed class ExpiryWatch(
-    NodeContext node, Announcer announcer, IActorRef storage, Func<IActorRef?> coordinator, IActorRef self)
+    ClusterContext node, NodeAnnouncements announcements, Announcer announcer, IActorRef storage, Func<IActorRef?> coordinator,
+    IActorRef self)
 {
     private const int MaxChecks = 128, MaxAttempts = 8;
 
@@ -29,7 +30,7 @@ internal sealed class ExpiryWatch(
     private ulong _lastRequest;
     private long _scanAt, _scannedUntil, _wakeAt = long.MaxValue;
 
-    public bool IsActive => node.Announcements.WatchesExpiries;
+    public bool IsActive => announcements.WatchesExpiries;
 
     private long Now => node.Clock.Now;
 
@@ -100,12 +101,12 @@ internal sealed class ExpiryWatch(
 
     private void OnOverflow()
     {
-        if (node.Announcements.Filter.HasExpiries) announcer.EndAll();
+        if (announcements.Filter.HasExpiries) announcer.EndAll();
     }
 
     private void OnDue(StoredVersion state)
     {
-        var (ring, announcements) = (node.Ring.Value!, node.Announcements);
+        var ring = node.Ring.Value!;
         if (!announcements.Filter.MayContain(state.Key) && !announcements.Events.WantsExpiry(state.Key)) return;
         if (ring.Buckets.Find(state.Key.Bucket) is not { } bucket) return;
         if (ring.PreferenceList(state.Key, bucket.Quorum.N).Primaries.FirstOrDefault(node.IsReachable) == node.Self.Id)
@@ -129,7 +130,7 @@ internal sealed class ExpiryWatch(
         {
             announcer.Announce(
                 new Announcement(state.Key, AnnouncementKind.Expired, state.ExpiredVersion) { ExpiredAt = state.ExpiresAt });
-            node.Announcements.Events.OnExpired(state.Key);
+            announcements.Events.OnExpired(state.Key);
         }
         // The leader has not answered, or its time is behind this node's.
         else if ((expiresAt is null || expiresAt == state.ExpiresAt) && check.Attempts < MaxAttempts)

@@ -32,8 +32,6 @@ internal sealed class NodeClock : IExtension
     internal long Monotonic => Elapsed.Ticks / TimeSpan.TicksPerMillisecond;
 
     public static NodeClock Get(ActorSystem system) => system.WithExtension<NodeClock, NodeClockProvider>();
-
-    public static NodeClock Of(KvNode node) => Get(node.Disk.ActorSystem);
 }
 
 /// <summary>The extension id of <see cref="NodeClock"/>.</summary>

@@ -56,6 +56,6 @@ internal sealed class BatchRead(RequestContext context, PreferenceList plan, Quo
         if (read.Plan.Epoch > Plan.Epoch) Plan = read.Plan;
         foreach (var state in batch.Keys[index].PeerStates) _bytes += state.ValueBytes();
         if (outcome != GetResult.Done) Outcome = CommandFailure.TooFewPrimaries;
-        else if (_bytes > CommandBatch.MaxRead) Outcome = CommandFailure.OverBudget;
+        else if (_bytes > BatchLimits.MaxRead) Outcome = CommandFailure.OverBudget;
     }
 }

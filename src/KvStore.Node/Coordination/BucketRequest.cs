@@ -29,7 +29,7 @@ internal sealed class BucketRequest : ReceiveActor
     public static Props Props(IActorRef ringOwner, ClientProtocol.ChangeBucket request, IActorRef client) =>
         LocalProps.Of(() => new BucketRequest(ringOwner, request, client));
 
-    protected override void PostStop() => Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
+    protected override void PostStop() => Context.Parent.Tell(RequestEnded.Instance);
 
     private static ClientProtocol.BucketOutcome OutcomeOf(RingCommands.Outcome outcome) => outcome switch
     {

@@ -107,7 +107,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case LogProtocol.RelayedRequest relayed: RunStrong(relayed.Request, Sender, relayed); break;
             case InternalCommand own: OnCommand(own.Command, new Arrival(Sender)); break;
             case ClientProtocol.ListKeys list: OnList(list); break;
-            case QuorumCount.CountKeys count: OnCount(count); break;
+            case CountKeys count: OnCount(count); break;
             case ClientProtocol.ChangeBucket change: OnChangeBucket(change); break;
             case ClientProtocol.GetRing ask: OnGetRing(ask); break;
             case AnnouncementProtocol.Watch watch: _context.Announcements.Actor.Forward(watch); break;
@@ -459,11 +459,11 @@ internal sealed class CoordinatorActor : UntypedActor
         }
     }
 
-    private void OnCount(QuorumCount.CountKeys request)
+    private void OnCount(CountKeys request)
     {
         var ring = _context.Ring;
         if (_requestSlots.IsFull || !VersionGate.IsOpen(ring) || ring.Buckets.Find(request.Bucket) is not { } bucket)
-            Sender.Tell(QuorumCount.KeysCounted.Nothing(ring.PartitionCount));
+            Sender.Tell(KeysCounted.Nothing(ring.PartitionCount));
         else if (bucket.IsStrong && ring.LogsSince is not null) StartChild(StrongCount.Props(_context, request, Sender), "list");
         else StartChild(QuorumCount.Props(_context, bucket, request, Sender), "list");
     }
@@ -523,13 +523,4 @@ internal sealed class CoordinatorActor : UntypedActor
     }
 
     public sealed class LeadersClosed : ILocalMessage;
-
-    /// <summary>From a leader: runs a batch in the present aggregate actor.</summary>
-    public sealed record StartBatch(QuorumBatch Batch) : ILocalMessage;
-
-    /// <summary>Sent by a child when it stops, to release its slot.</summary>
-    public sealed class RequestEnded : ILocalMessage
-    {
-        public static readonly RequestEnded Instance = new();
-    }
 }

@@ -209,7 +209,7 @@ internal sealed class LeaderActor : UntypedActor
             // Batches are counted under the label "turn", which is kept for compatibility.
             _context.Requests.OnStarted("turn");
             var plan = _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N);
-            Context.Parent.Tell(new CoordinatorActor.StartBatch(new QuorumBatch(_context, plan, commandBatch, reads, Self)));
+            Context.Parent.Tell(new StartBatch(new QuorumBatch(_context, plan, commandBatch, reads, Self)));
             return;
         }
         foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);

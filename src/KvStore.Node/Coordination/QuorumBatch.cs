@@ -209,3 +209,6 @@ internal sealed class QuorumBatch : WriteDriver
     /// null. The local replica was current then, so the leader may skip the quorum read of these keys for a short time.</param>
     internal sealed record Ended(CommandBatch Batch, bool IsDone, TimeSpan? ConfirmedAt) : ILocalMessage;
 }
+
+/// <summary>From a leader to the coordinator: runs a batch in the present aggregate actor.</summary>
+internal sealed record StartBatch(QuorumBatch Batch) : ILocalMessage;

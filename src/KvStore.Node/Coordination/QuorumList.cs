@@ -45,7 +45,7 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
         Do(() => _operation.Start(_effects));
     }
 
-    protected override void PostStop() => Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
+    protected override void PostStop() => Context.Parent.Tell(RequestEnded.Instance);
 
     private void OnRefused(ReplicaProtocol.ReplicaRefused refused)
     {

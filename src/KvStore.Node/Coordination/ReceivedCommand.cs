@@ -76,7 +76,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         var answer = isLate ? TooLate : all.Run(command, invocation, at);
         var missing = all.Undeclared.Missing;
         if (missing.Count > 0
-            && (evaluation >= UndeclaredKeys.MaxEvaluations || names.Length + missing.Count > CommandBatch.MaxKeys))
+            && (evaluation >= UndeclaredKeys.MaxEvaluations || names.Length + missing.Count > BatchLimits.MaxKeys))
         {
             values.Clear();
             return ResultOf(UndeclaredKeys.TooMany);
@@ -95,7 +95,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         var keys = new List<BucketKey>();
         foreach (var name in command.KeysIn(invocation).Prepend(first.Key.Memory).Distinct(BytesComparer.Instance))
         {
-            if (keys.Count == CommandBatch.MaxKeys || !Key.TryCreate(name, out var key, out _)) return null;
+            if (keys.Count == BatchLimits.MaxKeys || !Key.TryCreate(name, out var key, out _)) return null;
             keys.Add(first with { Key = key });
         }
         return [.. keys];

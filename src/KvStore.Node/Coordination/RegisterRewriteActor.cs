@@ -52,7 +52,7 @@ internal sealed class RegisterRewriteActor : ReceiveActor, IWithTimers
 
     protected override void PreStart() => Do(() => _rewrite.Start(Now, _effects));
 
-    protected override void PostStop() => Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
+    protected override void PostStop() => Context.Parent.Tell(RequestEnded.Instance);
 
     private void OnRing(Ring ring) => Do(() =>
     {

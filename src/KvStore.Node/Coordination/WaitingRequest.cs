@@ -48,7 +48,7 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
+        Context.Parent.Tell(RequestEnded.Instance);
     }
 
     private void ResumeIfRaised()

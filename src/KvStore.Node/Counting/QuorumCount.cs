@@ -1,9 +1,7 @@
-using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
-using KvStore.Core.Identity;
 using KvStore.Node.Coordination;
 using KvStore.Wire;
 
@@ -47,7 +45,7 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
 
     protected override void PostStop()
     {
-        Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
+        Context.Parent.Tell(RequestEnded.Instance);
         _client.Tell(_answer ?? KeysCounted.Nothing(_context.Ring.PartitionCount));
     }
 
@@ -84,28 +82,6 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
             default:
                 throw new UnreachableException();
         }
-    }
-
-    /// <summary>To the coordinator: counts a bucket's keys. The reply is <see cref="KeysCounted"/>.</summary>
-    public sealed record CountKeys(BucketName Bucket, bool IsEstimate, IReadOnlySet<PartitionId>? Among = null) : ILocalMessage
-    {
-        /// <summary>Whether to count <see cref="KeysCounted.Rows"/> too.</summary>
-        public bool WithRows { get; init; }
-    }
-
-    /// <summary>The totals of all partitions except those in <c>Open</c>, whose keys must be counted by listing them.</summary>
-    public sealed record KeysCounted(KeyTotals Sum, ImmutableArray<PartitionId> Open) : ILocalMessage
-    {
-        /// <summary>
-        /// The databases in which no replying primary has a key. Empty unless R primaries of each partition replied.
-        /// </summary>
-        public DatabaseSet Vacant { get; init; }
-
-        /// <summary>The items, events and snapshots, which only a strong bucket has.</summary>
-        public RowCounts Rows { get; init; }
-
-        public static KeysCounted Nothing(int partitionCount) =>
-            new(default, [.. Enumerable.Range(0, partitionCount).Select(p => new PartitionId(p))]);
     }
 
     private sealed class Slow : ILocalMessage;

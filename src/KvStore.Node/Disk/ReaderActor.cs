@@ -59,7 +59,7 @@ internal sealed class ReaderActor : ReceiveActor
                 request.WriterId, open.Generation, meta, Read(DataKeys.Tree(request.Partition)), counts)
             {
                 Totals = CountRecords.Read(_disk.Store, request.Partition),
-                HasNameIndex = NameIndex.IsIn(_disk.Store, request.Partition),
+                HasNameIndex = NamePage.HasIndex(_disk.Store, request.Partition),
                 Floor = RegisterRecords.FloorOf(_disk, request.Partition),
                 Reservations = StoredReservations.In(_disk.Store, request.Partition),
                 StagedPageDeletes = [.. StagedPages.LeftIn(_disk.Store, request.Partition)

@@ -24,7 +24,7 @@ internal sealed class ScannerActor : ReceiveActor
         _recounts = new Recounts(disk, Self);
         Receive<StorageProtocol.ListStates>(list => TellPaced(list.ReplyTo, PartitionListing.Read(disk.Store, list)));
         Receive<StorageProtocol.ListDue>(list => TellPaced(list.ReplyTo, DueListing.Read(disk.Store, list)));
-        Receive<NameIndex.ReadNames>(read => TellPaced(read.ReplyTo, NamePage.Read(disk.Store, read)));
+        Receive<ReadNames>(read => TellPaced(read.ReplyTo, NamePage.Read(disk.Store, read)));
         Receive<StorageProtocol.ListNames>(list => list.ReplyTo.Tell(new NameListing(list).Read(disk.Store)));
         Receive<DiskJob>(job => job.Step(disk, Self));
         Receive<ScanSnapshot>(OnScan);

@@ -90,7 +90,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case StorageProtocol.ListStates list: ScannerOf(list.Partition.Value).Tell(list); break;
             case StorageProtocol.ListDue list: ScannerOf(list.Partition.Value).Tell(list); break;
             case StorageProtocol.ListNames list: ScannerOf(list.Request.Partition.Value).Tell(list); break;
-            case NameIndex.ReadNames { From: not null } read: ScannerOf(read.Partition.Value).Tell(read); break;
+            case ReadNames { From: not null } read: ScannerOf(read.Partition.Value).Tell(read); break;
             case DiskJob { NeedsSnapshot: false } job: Start(job); break;
             case StorageProtocol.CloseDisk: OnClose(Sender); break;
             default: OnOrderedRead(message); break;
@@ -113,7 +113,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
                 WhenSettled(recount.ReplyTo, () =>
                     ScannerOf(recount.Partition.Value).Tell(new Recounts.AtSnapshot(recount, _disk.Store.Snapshot())));
                 break;
-            case NameIndex.ReadNames read:
+            case ReadNames read:
                 WhenSettled(read.ReplyTo, () => ScannerOf(read.Partition.Value).Tell(read));
                 break;
             case DiskJob job:

@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Data;
 using KvStore.Node.Coordination;
@@ -55,7 +54,7 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
         Receive<ReplicaProtocol.AcceptorsDone>(done => OnFloorStored(done.Node));
         Receive<FloorAgain>(_ => SendFloor());
         Receive<Again>(again => OnAgain(again.Request));
-        Receive<CoordinatorActor.RequestEnded>(_ => { });
+        Receive<RequestEnded>(_ => { });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

@@ -15,14 +15,14 @@ namespace KvStore.Node.Health;
 internal sealed class HealthActor : ReceiveActor, IWithTimers
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly NodeContext _node;
+    private readonly ClusterContext _node;
     private readonly CurrentHealth _current;
     private readonly HealthTable _table;
     private readonly List<PeerActivity> _peers = [];
     private readonly List<NodeId> _probes = [];
     private bool _isIdle;
 
-    public HealthActor(NodeContext node)
+    public HealthActor(ClusterContext node)
     {
         (_node, _current) = (node, node.Peers.Health);
         _table = new HealthTable(node.Self.Id, node.Settings.Timeouts.SlowNode);
@@ -36,7 +36,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(NodeContext node) => LocalProps.Of(() => new HealthActor(node));
+    public static Props Props(ClusterContext node) => LocalProps.Of(() => new HealthActor(node));
 
     protected override void PreStart() => OnTick();
 

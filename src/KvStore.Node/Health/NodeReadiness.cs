@@ -6,7 +6,7 @@ namespace KvStore.Node.Health;
 /// <summary>
 /// Runs a node's <see cref="ReadinessCheck"/> on demand. It waits for no actor and no disk. Owned by the node; thread-safe.
 /// </summary>
-internal sealed class NodeReadiness(NodeContext node)
+internal sealed class NodeReadiness(ClusterContext node)
 {
     private readonly Lock _gate = new();
     private readonly ReadinessCheck _check = new(node.Self.Id, node.Settings.Timeouts.SlowNode);

@@ -6,8 +6,6 @@ using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Replication;
-using KvStore.Storage;
-using KvStore.Wire;
 
 namespace KvStore.Node.Listing;
 
@@ -31,25 +29,7 @@ internal sealed class NameIndex(
     /// <summary>Whether every key has an entry that readers can see.</summary>
     public bool IsComplete { get; private set; }
 
-    /// <summary>
-    /// Returns whether a partition has a complete index, or null if it has an interrupted or unreadable one. Runs on a reader.
-    /// </summary>
-    public static bool? IsIn(LsmStore store, PartitionId partition)
-    {
-        try
-        {
-            if (store.Get(DataKeys.NameIndexMark(partition)) is not null) return true;
-            using var entries = store.NewIterator(new IterateOptions { Prefix = DataKeys.Names(partition) });
-            entries.SeekToFirst();
-            return entries.Valid ? null : false;
-        }
-        catch (StorageException)
-        {
-            return null;
-        }
-    }
-
-    /// <param name="isComplete">The result of <see cref="IsIn"/>.</param>
+    /// <param name="isComplete">The result of <see cref="NamePage.HasIndex"/>.</param>
     public void OnOpened(bool? isComplete)
     {
         IsMaintained = IsComplete = isComplete == true;
@@ -93,11 +73,4 @@ internal sealed class NameIndex(
         context.Ring.Buckets.Find(name.Bucket)?.TokenOf(name.Key) is { } token && context.Ring.PartitionOf(token) == partition
             ? DataKeys.Name(partition, name, token)
             : null;
-
-    /// <summary>To the storage actor: reads the names from a position on. The first page sees all earlier writes.</summary>
-    public sealed record ReadNames(IActorRef ReplyTo, long WriterId, PartitionId Partition, byte[]? From) : ILocalMessage;
-
-    /// <param name="Names">Null if the partition is damaged.</param>
-    /// <param name="Next">The start of the next page; null after the last.</param>
-    public sealed record NamesRead(long WriterId, IReadOnlyList<BucketKey>? Names, byte[]? Next) : ILocalMessage;
 }

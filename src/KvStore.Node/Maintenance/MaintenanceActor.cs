@@ -19,13 +19,13 @@ namespace KvStore.Node.Maintenance;
 internal sealed class MaintenanceActor : ReceiveActor, IWithTimers
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly NodeContext _node;
+    private readonly ClusterContext _node;
     private readonly TimeSpan _interval;
     private readonly MaintenanceTasks _tasks;
     private readonly Address _address = ((ExtendedActorSystem)Context.System).Provider.DefaultAddress;
     private IActorRef? _region;
 
-    public MaintenanceActor(NodeContext node, IActorRef ringOwner, IActorRef antiEntropy)
+    public MaintenanceActor(ClusterContext node, IActorRef ringOwner, IActorRef antiEntropy)
     {
         (_node, _interval) = (node, node.Settings.AntiEntropy.KeeperInterval);
         _tasks = new MaintenanceTasks(
@@ -47,7 +47,7 @@ internal sealed class MaintenanceActor : ReceiveActor, IWithTimers
 
     private Ring Ring => _node.Ring.Value!;
 
-    public static Props Props(NodeContext node, IActorRef ringOwner, IActorRef antiEntropy) =>
+    public static Props Props(ClusterContext node, IActorRef ringOwner, IActorRef antiEntropy) =>
         LocalProps.Of(() => new MaintenanceActor(node, ringOwner, antiEntropy));
 
     protected override void PreStart()

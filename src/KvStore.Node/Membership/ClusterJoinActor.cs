@@ -20,13 +20,13 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(500);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly NodeContext _node;
+    private readonly ClusterContext _node;
     private readonly Cluster _cluster;
     private readonly BootstrapVote _vote;
     private readonly List<BootstrapEffect> _effects = [];
     private bool _hasPromised;
 
-    public ClusterJoinActor(NodeContext node, BootstrapVote vote)
+    public ClusterJoinActor(ClusterContext node, BootstrapVote vote)
     {
         (_node, _vote, _cluster) = (node, vote, Cluster.Get(Context.System));
         Receive<Tick>(_ => OnTick());
@@ -49,7 +49,7 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
 
     /// <param name="node">The node's shared state.</param>
     /// <param name="now">The monotonic time of the node's start.</param>
-    public static Props Props(NodeContext node, TimeSpan now)
+    public static Props Props(ClusterContext node, TimeSpan now)
     {
         var vote = new BootstrapVote(node.Self.Id, now, isFirstStart: node.Start.Number == 1);
         return LocalProps.Of(() => new ClusterJoinActor(node, vote));

@@ -21,7 +21,7 @@ internal sealed class EmptyDatabasesCheck : ReceiveActor, IWithTimers
         IActorRef coordinator, IEnumerable<BucketName> databases, RingCommands.ChangeBucket change, IActorRef requester)
     {
         (_coordinator, _left) = (coordinator, [.. databases]);
-        Receive<QuorumCount.KeysCounted>(counted =>
+        Receive<KeysCounted>(counted =>
         {
             _vacant = _left.Where(counted.Vacant.Contains).Aggregate(_vacant, (others, database) => others.With(database));
             _left.RemoveAt(0);
@@ -50,5 +50,5 @@ internal sealed class EmptyDatabasesCheck : ReceiveActor, IWithTimers
         CountNext();
     }
 
-    private void CountNext() => _coordinator.Tell(new QuorumCount.CountKeys(_left[0], IsEstimate: false));
+    private void CountNext() => _coordinator.Tell(new CountKeys(_left[0], IsEstimate: false));
 }

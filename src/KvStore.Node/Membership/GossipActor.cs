@@ -31,7 +31,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     private readonly HeartbeatCounter _beats;
     private readonly ClockExchange _clocks;
 
-    public GossipActor(NodeContext node, IActorRef ringOwner, HeartbeatCounter beats)
+    public GossipActor(ClusterContext node, IActorRef ringOwner, HeartbeatCounter beats)
     {
         (_beats, _descriptions) = (beats, node.Descriptions);
         (_peers, _reachability, _interval, _ringOwner) =
@@ -67,7 +67,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(NodeContext node, IActorRef ringOwner)
+    public static Props Props(ClusterContext node, IActorRef ringOwner)
     {
         var beats = new HeartbeatCounter();
         return LocalProps.Of(() => new GossipActor(node, ringOwner, beats));

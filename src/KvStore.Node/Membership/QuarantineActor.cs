@@ -29,12 +29,12 @@ internal sealed class QuarantineActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan WarnInterval = TimeSpan.FromMinutes(10);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly NodeContext _node;
+    private readonly ClusterContext _node;
     private readonly Dictionary<NodeId, TimeSpan> _asked = [];
     private readonly Dictionary<NodeId, TimeSpan> _warned = [];
     private readonly HashSet<PeerConnection> _connections = [];
 
-    public QuarantineActor(NodeContext node, IActorRef ringOwner)
+    public QuarantineActor(ClusterContext node, IActorRef ringOwner)
     {
         _node = node;
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
@@ -54,7 +54,8 @@ internal sealed class QuarantineActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node, IActorRef ringOwner) => LocalProps.Of(() => new QuarantineActor(node, ringOwner));
+    public static Props Props(ClusterContext node, IActorRef ringOwner) =>
+        LocalProps.Of(() => new QuarantineActor(node, ringOwner));
 
     protected override void PostStop()
     {

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
-using KvStore.Core.Announcements;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Health;
@@ -348,7 +347,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
         if (_context.Requests.Announcements is not { IsInUse: true } announcements) return;
         foreach (var write in store.Changes.OfType<LogChange.WriteRows>().SelectMany(rows => rows.Writes))
         {
-            if (write.Kind == RowWriteKind.Put && StoredVersion.OfRow(write.Key, write.Value) is { } state)
+            if (write.Kind == RowWriteKind.Put && RowVersion.Of(write.Key, write.Value) is { } state)
                 announcements.OnStored(state, _context.Requests.Clock.Now);
         }
     }

@@ -30,7 +30,7 @@ internal sealed class StrongCount : ReceiveActor
     private DatabaseSet _vacant = DatabaseSet.All;
     private int _awaited;
 
-    public StrongCount(RequestContext context, QuorumCount.CountKeys request, IActorRef client)
+    public StrongCount(RequestContext context, CountKeys request, IActorRef client)
     {
         (_context, _client) = (context, client);
         _count = new CountStrongKeys(request.Bucket, request.WithRows && context.Ring.Level >= ClusterVersion.V5);
@@ -40,7 +40,7 @@ internal sealed class StrongCount : ReceiveActor
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
     }
 
-    public static Props Props(RequestContext context, QuorumCount.CountKeys request, IActorRef client) =>
+    public static Props Props(RequestContext context, CountKeys request, IActorRef client) =>
         LocalProps.Of(() => new StrongCount(context, request, client));
 
     protected override void PreStart()
@@ -51,8 +51,8 @@ internal sealed class StrongCount : ReceiveActor
 
     protected override void PostStop()
     {
-        Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
-        _client.Tell(new QuorumCount.KeysCounted(_sum, [.. _open.Order()])
+        Context.Parent.Tell(RequestEnded.Instance);
+        _client.Tell(new KeysCounted(_sum, [.. _open.Order()])
         {
             Vacant = _open.Count == 0 ? _vacant : default,
             Rows = _rows,

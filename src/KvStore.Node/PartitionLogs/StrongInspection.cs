@@ -43,7 +43,7 @@ internal static class StrongInspection
     {
         LogProtocol.KeyInspected row => copy with { Copy = row.Copy, Slot = row.Slot, IsCopying = !row.IsComplete },
         ReplicaProtocol.RegisterAnswered { Reply: AcceptorReply<RegisterValue>.ReadReply { Value: { } value } register } =>
-            copy with { Copy = StrongCopy.Of(value), Slot = null, Accepted = register.AcceptedAt },
+            copy with { Copy = RegisterImport.CopyOf(value), Slot = null, Accepted = register.AcceptedAt },
         ReplicaProtocol.ReplicaRefused refused => copy with { Refusal = refused.Refusal },
         _ => copy,
     };

@@ -28,7 +28,7 @@ internal sealed class StrongListing(RequestContext context, ClientProtocol.ListK
         Timers.StartSingleTimer(nameof(ReceiveTimeout), ReceiveTimeout.Instance, request.Budget);
     }
 
-    protected override void PostStop() => Context.Parent.Tell(CoordinatorActor.RequestEnded.Instance);
+    protected override void PostStop() => Context.Parent.Tell(RequestEnded.Instance);
 
     protected override void OnReceive(object message)
     {

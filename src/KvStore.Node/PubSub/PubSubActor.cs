@@ -4,6 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.PubSub;
 using KvStore.Node.Health;
+using KvStore.Node.Links;
 using KvStore.Wire;
 
 namespace KvStore.Node.PubSub;
@@ -16,14 +17,14 @@ internal sealed class PubSubActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly NodeContext _node;
+    private readonly ClusterContext _node;
     private readonly PubSubHub _hub;
     private readonly List<(NodeId To, PubSubBatch Batch)> _batches = [];
     private bool _isTickScheduled, _isRestarting;
 
-    public PubSubActor(NodeContext node)
+    public PubSubActor(ClusterContext node, PubSubHub hub)
     {
-        (_node, _hub) = (node, node.PubSub);
+        (_node, _hub) = (node, hub);
         Receive<Flush>(_ => Send());
         Receive<PubSubProtocol.PubSubEnvelope>(OnBatch);
         Receive<PubSubProtocol.PubSubAck>(ack =>
@@ -42,7 +43,7 @@ internal sealed class PubSubActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node) => LocalProps.Of(() => new PubSubActor(node));
+    public static Props Props(ClusterContext node, PubSubHub hub) => LocalProps.Of(() => new PubSubActor(node, hub));
 
     protected override void PreStart()
     {
@@ -102,12 +103,6 @@ internal sealed class PubSubActor : ReceiveActor, IWithTimers
     public sealed class Flush : ILocalMessage
     {
         public static readonly Flush Instance = new();
-    }
-
-    /// <summary>Sent when a link has opened or closed, and when the ring has changed.</summary>
-    public sealed class PeersChanged : ILocalMessage
-    {
-        public static readonly PeersChanged Instance = new();
     }
 
     private sealed class Tick : ILocalMessage

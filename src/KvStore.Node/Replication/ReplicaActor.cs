@@ -6,7 +6,6 @@ using KvStore.Core.Cells;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
@@ -123,7 +122,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case ReplicaProtocol.ListReplica m: OnList(m); break;
             case StorageProtocol.Scanned m when m.WriterId == _disk.WriterId: OnScanned(m); break;
             case StorageProtocol.ReplicaOpened m when m.WriterId == _disk.WriterId: OnOpened(m); break;
-            case NameIndex.NamesRead m when m.WriterId == _disk.WriterId && !_lifecycle.IsClosing: _names.OnRead(m); break;
+            case NamesRead m when m.WriterId == _disk.WriterId && !_lifecycle.IsClosing: _names.OnRead(m); break;
             case StorageProtocol.StorageRestarted: Open(); break;
             case CloseReplica: OnClose(); break;
             case FollowRing: WhenOpen(ApplyRing); break;

@@ -27,6 +27,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan HoldingTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ReplicaContext _context;
+    private readonly AcceptorProps _acceptorProps;
     private readonly IActorRef?[] _replicas;
     private readonly IActorRef?[] _acceptors;
     private readonly Queue<(ReplicaProtocol.IReplicaRequest Request, IActorRef Requester, TimeSpan Since)> _held = new();
@@ -37,9 +38,9 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     private IActorRef? _closeRequester;
     private bool _isClean = true;
 
-    public ReplicasActor(ReplicaContext context)
+    public ReplicasActor(ReplicaContext context, AcceptorProps acceptorProps)
     {
-        (_context, _servedAt) = (context, context.Ring.Epoch);
+        (_context, _acceptorProps, _servedAt) = (context, acceptorProps, context.Ring.Epoch);
         _replicas = context.Table.Begin(context.Ring.PartitionCount);
         _acceptors = new IActorRef?[context.Ring.PartitionCount];
         foreach (var partition in context.Ring.PartitionsOf(context.Self, context.Ring.Replicas))
@@ -86,11 +87,15 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<CloseTimedOut>(_ => ReportClosed(isClean: false));
     }
 
+    /// <summary>Describes the actor that holds a partition's registers until they are migrated.</summary>
+    public delegate Props AcceptorProps(ReplicaContext context, PartitionId partition, IActorRef replica);
+
     public ITimerScheduler Timers { get; set; } = null!;
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(ReplicaContext context) => LocalProps.Of(() => new ReplicasActor(context));
+    public static Props Props(ReplicaContext context, AcceptorProps acceptorProps) =>
+        LocalProps.Of(() => new ReplicasActor(context, acceptorProps));
 
     protected override void PreStart()
     {
@@ -189,7 +194,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
 
     private IActorRef AcceptorOf(PartitionId partition) =>
         _acceptors[partition.Value] ??= Context.ActorOf(
-            AcceptorActor.Props(_context, partition, ReplicaOf(partition)), $"a-{partition.Value}");
+            _acceptorProps(_context, partition, ReplicaOf(partition)), $"a-{partition.Value}");
 
     private bool HasValidPartition(ReplicaProtocol.IReplicaRequest request) => request.Partition.Value < _replicas.Length;
 

@@ -94,7 +94,7 @@ public sealed class LimitsDocumentSpec
         ("key", $"{Number(Key.MaxLength)} bytes, at least 1", Error),
         ("value", $"{Bytes(Default("limits.value-bytes"))} (`kv-store.limits.value-bytes`, "
             + $"up to {Bytes(LimitSettings.LargestString)})", Error),
-        ("values that one request loads in a strong bucket", Bytes(CommandBatch.MaxRead), Error),
+        ("values that one request loads in a strong bucket", Bytes(BatchLimits.MaxRead), Error),
         ("changes of one request in a strong bucket", $"{Bytes(LogBatch.MaxBytes)}, including the pages of objects", Error),
         ("siblings of a key", Number(Replica.MaxSiblings),
             "the write is refused. Read the key with `KV.GET`, merge the values, and write with the context"),
@@ -190,7 +190,7 @@ public sealed class LimitsDocumentSpec
             ($"data sorted, copied, dumped, restored or stored by one command, counting {Cell.Overhead} extra bytes "
                 + "per member (32 in a list)",
                 Bytes(CommandLimits.MaxAtomicBytes), Error),
-            ("data that one command reads from an object", Bytes(CommandBatch.MaxRead), Error),
+            ("data that one command reads from an object", Bytes(BatchLimits.MaxRead), Error),
             ("work of a command or transaction",
                 $"{Number(OfCommands("WorkBudget", "MaxSteps"))} steps. "
                 + $"Reading a member costs {OfCommands("WorkBudget", "Pass")} "
@@ -221,14 +221,14 @@ public sealed class LimitsDocumentSpec
     public void The_manual_has_the_limits_of_transactions() => AssertTable("Transactions",
     [
         ("keys of a script or `MSETNX`, or of a transaction in one partition",
-            $"{Number(CommandBatch.MaxKeys)}, including undeclared keys", Error),
+            $"{Number(BatchLimits.MaxKeys)}, including undeclared keys", Error),
         ("evaluations in which a script or `SORT` finds its undeclared keys", Number(UndeclaredKeys.MaxEvaluations), Error),
         ("concurrent reservations of a bucket in one partition", Number(TransactionKeys.ReservationsPerPartition),
             "later transactions wait"),
         ("commands of a transaction", Number(RespTransaction.MaxCommands), Error),
         ("total size of its commands, and of its replies", $"{Bytes(CommandLimits.MaxAtomicBytes)} each", Error),
-        ("values that its keys hold", Bytes(CommandBatch.MaxRead), Error),
-        ("keys and values that it writes", Bytes(CommandBatch.MaxWrittenBytes), Error),
+        ("values that its keys hold", Bytes(BatchLimits.MaxRead), Error),
+        ("keys and values that it writes", Bytes(BatchLimits.MaxWrittenBytes), Error),
         ("intermediate values that its commands produce, such as by `APPEND`", Bytes(Transaction.MaxPut), Error),
     ]);
 

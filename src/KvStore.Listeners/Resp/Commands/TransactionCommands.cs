@@ -57,7 +57,7 @@ internal static class TransactionCommands
             foreach (var read in await Task.WhenAll(names.Select(name => Read(keys, request, name))))
             {
                 if (read.TryGet(out var found, out var problem)
-                    && (transaction.Watched.Count < CommandBatch.MaxKeys || transaction.Watched.ContainsKey(found.Key)))
+                    && (transaction.Watched.Count < BatchLimits.MaxKeys || transaction.Watched.ContainsKey(found.Key)))
                 {
                     transaction.Watched.TryAdd(found.Key, found.Watched);
                     continue;

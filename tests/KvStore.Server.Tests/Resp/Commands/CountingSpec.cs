@@ -13,9 +13,9 @@ using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
 using KvStore.Node;
+using KvStore.Node.Counting;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Http;
-using static KvStore.Node.Counting.QuorumCount;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

@@ -124,7 +124,7 @@ public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, I
     [Fact]
     public void Beyond_the_key_limit_MSETNX_is_refused_and_EXISTS_runs_key_by_key()
     {
-        string[] keys = [.. Enumerable.Range(0, CommandBatch.MaxKeys + 1).Select(key => $"{{many}}{key}")];
+        string[] keys = [.. Enumerable.Range(0, BatchLimits.MaxKeys + 1).Select(key => $"{{many}}{key}")];
         Assert.StartsWith("-ERR at most 4096 keys", Last($"MSETNX {string.Join(" v ", keys)} v"), StringComparison.Ordinal);
         Assert.Equal(":1", Last($"MSETNX {string.Join(" v ", keys[1..])} v"));
         Assert.Equal(":4096", Last($"EXISTS {string.Join(' ', keys)}"));
