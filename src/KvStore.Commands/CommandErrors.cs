@@ -13,9 +13,6 @@ internal static class CommandErrors
 
     public static readonly Reply.Error WrongType = new("WRONGTYPE", "Operation against a key holding the wrong kind of value");
 
-    public static readonly Reply.Error NotYet = Wrong(
-        "this works only after all nodes have been updated. Nothing was done. See kv status.");
-
     public static readonly Reply.Error KeyDenied = new("NOPERM", "No permissions to access a key");
 
     public static readonly Reply.Error ChannelDenied = new("NOPERM", "No permissions to access a channel");

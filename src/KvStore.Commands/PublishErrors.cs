@@ -1,4 +1,3 @@
-using KvStore.Core.Placement;
 using KvStore.Core.PubSub;
 
 namespace KvStore.Commands;
@@ -9,15 +8,10 @@ internal static class PublishErrors
     private static readonly Reply.Error NameTooLong = new(
         "ERR", $"a channel or a pattern has at most {Topic.MaxNameBytes} bytes; nothing was done. Use a shorter name.");
 
-    private static readonly Reply.Error NotUpgraded = new(
-        "ERR", $"publish/subscribe needs cluster version {ClusterVersion.V4}; nothing was done. Upgrade all nodes first.");
-
     /// <summary>Returns why a channel or a pattern cannot be used, or null.</summary>
-    public static Reply.Error? Of(int nameBytes, int clusterVersion) =>
-        clusterVersion < ClusterVersion.V4 ? NotUpgraded : nameBytes > Topic.MaxNameBytes ? NameTooLong : null;
+    public static Reply.Error? Of(int nameBytes) => nameBytes > Topic.MaxNameBytes ? NameTooLong : null;
 
     /// <summary>Returns why a message cannot be published, or null.</summary>
-    public static Reply.Error? Of(int nameBytes, int payloadBytes, int clusterVersion, int maxValueBytes) =>
-        Of(nameBytes, clusterVersion)
-        ?? (payloadBytes > maxValueBytes ? CommandErrors.TooLarge(payloadBytes, maxValueBytes) : null);
+    public static Reply.Error? Of(int nameBytes, int payloadBytes, int maxValueBytes) =>
+        Of(nameBytes) ?? (payloadBytes > maxValueBytes ? CommandErrors.TooLarge(payloadBytes, maxValueBytes) : null);
 }

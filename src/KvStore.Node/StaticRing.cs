@@ -98,7 +98,7 @@ internal static class StaticRing
         public static Founding Of(KeyPlacement placement, int highest) =>
             new(
                 placement,
-                highest >= ClusterVersion.Lowest ? Math.Min(highest, ClusterVersion.Highest)
+                highest >= ClusterVersion.Objects ? Math.Min(highest, ClusterVersion.Highest)
                 : placement == KeyPlacement.Key ? ClusterVersion.First
                 : ClusterVersion.Commands);
     }

@@ -229,10 +229,7 @@ internal static class ReplicaProtocol
     /// </summary>
     public sealed record ReadRegister(RingEpoch Epoch, PartitionId Partition, BucketKey Key, Ballot Known) : IReplicaRequest;
 
-    /// <summary>
-    /// Deletes a strong key after every acceptor has accepted a blank value at this ballot, provided the receiver still holds
-    /// that value. The reply is <see cref="RegisterAnswered"/> or <see cref="ReplicaRefused"/>.
-    /// </summary>
+    /// <summary>An earlier release asks to delete a blank register. The reply is <see cref="ReplicaRefused"/>.</summary>
     public sealed record ForgetRegister(RingEpoch Epoch, PartitionId Partition, BucketKey Key, Ballot Ballot) : IReplicaRequest;
 
     /// <summary>
@@ -241,8 +238,7 @@ internal static class ReplicaProtocol
     public sealed record RaiseFloor(RingEpoch Epoch, PartitionId Partition, RegisterFloor Floor) : IReplicaRequest;
 
     /// <summary>
-    /// Deletes any strong keys of a partition for which the receiver is not a primary. The reply is <see cref="AcceptorsDone"/>
-    /// or <see cref="ReplicaRefused"/>.
+    /// An earlier release asks a former primary to delete its registers. The reply is <see cref="ReplicaRefused"/>.
     /// </summary>
     public sealed record DropRegisters(RingEpoch Epoch, PartitionId Partition) : IReplicaRequest;
 

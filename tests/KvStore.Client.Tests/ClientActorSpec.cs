@@ -395,7 +395,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         var ring = Rings.Of(3, addresses);
         client.Tell(new ClientProtocol.RingReply(
             new Ring(
-                ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners) { Level = ClusterVersion.Lowest }));
+                ring.Cluster, ring.Epoch.Next(), ring.Replicas, ring.Members, ring.Owners) { Level = ClusterVersion.Objects }));
         return client;
     }
 

@@ -52,7 +52,7 @@ public sealed class ConnectionDeadlinesSpec : TestKit, IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(ClusterVersion.Lowest, false)]
+    [InlineData(ClusterVersion.Objects, false)]
     [InlineData(ClusterVersion.V4, true)]
     public async Task Requests_have_deadlines_only_from_cluster_version_4(int version, bool hasDeadline)
     {

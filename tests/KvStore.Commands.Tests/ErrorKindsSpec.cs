@@ -22,7 +22,7 @@ public sealed class ErrorKindsSpec
     [Fact]
     public void Only_errors_that_Redis_lacks_state_their_outcome()
     {
-        Assert.True(ReplyCodec.StatesOutcome(CommandErrors.NotYet));
+        Assert.True(ReplyCodec.StatesOutcome(new Reply.Error("ERR", "it was refused. Nothing was done.")));
         Assert.True(ReplyCodec.StatesOutcome(CommandErrors.TooLarge(2, 1)));
         Assert.False(ReplyCodec.StatesOutcome(CommandErrors.NotAnInteger));
     }

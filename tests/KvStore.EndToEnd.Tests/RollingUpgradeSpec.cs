@@ -51,7 +51,8 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     [Trait("Run", "Long")]
     [InlineData(ClusterVersion.First)]
     [InlineData(ClusterVersion.Commands)]
-    public async Task A_new_node_waits_and_can_be_rolled_back_while_the_cluster_is_held_below_version_3(int version)
+    [InlineData(ClusterVersion.Objects)]
+    public async Task A_new_node_waits_and_can_be_rolled_back_while_the_cluster_is_held_below_version_4(int version)
     {
         var held = (await NodeBuild.SecondRelease()).HeldAt(version);
         await Up(held);
@@ -59,11 +60,11 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await Waiting.Until(async () => await Ask(1, "SET", "k", "before") == "+OK", "the earlier release has stored a key");
         var (exitCode, report) = await Check(through: 1, seconds: 0);
         Assert.Equal(1, exitCode);
-        Assert.Contains("a rolling upgrade starts from version 3", $"{report}", StringComparison.Ordinal);
+        Assert.Contains("a rolling upgrade starts from version 4", $"{report}", StringComparison.Ordinal);
 
         await Install(1, NodeBuild.Today);
         await Waiting.Until(
-            () => Task.FromResult(_group[1].Log.Contains("Restart them without", StringComparison.Ordinal)),
+            () => Task.FromResult(_group[1].Log.Contains("bring all nodes to release 0.3.0", StringComparison.Ordinal)),
             "the new node has logged what to do");
         Assert.StartsWith("-TRYAGAIN The node is not ready", await Ask(1, "SET", "k", "refused"), StringComparison.Ordinal);
 
@@ -75,7 +76,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         for (var node = 1; node <= 3; node++) await Install(node, NodeBuild.Today.HeldAt(version));
         foreach (var node in _group.Nodes) await node.UntilReady();
         Assert.Equal(ClusterVersion.Lowest, await _group[1].Api.Number("status", "level"));
-        Assert.Contains($"max-cluster-version = {version} is treated as 3", _group[1].Log, StringComparison.Ordinal);
+        Assert.Contains($"max-cluster-version = {version} is treated as 4", _group[1].Log, StringComparison.Ordinal);
         Assert.Equal("$before", await Ask(1, "GET", "k"));
     }
 

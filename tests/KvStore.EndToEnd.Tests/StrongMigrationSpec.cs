@@ -6,8 +6,9 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Upgrades three nodes of release 0.3.0 that were held at cluster version 3, while clients take a lock and count. Whether the
-/// kill interrupts the migration depends on timing; <see cref="UpgradeSpec"/> starts from one that is known to be interrupted.
+/// Upgrades three nodes of release 0.3.0 that were held at cluster version 3, which takes a full stop. Clients keep trying to
+/// take a lock and count. Whether the kill interrupts the migration depends on timing; <see cref="UpgradeSpec"/> starts from one
+/// that is known to be interrupted.
 /// </summary>
 public sealed class StrongMigrationSpec(ITestOutputHelper output)
 {
@@ -82,13 +83,13 @@ public sealed class StrongMigrationSpec(ITestOutputHelper output)
 
     private async Task Upgrade(NodeGroup group, Func<Task> go)
     {
-        for (var node = 1; node <= 3; node++)
+        await go();
+        foreach (var node in group.Nodes)
         {
-            await go();
-            Assert.Equal(0, await group[node].Stop());
-            group[node].Build = NodeBuild.Today;
-            await group.Restart(node);
+            Assert.Equal(0, await node.Stop());
+            node.Build = NodeBuild.Today;
         }
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(group.Restart));
         // The member with the lowest id drives the migration.
         var driver = Enumerable.Range(1, 3).MinBy(NodeGroup.IdOf, StringComparer.Ordinal);
         var other = group[driver % 3 + 1];

@@ -192,8 +192,7 @@ public sealed class NodeRestartSpec : IAsyncLifetime
     [Theory]
     [InlineData("", true)]
     [InlineData("kv-store.storage.compression = none", false)]
-    [InlineData("kv-store.node.max-cluster-version = 3", false)]
-    public async Task Tables_are_compressed_unless_the_setting_or_the_cluster_version_forbids_it(string more, bool isCompressed)
+    public async Task Tables_are_compressed_unless_the_setting_forbids_it(string more, bool isCompressed)
     {
         const int valueBytes = 500_000;
         var value = new string('v', valueBytes);

@@ -1,5 +1,4 @@
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 using KvStore.Storage;
@@ -8,8 +7,8 @@ namespace KvStore.Simulator.Tests;
 
 public sealed class ClusterSimulationSpec
 {
-    /// <summary>The cluster version for bugs in the path without an elected leader, which terms would mask.</summary>
-    private const int WithoutTerms = ClusterVersion.Objects;
+    /// <summary>Marks bugs in the path without an elected leader, which terms would mask.</summary>
+    private const bool WithoutTerms = true;
 
     public static TheoryData<string> Scenarios => [.. Names];
 
@@ -23,6 +22,21 @@ public sealed class ClusterSimulationSpec
     [Trait("Run", "Release")]
     [MemberData(nameof(Scenarios))]
     public void A_second_seed_shows_no_violation(string name) => Check(name, seed: 2);
+
+    [Theory]
+    [InlineData("partition")]
+    [InlineData("commands-restart")]
+    public void A_bucket_without_terms_shows_no_violation(string name)
+    {
+        var usual = Scenario.Named(name)!;
+        Assert.Empty(ClusterSimulation.Run(usual with { HasNoTerms = true, Faults = Faults }, seed: 1).Violations);
+
+        async Task Faults(World world, SimulatedCluster cluster)
+        {
+            await usual.Faults(world, cluster);
+            Assert.All(Enumerable.Range(0, cluster.Count), node => Assert.Equal(0, cluster.Node(node)!.Requests.Elections));
+        }
+    }
 
     /// <summary>Schedules change with the code, so <see cref="ReconnectSpec"/> scripts what this seed found.</summary>
     [Fact]
@@ -89,10 +103,10 @@ public sealed class ClusterSimulationSpec
     [InlineData("AckBeforeDurable", "outage")]
     [InlineData("EmptyReplicaVotes", "emptied")]
     [InlineData("MergeKeepsArriving", "crash")]
-    public void A_planted_bug_is_caught(string bug, string scenario, int level = ClusterVersion.Highest)
+    public void A_planted_bug_is_caught(string bug, string scenario, bool hasNoTerms = false)
     {
         using var planted = PlantedBug.Enable(bug);
-        var faults = Scenario.Named(scenario)! with { Level = level };
+        var faults = Scenario.Named(scenario)! with { HasNoTerms = hasNoTerms };
         var caught = Enumerable.Range(1, 300)
             .Select(seed => ClusterSimulation.Run(faults, (ulong)seed, hasPlantedBug: true))
             .FirstOrDefault(
@@ -107,10 +121,10 @@ public sealed class ClusterSimulationSpec
     [InlineData("NoReading", "commands")]
     [InlineData("SendsOneKey", "commands")]
     [InlineData("NoHandover", "commands-restart", WithoutTerms)]
-    public void A_planted_bug_of_leaders_is_caught(string bug, string scenario, int level = ClusterVersion.Highest)
+    public void A_planted_bug_of_leaders_is_caught(string bug, string scenario, bool hasNoTerms = false)
     {
         using var planted = PlantedBug.Enable(bug);
-        var faults = Scenario.Named(scenario)! with { Level = level };
+        var faults = Scenario.Named(scenario)! with { HasNoTerms = hasNoTerms };
         var caught = Enumerable.Range(1, 100)
             .Select(seed => ClusterSimulation.Run(faults, (ulong)seed, hasPlantedBug: true))
             .FirstOrDefault(

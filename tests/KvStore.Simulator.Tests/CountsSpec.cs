@@ -46,18 +46,17 @@ public sealed class CountsSpec : IDisposable
     });
 
     [Fact]
-    public void Counts_of_registers_are_saved_at_a_stop_and_dropped_on_the_first_change_before_a_crash() => Run(async () =>
+    public void Registers_are_not_counted_and_a_vote_discards_the_counts_that_a_rollback_would_trust() => Run(async () =>
     {
-        await Write(0, 20);
-        await Restart();
-        Assert.Equal(2, SavedRecords());
-        await Counted(20);
-        await Write(0, 5, deletes: true);
-        await Counted(15);
-        Assert.Equal(0, SavedRecords());
-        for (var node = 0; node < 3; node++) _cluster.Crash(node, CrashKind.Reset);
-        await Restart();
-        await Counted(15);
+        var (bucket, store) = (RegisterClients.Bucket, _cluster.Node(0)!.Disk.Store);
+        var saved = DataKeys.RegisterCounts(PartitionOf(bucket));
+        store.Put(saved, [1]).ThrowIfRefused();
+        await new RegisterWriter(_world, _cluster).Write(KeyOf(bucket, 0), "v");
+        Assert.Null(store.Get(saved));
+
+        var count = new ReplicaProtocol.CountReplica(_cluster.Ring(0)!.Epoch, PartitionOf(bucket), bucket, IsEstimate: false);
+        Assert.IsType<ReplicaProtocol.ReplicaRefused>(
+            await _cluster.Replicas(0).Ask<IWireMessage>(count, Timeout.InfiniteTimeSpan));
     }, ClusterVersion.Objects);
 
     [Fact]
@@ -82,10 +81,6 @@ public sealed class CountsSpec : IDisposable
     /// <summary>Returns the partition of the bucket's first key.</summary>
     private PartitionId PartitionOf(BucketName bucket) => _cluster.Ring(0)!.PreferenceList(KeyOf(bucket, 0), 1).Partition;
 
-    private int SavedRecords() =>
-        new[] { DataKeys.StateCounts(PartitionOf(Buckets[0])), DataKeys.RegisterCounts(PartitionOf(Buckets[1])) }
-            .Count(record => Enumerable.Range(0, 3).Any(node => _cluster.Node(node)!.Disk.Store.Get(record) is not null));
-
     private void Run(Func<Task> test, int version = ClusterVersion.Highest)
     {
         _cluster = new SimulatedCluster(_world, nodes: 3, "", Scenario.Named("strong")!.Buckets);
@@ -96,14 +91,6 @@ public sealed class CountsSpec : IDisposable
             await _cluster.Connected();
             await test();
         });
-    }
-
-    private async Task Restart()
-    {
-        for (var node = 0; node < 3; node++)
-            if (_cluster.Machine(node).IsUp) await _cluster.Stop(node);
-        for (var node = 0; node < 3; node++) await _cluster.Start(node);
-        await _cluster.Connected();
     }
 
     private async Task Write(int from, int to, bool deletes = false, long expiresAt = 0)

@@ -238,15 +238,6 @@ public sealed class FailoverSpec : IDisposable
         Assert.Equal(3, Elections);
     });
 
-    [Fact]
-    public void Below_cluster_version_4_there_are_no_terms() => Run(
-        async () =>
-        {
-            Assert.Equal(["1"], (await _client.Run(B, KeyOfA(), "INCR")).Done());
-            Assert.Equal(0, Elections);
-        },
-        highest: ClusterVersion.Objects);
-
     public void Dispose() => _world.Dispose();
 
     private void Run(Func<Task> test, int nodes = 3, string settings = "", int highest = ClusterVersion.Highest)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -15,7 +16,7 @@ namespace KvStore.Simulator.Tests;
 /// <summary>Many keys share a tag. Listing and counting them must not read the whole partition.</summary>
 public sealed class LargePartitionSpec : IDisposable
 {
-    private const int IndexedFrom = 100, PageKeys = 7;
+    private const int IndexedFrom = 100, PageKeys = 7, ValueBytes = 300;
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
 
     private readonly World _world = new(new SimulationOptions { MaxSteps = 2_000_000 });
@@ -63,16 +64,13 @@ public sealed class LargePartitionSpec : IDisposable
     [Fact]
     public void Nothing_that_an_older_release_would_not_maintain_is_stored_before_cluster_version_4() => Run(async () =>
     {
-        await Write(0, 2 * IndexedFrom);
-        Assert.Equal(2 * IndexedFrom, await Count());
+        await Replicate(2 * IndexedFrom);
+        var store = _cluster.Node(0)!.Disk.Store;
+        store.Flush();
+        Assert.True(store.Statistics().Levels.Sum(level => level.Bytes) > 2 * IndexedFrom * ValueBytes, "a table is compressed");
         Assert.Equal((0, 0), (Records(DataKeys.NamesOf(Partition, BucketName.Default)), Records(DataKeys.TotalsOf(Partition))));
 
-        for (var node = 0; node < 3; node++)
-        {
-            await _cluster.Stop(node);
-            _cluster.Install(node, ClusterVersion.Highest);
-            await _cluster.Start(node);
-        }
+        await _cluster.UpgradeAll();
         while (_cluster.Ring(0)!.Level < ClusterVersion.V4) await _world.Delay(TimeSpan.FromSeconds(1));
         await Write(0, 1);
         await _world.Delay(TimeSpan.FromSeconds(1));
@@ -158,7 +156,7 @@ public sealed class LargePartitionSpec : IDisposable
     private async Task Write(int from, int to, Func<int, long>? expiryOf = null, bool deletes = false)
     {
         ReadOnlyMemory<byte>? value = null;
-        if (!deletes) value = new byte[300];
+        if (!deletes) value = new byte[ValueBytes];
         foreach (var keys in Enumerable.Range(from, to - from).Chunk(50))
         {
             var replies = await Task.WhenAll(keys.Select(key => Ask<ClientProtocol.PutDone>(
@@ -169,6 +167,20 @@ public sealed class LargePartitionSpec : IDisposable
             Assert.All(replies, reply => Assert.Equal(RequestResult.Done, reply.Result));
         }
         await _world.Delay(TimeSpan.FromSeconds(1));
+    }
+
+    /// <summary>Sends keys to every replica, as a coordinator of an earlier release does.</summary>
+    private async Task Replicate(int keys)
+    {
+        var ring = _cluster.Ring(0)!;
+        for (var key = 0; key < keys; key++)
+        {
+            var dot = new Dot(Incarnation.Of(new NodeId(9, 9), 1, 1), (ulong)key + 1);
+            var state = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(dot, new byte[ValueBytes]));
+            var request = new ReplicaProtocol.StoreReplica(ring.Epoch, Partition, KeyOf(key), state, null, Budget);
+            for (var node = 0; node < 3; node++)
+                await _cluster.Replicas(node).Ask<ReplicaProtocol.ReplicaStored>(request, Timeout.InfiniteTimeSpan);
+        }
     }
 
     private async Task Listed(int[] expected)

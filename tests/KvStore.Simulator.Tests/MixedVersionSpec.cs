@@ -21,25 +21,24 @@ public sealed class MixedVersionSpec
     private ulong _requests;
 
     [Theory]
-    [InlineData(1, ClusterVersion.Lowest)]
-    [InlineData(2, ClusterVersion.Lowest)]
-    [InlineData(3, ClusterVersion.Lowest)]
-    [InlineData(1, Earlier)]
-    public void Mixed_releases_work_together_and_the_cluster_version_rises_once_the_last_node_supports_it(int seed, int earlier)
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Mixed_releases_work_together_and_the_cluster_version_rises_once_the_last_node_supports_it(int seed)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3);
         world.Run(async () =>
         {
-            await Found(cluster, earlier);
+            await Found(cluster, Earlier);
             for (var node = 0; node < 2; node++) await Restart(cluster, node, Later);
             await world.Delay(TimeSpan.FromSeconds(30));
-            Assert.All(Enumerable.Range(0, 3), node => Assert.Equal(earlier, cluster.Ring(node)!.Level));
+            Assert.All(Enumerable.Range(0, 3), node => Assert.Equal(Earlier, cluster.Ring(node)!.Level));
             for (var node = 0; node < 3; node++) await Write(cluster, node);
 
             await cluster.Stop(2);
             await world.Delay(TimeSpan.FromSeconds(30));
-            Assert.Equal(earlier, cluster.Ring(0)!.Level);
+            Assert.Equal(Earlier, cluster.Ring(0)!.Level);
             cluster.Install(2, Later);
             await cluster.Start(2);
             await Risen(world, cluster);
@@ -85,7 +84,7 @@ public sealed class MixedVersionSpec
     public void A_node_that_restarts_with_a_version_cap_keeps_the_cluster_version_down_despite_its_earlier_report(
         int seed)
     {
-        // Versions 1 and 2 are treated as 3.
+        // Versions 1 to 3 are treated as 4.
         var held = $"kv-store.node.max-cluster-version = {seed}";
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3, settings: "kv-store.timeouts.gossip-interval = 5s");
@@ -120,7 +119,8 @@ public sealed class MixedVersionSpec
     [Theory]
     [InlineData(ClusterVersion.First)]
     [InlineData(ClusterVersion.Commands)]
-    public void A_new_node_waits_and_changes_nothing_while_another_is_held_below_version_3(int version)
+    [InlineData(ClusterVersion.Objects)]
+    public void A_new_node_waits_and_changes_nothing_while_another_is_held_below_version_4(int version)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3);
@@ -133,7 +133,7 @@ public sealed class MixedVersionSpec
 
             var refusal = Assert.IsType<ClientProtocol.BadRequest>(await Put(cluster, 0, Budget));
             Assert.True(refusal.IsTemporary);
-            Assert.Contains($"{cluster.Node(2)!.Settings.Id}. Restart them without", refusal.Text, StringComparison.Ordinal);
+            Assert.Contains($"{cluster.Node(2)!.Settings.Id}. For a rolling upgrade", refusal.Text, StringComparison.Ordinal);
             Assert.EndsWith(cluster.Node(0)!.WhyNotServing!, refusal.Text, StringComparison.Ordinal);
             Assert.All(Enumerable.Range(0, 3), node => Assert.Equal(0, cluster.Node(node)!.Keys));
 
@@ -145,6 +145,7 @@ public sealed class MixedVersionSpec
     [Theory]
     [InlineData(ClusterVersion.First, "", Later)]
     [InlineData(ClusterVersion.Commands, "", Later)]
+    [InlineData(ClusterVersion.Objects, "", Later)]
     [InlineData(ClusterVersion.First, "kv-store.node.max-cluster-version = 1", ClusterVersion.Lowest)]
     public void A_request_waits_until_an_old_ring_is_raised(int version, string settings, int raisedTo)
     {

@@ -3,6 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Registers;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 using KvStore.Data;
@@ -27,6 +28,8 @@ public sealed class PartitionLogSpec : IDisposable
     private SimulatedCluster _cluster = null!;
     private CommandSession _session = null!;
     private ulong _requests;
+
+    private RegisterWriter Registers => new(_world, _cluster);
 
     public void Dispose() => _world.Dispose();
 
@@ -85,8 +88,8 @@ public sealed class PartitionLogSpec : IDisposable
     public void Keys_with_one_copy_are_migrated_from_their_own_primary_and_then_move_with_the_ring() => Run(async () =>
     {
         await Change(new BucketChange.Create(Single, BucketPolicy.Strong, Quorum.OfMajorities(1, sloppy: false)));
-        foreach (var name in Names) await Send(Single, "SET", name, name);
-        await Upgrade();
+        foreach (var name in Names) await Registers.Write(KeyOf(Single, name), name);
+        await _cluster.UpgradeAll();
         await Until(() => _cluster.Ring(0)!.IsMigrating);
         _cluster.Crash(2, CrashKind.Reset);
         await _world.Delay(TimeSpan.FromSeconds(30));
@@ -104,13 +107,13 @@ public sealed class PartitionLogSpec : IDisposable
     [Fact]
     public void The_migration_survives_crashes_revives_no_flushed_key_and_ends_with_the_registers_deleted() => Run(async () =>
     {
-        foreach (var name in Names) await Send(Strong, "SET", name, "flushed");
+        foreach (var name in Names) await Registers.Write(KeyOf(Strong, name), "flushed");
         _cluster.Crash(2, CrashKind.Reset);
         await Change(new BucketChange.Empty(Strong));
         await _cluster.Start(2);
         await _cluster.Connected();
-        foreach (var name in Names[..20]) await Send(Strong, "INCR", name);
-        await Upgrade();
+        foreach (var name in Names[..20]) await Registers.Write(KeyOf(Strong, name), "1");
+        await _cluster.UpgradeAll();
         await Until(() => _cluster.Ring(0)!.IsMigrating);
         var commit = await _cluster.Node(0)!.RingOwner.Ask<RingCommands.Answered>(
             new RingCommands.Commit(false), Timeout.InfiniteTimeSpan);
@@ -126,6 +129,29 @@ public sealed class PartitionLogSpec : IDisposable
         foreach (var (i, name) in Names.Index())
             Assert.Equal(i < 10 ? ["2"] : i < 20 ? ["1"] : [], await Send(Strong, "GET", name));
     }, ClusterVersion.Objects);
+
+    [Fact]
+    public void An_unfinished_move_carries_registers_and_floors_to_their_new_primaries_before_the_migration() => Run(async () =>
+    {
+        foreach (var name in Names) await Registers.Write(KeyOf(Strong, name), name);
+        await Registers.WriteFloor(KeyOf(Strong, "purged"), version: 7);
+        for (var joined = 0; joined < 2; joined++) _cluster.Add();
+        await _world.Delay(TimeSpan.FromSeconds(5));
+        await _cluster.CommitStaged(0, ring => ring.Members.Length == 3);
+        _cluster.Crash(0, CrashKind.Reset);
+        _cluster.Install(0, ClusterVersion.Highest);
+        await _cluster.Start(0);
+        await Until(() => _cluster.Node(0)!.WhyNotServing?.Contains("ring change has ended", StringComparison.Ordinal) == true);
+
+        await Until(() => _cluster.Ring(1) is { IsMigrating: true });
+        Assert.False(_cluster.Ring(1)!.IsChanging);
+        _cluster.Crash(0, CrashKind.Reset);
+        foreach (var name in Names) Assert.Equal([name], await Send(Strong, "GET", name));
+        var put = new ClientProtocol.DoRegister(
+            new RequestId(7, 1), KeyOf(Strong, "purged"), new RegisterCommand.Put(new byte[1]), TimeSpan.FromSeconds(5));
+        var done = await _cluster.Coordinator(1)!.Ask<ClientProtocol.RegisterDone>(put, Timeout.InfiniteTimeSpan);
+        Assert.Equal(8ul, Assert.IsType<RegisterOutcome.Done>(done.Outcome).Version);
+    }, ClusterVersion.Objects, nodes: 1);
 
     [Theory]
     [Trait("Run", "Planted")]
@@ -149,11 +175,11 @@ public sealed class PartitionLogSpec : IDisposable
 
     private static BucketKey KeyOf(BucketName bucket, string name) => new(bucket, Key.Of(name));
 
-    private void Run(Func<Task> test, int version = ClusterVersion.Highest)
+    private void Run(Func<Task> test, int version = ClusterVersion.Highest, int nodes = 3)
     {
-        _cluster = new SimulatedCluster(_world, nodes: 3, "", Scenario.Named("strong-registers")!.Buckets);
+        _cluster = new SimulatedCluster(_world, nodes, "", Scenario.Named("strong")!.Buckets);
         _session = new CommandSession(_world, _cluster, session: 1);
-        for (var node = 0; node < 3; node++) _cluster.Install(node, version);
+        for (var node = 0; node < nodes; node++) _cluster.Install(node, version);
         _world.Run(async () =>
         {
             await _cluster.StartAll();
@@ -168,16 +194,6 @@ public sealed class PartitionLogSpec : IDisposable
     {
         for (var until = _world.Now + TimeSpan.FromMinutes(2); !condition(); await _world.Delay(TimeSpan.FromMilliseconds(20)))
             Assert.True(_world.Now < until, "the condition was not reached");
-    }
-
-    private async Task Upgrade()
-    {
-        for (var node = 0; node < 3; node++)
-        {
-            await _cluster.Stop(node);
-            _cluster.Install(node, ClusterVersion.Highest);
-            await _cluster.Start(node);
-        }
     }
 
     private async Task Change(BucketChange change)

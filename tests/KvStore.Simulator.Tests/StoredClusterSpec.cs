@@ -17,7 +17,7 @@ using KvStore.Wire;
 namespace KvStore.Simulator.Tests;
 
 /// <summary>
-/// Current nodes finish the work that release 0.3.0 left when it was killed (tests/Releases). Stream records and the decisions of
+/// Current nodes finish the work that a release left when it was killed (tests/Releases). Stream records and the decisions of
 /// transactions expire, so only a simulated clock can test them.
 /// </summary>
 public sealed class StoredClusterSpec
@@ -73,6 +73,18 @@ public sealed class StoredClusterSpec
         Assert.Null(await Get(node, "locks", "deleted"));
         Assert.Null(await Get(node, "locks", "gone"));
     });
+
+    /// <summary>A node was joining the cluster of 0.1.0, so its registers must first finish their move.</summary>
+    [Theory]
+    [InlineData("0.1.0", "round-2-node-3")]
+    [InlineData("0.2.0", "round-2-writer-3")]
+    public void The_registers_of_an_earlier_release_are_migrated(string release, string value) =>
+        Run(StoredCluster.Of(release), async node =>
+        {
+            Assert.False(node.Ring.IsChanging || node.Ring.IsMigrating);
+            Assert.Equal(value, await Get(node, "locks", "door"));
+            Assert.Null(await Get(node, "locks", "gone:1"));
+        });
 
     /// <summary>Runs a test at the last node, once recovery is due to have ended.</summary>
     private static void Run(StoredCluster stored, Func<KvNode, Task> test)

@@ -24,7 +24,9 @@ internal static class StoredNodes
         {
             stored.UnpackTo(directory);
             var machines = Enumerable.Range(1, stored.Nodes).Select(node => world.AddMachine($"n{node}")).ToList();
-            foreach (var machine in machines) machine.ClockOffset += stored.StoppedAt.AddMinutes(1) - World.Epoch;
+            var stoppedAt = stored.StoppedAt
+                ?? Directory.GetFiles(directory, "*", SearchOption.AllDirectories).Max(file => File.GetLastWriteTimeUtc(file));
+            foreach (var machine in machines) machine.ClockOffset += stoppedAt.AddMinutes(1) - World.Epoch;
             return await Task.WhenAll(
                 machines.Select(machine => Start(world, machine.Process, Path.Combine(directory, $"{machine.Index + 1}"))));
         }

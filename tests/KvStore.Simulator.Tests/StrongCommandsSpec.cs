@@ -5,7 +5,6 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
@@ -112,18 +111,13 @@ public sealed partial class StrongCommandsSpec
         });
     }
 
-    private static void Run(
-        int seed, Func<World, SimulatedCluster, Task> what, string settings = "", int nodes = 3,
-        int version = ClusterVersion.Highest)
+    private static void Run(int seed, Func<World, SimulatedCluster, Task> what, string settings = "", int nodes = 3)
     {
         using var world = new World(SimulationOptions.Draw((ulong)seed, "strong commands"));
         var cluster = new SimulatedCluster(world, nodes, settings, Scenario.Named("strong")!.Buckets);
-        for (var node = 0; node < nodes; node++) cluster.Install(node, version);
         world.Run(async () =>
         {
             await cluster.StartAll();
-            while (Enumerable.Range(0, cluster.Count).Any(node => cluster.Ring(node)?.Level != version))
-                await world.Delay(TimeSpan.FromSeconds(1));
             await what(world, cluster);
         });
     }

@@ -1,4 +1,5 @@
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Histories;
@@ -49,7 +50,7 @@ internal static class ClusterSimulation
         var clients = new Clients(world, cluster, Clients, Keys, scenario.HasDeletes);
         var strong = scenario.HasStrongKeys ? new RegisterClients(world, cluster, Clients, Keys) : null;
         var commands = scenario.HasCommands ? new CommandClients(world, cluster, Clients, keys: 4) : null;
-        var transfers = scenario.HasTransfers || scenario.SpansPartitions
+        var transfers = scenario.HasStrongKeys || scenario.SpansPartitions
             ? new TransferClients(world, cluster, Clients, scenario.SpansPartitions)
             : null;
         var tables = scenario.HasTables ? new TableClients(world, cluster) : null;
@@ -59,6 +60,7 @@ internal static class ClusterSimulation
             async () =>
             {
                 await cluster.StartAll();
+                if (scenario.HasRegisters) await UpgradeWithRegisters(world, cluster, strong!);
                 // Nodes that have not connected yet are partitioned, and with fallbacks each side counts independently. Leaders
                 // also count no fallbacks during their first seconds.
                 if (scenario is { HasCommands: true, IsSloppy: true })
@@ -95,6 +97,14 @@ internal static class ClusterSimulation
         if (strong?.History.TrueForAll(call => call.Value is null) == true)
             violations.Add("no operation on a strong key was answered");
         return new SimulationResult(options, clients.History, violations, world.Now, world.Steps, world.TraceHash);
+    }
+
+    /// <summary>Ends when the migration begins, so that it runs under the load and the faults.</summary>
+    private static async Task UpgradeWithRegisters(World world, SimulatedCluster cluster, RegisterClients strong)
+    {
+        await strong.StoreRegisters();
+        await cluster.UpgradeAll();
+        while (!VersionGate.IsOpen(cluster.Ring(0)!)) await world.Delay(TimeSpan.FromMilliseconds(20));
     }
 
     private static SimulatedCluster NewCluster(World world, Scenario scenario)

@@ -2,7 +2,6 @@ using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 using KvStore.Data;
 using KvStore.Node;
@@ -56,7 +55,7 @@ internal static class CountCheck
         }
     }
 
-    /// <summary>Valid only for runs in which no strong key expires and all siblings are visible.</summary>
+    /// <summary>Valid only for runs in which all siblings are visible.</summary>
     private static Dictionary<(PartitionId, BucketName), (long Keys, long Bytes)> Recount(
         KvNode node, IReadOnlyList<BucketKey> keys, DateTimeOffset now)
     {
@@ -65,13 +64,10 @@ internal static class CountCheck
         using var at = node.Disk.Store.NewIterator(new IterateOptions { FillCache = false });
         for (at.SeekToFirst(); at.Valid; at.Next())
         {
-            int[] values;
-            if (DataKeys.TryReadState(at.Key, out var partition, out var name)
-                && SiblingSetCodec.TryRead(at.Value.ToArray(), out var set))
-                values = set.IsDeadAt(now.ToUnixTimeMilliseconds()) ? [] : BytesOf(set);
-            else if (node.Ring.Level < ClusterVersion.V4 && DataKeys.TryReadRegister(at.Key, out partition, out name))
-                values = WireCodec.DecodeRegister(at.Value.ToArray()).Value?.Data is { } data ? [data.Length] : [];
-            else continue;
+            if (!DataKeys.TryReadState(at.Key, out var partition, out var name)
+                || !SiblingSetCodec.TryRead(at.Value.ToArray(), out var set))
+                continue;
+            var values = set.IsDeadAt(now.ToUnixTimeMilliseconds()) ? [] : BytesOf(set);
             var sum = counts.GetValueOrDefault((partition, name.Bucket));
             counts[(partition, name.Bucket)] = values.Length == 0
                 ? sum

@@ -162,6 +162,17 @@ internal sealed class SimulatedCluster
     /// </summary>
     public void Install(int index, int highest) => _nodes[index].Highest = highest;
 
+    /// <summary>Restarts one node after the other with the current release.</summary>
+    public async Task UpgradeAll()
+    {
+        for (var node = 0; node < Count; node++)
+        {
+            await Stop(node);
+            Install(node, ClusterVersion.Highest);
+            await Start(node);
+        }
+    }
+
     /// <summary>Starts the node's actor system and actors in its current process, with the data left on its disk.</summary>
     public Task Start(int index, bool init = false) => Waiting($"n{index + 1} to start", () => Begin(index, init));
 

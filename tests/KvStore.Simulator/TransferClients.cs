@@ -37,9 +37,6 @@ internal sealed class TransferClients(World world, SimulatedCluster cluster, int
     private async Task RunOne(int client, int operations)
     {
         var session = new CommandSession(world, cluster, 300 + (ulong)client);
-        // Registers take no transaction.
-        while (!Enumerable.Range(0, cluster.Count).Any(node => cluster.Ring(node)?.Level >= ClusterVersion.V4))
-            await world.Delay(TimeSpan.FromMilliseconds(200));
         for (var i = 0; i < operations; i++)
         {
             var (first, second) = (world.Random.Next(1000), world.Random.Next(1000));

@@ -36,7 +36,9 @@ internal sealed record StoredCluster(string Release, string Folder, int Nodes)
     /// <summary>The access key of the account root, as ID:SECRET.</summary>
     public string AccessKey => Read("access-key").TrimEnd();
 
-    public DateTimeOffset StoppedAt => DateTimeOffset.Parse(Read("stopped-at"), CultureInfo.InvariantCulture);
+    /// <summary>Null for the releases before 0.3.0, which did not record it.</summary>
+    public DateTimeOffset? StoppedAt =>
+        File.Exists(PathOf("stopped-at")) ? DateTimeOffset.Parse(Read("stopped-at"), CultureInfo.InvariantCulture) : null;
 
     /// <summary>The numbers of acknowledged transactions on each pair of keys, and on each pair of items.</summary>
     public IEnumerable<(int Pair, int OfKeys, int OfItems)> Transfers =>

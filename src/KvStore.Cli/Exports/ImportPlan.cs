@@ -54,10 +54,6 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 
     public long Refused { get; private set; }
 
-    private string Limit => target.MaxValueBytes < RestoreBatch.MaxValueBytes
-        ? $"{target.MaxValueBytes:N0} (kv-store.limits.value-bytes) until all nodes have been upgraded"
-        : $"{target.MaxValueBytes:N0}";
-
     /// <param name="progress">Displays the progress.</param>
     /// <param name="skipped">Receives each key skipped because of <see cref="ImportOptions.SkipsRefused"/>.</param>
     /// <param name="cancelled">Cancels the check.</param>
@@ -153,11 +149,9 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 Add(row);
                 continue;
             }
-            var isRegister = target.HasRegisters && target.Bucket(BucketOf(row)) is { IsStrong: true };
-            var most = isRegister ? target.MaxValueBytes : RestoredPart.UsualBytes;
-            foreach (var piece in row.With(row.Members, most))
+            foreach (var piece in row.With(row.Members, RestoredPart.UsualBytes))
             {
-                if (rows.Count > 0 && bytes + piece.Bytes > most)
+                if (rows.Count > 0 && bytes + piece.Bytes > RestoredPart.UsualBytes)
                 {
                     yield return Entry() with { IsLast = false };
                     (rows, bytes, membersBefore) = ([], 0, membersBefore + rows.Sum(taken => taken.Members.Count));
@@ -216,21 +210,13 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     private bool IsWanted(ImportEntry entry) =>
         options.Filter.Takes(entry.Rows[0].Bucket ?? BucketName.Default) && options.Filter.Takes(entry.Rows[0].Key);
 
-    private string? RefusalOfObject(ImportEntry entry, BucketDefinition bucket)
+    private string? RefusalOfObject(ImportEntry entry)
     {
-        var type = entry.Rows[0].Type.Name();
-        if (!target.HasStreams
-            && entry.Rows.Any(row => row.Type == ObjectType.Stream || row.Members.Any(member => member.ExpiresAt != 0)))
-            return "Streams and expiries of hash fields can be stored only after all nodes have been upgraded.";
         if (entry.LargestValue is var longest && longest > target.MaxValueBytes)
-            return $"A member has {longest:N0} bytes, and the cluster's limit is {Limit}.";
+            return $"A member has {longest:N0} bytes, and the cluster's limit is {target.MaxValueBytes:N0}.";
         if (entry.Rows.Sum(row => row.Bytes) + entry.Rows[0].Key.Length > BatchLimits.MaxWrittenBytes)
             return $"A field and its value have more than {BatchLimits.MaxWrittenBytes:N0} bytes with their key. Shorten them.";
-        return target.HasRegisters && bucket.IsStrong && entry.IsFirst
-            && (!entry.IsLast || entry.ToMembers().Bytes > target.MaxValueBytes)
-            ? $"In a strong bucket a {type} has at most {target.MaxValueBytes:N0} bytes until all nodes have been upgraded. "
-                + "Name another bucket with --into."
-            : null;
+        return null;
     }
 
     /// <summary>Returns the first inconsistency of a stream, whose parts must be passed in order, or null.</summary>
@@ -279,9 +265,9 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         if (rows[^1].Refusal is { } refusal) return refusal;
         if (name.IsReserved || target.Bucket(name) is not { } bucket) return null;
         if (DenialOf(entry) is { } denial) return denial;
-        if (rows[0].Type != ObjectType.Bytes) return RefusalOfObject(entry, bucket);
+        if (rows[0].Type != ObjectType.Bytes) return RefusalOfObject(entry);
         if (entry.LargestValue is var bytes && bytes > target.MaxValueBytes)
-            return $"A value has {bytes:N0} bytes, and the cluster's limit is {Limit}.";
+            return $"A value has {bytes:N0} bytes, and the cluster's limit is {target.MaxValueBytes:N0}.";
         return rows.Count > 1 && bucket.Policy != BucketPolicy.Siblings
             ? $"The key has {rows.Count} siblings, and bucket '{name}' keeps one value. Add --latest-sibling to take the latest."
             : null;

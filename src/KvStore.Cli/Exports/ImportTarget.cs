@@ -14,17 +14,6 @@ internal sealed record ImportTarget(Func<BucketName, BucketDefinition?> Bucket, 
 
     public OwnAccount Account { get; init; } = OwnAccount.Unlimited;
 
-    /// <summary>Whether strong keys are in registers, which take an object only as a whole.</summary>
-    public bool HasRegisters { get; init; }
-
-    /// <summary>Whether it can store streams and expiries of fields, which need the same cluster version as logs.</summary>
-    public bool HasStreams => !HasRegisters;
-
-    /// <summary>Below cluster version 4 there may be nodes of release 0.2.0, which apply their setting to an import.</summary>
-    public static ImportTarget Of(Ring ring, int writeLimit) => new(
-        ring.Buckets.Find, ring.Level >= ClusterVersion.V4 ? RestoreBatch.MaxValueBytes : writeLimit)
-    {
-        WriteLimit = writeLimit,
-        HasRegisters = ring.Level < ClusterVersion.V4,
-    };
+    public static ImportTarget Of(Ring ring, int writeLimit) =>
+        new(ring.Buckets.Find, RestoreBatch.MaxValueBytes) { WriteLimit = writeLimit };
 }

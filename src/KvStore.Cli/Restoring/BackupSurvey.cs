@@ -22,9 +22,6 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
 
     public long LargestValue { get; private set; }
 
-    /// <summary>A description of data that only cluster version 4 can store, or null if there is none.</summary>
-    public string? NeedsVersion4 { get; private set; }
-
     /// <summary>A description of the data that cannot be restored, or null if there is none.</summary>
     public string? Loss => _lost.Count > 0 ? $"{_lost.Count} partitions have no complete, readable copy" : _oversized;
 
@@ -85,7 +82,6 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         _sizes[TableBucket.Name] = (before.Keys + items, before.Bytes + bytes);
         if (part.Partition != CatalogueRows.Partition || Tables.Definitions.Count == 0) return;
         _missing.ExceptWith(Tables.Definitions.Select(table => Key.Of(table.Name)));
-        NeedsVersion4 ??= "a DynamoDB table";
     }
 
     private void Count(BucketName bucket, IEnumerable<RestoredKey> keys, CancellationToken cancelled)
@@ -105,10 +101,7 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
             else
                 _oversized ??= $"the key {key.Key} of bucket '{bucket}' is too large, "
                     + $"with {key.Values.Length} siblings and {key.Bytes} bytes";
-            LargestValue = Math.Max(LargestValue, key.LargestValueIn(hasLogs: true));
-            NeedsVersion4 ??= key.IsExtended ? "a stream or a hash field with an expiry"
-                : key.Version > 0 && !key.IsWhole ? "a large collection in a strong bucket"
-                : null;
+            LargestValue = Math.Max(LargestValue, key.LargestValue);
         }
         _sizes[bucket] = size;
     }

@@ -3,7 +3,6 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Restoring;
@@ -102,12 +101,7 @@ internal sealed class RestoreRun(
             throw new CliException(
                 ExitCode.Failed,
                 $"the backup has a value of {survey.LargestValue} bytes, and the cluster's limit is {state.MaxValueBytes}; "
-                + "nothing was changed. Finish the upgrade of all nodes, or raise kv-store.limits.value-bytes on all of them.");
-        if ((survey.NeedsVersion4 is not null || survey.Journals.Count > 0) && state.Ring.Level < ClusterVersion.V4)
-            throw new CliException(
-                ExitCode.Failed,
-                $"the backup has {survey.NeedsVersion4 ?? "an event journal"}, "
-                + $"which needs cluster version {ClusterVersion.V4}; nothing was changed. Finish the upgrade of all nodes.");
+                + "nothing was changed. Restore the other buckets with --bucket NAME.");
         if (survey.Keys + survey.Tables.Definitions.Count == 0 && !Selection.TakesEveryKey)
             throw new CliException(
                 ExitCode.Absent,

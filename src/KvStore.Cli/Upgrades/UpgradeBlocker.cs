@@ -55,7 +55,7 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
             yield return new(
                 "level",
                 $"the cluster version is {cluster.Level}, and a rolling upgrade starts from version {ClusterVersion.Lowest}. "
-                + "Run every node on release 0.2.0 or later, without kv-store.node.max-level = 1 or 2.");
+                + "First run every node on release 0.3.0, without kv-store.node.max-level.");
     }
 
     private static IEnumerable<UpgradeBlocker> OfBuckets(ClusterFacts cluster) =>

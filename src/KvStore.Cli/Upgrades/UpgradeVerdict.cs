@@ -44,7 +44,9 @@ internal sealed class UpgradeVerdict
         {
             if (Obstacles is [{ Kind: "level" }]
                 && Cluster.Members.FirstOrDefault(member => member.HighestClusterVersion < ClusterVersion.Lowest) is { } low)
-                return $"restart node {low.Name} on its current release without {Hold}, and check again.";
+                return low.IsHeld
+                    ? $"restart node {low.Name} on its current release without {Hold}, and check again."
+                    : $"upgrade node {low.Name} to release 0.3.0, with the kv of that release, and check again.";
             if (!IsReady)
                 return "stop no node. Check again when this is "
                     + $"fixed{(Obstacles.All(obstacle => obstacle.IsRisk) ? ", or add --accept-risk" : "")}.";

@@ -159,7 +159,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return;
         }
         // Nodes of earlier releases serve at lower cluster versions, where they would ignore a command or an expiry.
-        if (call is CommandCall or StrongCall { Command.ExpiresAt: not 0 } && !VersionGate.IsOpen(_routes.Ring))
+        if (call is CommandCall or StrongCall { Command.ExpiresAt: not 0 } && _routes.Ring.Level < ClusterVersion.Objects)
         {
             requester.Tell(call is CommandCall
                 ? CommandOutcome.NotYet

@@ -4,7 +4,6 @@ using KvStore.Commands.Codecs;
 using KvStore.Commands.Objects;
 using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Dumps;
 
@@ -14,9 +13,6 @@ namespace KvStore.Commands.Dumps;
 /// </summary>
 internal static class Payload
 {
-    /// <summary>The RDB version of Redis 7.4, the last that a node of cluster version 3 accepts.</summary>
-    private const int LatestVersionAtV3 = 12;
-
     private const int Trailer = sizeof(ushort) + sizeof(ulong);
 
     public static ReadOnlyMemory<byte> Write(KeyValue current, CommandContext at)
@@ -69,18 +65,11 @@ internal static class Payload
                 MemberBuffer.ByName, work);
         if (value.Refusal is { } refusal) throw new RefusedException($"{refusal} Nothing was changed.");
         if (!reader.IsAtEnd) throw PayloadReader.Damaged();
-        // The outcome must not depend on whether the key's primary was upgraded already.
-        if (at.Level < ClusterVersion.V4 && !IsKnownAtV3(type, version)) throw new RefusedException(CommandErrors.NotYet);
         if (value.Type == ObjectType.Bytes) return KeyValue.Value(value.Bytes);
         return members.Count > 0 && !members.Zip(members.Skip(1), MemberBuffer.ByName).Contains(0)
             ? KeyValue.Of(Members.OfSorted(value.Type, members))
             : throw PayloadReader.Damaged();
     }
-
-    private static bool IsKnownAtV3(RdbType type, int version) =>
-        version <= LatestVersionAtV3
-        && type is <= RdbType.SetListPack and not (RdbType.Stream1 or RdbType.Stream2)
-            and not (RdbType.SortedSetWithTextScores or RdbType.HashZipMap or RdbType.ListZipList);
 
     private static RdbEncoding EncodingOf(KeyValue current, CommandContext at)
     {

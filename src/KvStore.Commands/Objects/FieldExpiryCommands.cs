@@ -1,6 +1,5 @@
 using KvStore.Commands.Expiries;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using static KvStore.Commands.CommandFlags;
 
 namespace KvStore.Commands.Objects;
@@ -44,7 +43,6 @@ internal static class FieldExpiryCommands
             if (given < 0) throw new RefusedException("invalid expire time, must be >= 0");
             if (given > (Member.MaxExpiry - start) / unit) return CommandErrors.ExpireTime(name);
             var (condition, fields) = Options(arguments);
-            if (hash.At.Level < ClusterVersion.V4) return CommandErrors.NotYet;
             var expiry = start + given * unit;
             var isPast = given == 0 || expiry <= hash.At.ExpiryTime;
             return ForEach(hash, fields, field =>

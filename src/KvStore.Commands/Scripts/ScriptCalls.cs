@@ -89,7 +89,7 @@ internal sealed class ScriptCalls(
         if (invocation.Arguments is not [var name, var payload]) return WrongNumber;
         if (DenialOf(name) is not Denial.None and var denial) return Denied(denial, invocation.Name);
         if (onlyReads) return ReadOnly;
-        if (PublishErrors.Of(name.Length, payload.Length, at.Level, at.MaxValueBytes) is { } refusal) return refusal;
+        if (PublishErrors.Of(name.Length, payload.Length, at.MaxValueBytes) is { } refusal) return refusal;
         var channel = new Topic(invocation.Name == "SPUBLISH" ? TopicKind.ShardChannel : TopicKind.Channel, name);
         keys.Effects.Publish(new ScriptMessage(name, payload, channel.Kind == TopicKind.ShardChannel));
         steps = new Publication(channel, payload).Size;

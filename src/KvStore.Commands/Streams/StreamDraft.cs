@@ -1,5 +1,4 @@
 using KvStore.Commands.Objects;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Streams;
 
@@ -46,7 +45,6 @@ internal sealed class StreamDraft(ObjectDraft cells)
     /// <summary>Writes the header, which creates the stream if it does not exist.</summary>
     public void Write(StreamHeader header)
     {
-        if (cells.At.Level < ClusterVersion.V4) throw new RefusedException(CommandErrors.NotYet);
         cells.ReplaceUnder(CellNames.Header, header.Encode());
         _header = header;
     }

@@ -3,7 +3,6 @@ using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 
 namespace KvStore.Core.Counting;
 
@@ -37,9 +36,6 @@ internal readonly record struct CountedKey(long Bytes, long ExpiresAt)
 
         return counted;
     }
-
-    public static CountedKey Of(Key key, RegisterValue? value) =>
-        value is { Data: { } data } ? new CountedKey(key.Length + data.Length, value.ExpiresAt) : default;
 
     /// <summary>
     /// Whether the due index lists the key when it stops counting. It does not if a hidden sibling outlives the visible one.

@@ -27,7 +27,7 @@ internal sealed class Mandate(Term term, PreferenceList electedBy)
     /// terms. That stops a deposed leader only if its writes need a majority of the same primaries.
     /// </summary>
     public static bool IsRequired(Ring ring, PreferenceList plan, Quorum quorum) =>
-        ring.Level >= ClusterVersion.V4 && quorum.N == ring.Replicas && quorum.W > quorum.N / 2
+        quorum.N == ring.Replicas && quorum.W > quorum.N / 2
         && plan.OldPrimaries.Length >= MinPrimaries && plan.NewPrimaries.Length >= MinPrimaries;
 
     public bool IsValidFor(PreferenceList plan) => !_isRevoked && plan.HasSamePrimaries(electedBy);

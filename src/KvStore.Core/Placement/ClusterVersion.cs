@@ -30,7 +30,7 @@ internal static class ClusterVersion
     public const int V5 = 5;
 
     /// <summary>The lowest version at which this release serves requests (<see cref="VersionGate"/>).</summary>
-    public const int Lowest = Objects;
+    public const int Lowest = V4;
 
     /// <summary>
     /// The highest version that this release supports. It rises with the first format or message that the previous release cannot

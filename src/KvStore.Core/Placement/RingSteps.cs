@@ -122,16 +122,16 @@ internal static class RingSteps
 
     /// <summary>
     /// Returns the ring with the highest cluster version that every member supports, or null if it already has that version.
-    /// During a ring change the version rises only to <see cref="ClusterVersion.Lowest"/>, and lost members do not count: no
-    /// requests are served below that version, and a change may take hours.
+    /// During a ring change lost members do not count, and the version rises only to <see cref="ClusterVersion.Objects"/>. The
+    /// next version freezes the registers, and their migration assumes that none is moving.
     /// </summary>
     /// <param name="ring">The current ring.</param>
     /// <param name="highestOf">Returns the highest cluster version that a member supports; 0 if unknown.</param>
     public static Ring? Raise(Ring ring, Func<NodeId, int> highestOf)
     {
         var clusterVersion = !ring.IsChanging ? ring.Members.Min(member => highestOf(member.Id))
-            : ring.Members.All(member => ring.IsLost(member.Id) || highestOf(member.Id) >= ClusterVersion.Lowest)
-                ? ClusterVersion.Lowest
+            : ring.Members.All(member => ring.IsLost(member.Id) || highestOf(member.Id) >= ClusterVersion.Objects)
+                ? ClusterVersion.Objects
             : ring.Level;
         if (clusterVersion <= ring.Level)
             return null;

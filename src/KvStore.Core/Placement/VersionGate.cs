@@ -25,11 +25,15 @@ internal static class VersionGate
         var absent = string.Join(", ", members.Where(node => highestOf(node) == 0));
         var advice =
             held.Length > 0
-                ? $"These nodes hold it back: {held}. Restart them without kv-store.node.max-level, "
-                    + "or run release 0.2.0 on this node again."
+                ? $"These nodes hold it back: {held}. For a rolling upgrade, run the previous release on this node again, "
+                    + "and first bring all nodes to release 0.3.0, without kv-store.node.max-level. "
+                    + "Or stop those nodes, and start them with this release."
             : absent.Length > 0
-                ? $"It is raised when these nodes are running and reachable: {absent}. "
+                ? $"It is raised when these nodes run release 0.3.0 or later and are reachable: {absent}. "
                     + "If one is permanently lost, use kv remove or kv replace."
+            : ring.IsChanging
+                ? "It is raised when the ring change has ended. "
+                    + $"Partitions left to move: {ring.Phases.Count(phase => phase is not (MovePhase.None or MovePhase.Done))}."
             : "It is being raised, which takes a few seconds.";
         return $"{Requirement(ring.Level)} {advice}";
     }

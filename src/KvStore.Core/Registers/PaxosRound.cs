@@ -35,15 +35,7 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
     private readonly HashSet<NodeId> _votes = [];
     private readonly HashSet<NodeId> _rejections = [];
     private readonly HashSet<Ballot> _acceptedAt = [];
-    private readonly HashSet<NodeId> _promisedNext = [];
     private bool _isRejected;
-
-    /// <summary>
-    /// Creates a round that skips phase 1, because a majority promised its ballot when it accepted <paramref name="value"/> at
-    /// <paramref name="valueAt"/>.
-    /// </summary>
-    public PaxosRound(Ballot ballot, Electorate electorate, TValue value, Ballot valueAt)
-        : this(ballot, electorate) => (Stage, Value, ValueAt) = (RoundStage.Promised, value, valueAt);
 
     public Ballot Ballot { get; } = ballot;
 
@@ -63,17 +55,8 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
     /// </summary>
     public bool IsUnanimous => _acceptedAt.Count == 1;
 
-    /// <summary>The ballot that the acceptors are asked to promise when they accept, or none.</summary>
-    public Ballot Next { get; private set; }
-
-    /// <summary>
-    /// Whether a majority promised <see cref="Next"/> when it accepted this round's value. That is equivalent to a phase 1 of the
-    /// next ballot that found this value.
-    /// </summary>
-    public bool IsNextPromised => !Next.IsNone && electorate.IsMajority(_promisedNext);
-
     /// <summary>Whether an acceptor has promised another proposer's higher ballot.</summary>
-    public bool HasRival => Highest > Ballot && Highest != Next;
+    public bool HasRival => Highest > Ballot;
 
     /// <summary>Whether <see cref="OnOverdue"/> was called.</summary>
     public bool IsOverdue { get; private set; }
@@ -90,17 +73,15 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
             case AcceptorReply<TValue>.Promised promised when Stage == RoundStage.Preparing:
                 Count(from, promised);
                 break;
-            case AcceptorReply<TValue>.Accepted accepted when Stage == RoundStage.Accepting:
+            case AcceptorReply<TValue>.Accepted when Stage == RoundStage.Accepting:
                 _votes.Add(from);
-                if (accepted.Next == Next)
-                    _promisedNext.Add(from);
                 if (electorate.IsMajority(_votes))
                     Stage = RoundStage.Chosen;
                 break;
             // A rejection that names this round's ballot answers a duplicate prepare, not the accept, so it is ignored.
             case AcceptorReply<TValue>.Rejected repeated when Stage == RoundStage.Accepting && repeated.Highest == Ballot:
                 break;
-            // A node that voted has also promised the next ballot, so it rejects a duplicate of the same message.
+            // A node that has voted may reject a duplicate of the same message.
             case AcceptorReply<TValue>.Rejected rejected
                 when Stage is RoundStage.Preparing or RoundStage.Accepting && !_votes.Contains(from):
                 Highest = rejected.Highest > Highest ? rejected.Highest : Highest;
@@ -128,17 +109,6 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
             _rejections.Clear();
     }
 
-    /// <summary>
-    /// Gives up the round if an acceptor has rejected it and a majority now depends on slow acceptors. Retrying with a higher
-    /// ballot is faster than waiting for them.
-    /// </summary>
-    public void AbandonIfDelayed(Func<NodeId, bool> isSlow)
-    {
-        if (_isRejected && Stage is (RoundStage.Preparing or RoundStage.Accepting)
-            && electorate.IsBlockedBy(Missing.Where(isSlow).Concat(_rejections).ToHashSet()))
-            Stage = RoundStage.Lost;
-    }
-
     /// <summary>An acceptor is busy or unreachable: it will not vote unless the message is repeated.</summary>
     public void OnRefused(NodeId from)
     {
@@ -150,11 +120,10 @@ internal sealed class PaxosRound<TValue>(Ballot ballot, Electorate electorate)
     }
 
     /// <summary>Begins phase 2, after the proposer has derived its value from <see cref="Value"/>.</summary>
-    /// <param name="next">The ballot to promise with the acceptance, or none.</param>
-    public void BeginAccept(Ballot next = default)
+    public void BeginAccept()
     {
         Invariant.Check(Stage == RoundStage.Promised);
-        (Stage, Next, _isRejected) = (RoundStage.Accepting, next, false);
+        (Stage, _isRejected) = (RoundStage.Accepting, false);
         _votes.Clear();
         _rejections.Clear();
     }

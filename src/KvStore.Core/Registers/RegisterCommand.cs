@@ -3,7 +3,7 @@ namespace KvStore.Core.Registers;
 /// <summary>
 /// A client's operation on a strong key that holds a string or is absent. Any other type yields a <see cref="TypeMismatch"/>.
 /// </summary>
-internal abstract record RegisterCommand : IRegisterFunction
+internal abstract record RegisterCommand
 {
     private RegisterCommand()
     {
@@ -27,15 +27,6 @@ internal abstract record RegisterCommand : IRegisterFunction
     /// <summary>Sets the key, or deletes it for null, if it matches the expectation.</summary>
     public sealed record CompareAndSet(RegisterExpectation Expected, ReadOnlyMemory<byte>? Data) : RegisterCommand;
 
-    bool IRegisterFunction.IsRead => this is Get;
-
-    ulong IRegisterFunction.EarliestVersion => this switch
-    {
-        Get => ulong.MaxValue,
-        CompareAndSet { Expected: RegisterExpectation.HasVersion found } => unchecked(found.Version + 1),
-        _ => 1,
-    };
-
     /// <summary>The data that the command writes; null for none.</summary>
     internal ReadOnlyMemory<byte>? NewData => this switch
     {
@@ -43,25 +34,4 @@ internal abstract record RegisterCommand : IRegisterFunction
         CompareAndSet set => set.Data,
         _ => default(ReadOnlyMemory<byte>?),
     };
-
-    RegisterDecision IRegisterFunction.Decide(in RegisterContent content, RegisterContext context)
-    {
-        if (content.Packed is not null)
-            return RegisterDecision.NoChange(new TypeMismatch(content.Type, content.Version, content.ExpiresAt));
-        var found = new RegisterValue(content.Data, content.Version, []);
-        return this switch
-        {
-            Put put => Changed(put.Data, content),
-            Delete when content.Data is not null => Changed(null, content),
-            CompareAndSet set when set.Expected.Matches(found) => Changed(set.Data, content),
-            CompareAndSet => RegisterDecision.NoChange(new RegisterOutcome.Mismatch(found)),
-            _ => RegisterDecision.NoChange(new RegisterOutcome.Done(found, found.Version)),
-        };
-    }
-
-    object IRegisterFunction.ReplyToRetry(RecentRequest recorded) =>
-        new RegisterOutcome.Done(new RegisterValue(NewData, recorded.Version, []), recorded.Version);
-
-    private RegisterDecision Changed(ReadOnlyMemory<byte>? data, in RegisterContent before) =>
-        new(true, data, ExpiresAt, new RegisterOutcome.Done(new RegisterValue(data, before.NextVersion, []), before.NextVersion));
 }

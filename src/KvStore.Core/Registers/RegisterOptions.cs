@@ -1,15 +1,10 @@
 namespace KvStore.Core.Registers;
 
-/// <summary>Timing of rounds on strong keys and on the ring log.</summary>
+/// <summary>Timing of rounds on registers and on the ring log.</summary>
 internal sealed record RegisterOptions
 {
     /// <summary>The time after which a round resends its message to the acceptors that have not voted.</summary>
     public TimeSpan RoundTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>
-    /// The time that a read waits before it queries the other acceptors, and for the last replies if a majority disagrees.
-    /// </summary>
-    public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The first pause after a lost round; doubled each time, with jitter.</summary>
     public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(5);

@@ -79,27 +79,6 @@ internal sealed class RegisterReplica(RingEpoch fence, RegisterFloor floor = def
         return reply;
     }
 
-    /// <summary>
-    /// Purges a register after every acceptor has accepted a blank (a value with no data, version or history) at this ballot. If
-    /// the blank is still stored, <paramref name="next"/> is the empty state, and the caller must atomically delete the record
-    /// and store <see cref="Floor"/>.
-    /// </summary>
-    /// <returns>The accepted ballot afterwards, or null if the epoch is stale.</returns>
-    public AcceptorReply<RegisterValue>? OnForget(
-        RingEpoch epoch, Ballot ballot, AcceptorState<RegisterValue> stored, out AcceptorState<RegisterValue> next)
-    {
-        next = stored;
-        if (IsStale(epoch))
-            return null;
-        if (stored.Accepted == ballot && stored.Value is { IsBlank: true } blank)
-        {
-            OnFloor(new RegisterFloor(stored.Promised, blank.Floor));
-            next = AcceptorState<RegisterValue>.Empty;
-        }
-
-        return next.OnRead(next.Accepted);
-    }
-
     /// <summary>Reports the accepted value of a key's stored state. Nothing is promised or stored.</summary>
     /// <returns>The reply, or null if the epoch is stale; the caller then replies with the newer ring.</returns>
     public AcceptorReply<RegisterValue>? OnRead(RingEpoch epoch, Ballot known, AcceptorState<RegisterValue> stored) =>

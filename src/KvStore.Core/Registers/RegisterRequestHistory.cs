@@ -24,13 +24,4 @@ internal sealed record RegisterRequestHistory(
 
     /// <summary>The maximum size of a kept reply. For a longer one, only the request is recorded.</summary>
     public const int MaxReplyBytes = 1024;
-
-    /// <summary>The maximum total size of a register's kept replies, in bytes.</summary>
-    public const int MaxTotalReplyBytes = 64 * 1024;
-
-    /// <summary>No request is repeated after this time: it is many times the longest that a request may take.</summary>
-    public static readonly TimeSpan Window = TimeSpan.FromMinutes(10);
-
-    /// <summary>Whether the sender reports its settled sequence numbers.</summary>
-    public bool ReportsReceivedReplies(ulong session) => Settled.Any(sender => sender.Session == session);
 }

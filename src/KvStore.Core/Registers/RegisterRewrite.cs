@@ -7,7 +7,7 @@ namespace KvStore.Core.Registers;
 /// <summary>
 /// Writes the value of one strong key back unchanged while its partition moves, so that a majority of the new acceptors holds it
 /// before they serve alone. It runs an ordinary Paxos round, and after a lost round retries with a higher ballot until its
-/// deadline. Clients' requests run on a <see cref="RegisterLeader"/> instead.
+/// deadline.
 /// <para>Owned by one actor; not thread-safe. It ignores events after <see cref="RegisterRewriteEffect.Reply"/>.</para>
 /// <para>Invariants: (1) there is exactly one reply; (2) it proposes only the value that phase 1 found, so it is always safe to
 /// run again; (3) Done means that a majority of both the old and the new acceptors holds that value.</para>

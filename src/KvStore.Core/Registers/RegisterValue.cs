@@ -4,8 +4,7 @@ using KvStore.Core.Objects;
 namespace KvStore.Core.Registers;
 
 /// <summary>
-/// The content of one strong key. A deleted key remains a tombstone, with its version and recent requests, until a
-/// <see cref="RegisterSweep"/> purges it.
+/// The content of one strong key. A deleted key is a tombstone, with its version and recent requests.
 /// </summary>
 /// <param name="Data">The bytes, or null when the key is absent.</param>
 /// <param name="Version">Increases with each change; 0 before the first, and after a purge.</param>
@@ -27,10 +26,7 @@ internal sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, 
     /// <summary>The type of <see cref="Data"/>: a string, or an object encoded by <see cref="MembersCodec"/>.</summary>
     public ObjectType Type { get; init; }
 
-    /// <summary>
-    /// The summary of earlier requests; null unless a <see cref="RegisterBatch"/> wrote the value. The first cluster version has
-    /// no such summary.
-    /// </summary>
+    /// <summary>The summary of earlier requests; null in a value of the first cluster version.</summary>
     public RegisterRequestHistory? History { get; init; }
 
     /// <summary>While the version is 0: the highest version that the key may have had before it was purged.</summary>

@@ -20,8 +20,7 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
     {
         var (name, found) = (saved.Name, ring.Buckets.IsImplicit(saved.Name) ? null : ring.Buckets.Find(saved.Name));
         if (name == FunctionBucket.Name) return new BucketPlan(found is null ? [FunctionBucket.CreationIn(ring.Buckets)] : []);
-        if (name == TableBucket.Name)
-            return new BucketPlan(found is null && ring.Level >= ClusterVersion.V4 ? [TableBucket.CreationIn(ring.Buckets)] : []);
+        if (name == TableBucket.Name) return new BucketPlan(found is null ? [TableBucket.CreationIn(ring.Buckets)] : []);
         if (found is not null && found.Policy != saved.Policy)
             return new BucketPlan(
                 [],

@@ -1,20 +1,18 @@
 using System.Collections.Immutable;
 using KvStore.Core.Buckets;
 using KvStore.Core.Leaders;
-using KvStore.Core.Objects;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 
 namespace KvStore.Core.Restoring;
 
 /// <summary>
 /// Keys of one bucket that are being restored from a backup, and the function that their leader runs to write them in one batch.
-/// <see cref="Strong.StrongRestore"/> writes strong keys, and <see cref="Decide"/> a register.
+/// <see cref="Strong.StrongRestore"/> writes strong keys.
 /// <para>Invariants: (1) it is idempotent; (2) it deletes nothing; (3) no version decreases.</para>
 /// </summary>
 /// <param name="Keys">The keys, without duplicates.</param>
 /// <param name="Replaces">Whether the backup's value replaces an existing value.</param>
-internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replaces) : IKeyFunction, IRegisterFunction
+internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Replaces) : IKeyFunction
 {
     /// <summary>
     /// The maximum number of values in a batch. The reply for this many keys still fits into the leader's reply cache.
@@ -43,26 +41,18 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
 
     public bool HasObjects => Keys.Any(static key => key.Part is not null);
 
-    bool IRegisterFunction.IsRead => false;
-
-    ulong IRegisterFunction.EarliestVersion => 1;
-
     public static bool HasRoomFor(RestoredKey key) => key.Values.Length <= MaxValues && key.Bytes <= MaxPerKey;
 
     /// <summary>Returns a sentence that describes why the bucket cannot accept this batch, or null if it can.</summary>
     /// <param name="bucket">The bucket.</param>
-    /// <param name="maxValueBytes">The limit for a string or a member, and for a whole object in a register.</param>
-    /// <param name="hasLogs">Whether the cluster version is 4 or later, where strong keys are in partition logs.</param>
-    public string? ProblemIn(BucketDefinition bucket, int maxValueBytes, bool hasLogs = false)
+    /// <param name="maxValueBytes">The limit for a string or a member.</param>
+    public string? ProblemIn(BucketDefinition bucket, int maxValueBytes)
     {
         foreach (var key in Keys)
         {
-            if ((key.Version > 0) != bucket.IsStrong || (bucket.IsStrong && !hasLogs && !key.IsWhole)
-                || (key.Values.Length > 1 && bucket.Policy != BucketPolicy.Siblings))
+            if ((key.Version > 0) != bucket.IsStrong || (key.Values.Length > 1 && bucket.Policy != BucketPolicy.Siblings))
                 return $"The keys are from a bucket with another policy than '{bucket.Name}' has.";
-            if (key.IsExtended && !hasLogs)
-                return "Streams and expiries of hash fields can be stored only after all nodes have been upgraded.";
-            if (key.LargestValueIn(hasLogs) > maxValueBytes)
+            if (key.LargestValue > maxValueBytes)
                 return $"A value has more than {maxValueBytes} bytes, the most that can be stored.";
         }
         return null;
@@ -88,38 +78,6 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
         }
         return outcomes;
     }
-
-    public RegisterDecision Decide(in RegisterContent content, RegisterContext at)
-    {
-        var key = Keys[0];
-        if (Latest(key, at.Majority.ExpiryTime(at.Wall)) is not { } value)
-        {
-            // An expiry is a change, and has a version of its own.
-            var last = key.Version + (ulong)key.Values.Length;
-            return Only(RestoreOutcome.Gone) with
-            {
-                Changes = content.Data is null && last >= content.NextVersion,
-                MinVersion = last,
-            };
-        }
-        var (type, bytes) = key.Part is { Members: var members }
-            ? (members.Type, MembersCodec.Encode(members))
-            : (ObjectType.Bytes, value.Bytes);
-        var isSame = content.Type == type && content.ExpiresAt == value.ExpiresAt && content.Data is { } data
-            && data.Span.SequenceEqual(bytes.Span);
-        if (isSame && content.Version >= key.Version) return Only(RestoreOutcome.Restored);
-        var outcome = OutcomeOf(hasOwn: content.Data is not null);
-        return Only(outcome) with
-        {
-            Changes = outcome != RestoreOutcome.Kept,
-            Data = bytes,
-            Type = type,
-            ExpiresAt = value.ExpiresAt,
-            MinVersion = key.Version,
-        };
-    }
-
-    object IRegisterFunction.ReplyToRetry(RecentRequest made) => made.Answer.ToArray();
 
     /// <summary>
     /// Writes one part of an object. The head is written even if no member is new, because an earlier attempt may have reached
@@ -163,11 +121,5 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
             if (!key.Values[i].IsPast(wall)) return key.Values[i];
         }
         return null;
-    }
-
-    private static RegisterDecision Only(RestoreOutcome outcome)
-    {
-        byte[] answer = [(byte)outcome];
-        return RegisterDecision.NoChange(answer, answer);
     }
 }

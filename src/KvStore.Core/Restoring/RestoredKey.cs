@@ -19,17 +19,8 @@ internal sealed record RestoredKey(Key Key, ImmutableArray<RestoredValue> Values
     /// <summary>Whether this is the entire key rather than one of several parts.</summary>
     public bool IsWhole => Part is null or { IsFirst: true, IsLast: true };
 
-    /// <summary>Whether it is a stream or has a field with an expiry, which only cluster version 4 can store.</summary>
-    public bool IsExtended => Part is { Members.Cells.IsExtended: true };
-
-    /// <summary>
-    /// The size that the value limit applies to: that of the longest string or member, or of an entire object in a register.
-    /// </summary>
-    /// <param name="hasLogs">Whether strong keys are in partition logs instead of registers.</param>
-    public long LargestValueIn(bool hasLogs) =>
-        Part is { Members: var members }
-            ? Version > 0 && !hasLogs ? members.Bytes : members.Longest
-            : Values.DefaultIfEmpty().Max(static value => value.Bytes.Length);
+    /// <summary>The size that the value limit applies to: that of the longest string or member.</summary>
+    public long LargestValue => Part?.Members.Longest ?? Values.DefaultIfEmpty().Max(static value => value.Bytes.Length);
 
     /// <summary>The size of the key and all its values.</summary>
     public long Bytes => Key.Length + Values.Sum(static value => (long)value.Bytes.Length) + (Part?.Members.Bytes ?? 0);

@@ -11,24 +11,30 @@ internal sealed class StrongCommand(BucketKey key, RegisterCommand command) : St
 
     public override bool MayStoreValue => command.NewData is not null;
 
-    protected override ulong EarliestVersion => ((IRegisterFunction)command).EarliestVersion;
+    protected override ulong EarliestVersion =>
+        command is RegisterCommand.CompareAndSet { Expected: RegisterExpectation.HasVersion expected }
+            ? unchecked(expected.Version + 1)
+            : 1;
 
     protected override StrongDecision Decide(
         BatchContext batch, IReadOnlyList<StrongKey> keys, StrongValue?[] changes, int evaluation)
     {
         var value = keys[0].Value;
         if (value.Members is not null) return Answer(new WrongType(new TypeMismatch(value.Type, value.Version, value.ExpiresAt)));
-        var data = value.Exists ? value.Bytes : default(ReadOnlyMemory<byte>?);
-        var content = new RegisterContent(data, value.ExpiresAt, value.Version, IsRead ? 0 : FloorOf(batch, value));
-        var decision = ((IRegisterFunction)command).Decide(content, default);
-        if (decision.Changes)
-            changes[0] = new StrongValue(
-                content.NextVersion, decision.Data is not null, decision.Data ?? default, decision.ExpiresAt);
-        return Answer(new Decided((RegisterOutcome)decision.Answer));
+        var found = new RegisterValue(value.Exists ? value.Bytes : default(ReadOnlyMemory<byte>?), value.Version, []);
+        if (command is RegisterCommand.CompareAndSet set && !set.Expected.Matches(found))
+            return Answer(new Decided(new RegisterOutcome.Mismatch(found)));
+        if (IsRead || (command is RegisterCommand.Delete && !value.Exists))
+            return Answer(new Decided(new RegisterOutcome.Done(found, found.Version)));
+        var version = Math.Max(value.Version, FloorOf(batch, value)) + 1;
+        changes[0] = new StrongValue(version, command.NewData is not null, command.NewData ?? default, command.ExpiresAt);
+        return Answer(Written(version));
     }
 
-    protected override LogAnswer AnswerOf(RecordedReply recorded) => new Decided(
-        (RegisterOutcome)((IRegisterFunction)command).ReplyToRetry(new RecentRequest(recorded.Request, recorded.Version)));
+    protected override LogAnswer AnswerOf(RecordedReply recorded) => Written(recorded.Version);
+
+    private Decided Written(ulong version) =>
+        new(new RegisterOutcome.Done(new RegisterValue(command.NewData, version, []), version));
 
     /// <summary>A mismatch is not recorded. Its senders do not repeat a write while an earlier attempt may still start.</summary>
     private static StrongDecision Answer(LogAnswer answer) => new(answer, Reply: default) { IsRecordable = false };

@@ -1,7 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Core.SortedRows;
 using KvStore.DynamoDb.Administration;
@@ -82,8 +81,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
             if (!(await space.Read(RestoreBucket.Note, cancelled)).TryGet(out var held, out var problem)) return Answer(problem);
             note = held.Bytes;
         }
-        // Nodes of release 0.2.0 apply their own setting to a batch.
-        var limit = ring.Level >= ClusterVersion.V4 ? RestoreBatch.MaxValueBytes : spaces.Gateway.MaxValueBytes;
+        const int limit = RestoreBatch.MaxValueBytes;
         return Results.Json(
             new { schema = 1, ring = WireCodec.EncodeClientRing(ring), value_bytes = limit, bucket_with_keys = inUse, note });
     }

@@ -36,8 +36,10 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     /// The error to return while the cluster version is too low to serve requests, otherwise null. It is for requests that bypass
     /// the coordinator, which makes the same check.
     /// </summary>
-    internal Problem? NotServing => VersionGate.IsOpen(ring()) ? null : new Problem(
-        "TRYAGAIN", $"The node is not ready; nothing was done. {VersionGate.Requirement(ring().Level)} See kv status.");
+    internal Problem? NotServing => NotServingAt(ring());
+
+    internal static Problem? NotServingAt(Ring current) => VersionGate.IsOpen(current) ? null : new Problem(
+        "TRYAGAIN", $"The node is not ready; nothing was done. {VersionGate.Requirement(current.Level)} See kv status.");
 
     /// <summary>Returns the key spaces of a running node. A null queue selects the thread pool.</summary>
     public static KeySpaces For(KvNode node, ListenerMetrics metrics, IWorkQueue? queue, ListenerRuntime runtime) => new(

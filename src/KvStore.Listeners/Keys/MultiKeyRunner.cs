@@ -42,7 +42,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         if (InvocationCodec.MaxSize(invocation) > CommandLimits.MaxAtomicBytes) return TooLong;
         if (Refuses(bucket, command.KeysIn(invocation)) is { } problem)
         {
-            return problem.Code != CrossSlot || !HasReservations(bucket) ? problem
+            return problem.Code != CrossSlot || bucket.IsStrong ? problem
+                : KeySpaces.NotServingAt(ring()) is { } notServing ? notServing
                 : command is Transaction transaction ? await RunSplit(bucket, transaction, decidingKey: null, cancelled)
                 : ListMove.Of(invocation) is { } move ? await Move(bucket, move)
                 : problem;
@@ -58,7 +59,9 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
             });
             if (keys.Undeclared.Missing is not [var undeclared, ..])
             {
-                if (keys.EffectsOrNull is { } effects) _publisher.OnAcknowledged(bucket.Name, effects);
+                if (keys.EffectsOrNull is not { } effects) return reply;
+                if (KeySpaces.NotServingAt(ring()) is { } cannotPublish) return cannotPublish;
+                _publisher.OnAcknowledged(bucket.Name, effects);
                 return reply;
             }
 
@@ -67,9 +70,6 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
 
         return await RunAt(new BucketKey(bucket.Name, Key.Create(first)), invocation, command.IsRead, cancelled);
     }
-
-    /// <summary>Whether transactions and list moves may use keys that are not colocated.</summary>
-    public bool HasReservations(BucketDefinition bucket) => !bucket.IsStrong && ring().Level >= ClusterVersion.V4;
 
     /// <summary>
     /// Moves an element between lists that are not colocated. Another client may take it first, so this may repeat.
@@ -125,14 +125,14 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         Key.TryCreate(name, out _, out var wrong) ? null : Problem.Wrong($"{wrong} Nothing was changed.");
 
     /// <summary>Returns the reason why one leader cannot process the keys atomically, or null if it can.</summary>
-    private Problem? Refuses(BucketDefinition bucket, IEnumerable<ReadOnlyMemory<byte>> keys)
+    private static Problem? Refuses(BucketDefinition bucket, IEnumerable<ReadOnlyMemory<byte>> keys)
     {
         var (first, count) = (default(Key), 0);
         foreach (var name in keys.Distinct(BytesComparer.Instance))
         {
             if (!Key.TryCreate(name, out var key, out _)) return InvalidKey(name);
             if (++count == 1) first = key;
-            else if (HasRegisters(bucket) || !bucket.KeepsTogether(first, key))
+            else if (!bucket.KeepsTogether(first, key))
                 return new Problem(CrossSlot, $"{Apart} {Advice(bucket)}");
             else if (count > BatchLimits.MaxKeys) return TooMany;
         }
@@ -140,10 +140,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         return null;
     }
 
-    private bool HasRegisters(BucketDefinition bucket) => bucket.IsStrong && ring().LogsSince is null;
-
-    private string Advice(BucketDefinition bucket) =>
-        HasRegisters(bucket) ? "Until all nodes are upgraded, a command, a transaction or a script has one strong key."
-        : bucket.Placement == KeyPlacement.Tag ? $"Give the keys the same {{tag}}, or {Together}."
+    private static string Advice(BucketDefinition bucket) =>
+        bucket.Placement == KeyPlacement.Tag ? $"Give the keys the same {{tag}}, or {Together}."
         : $"Bucket '{bucket.Name}' places each key independently. Use a bucket that places keys by their {{tag}}, or {Together}.";
 }

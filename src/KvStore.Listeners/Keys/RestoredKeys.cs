@@ -12,7 +12,7 @@ namespace KvStore.Listeners.Keys;
 #pragma warning disable RS0030 // Parallel only limits the requests in flight.
 
 /// <summary>
-/// Sends keys from a backup to their leaders: one batch per partition, or one for each register. Thread-safe.
+/// Sends keys from a backup to their leaders: one batch per partition. Thread-safe.
 /// </summary>
 internal sealed class RestoredKeys(KeySpaces spaces)
 {
@@ -25,8 +25,7 @@ internal sealed class RestoredKeys(KeySpaces spaces)
     {
         var ring = spaces.Ring;
         if (!spaces.Bucket(name).TryGet(out var bucket, out var problem)) return problem;
-        var hasLogs = ring.LogsSince is not null;
-        if (batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes, hasLogs) is { } wrong)
+        if (batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes) is { } wrong)
             return Problem.Wrong($"{wrong} Nothing was changed.");
         if (!batch.Keys.All(key => InternalRecords.MayRestore(name, key)))
             return Problem.Wrong(
@@ -34,10 +33,8 @@ internal sealed class RestoredKeys(KeySpaces spaces)
                 + "Nothing was changed. Use the kv restore of the node's release.");
         var asked = batch.Keys.Length;
         batch = InternalRecords.WithDigest(name, batch);
-        var parts = bucket.IsStrong && !hasLogs
-            ? batch.Keys.Select(key => batch with { Keys = [key] })
-            : batch.Keys.GroupBy(key => ring.PartitionOf(bucket.TokenOf(key.Key)))
-                .Select(keys => batch with { Keys = [.. keys] });
+        var parts = batch.Keys.GroupBy(key => ring.PartitionOf(bucket.TokenOf(key.Key)))
+            .Select(keys => batch with { Keys = [.. keys] });
         var outcomes = new ConcurrentQueue<RestoreOutcome>();
         await Parallel.ForEachAsync(
             parts, new ParallelOptions { MaxDegreeOfParallelism = SideBySide, CancellationToken = cancelled },

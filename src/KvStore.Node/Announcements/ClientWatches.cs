@@ -68,8 +68,8 @@ internal sealed class ClientWatches(ClusterContext node, Subscriptions subscript
     }
 
     private string? RefusalOf(AnnouncementProtocol.Watch request) =>
-        node.Ring.Value!.Level < ClusterVersion.V4 ? AnnouncementProtocol.Watch.NotYet
-        : node.Ring.Value.Buckets.Find(request.Interest.Bucket) is null || request.Interest.Kind == InterestKind.Expiries
+        !VersionGate.IsOpen(node.Ring.Value!) ? AnnouncementProtocol.Watch.NotYet
+        : node.Ring.Value!.Buckets.Find(request.Interest.Bucket) is null || request.Interest.Kind == InterestKind.Expiries
             ? BadRequestCodec.NoBucket(request.Interest.Bucket)
         : _watches.Count >= MaxWatches && !_watches.ContainsKey(request.Id)
             ? $"A node serves at most {MaxWatches} watches. Nothing was done. Watch a prefix instead of many keys."

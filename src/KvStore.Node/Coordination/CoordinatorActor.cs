@@ -43,7 +43,6 @@ internal sealed class CoordinatorActor : UntypedActor
     private readonly Aggregates _aggregates;
     private readonly LeaderTable _leaders = new();
     private readonly HashSet<IActorRef> _closingLeaders = [];
-    private LeaderTable.Entry? _strongLeaders;
     private IActorRef? _closeRequester;
     private long _started;
 
@@ -141,8 +140,7 @@ internal sealed class CoordinatorActor : UntypedActor
 
     private void OnTerminated(IActorRef leader)
     {
-        if (leader.Equals(_strongLeaders?.Actor)) _strongLeaders = null;
-        else _leaders.Remove(leader);
+        _leaders.Remove(leader);
         OnLeaderClosed(leader);
     }
 
@@ -324,23 +322,16 @@ internal sealed class CoordinatorActor : UntypedActor
     private bool MayRunWithoutTerm(PreferenceList plan, Quorum quorum) =>
         !Mandate.IsRequired(_context.Ring, plan, quorum) || (quorum.Sloppy && plan.Fallbacks.Any(_context.IsReachable));
 
-    /// <summary>Runs a request on this node's log of its partition, or below cluster version 4 on its register.</summary>
+    /// <summary>Runs a request on this node's log of its partition.</summary>
     private void RunStrong(ClientProtocol.ILeaderRequest request, IActorRef client, LogProtocol.RelayedRequest? relayed = null)
     {
         var ring = _context.Ring;
-        var registers = ring.Level < ClusterVersion.V4 ? _strongLeaders ??= StartStrongLeaders() : null;
-        if (request.StartBy < Now || request is ClientProtocol.Put)
+        // A relayed request may arrive before the ring that opens the gate.
+        if (request.StartBy < Now || request is ClientProtocol.Put || !VersionGate.IsOpen(ring))
             client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
-        else if (!(registers?.Slots ?? _context.LogSlots).TryTake()) RefuseAsBusy(request, client);
-        else if (registers is not null) registers.Actor.Tell(request, client);
+        else if (!_context.LogSlots.TryTake()) RefuseAsBusy(request, client);
         else if (ring.PartitionOf(request.Key) is var partition)
             _context.Logs.For(partition).Tell(new LogActor.Run(partition, request, relayed), client);
-    }
-
-    private LeaderTable.Entry StartStrongLeaders()
-    {
-        var slots = _context.LeaderCapacity.NewShare();
-        return new(Context.Watch(Context.ActorOf(StrongLeadersActor.Props(_context, slots), $"strong-{++_started}")), slots);
     }
 
     /// <summary>
@@ -448,8 +439,7 @@ internal sealed class CoordinatorActor : UntypedActor
         else if (!VersionGate.IsOpen(_context.Ring)) Hold(request, Sender);
         else if (_context.Ring.Buckets.Find(request.Bucket) is not { } bucket)
             Refuse(request, Sender, BadRequestCodec.NoBucket(request.Bucket));
-        else if (bucket.IsStrong && _context.Ring.LogsSince is not null)
-            StartChild(StrongListing.Props(_context, request, Sender), "list");
+        else if (bucket.IsStrong) StartChild(StrongListing.Props(_context, request, Sender), "list");
         else
         {
             var ring = _context.Ring;
@@ -464,7 +454,7 @@ internal sealed class CoordinatorActor : UntypedActor
         var ring = _context.Ring;
         if (_requestSlots.IsFull || !VersionGate.IsOpen(ring) || ring.Buckets.Find(request.Bucket) is not { } bucket)
             Sender.Tell(KeysCounted.Nothing(ring.PartitionCount));
-        else if (bucket.IsStrong && ring.LogsSince is not null) StartChild(StrongCount.Props(_context, request, Sender), "list");
+        else if (bucket.IsStrong) StartChild(StrongCount.Props(_context, request, Sender), "list");
         else StartChild(QuorumCount.Props(_context, bucket, request, Sender), "list");
     }
 

@@ -14,13 +14,9 @@ internal static class ReceivedRestoreBatch
     private static string? Problem(RestoreBatch batch, ClientProtocol.RunCommand request, Ring ring)
     {
         if (ring.Buckets.Find(request.Key.Bucket) is not { } bucket) return $"There is no bucket '{request.Key.Bucket}'.";
-        var (partition, hasLogs) = (ring.PartitionOf(request.Key), ring.LogsSince is not null);
-        var haveSameLeader = batch.Keys.All(
-            key => bucket.IsStrong && !hasLogs
-                ? key.Key == request.Key.Key
-                : ring.PartitionOf(bucket.TokenOf(key.Key)) == partition);
-        return haveSameLeader
-            ? batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes, hasLogs)
+        var partition = ring.PartitionOf(request.Key);
+        return batch.Keys.All(key => ring.PartitionOf(bucket.TokenOf(key.Key)) == partition)
+            ? batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes)
             : "The keys of the batch do not have the same leader.";
     }
 }

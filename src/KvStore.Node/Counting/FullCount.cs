@@ -4,7 +4,6 @@ using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Storage;
-using KvStore.Wire;
 
 namespace KvStore.Node.Counting;
 
@@ -24,14 +23,13 @@ internal sealed class FullCount(LsmStore store, Recounts.AtSnapshot job) : IReco
         var (partition, bucket) = (job.Request.Partition, job.Request.For.Bucket);
         if (_keys is null)
         {
-            var prefix = bucket.IsStrong ? DataKeys.Registers(partition, bucket.Name) : DataKeys.States(partition, bucket.Name);
+            var prefix = DataKeys.States(partition, bucket.Name);
             _keys = store.NewIterator(new IterateOptions { Prefix = prefix, Snapshot = job.Snapshot, FillCache = false });
             _keys.SeekToFirst();
         }
         for (var (keys, bytes) = (0, 0); _keys.Valid && keys < PieceKeys && bytes < PieceBytes; keys++, _keys.Next())
         {
-            if ((bucket.IsStrong ? ReadRegister(_keys, out var name) : ReadState(_keys, out name)) is not { } counted)
-                return RecountStep.Unreadable;
+            if (ReadState(_keys, out var name) is not { } counted) return RecountStep.Unreadable;
             Count.Change(name.Key, before: default, counted, Count.AsOf);
             bytes += _keys.Value.Length;
         }
@@ -39,10 +37,6 @@ internal sealed class FullCount(LsmStore store, Recounts.AtSnapshot job) : IReco
     }
 
     public void End() => _keys?.Dispose();
-
-    private CountedKey? ReadRegister(StoreIterator at, out BucketKey name) => DataKeys.TryReadRegister(at.Key, out _, out name)
-        ? CountedKey.Of(name.Key, WireCodec.DecodeRegister(at.Value.ToArray()).Since(job.Request.For.Bucket.CreatedAt).Value)
-        : null;
 
     private CountedKey? ReadState(StoreIterator at, out BucketKey name)
     {

@@ -5,7 +5,6 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Data;
 using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
@@ -15,9 +14,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Counting;
 
 /// <summary>
-/// Maintains the key counts of the records that one actor writes: a partition's states or its registers. A bucket is counted from
-/// its first change or query. The owning actor reports each change before it sends the change to storage, and passes on every
-/// <see cref="CountMessage"/>.
+/// Maintains the key counts of a partition's states. A bucket is counted from its first change or query. The owning actor reports
+/// each change before it sends the change to storage, and passes on every <see cref="CountMessage"/>.
 /// <para>Invariants: (1) a count covers what is stored or being stored; (2) a recount starts in a message of its own, so never
 /// between a change and its write; (3) the counts saved at shutdown are deleted before the next change is written, so they are
 /// correct whenever they exist; (4) nothing is counted below <see cref="ClusterVersion.Commands"/>; (5) from cluster version 4, a
@@ -47,6 +45,9 @@ internal sealed class PartitionCounts(
     private bool _isSaved;
 
     private long Now => clock.Now;
+
+    /// <summary>Whether counts are stored with the states. Older releases would not update them.</summary>
+    private bool IsStored => context.Ring.Level >= ClusterVersion.V4;
 
     /// <summary>
     /// Discards the counts when the actor reopens its storage, because the outcome of its last writes is unknown.
@@ -90,9 +91,6 @@ internal sealed class PartitionCounts(
         }
         return _records.Update(name.Bucket, kept);
     }
-
-    public void OnChange(BucketKey name, RegisterValue? before, RegisterValue? after) =>
-        Changing(name.Bucket)?.Change(name.Key, CountedKey.Of(name.Key, before), CountedKey.Of(name.Key, after), Now);
 
     /// <summary>
     /// Invalidates all counts when keys are damaged or deleted in bulk, because their contribution is unknown. The next query
@@ -148,7 +146,7 @@ internal sealed class PartitionCounts(
                         database.Name,
                         new MaintainedCount(database, new KeyCount(Now), isComplete: true)
                         {
-                            HasDueIndex = IsStored(database) ? true : null,
+                            HasDueIndex = IsStored ? true : null,
                         });
                 if (done.For.HasDueIndex == true) done.For.HasDueIndex = done.HasDueIndex;
                 OnRecounted(done.For, done.Count);
@@ -161,15 +159,12 @@ internal sealed class PartitionCounts(
         DeleteSaved();
         // A count from before cluster version 4 is replaced by one that can be stored.
         var isKnown = _counts.TryGetValue(bucket, out var kept)
-            && !(kept is { IsComplete: true, HasDueIndex: null } && IsStored(kept.Bucket));
+            && !(kept is { IsComplete: true, HasDueIndex: null } && IsStored);
         if (isKnown || context.Ring.Level < ClusterVersion.Commands) return kept;
         _counts[bucket] = null;
         self.Tell(new CountMessage.Changed(bucket));
         return null;
     }
-
-    /// <summary>Older releases would not update a record, and registers have no due index.</summary>
-    private bool IsStored(BucketDefinition bucket) => !bucket.IsStrong && context.Ring.Level >= ClusterVersion.V4;
 
     private void WriteRecord(BucketName bucket, MaintainedCount? kept)
     {
@@ -203,9 +198,9 @@ internal sealed class PartitionCounts(
                 ? new CountRecord(bucket.CreatedAt, old.Count.AsOf, old.Count.Total)
                 : null;
         var kept = _counts[bucket.Name] =
-            new MaintainedCount(bucket, new KeyCount(now), isComplete: false) { HasDueIndex = IsStored(bucket) ? true : null };
+            new MaintainedCount(bucket, new KeyCount(now), isComplete: false) { HasDueIndex = IsStored ? true : null };
         context.Storage.Tell(
-            new Recounts.Request(self, partition, kept, now) { Earlier = earlier, ChecksDueIndex = IsStored(bucket) });
+            new Recounts.Request(self, partition, kept, now) { Earlier = earlier, ChecksDueIndex = IsStored });
     }
 
     /// <summary>

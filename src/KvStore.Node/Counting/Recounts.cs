@@ -30,7 +30,7 @@ internal sealed class Recounts(NodeDisk disk, IActorRef scanner)
     {
         if (!_jobs.TryPeek(out var job)) return;
         var step = ReadPiece(job);
-        if (step == RecountStep.Done) End(_running, job.Request.For.Bucket.IsStrong ? default : Unused(job));
+        if (step == RecountStep.Done) End(_running, Unused(job));
         else if (step != RecountStep.More && _running is FullCount) End(result: null);
         else if (step != RecountStep.More)
         {

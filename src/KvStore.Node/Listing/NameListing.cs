@@ -63,14 +63,11 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
     {
         var (partition, bucket) = (request.Request.Partition, request.Bucket);
         var page = new KeyPageBuilder(request.Request.From, request.Max);
-        var prefix = bucket.IsStrong ? DataKeys.Registers(partition, bucket.Name) : DataKeys.States(partition, bucket.Name);
+        var prefix = DataKeys.States(partition, bucket.Name);
         using var records = store.NewIterator(new IterateOptions { Prefix = prefix, FillCache = false });
         for (records.SeekToFirst(); records.Valid; records.Next())
         {
-            var isName = bucket.IsStrong
-                ? DataKeys.TryReadRegister(records.Key, out _, out var name)
-                : DataKeys.TryReadState(records.Key, out _, out name);
-            if (!isName) return null;
+            if (!DataKeys.TryReadState(records.Key, out _, out var name)) return null;
             var token = bucket.TokenOf(name.Key);
             if (!page.Wants(token)) continue;
             if (!TryIsLive(records.Value.ToArray(), out var isLive)) return null;
@@ -82,24 +79,10 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
     private bool TryIsLive(byte[] bytes, out bool isLive)
     {
         isLive = false;
-        if (!request.Bucket.IsStrong)
-        {
-            if (!SiblingSetCodec.TryRead(bytes, out var set)) return false;
-            isLive = SiblingView.LatestShown(set, request.Bucket.Conflicts, request.WallMilliseconds, out _) is { } shown
-                && IsWanted(shown.Type);
-            return true;
-        }
-        try
-        {
-            var value = WireCodec.DecodeRegister(bytes).Since(request.Bucket.CreatedAt).Value;
-            isLive = value is { Data: not null } && (value.ExpiresAt == 0 || value.ExpiresAt > request.WallMilliseconds)
-                && IsWanted(value.Type);
-            return true;
-        }
-        catch (WireFormatException)
-        {
-            return false;
-        }
+        if (!SiblingSetCodec.TryRead(bytes, out var set)) return false;
+        isLive = SiblingView.LatestShown(set, request.Bucket.Conflicts, request.WallMilliseconds, out _) is { } shown
+            && IsWanted(shown.Type);
+        return true;
     }
 
     private bool IsWanted(ObjectType type) => (request.Request.Only ?? type) == type;

@@ -6,8 +6,6 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Data;
-using KvStore.Node.Clocks;
-using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Node.Migration;
 using KvStore.Wire;
@@ -15,9 +13,9 @@ using KvStore.Wire;
 namespace KvStore.Node.Replication;
 
 /// <summary>
-/// /user/kv/replicas/a-N: this node's acceptors for the strong keys of one partition. For each request it reads the key's state,
-/// passes it to <see cref="RegisterReplica"/>, makes the new state durable regardless of the sync setting, and then replies. A
-/// child of <see cref="ReplicasActor"/>.
+/// /user/kv/replicas/a-N: this node's acceptors for the registers of one partition, which an earlier release wrote. They vote so
+/// that a partition move can end, and then export the registers to the log. Every vote is synced, regardless of the sync setting.
+/// A child of <see cref="ReplicasActor"/>.
 /// <para>A restart of this actor or of the storage actor drops the requests in flight without a reply; their proposers start
 /// another round.</para>
 /// Invariants:
@@ -33,7 +31,7 @@ namespace KvStore.Node.Replication;
 /// timeout is rejected if one with a higher ballot is queued behind it.
 /// (7) From cluster version 4 on, the registers are frozen: the acceptor casts no vote, and only exports them to the log.
 /// </summary>
-internal sealed partial class AcceptorActor : ReceiveActor
+internal sealed class AcceptorActor : ReceiveActor
 {
     /// <summary>
     /// The maximum number of pending requests for one key. At one disk sync each, about this many complete within a round
@@ -50,13 +48,14 @@ internal sealed partial class AcceptorActor : ReceiveActor
     private readonly ReplicaContext _context;
     private readonly PartitionId _partition;
     private readonly IActorRef _replica;
-    private readonly PartitionCounts _counts;
     private readonly Dictionary<BucketKey, Queue<Request>> _inFlight = [];
-    private readonly Dictionary<long, (BucketKey Key, IWireMessage Answer, long SweepAt)> _storing = [];
+    private readonly Dictionary<long, (BucketKey Key, IWireMessage Answer)> _storing = [];
     private readonly List<(ReplicaProtocol.FenceReplica Fence, IActorRef Requester)> _fences = [];
     private int _pendingRequests;
     private RingEpoch _servedAt;
     private RegisterReplica? _registers;
+    private (long Tag, IActorRef Requester)? _floorWrite;
+    private bool _isFloorLost;
     private long _writerId;
     private long _generation;
     private long _lastTag;
@@ -64,18 +63,14 @@ internal sealed partial class AcceptorActor : ReceiveActor
     public AcceptorActor(ReplicaContext context, PartitionId partition, IActorRef replica)
     {
         (_context, _partition, _replica, _servedAt) = (context, partition, replica, context.Ring.Epoch);
-        _counts = new PartitionCounts(context, partition, Self, NodeClock.Get(Context.System), DataKeys.RegisterCounts(partition),
-            record =>
-                context.Storage.Tell(
-                    new StorageProtocol.Commit(
-                        new StorageProtocol.WriteTicket(Self, _writerId, _generation, 0), [record], Synced: false)));
         Receive<ReplicaProtocol.PrepareRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.AcceptRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
         Receive<ReplicaProtocol.ReadRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
-        Receive<ReplicaProtocol.ForgetRegister>(m => OnRequest(m.Key, new Request(m, m.Epoch, Sender, Now)));
         Receive<LogProtocol.ExportRegisters>(OnExport);
         Receive<ReplicaProtocol.RaiseFloor>(OnRaiseFloor);
-        Receive<ReplicaProtocol.DropRegisters>(OnDrop);
+        // An earlier release's sweep only frees space, and tolerates a refusal.
+        Receive<ReplicaProtocol.ForgetRegister>(_ => RefuseSender(Refusal.NotReady));
+        Receive<ReplicaProtocol.DropRegisters>(_ => RefuseSender(Refusal.NotReady));
         Receive<ReplicaProtocol.FenceReplica>(OnFence);
         Receive<StorageProtocol.ReplicaOpened>(OnOpened, m => m.WriterId == _writerId);
         Receive<StorageProtocol.RecordRead>(OnRead, m => m.WriterId == _writerId);
@@ -83,7 +78,6 @@ internal sealed partial class AcceptorActor : ReceiveActor
         Receive<StorageProtocol.StorageRestarted>(_ => Open());
         Receive<ReplicaMessages.FollowRing>(_ => DeleteGone());
         Receive<ReplicaMessages.CloseReplica>(_ => OnClose());
-        Receive<CountMessage>(_counts.Handle);
     }
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
@@ -104,21 +98,17 @@ internal sealed partial class AcceptorActor : ReceiveActor
         _inFlight.Clear();
         _pendingRequests = 0;
         _storing.Clear();
-        _housekeeping = null;
-        _counts.OnOpening();
-        _context.Storage.Tell(new StorageProtocol.OpenReplica(Self, _writerId, _partition, DataKeys.RegisterCounts(_partition)));
+        _floorWrite = null;
+        _context.Storage.Tell(new StorageProtocol.OpenReplica(Self, _writerId, _partition));
     }
 
     private void OnOpened(StorageProtocol.ReplicaOpened opened)
     {
         _generation = opened.Generation;
-        _counts.OnOpened(opened.Counts, records: []);
         // A fence that was acknowledged before this actor started is either on disk or implied by the current ring.
         var (stored, inForce) = (opened.Meta?.Fence ?? RingEpoch.None, _context.Ring.Epoch);
         _registers = new RegisterReplica(stored > inForce ? stored : inForce, opened.Floor ?? RegisterFloor.None);
         _isFloorLost = opened.Floor is null;
-        // Writes that were in flight before the reset were not reported to the sweeper, so have it check the partition.
-        _context.Sweeps.Note(_partition, 0);
         PassFencesOn();
     }
 
@@ -131,7 +121,7 @@ internal sealed partial class AcceptorActor : ReceiveActor
         }
         if (RefuseIfObsolete(key, request, _context.Ring)) return;
         var waiting = _inFlight.GetValueOrDefault(key);
-        if (_context.Disk.IsBehind || IsDropping || _pendingRequests >= MaxPendingRequests || waiting?.Count >= MaxPendingPerKey)
+        if (_context.Disk.IsBehind || _pendingRequests >= MaxPendingRequests || waiting?.Count >= MaxPendingPerKey)
         {
             StorageMetrics.CountBusy();
             Refuse(request, Refusal.Busy);
@@ -178,7 +168,6 @@ internal sealed partial class AcceptorActor : ReceiveActor
         if (!isReadable || RegisterRecords.StateOf(bytes) is not { } stored || NeedsLostFloor(stored))
         {
             _log.Error("In {Partition}, the strong key {Key} cannot be read. This node does not vote on it", _partition, key);
-            _counts.Invalidate();
             Refuse(request, Refusal.Unreadable);
             Next(key);
             return;
@@ -198,16 +187,34 @@ internal sealed partial class AcceptorActor : ReceiveActor
             Next(key);
             return;
         }
-        _counts.OnChange(key, stored.Value, next.Value);
-        var isForgotten = next.Promised.IsNone;
-        _storing.Add(++_lastTag, (key, answer, isForgotten ? RegisterSweep.Never : RegisterSweep.DueAt(next.Value)));
-        StorageProtocol.DataWrite[] write = isForgotten
-            ? Forgetting(key)
-            : [new(DataKeys.Register(_partition, key), WireCodec.EncodeRegister(next))];
-        _context.Storage.Tell(
-            new StorageProtocol.Commit(
-                new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), write, Synced: true));
+        _storing.Add(++_lastTag, (key, answer));
+        // After a rollback, the earlier release would trust the counts that it saved before this vote.
+        Store(
+        [
+            new(DataKeys.Register(_partition, key), WireCodec.EncodeRegister(next)),
+            new(DataKeys.RegisterCounts(_partition), Value: null),
+        ]);
     }
+
+    /// <summary>A key without a value may have been removed, and then only the floor records its promise.</summary>
+    private bool NeedsLostFloor(AcceptorState<RegisterValue> stored) => _isFloorLost && stored.Value is null or { IsBlank: true };
+
+    private void OnRaiseFloor(ReplicaProtocol.RaiseFloor raise)
+    {
+        if (_registers is null || raise.Epoch > _context.Ring.Epoch) RefuseSender(Refusal.NotReady);
+        else if (_isFloorLost) RefuseSender(Refusal.Unreadable);
+        else if (_floorWrite is not null || _context.Disk.IsBehind) RefuseSender(Refusal.Busy);
+        else
+        {
+            _registers.OnFloor(raise.Floor);
+            _floorWrite = (++_lastTag, Sender);
+            Store([new(DataKeys.Floor(_partition), WireCodec.EncodeFloor(_registers.Floor))]);
+        }
+    }
+
+    private void Store(StorageProtocol.DataWrite[] writes) => _context.Storage.Tell(
+        new StorageProtocol.Commit(
+            new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), writes, Synced: true));
 
     /// <summary>
     /// Reads frozen registers. A vote that was cast before they were frozen may still be on its way to the disk, and the
@@ -216,10 +223,10 @@ internal sealed partial class AcceptorActor : ReceiveActor
     private void OnExport(LogProtocol.ExportRegisters export)
     {
         var ring = _context.Ring;
-        if (_registers is null || !ring.IsMigrating || _inFlight.Count > 0 || _housekeeping is not null)
-            RefuseHousekeeping(Refusal.NotReady);
-        else if (_isFloorLost) RefuseHousekeeping(Refusal.Unreadable);
-        else if (!ring.Buckets.Admits(export.Bucket, export.Epoch)) RefuseHousekeeping(Refusal.StaleEpoch);
+        if (_registers is null || !ring.IsMigrating || _inFlight.Count > 0 || _floorWrite is not null)
+            RefuseSender(Refusal.NotReady);
+        else if (_isFloorLost) RefuseSender(Refusal.Unreadable);
+        else if (!ring.Buckets.Admits(export.Bucket, export.Epoch)) RefuseSender(Refusal.StaleEpoch);
         else _context.Storage.Tell(
             new RegisterExportJob(Sender, _context.Self, export, ring.Buckets.Find(export.Bucket)!, _registers.Floor));
     }
@@ -239,9 +246,12 @@ internal sealed partial class AcceptorActor : ReceiveActor
 
     private void OnCommitted(long tag)
     {
-        if (_housekeeping?.Tag == tag) EndHousekeeping(_housekeeping);
+        if (_floorWrite is { } floor && floor.Tag == tag)
+        {
+            _floorWrite = null;
+            floor.Requester.Tell(new ReplicaProtocol.AcceptorsDone(_context.Self, _partition));
+        }
         if (!_storing.Remove(tag, out var stored)) return;
-        _context.Sweeps.Note(_partition, stored.SweepAt);
         _inFlight[stored.Key].Peek().Requester.Tell(stored.Answer);
         Next(stored.Key);
     }
@@ -289,10 +299,8 @@ internal sealed partial class AcceptorActor : ReceiveActor
         _fences.RemoveAll(waiting => _registers.IsDrainedBelow(waiting.Fence.Epoch));
     }
 
-    /// <summary>Saves the key counts, which are the only state that is not already on disk.</summary>
     private void OnClose()
     {
-        _counts.Save();
         Context.Parent.Tell(new ReplicaMessages.ReplicaClosed(_partition));
         Context.Stop(Self);
     }
@@ -306,7 +314,6 @@ internal sealed partial class AcceptorActor : ReceiveActor
         var ring = _context.Ring;
         var gone = ring.Buckets.GoneSince(_servedAt);
         _servedAt = ring.Epoch;
-        if (gone is not null) _counts.Invalidate(gone);
         if (_registers is null || gone is null || gone.AllButThese) return;
         var dropped = gone.Names.Except(ring.Buckets.Definitions.Select(kept => kept.Name));
         foreach (var bucket in dropped.Where(name => _inFlight.Keys.All(key => key.Bucket != name)))
@@ -320,6 +327,9 @@ internal sealed partial class AcceptorActor : ReceiveActor
 
     private void Refuse(Request request, Refusal refusal) => request.Requester.Tell(
         new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, _registers?.Fence ?? RingEpoch.None));
+
+    private void RefuseSender(Refusal refusal) =>
+        Sender.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, _context.Ring.Epoch));
 
     /// <summary>A request to an acceptor, with its sender and arrival time.</summary>
     private sealed record Request(IWireMessage Message, RingEpoch Epoch, IActorRef Requester, TimeSpan At)
@@ -338,7 +348,6 @@ internal sealed partial class AcceptorActor : ReceiveActor
                 ReplicaProtocol.AcceptRegister accept =>
                     registers.OnAccept(Epoch, accept.Ballot, accept.Value, stored, out next, accept.Next),
                 ReplicaProtocol.ReadRegister read => registers.OnRead(Epoch, read.Known, stored),
-                ReplicaProtocol.ForgetRegister forget => registers.OnForget(Epoch, forget.Ballot, stored, out next),
                 _ => throw new UnreachableException(),
             };
         }

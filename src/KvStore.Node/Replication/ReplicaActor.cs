@@ -305,11 +305,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (!Admits(m, isWrite: false)) return;
         if (Replica.RefusesListing(m.Epoch) is var refusal and not Refusal.None) Refuse(refusal);
         else if (_context.Ring.Buckets.Find(m.Bucket) is not { } bucket) Refuse(Refusal.StaleEpoch);
+        else if (bucket.IsStrong) Refuse(Refusal.NotReady);
         else
         {
             // Without an index, each page scans the partition. It is then listed in few pages, however small the requested size.
             // That also holds for an indexed partition that has shrunk, because the other primaries may have no index.
-            var (isIndexed, keys) = (_names.IsComplete && !bucket.IsStrong, Replica.Tree.Keys);
+            var (isIndexed, keys) = (_names.IsComplete, Replica.Tree.Keys);
             var max = isIndexed && keys >= _context.Options.IndexedFromKeys
                 ? m.Max
                 : (int)Math.Clamp(keys / PagesOfLarge, m.Max, WireLimits.MaxPage);
@@ -322,14 +323,13 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     }
 
     /// <summary>
-    /// Counts keys if this replica is a complete primary. For strong keys, the parent passes the request to the acceptors.
+    /// Counts keys if this replica is a complete primary. Only a node that serves from registers asks for strong keys.
     /// </summary>
     private void OnCount(ReplicaProtocol.CountReplica m)
     {
         if (!Admits(m, isWrite: false)) return;
         if (Replica.RefusesListing(m.Epoch) is var refusal and not Refusal.None) Refuse(refusal);
-        else if (_context.Ring.Buckets.Find(m.Bucket) is { IsStrong: true })
-            Context.Parent.Tell(new CountMessage.Asked(m, Sender));
+        else if (_context.Ring.Buckets.Find(m.Bucket) is { IsStrong: true }) Refuse(Refusal.NotReady);
         else _counts.Handle(new CountMessage.Asked(m, Sender));
     }
 

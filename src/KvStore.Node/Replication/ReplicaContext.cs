@@ -6,7 +6,6 @@ using KvStore.Node.Announcements;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
-using KvStore.Node.Sweeping;
 using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
@@ -46,7 +45,4 @@ internal sealed record ReplicaContext(
     public ReplicaOptions Options { get; init; } = new();
 
     public RetryMemory Retries { get; } = new(Settings.Memory.RetryBytes);
-
-    /// <summary>The time at which each partition next has strong keys to sweep.</summary>
-    internal SweepTimes Sweeps { get; } = new();
 }

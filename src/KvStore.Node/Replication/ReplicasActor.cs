@@ -2,7 +2,6 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.AntiEntropy;
-using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Node.Handoff;
 using KvStore.Node.Membership;
@@ -70,7 +69,6 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         {
             foreach (var replica in Context.GetChildren()) replica.Tell(request);
         });
-        Receive<CountMessage.Asked>(OnCountOfStrong);
         Receive<ReplicaMessages.ReplicaReady>(OnReady);
         Receive<GetReady>(_ =>
         {
@@ -197,12 +195,6 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
             _acceptorProps(_context, partition, ReplicaOf(partition)), $"a-{partition.Value}");
 
     private bool HasValidPartition(ReplicaProtocol.IReplicaRequest request) => request.Partition.Value < _replicas.Length;
-
-    /// <summary>Ignores the request during shutdown, because an acceptor that was created then would never be closed.</summary>
-    private void OnCountOfStrong(CountMessage.Asked asked)
-    {
-        if (_closeRequester is null) AcceptorOf(asked.Request.Partition).Tell(asked);
-    }
 
     private void OnReady(ReplicaMessages.ReplicaReady ready)
     {

@@ -19,25 +19,22 @@ public sealed class ImportLimitsSpec
     [InlineData(RestoreBatch.MaxValues, 1, false)]
     public void A_key_beyond_the_limits_of_ordinary_writes_is_sent_as_a_restore(int siblings, int length, bool fitsWrites)
     {
-        var (plan, diagnostics) = Check(siblings, length, ClusterVersion.V4);
+        var (plan, diagnostics) = Check(siblings, length);
         Assert.Empty(diagnostics.Mistakes);
         Assert.Equal(fitsWrites, Assert.Single(plan.Entries(now: 0)).FitsWrites(WriteLimit));
         Assert.Equal(length > WriteLimit, diagnostics.Notes.Any(note => note.Contains("value-bytes", StringComparison.Ordinal)));
     }
 
     [Theory]
-    [InlineData(1, RestoreBatch.MaxValueBytes + 1, ClusterVersion.V4, "A value has")]
-    [InlineData(RestoreBatch.MaxValues + 1, 1, ClusterVersion.V4, "A key can have at most 1024 siblings")]
-    [InlineData(1, WriteLimit + 1, ClusterVersion.Objects, "until all nodes have been upgraded")]
+    [InlineData(1, RestoreBatch.MaxValueBytes + 1, "A value has")]
+    [InlineData(RestoreBatch.MaxValues + 1, 1, "A key can have at most 1024 siblings")]
     public void A_key_that_the_cluster_cannot_hold_is_refused_before_anything_is_written(
-        int siblings, int length, int version, string why) =>
-        Assert.Contains(why, Assert.Single(Check(siblings, length, version).Findings.Mistakes), StringComparison.Ordinal);
+        int siblings, int length, string why) =>
+        Assert.Contains(why, Assert.Single(Check(siblings, length).Findings.Mistakes), StringComparison.Ordinal);
 
-    private static (ImportPlan Plan, ReadDiagnostics Findings) Check(int siblings, int length, int version)
+    private static (ImportPlan Plan, ReadDiagnostics Findings) Check(int siblings, int length)
     {
-        var founded = RingPlanner.Create(new ClusterId(1, 2), [RingMember.Of(new NodeId(1, 1), "node:4053")], Ring.MinPartitions);
-        var ring = RingSteps.Raise(founded, _ => version) ?? founded;
-        Assert.Equal(version, ring.Level);
+        var ring = RingPlanner.Create(new ClusterId(1, 2), [RingMember.Of(new NodeId(1, 1), "node:4053")], Ring.MinPartitions);
         var rows = Enumerable.Range(1, siblings).Select(number => $"k,{new string('v', length)},{number}\n");
         var file = new MemoryStream(TestRows.Utf8($"key,value,sibling\n{string.Concat(rows)}"));
         var plan = new ImportPlan(file, TestImport.Usual, ImportTarget.Of(ring, WriteLimit));

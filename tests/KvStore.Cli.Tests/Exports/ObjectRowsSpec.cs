@@ -13,12 +13,7 @@ public sealed class ObjectRowsSpec
 {
     private const string Header = "key|type|value|sibling|ttl|bucket\n";
 
-    private static readonly ImportTarget Target = new(
-        name => BucketDefinition.Default(3) with { Policy = name.Value == "locks" ? BucketPolicy.Strong : BucketPolicy.Siblings },
-        40)
-    {
-        HasRegisters = true,
-    };
+    private static readonly ImportTarget Target = new(_ => BucketDefinition.Default(3), 40);
 
     [Theory]
     [InlineData("a|hash|[1]", "line 2: The value '[1]' is not a valid hash. Write it as JSON")]
@@ -30,8 +25,6 @@ public sealed class ObjectRowsSpec
     [InlineData("a|set|[1]|1\na|list|[1]|2", "line 3: The key is a set in the row before")]
     [InlineData("a|set|[1]|1\na|set|[2]|2|5", "line 3: A set has one expiry")]
     [InlineData("a|set|[12345678901234567890123456789012345678901]", "line 2, key 'a' in default: A member has 41 bytes")]
-    [InlineData("a|set|[1,2,3]|||locks", "line 2, key 'a' in locks: In a strong bucket a set has at most 40 bytes")]
-    [InlineData("a|list|[1,2]|||locks", "line 2, key 'a' in locks: In a strong bucket a list has at most 40 bytes")]
     public void An_error_is_found_before_anything_is_written(string rows, string mistake) =>
         Assert.StartsWith(mistake, Assert.Single(Checked(rows, Target).Mistakes), StringComparison.Ordinal);
 

@@ -1,5 +1,3 @@
-using KvStore.Cli.Output;
-using KvStore.Core.Buckets;
 using KvStore.Core.Objects;
 using static KvStore.Cli.Exports.TestRows;
 using StreamContent = KvStore.Commands.Streams.StreamContent;
@@ -36,19 +34,6 @@ public sealed class StreamRowsSpec
         var stream = StreamContent.Of(Members.OfSorted(ObjectType.Stream, parts.SelectMany(part => part.ToMembers().From(0))));
         Assert.InRange(parts.Count, 3, 5);
         Assert.Equal((10_000, 10_000, 1), (stream.Length, stream.EntriesAdded, stream.Groups[0].Pending.Count));
-    }
-
-    [Theory]
-    [InlineData("stream", Last)]
-    [InlineData("hash", """{"field":"f","value":"v","expires_at":"2100-01-01T00:00Z"}""")]
-    public void An_import_of_the_new_data_waits_for_cluster_version_4(string type, string items)
-    {
-        var file = Utf8($$"""{"key":"k","type":"{{type}}","value":[{{items}}]}""");
-        var target = new ImportTarget(_ => BucketDefinition.Default(3), 1 << 20) { HasRegisters = true };
-        using var progress = new ProgressLine();
-        var found = new ImportPlan(new MemoryStream(file), TestImport.Usual, target).Check(progress, _ => { }, default);
-        Assert.Contains("only after all nodes have been upgraded", Assert.Single(found.Mistakes), StringComparison.Ordinal);
-        Assert.Single(new TestImport(file).Entries());
     }
 
     private static byte[] Stream(string items) => Utf8($$"""{"key":"k","type":"stream","value":[{{items}}]}""");

@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Commands.Streams;
-using KvStore.Core.Placement;
 using KvStore.RedisDumps;
 
 namespace KvStore.Commands.Tests.Dumps;
@@ -30,20 +29,6 @@ public sealed class ServerPayloadsSpec
         var (answer, held) = Restore(new RedisDump(server).Keys.Single(key => key.Name == name).Payload, At);
         Assert.StartsWith($"-ERR {reason}", Resp.Of(answer), StringComparison.Ordinal);
         Assert.False(held.Exists);
-    }
-
-    [Theory]
-    [InlineData("redis-7.4", "string", true)]
-    [InlineData("redis-7.4", "hash:persisted:small", false)]
-    [InlineData("redis-7.4", "refused:fields:table", false)]
-    [InlineData("redis-6.2", "refused:stream", false)]
-    [InlineData("redis-8.8", "string", false)]
-    [InlineData("valkey-9.1", "string", false)]
-    public void A_payload_that_an_older_node_refuses_waits_for_cluster_version_4(string server, string name, bool isRestored)
-    {
-        var (answer, held) = Restore(
-            new RedisDump(server).Keys.First(key => key.Name == name).Payload, At with { Level = ClusterVersion.Objects });
-        Assert.Equal((isRestored, !isRestored), (held.Exists, answer == CommandErrors.NotYet));
     }
 
     [Theory]

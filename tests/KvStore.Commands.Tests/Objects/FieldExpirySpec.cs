@@ -3,7 +3,6 @@ using KvStore.Commands.Objects;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Tests.Objects;
 
@@ -49,14 +48,6 @@ public sealed class FieldExpirySpec
         var fast = TestKeys.At(9000) with { Majority = new MajorityTime { Reached = 1000 } };
         _keys.Run(TestKeys.Read("HPEXPIREAT", "h", "5000", "FIELDS", "1", "b"), fast);
         Assert.Equal("*2 :1000 :4000", Ask(1000, "HPTTL h FIELDS 2 a b"));
-    }
-
-    [Fact]
-    public void An_expiry_waits_for_cluster_version_4()
-    {
-        Ask(1000, "HSET h a 1");
-        var earlier = TestKeys.At(1000) with { Level = ClusterVersion.Objects };
-        Assert.Equal(CommandErrors.NotYet, _keys.Run(TestKeys.Read("HEXPIRE", "h", "5", "FIELDS", "1", "a"), earlier));
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Globalization;
 using KvStore.Commands.Streams;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Tests.Streams;
 
@@ -142,13 +141,6 @@ public sealed class StreamMergeSpec
         _a.Deliver();
         Assert.Equal("name c pending 0 idle 0 inactive -1", _a.Ask("XINFO CONSUMERS k g"));
     }
-
-    [Theory]
-    [InlineData("XADD k * f v")]
-    [InlineData("XGROUP CREATE k g $ MKSTREAM")]
-    public void No_stream_is_created_before_cluster_version_4(string command) => Assert.Equal(
-        CommandErrors.NotYet,
-        new TestKeys().Run(TestKeys.Read(command.Split(' ')), TestKeys.At(now: 1) with { Level = ClusterVersion.Objects }));
 
     [Fact]
     public void After_any_network_partitions_every_entry_is_listed_in_order_delivered_and_trimmed_oldest_first()

@@ -9,25 +9,19 @@ namespace KvStore.Core.Tests.Elections;
 public sealed class MandateSpec
 {
     [Theory]
-    [InlineData(3, false)]
-    [InlineData(4, true)]
-    public void Terms_wait_for_cluster_version_4(int version, bool isRequired) =>
-        Assert.Equal(isRequired, Mandate.IsRequired(RingAt(version), Settled(), Quorum.Default));
-
-    [Theory]
     [InlineData(3, 1, false)]
     [InlineData(3, 2, true)]
     [InlineData(3, 3, true)]
     [InlineData(2, 2, false)]
     public void Only_writes_that_need_a_majority_of_all_primaries_run_in_terms(int n, int w, bool isRequired) =>
-        Assert.Equal(isRequired, Mandate.IsRequired(RingAt(4), Settled(), Quorum.Create(n, 1, w)));
+        Assert.Equal(isRequired, Mandate.IsRequired(ThreeNodes(), Settled(), Quorum.Create(n, 1, w)));
 
     [Fact]
     public void Terms_need_three_primaries_in_both_sets()
     {
-        Assert.False(Mandate.IsRequired(RingAt(4), Few(1, MovePhase.None, [A, B], [A, B]), Quorum.Default));
-        Assert.False(Mandate.IsRequired(RingAt(4), Few(1, MovePhase.WriteBothReadOld, [A, B], [A, B, C]), Quorum.Default));
-        Assert.False(Mandate.IsRequired(RingAt(4), Few(1, MovePhase.WriteBothReadOld, [A, B, C], [A, B]), Quorum.Default));
+        Assert.False(Mandate.IsRequired(ThreeNodes(), Few(1, MovePhase.None, [A, B], [A, B]), Quorum.Default));
+        Assert.False(Mandate.IsRequired(ThreeNodes(), Few(1, MovePhase.WriteBothReadOld, [A, B], [A, B, C]), Quorum.Default));
+        Assert.False(Mandate.IsRequired(ThreeNodes(), Few(1, MovePhase.WriteBothReadOld, [A, B, C], [A, B]), Quorum.Default));
     }
 
     [Fact]
@@ -46,10 +40,6 @@ public sealed class MandateSpec
         Assert.All(ascending.Zip(ascending.Skip(1)), pair => Assert.True(pair.First < pair.Second));
     }
 
-    private static Ring RingAt(int version)
-    {
-        var ring = RingPlanner.Create(
-            new ClusterId(1, 1), new[] { A, B, C }.Select(node => RingMember.Of(node, $"n{node.Low}:4053")), 64, 3);
-        return RingSteps.Raise(ring, _ => version)!;
-    }
+    private static Ring ThreeNodes() => RingPlanner.Create(
+        new ClusterId(1, 1), new[] { A, B, C }.Select(node => RingMember.Of(node, $"n{node.Low}:4053")), 64, 3);
 }

@@ -34,12 +34,12 @@ public sealed class ClusterVersionSpec
     }
 
     [Fact]
-    public void While_partitions_move_the_cluster_version_rises_only_to_the_lowest_version_that_is_served()
+    public void While_partitions_move_the_cluster_version_stays_below_the_one_that_freezes_registers()
     {
         var moving = Moving(Rings.Of(3, 64));
         var raised = RingSteps.Raise(moving, _ => ClusterVersion.Highest)!;
-        Assert.Equal((false, true), (VersionGate.IsOpen(moving), VersionGate.IsOpen(raised)));
-        Assert.Equal(ClusterVersion.Lowest, raised.Level);
+        Assert.False(VersionGate.IsOpen(raised));
+        Assert.Equal(ClusterVersion.Objects, raised.Level);
         Assert.Equal(moving.NextOwners.AsEnumerable(), raised.NextOwners);
         Assert.Equal(moving.Phases.AsEnumerable(), raised.Phases);
         Assert.Null(RingSteps.Raise(raised, _ => ClusterVersion.Highest));
@@ -47,7 +47,7 @@ public sealed class ClusterVersionSpec
     }
 
     [Fact]
-    public void A_member_that_is_being_removed_does_not_keep_the_others_from_serving()
+    public void An_old_ring_waits_for_a_lost_member_and_then_only_for_its_removal()
     {
         var (ring, lost) = (Rings.Of(4, 64), Rings.Node(2));
         int HighestOf(Core.Identity.NodeId node) => node == lost ? 0 : ClusterVersion.Highest;
@@ -55,8 +55,8 @@ public sealed class ClusterVersionSpec
         Assert.Contains($"reachable: {lost}.", VersionGate.WhyClosed(ring, HighestOf), StringComparison.Ordinal);
 
         Assert.Null(RingPlanner.Plan(ring, [new RingChange.Remove(lost)], null, out var plan));
-        Assert.Contains("being raised", VersionGate.WhyClosed(plan!.Next, HighestOf), StringComparison.Ordinal);
-        Assert.Null(VersionGate.WhyClosed(RingSteps.Raise(plan.Next, HighestOf)!, HighestOf));
+        Assert.Contains("ring change has ended", VersionGate.WhyClosed(plan!.Next, HighestOf), StringComparison.Ordinal);
+        Assert.Equal(ClusterVersion.Objects, RingSteps.Raise(plan.Next, HighestOf)!.Level);
     }
 
     [Fact]

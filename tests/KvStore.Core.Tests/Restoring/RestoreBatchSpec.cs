@@ -3,9 +3,11 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 using KvStore.Core.Restoring;
+using KvStore.Core.Strong;
+using KvStore.Core.Tests.PartitionLogs;
+using KvStore.Core.Tests.Strong;
 using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.Restoring;
@@ -16,7 +18,7 @@ public sealed class RestoreBatchSpec
 
     private static readonly RestoredKey Cart = new(
         SomeKey.Key, [new(new byte[] { 1 }), new(new byte[] { 1 }), new(new byte[] { 2 }, Now + 5)]);
-    private static readonly RestoredKey Origin = new(SomeKey.Key, [new(new byte[] { 1 })], Version: 7);
+    private static readonly RestoredKey Origin = new(LogWorld.KeyOf("k").Key, [new(new byte[] { 1 })], Version: 7);
 
     [Fact]
     public void Siblings_keep_their_order_and_their_own_expiry_whatever_the_bucket_has() =>
@@ -50,18 +52,20 @@ public sealed class RestoreBatchSpec
     public void A_strong_key_gets_the_version_of_the_backup_or_a_higher_one_and_only_once(
         ulong version, bool hasValue, bool replaces, ulong expected)
     {
-        var after = Round(
-            new RegisterValue(hasValue ? new byte[] { 9 } : default(ReadOnlyMemory<byte>?), version, []), Origin, replaces);
-        Assert.Equal((expected, hasValue && !replaces ? 9 : 1), (after.Version, after.Data!.Value.Span[0]));
-        Assert.Same(after, Round(after, Origin, replaces));
+        var rows = new StrongRows();
+        if (version > 0) Restore(rows, new RestoredKey(Origin.Key, hasValue ? [new(new byte[] { 9 })] : [], version));
+        var after = Restore(rows, Origin, replaces);
+        Assert.Equal((hasValue && !replaces ? 9 : 1, expected), after);
+        Assert.Equal(after, Restore(rows, Origin, replaces));
     }
 
     [Fact]
     public void A_deleted_strong_key_brings_its_version_and_deletes_nothing()
     {
-        var (deleted, own) = (Origin with { Values = [] }, new RegisterValue(new byte[1], 2, []));
-        Assert.True(Round(RegisterValue.Absent, deleted, replaces: false) is { Data: null, Version: 7 });
-        Assert.Same(own, Round(own, deleted, replaces: true));
+        var (deleted, rows) = (Origin with { Values = [] }, new StrongRows());
+        Assert.True(Restore(new StrongRows(), deleted) is (null, 7));
+        var own = Restore(rows, Origin with { Version = 2 });
+        Assert.Equal(own, Restore(rows, deleted, replaces: true));
     }
 
     [Fact]
@@ -98,11 +102,9 @@ public sealed class RestoreBatchSpec
         return effects.OfType<ReplicaEffect.Store>().SingleOrDefault()?.Set ?? held;
     }
 
-    private static RegisterValue Round(RegisterValue before, RestoredKey key, bool replaces)
+    private static (int? Value, ulong Version) Restore(StrongRows rows, RestoredKey key, bool replaces = false)
     {
-        var batch = new RegisterBatch(before, Now, default);
-        batch.Run(
-            new RegisterRequest(new RequestId(1, before.Version + 1), new RestoreBatch([key], replaces), TimeSpan.MaxValue), 0);
-        return batch.End();
+        rows.Run(new StrongRestore(LogWorld.Bucket.Name, new RestoreBatch([key], replaces)));
+        return rows.Get("k");
     }
 }

@@ -62,7 +62,7 @@ public sealed class RestoredObjectsSpec
         var part = Assert.Single(PartsOf(_saved));
         Write(Leader, part);
         Assert.Equal(("b=1", Far + 1), (Leader.Shown, Leader.Content.Members!.EndsAt));
-        Assert.NotNull(new RestoreBatch([part], false).ProblemIn(BucketDefinition.Default(3), 500, hasLogs: false));
+        Assert.Null(new RestoreBatch([part], false).ProblemIn(BucketDefinition.Default(3), 500));
         _saved.Wall++;
         Assert.Empty(PartsOf(_saved));
     }
@@ -120,12 +120,12 @@ public sealed class RestoredObjectsSpec
     }
 
     [Fact]
-    public void An_object_must_fit_the_limit_and_a_strong_bucket_takes_only_a_complete_one()
+    public void A_member_must_fit_the_limit_and_a_strong_bucket_takes_parts_too()
     {
         var (part, bucket) = (LongList()[0], BucketDefinition.Default(3));
         Assert.Null(new RestoreBatch([part], false).ProblemIn(bucket, 500));
         Assert.NotNull(new RestoreBatch([part], false).ProblemIn(bucket, 499));
-        Assert.NotNull(new RestoreBatch([part with { Version = 1 }], false)
+        Assert.Null(new RestoreBatch([part with { Version = 1 }], false)
             .ProblemIn(bucket with { Policy = BucketPolicy.Strong }, int.MaxValue));
     }
 

@@ -1,7 +1,6 @@
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Tests.Checking;
 
 namespace KvStore.Core.Tests.Simulation;
 
@@ -30,8 +29,6 @@ internal static class Checkers
         }
 
         CheckMonotonic(world.History, found);
-        if (world.Options.Strong && WglChecker.Check(world.History.Registers) != LinearizabilityVerdict.Linearizable)
-            found.Add($"Linearizability: {string.Join("; ", world.History.Registers)}");
         if (world.Options.Terms && !world.IsWritable())
             found.Add("I4: the healed cluster takes no write");
         return found;

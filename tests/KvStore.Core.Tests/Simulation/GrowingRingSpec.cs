@@ -37,7 +37,7 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
         Assert.Empty(SimRuns.Run(Growing(seed: 1248) with { Terms = false }));
 
     [Fact]
-    public void A_strong_key_stays_linearizable_while_one_primary_becomes_two_and_three() => FindNothing(GrowingStrong);
+    public void A_register_keeps_its_value_while_one_primary_becomes_two_and_three() => FindNothing(GrowingStrong);
 
     [Theory]
     [Trait("Run", "Planted")]
@@ -49,8 +49,9 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("OneElectorateWhileMoving")]
+    [InlineData("AcceptedValueIgnored")]
     [InlineData("ReadNewBeforeReaffirmed")]
-    public void A_planted_bug_in_ring_growth_that_affects_strong_keys_is_caught(string bug, int firstSeed = 1) =>
+    public void A_planted_bug_in_ring_growth_that_affects_registers_is_caught(string bug, int firstSeed = 1) =>
         SimRuns.Catch(bug, GrowingStrong, output, firstSeed);
 
     private static SimOptions Growing(int seed) =>

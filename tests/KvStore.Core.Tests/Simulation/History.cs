@@ -2,7 +2,6 @@ using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
-using KvStore.Core.Tests.Checking;
 
 namespace KvStore.Core.Tests.Simulation;
 
@@ -75,9 +74,6 @@ internal sealed class History
     public HashSet<Incarnation?> Interrupted { get; } = [];
 
     public List<string> Violations { get; } = [];
-
-    /// <summary>The operations and results of the strong key's clients.</summary>
-    public List<RegisterCall> Registers { get; } = [];
 
     /// <summary>
     /// Checks a state that is being stored: no dot identifies two writes, and every value was written by a client.

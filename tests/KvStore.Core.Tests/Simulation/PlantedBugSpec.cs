@@ -41,18 +41,6 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
         OperationsPerClient = 30,
     });
 
-    /// <summary>
-    /// Delays rings on one side of a network partition. Otherwise a stale epoch occurs only once in tens of thousands of runs.
-    /// </summary>
-    [Theory]
-    [Trait("Run", "Planted")]
-    [InlineData("StaleEpochAcceptedByAcceptor")]
-    public void A_strong_key_that_accepts_an_old_epoch_is_caught(string bug) => CatchWith(bug, options => options with
-    {
-        Strong = true, Moves = true, Strict = true, Partitions = true, Crashes = false, Wipes = false, Damage = false,
-        RingLag = 30_000, Clients = 1, OperationsPerClient = 1, Nodes = Math.Max(6, options.Nodes),
-    });
-
     /// <summary>The next phase and the stream's snapshot must wait for calls that were admitted before the fence.</summary>
     [Theory]
     [Trait("Run", "Planted")]
@@ -83,17 +71,6 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
     [InlineData("HintDroppedWhenSent")]
     public void A_lost_hint_is_caught(string bug) => CatchWith(bug, Lossy);
 
-    [Theory]
-    [Trait("Run", "Planted")]
-    [InlineData("OneElectorateWhileMoving")]
-    [InlineData("ReadNewBeforeReaffirmed")]
-    [InlineData("PromiseForgotten")]
-    [InlineData("AcceptedValueIgnored")]
-    [InlineData("RequestIdForgotten")]
-    public void A_defect_of_strong_keys_is_caught(string bug) => CatchWith(
-        bug,
-        options => options with { Strong = true, Moves = true, OperationsPerClient = 1, Nodes = Math.Max(4, options.Nodes) });
-
     /// <summary>The conditions that expose those bugs must cause no violation by themselves.</summary>
     [Fact]
     [Trait("Run", "Release")]
@@ -123,7 +100,6 @@ public sealed class PlantedBugSpec(ITestOutputHelper output)
         "LeaseJumpAfterLoss" => 2_126,
         "DotReused" => 671,
         "EmptyReplicaVotes" => 1_076,
-        "ReadNewBeforeReaffirmed" => 1_423,
         "SnapshotBeforeFence" => 1_221,
         "FenceNotDrained" => 529,
         _ => 1,

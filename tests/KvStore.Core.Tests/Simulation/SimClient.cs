@@ -135,7 +135,7 @@ internal sealed class SimClient(SimWorld world, ulong session, TimeSpan end)
 
     private void Submit(SimNode origin, BucketKey key, WriteRequest write, Action<RequestResult> reply)
     {
-        if (!Mandate.IsRequired(origin.Ring, origin.List, Quorum))
+        if (!world.Options.Terms || !Mandate.IsRequired(origin.Ring, origin.List, Quorum))
         {
             Forward(origin, key, write, reply);
             return;

@@ -73,10 +73,10 @@ internal sealed record SimOptions
     /// <summary>The maximum difference between the nodes' wall clocks, in milliseconds.</summary>
     public required int ClockSkew { get; init; }
 
-    /// <summary>Whether clients of a strong key run as well.</summary>
+    /// <summary>Whether the partition has a register, which must survive its moves.</summary>
     public required bool Strong { get; init; }
 
-    /// <summary>Whether the cluster has the highest version, and so has terms, rather than the lowest that is served.</summary>
+    /// <summary>Whether writes run at elected leaders wherever their quorum allows it.</summary>
     public required bool Terms { get; init; }
 
     /// <summary>The share of proposals during which their leader fails or is suspected.</summary>

@@ -7,38 +7,48 @@ using State = KvStore.Core.Registers.AcceptorState<KvStore.Core.Registers.Regist
 namespace KvStore.Core.Tests.Simulation;
 
 /// <summary>
-/// A node's part in the strong key: its acceptor, which stores its state before it replies, its leader, which runs the clients'
-/// commands, and the rewrite during a move.
+/// A node's part in the register that an earlier release left: its acceptor, which stores its state before it replies, and the
+/// rewrite during a move.
 /// </summary>
 internal sealed class SimRegisters
 {
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(50);
+    private static readonly RegisterValue Outdated = new(new byte[1], 1, []), Chosen = new(new byte[2], 2, []);
 
     private readonly SimNode _node;
     private readonly RegisterReplica _acceptor;
     private readonly BallotSource _ballots;
-    private readonly RegisterLeader _leader;
-    private long _latestMessage;
-    private bool _isTicking;
     private bool _isReaffirming;
 
     public SimRegisters(SimNode node, RingEpoch fence)
     {
         (_node, _acceptor, _ballots) = (node, new RegisterReplica(fence), new BallotSource(node.Id, node.Disk.Starts));
-        _leader = new RegisterLeader(_ballots, new RegisterOptions());
     }
 
     private delegate (Reply? Reply, State Next) AcceptorCall(RegisterReplica acceptor, State stored);
 
-    public void OnFence(RingEpoch epoch) => _acceptor.OnFence(epoch);
-
-    /// <summary>Runs a command with this node as the leader.</summary>
-    public void Propose(RegisterCommand command, RequestId id, Action<RegisterOutcome> reply, bool isRepeat)
+    /// <summary>Stores the chosen value on a bare majority of the primaries, and an outdated one on the rest.</summary>
+    public static void Store(SimWorld world)
     {
-        var request = new RegisterRequest(id, command, _node.World.Now + Budget) { IsRepeat = isRepeat, Tag = reply };
-        Lead(effects => _leader.Add(request, _node.List, Time(), effects));
+        var primaries = world.Ring.List.Primaries;
+        foreach (var (place, primary) in primaries.Index())
+        {
+            var value = place <= primaries.Length / 2 ? Chosen : Outdated;
+            var (ballot, node) = (new Ballot(RingEpoch.First, value.Version, primaries[0], 0), world.Node(primary));
+            node.Disk.SaveRegister(new State(ballot, ballot, value));
+            node.SyncNow();
+        }
     }
+
+    /// <summary>The migration reads any majority of the primaries, so each majority must have the chosen value.</summary>
+    public static void Check(SimWorld world)
+    {
+        var list = world.Ring.List;
+        if (list.Primaries.Count(primary => world.Node(primary).Disk.Register.Value != Chosen) > list.Primaries.Length / 2)
+            world.History.Violations.Add($"A majority of the primaries of {list.Epoch} lacks the register's value");
+    }
+
+    public void OnFence(RingEpoch epoch) => _acceptor.OnFence(epoch);
 
     /// <summary>Writes the local state, if any, back to a majority of the old primaries and of the new ones.</summary>
     public void Reaffirm(Action done)
@@ -59,12 +69,10 @@ internal sealed class SimRegisters
     private static AcceptorCall Prepare(Ballot ballot) =>
         (acceptor, stored) => (acceptor.OnPrepare(ballot.Epoch, ballot, stored, out var next), next);
 
-    private static AcceptorCall Accept(Ballot ballot, RegisterValue value, Ballot following = default) =>
-        (acceptor, stored) => (acceptor.OnAccept(ballot.Epoch, ballot, value, stored, out var next, following), next);
+    private static AcceptorCall Accept(Ballot ballot, RegisterValue value) =>
+        (acceptor, stored) => (acceptor.OnAccept(ballot.Epoch, ballot, value, stored, out var next), next);
 
     private ulong NextRandom() => (ulong)_node.World.Random.NextInt64();
-
-    private LeaderTime Time() => new(_node.World.Now, (long)_node.World.Now.TotalMilliseconds, NextRandom());
 
     /// <summary>Handles a proposer's message. Replies with null if its epoch is stale.</summary>
     private void OnMessage(RingEpoch epoch, AcceptorCall call, Action<Reply?> answer)
@@ -82,66 +90,6 @@ internal sealed class SimRegisters
 
     private void Ask(NodeId to, RingEpoch epoch, AcceptorCall call, Action<Reply?> onReply) =>
         _node.Ask(to, (there, answer) => there.Registers.OnMessage(epoch, call, answer), onReply);
-
-    private void Lead(Action<List<RegisterLeaderEffect>> step)
-    {
-        var effects = new List<RegisterLeaderEffect>();
-        step(effects);
-        effects.ForEach(Perform);
-        if (_leader.IsIdle || _isTicking)
-            return;
-        _isTicking = true;
-        _node.Later(TickEvery, () =>
-        {
-            _isTicking = false;
-            Lead(then => _leader.OnTick(Time(), then));
-        });
-    }
-
-    private void Perform(RegisterLeaderEffect effect)
-    {
-        switch (effect)
-        {
-            case RegisterLeaderEffect.Prepare prepare:
-                AskAll(prepare.To, Prepare(prepare.Ballot), prepare.IsRepeat);
-                break;
-            case RegisterLeaderEffect.Accept accept:
-                AskAll(accept.To, Accept(accept.Ballot, accept.Value, accept.Next), accept.IsRepeat);
-                break;
-            case RegisterLeaderEffect.Read read:
-                var epoch = _leader.List.Epoch;
-                AskAll(read.To, (acceptor, stored) => (acceptor.OnRead(epoch, read.Known, stored), stored), read.IsContinuation);
-                break;
-            case RegisterLeaderEffect.RefreshRing:
-                _node.Later(TimeSpan.FromMilliseconds(1), () =>
-                {
-                    _node.LearnRing();
-                    Lead(then => _leader.OnPreferenceList(_node.List, isEmptied: false, Time(), then));
-                });
-                break;
-            case RegisterLeaderEffect.Reply reply:
-                ((Action<RegisterOutcome>)reply.Request.Tag!)(reply.Result.ToOutcome());
-                break;
-        }
-    }
-
-    /// <summary>Sends the leader's message. Only replies to its latest message are delivered.</summary>
-    private void AskAll(IEnumerable<NodeId> voters, AcceptorCall call, bool isRepeat)
-    {
-        var message = isRepeat ? _latestMessage : ++_latestMessage;
-        foreach (var voter in voters)
-        {
-            Ask(voter, _leader.List.Epoch, call, reply =>
-            {
-                if (message != _latestMessage)
-                    return;
-                if (reply is null)
-                    Lead(then => _leader.OnStaleRing(voter, _node.World.Ring.Current.Epoch, then));
-                else
-                    Lead(then => _leader.OnReply(voter, reply, Time(), then));
-            });
-        }
-    }
 
     private void Rewrite(RegisterRewrite rewrite, Action<List<RegisterRewriteEffect>> step, Action done)
     {

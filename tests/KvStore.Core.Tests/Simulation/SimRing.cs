@@ -139,6 +139,8 @@ internal sealed class SimRing
             return;
         _ring = ring;
         List = ring.PreferenceList(Partition, 3);
+        if (_world.Options.Strong)
+            SimRegisters.Check(_world);
         foreach (var node in _world.Nodes)
             _world.After(_world.Milliseconds(1, List.IsPrimary(node.Id) ? 2_000 : _world.Options.RingLag), node.LearnRing);
         Direct(effects => _moveCoordinator.OnRing(ring, IsLive, effects));
@@ -152,7 +154,7 @@ internal sealed class SimRing
         phases[Partition.Value] = phase;
         return new Ring(new ClusterId(7, 7), epoch, 3, members, Around(_order), Around(next), [.. phases])
         {
-            Level = _world.Options.Terms ? ClusterVersion.Highest : ClusterVersion.Lowest,
+            Level = ClusterVersion.Highest,
         };
     }
 

@@ -17,7 +17,6 @@ internal sealed class SimWorld
     private readonly HashSet<(NodeId, NodeId)> _cuts = [];
     private HashSet<(NodeId, NodeId)> _believedCuts = [];
     private int _steps;
-    private long _ticks;
 
     private readonly Action<string>? _trace;
 
@@ -54,9 +53,6 @@ internal sealed class SimWorld
     /// <summary>Whether the run has no crashes, no data loss and no moves.</summary>
     private bool IsQuiet => !Options.Crashes && !Options.Moves && !Options.Wipes && !Options.Damage;
 
-    /// <summary>Advances the logical clock that orders the events of the strong key's clients.</summary>
-    public long Tick() => ++_ticks;
-
     public IEnumerable<BucketKey> Keys =>
         Enumerable.Range(0, Options.Keys).Select(number => new BucketKey(BucketName.Default, Key.Of($"key-{number}")));
 
@@ -68,11 +64,8 @@ internal sealed class SimWorld
         SimFaults.Schedule(this, FaultPhase);
         for (var client = 0; client < Options.Clients; client++)
             new SimClient(this, (ulong)client + 1, FaultPhase).Start();
-        var strong = Options.Strong
-            ? Enumerable.Range(1, 3).Select(client => new SimRegisterClient(this, 2_000 + (ulong)client, FaultPhase)).ToArray()
-            : [];
-        foreach (var client in strong)
-            client.Start();
+        if (Options.Strong)
+            SimRegisters.Store(this);
         RunUntil(FaultPhase + TimeSpan.FromSeconds(10));
         Heal();
         DrainHints();
@@ -86,11 +79,7 @@ internal sealed class SimWorld
         ReapEverything();
         foreach (var key in Keys)
             new SimClient(this, 1000, Now).FinalRead(key);
-        foreach (var client in strong)
-            client.FinalRead();
         RunUntil(Now + TimeSpan.FromSeconds(15));
-        foreach (var client in strong)
-            client.GiveUp();
     }
 
     /// <summary>Checks that the healed cluster elects a leader and takes a write. Called after all other checks.</summary>

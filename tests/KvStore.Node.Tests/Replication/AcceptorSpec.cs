@@ -5,7 +5,6 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
-using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
 using KvStore.Node.Replication;
@@ -45,7 +44,6 @@ public sealed class AcceptorSpec : ActorSpec
             Peers = new Peers("kv", settings.Id),
         };
         _requester = CreateTestProbe();
-        IgnoreMessages(message => message is Recounts.Request);
         _acceptor = Sys.ActorOf(AcceptorActor.Props(context, Partition, TestActor));
         _life = ExpectMsg<StorageProtocol.OpenReplica>().WriterId;
         _acceptor.Tell(new StorageProtocol.ReplicaOpened(_life, Generation: 1, Meta: null, Tree: null));
@@ -172,7 +170,7 @@ public sealed class AcceptorSpec : ActorSpec
     }
 
     [Fact]
-    public void A_primary_does_not_release_its_partition()
+    public void The_sweep_of_an_earlier_release_is_refused()
     {
         _acceptor.Tell(new ReplicaProtocol.DropRegisters(_ring.Epoch, Partition), _requester.Ref);
         _requester.ExpectMsg<ReplicaProtocol.ReplicaRefused>();

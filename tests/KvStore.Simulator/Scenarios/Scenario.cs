@@ -39,8 +39,11 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     /// <summary>Whether clients also use strong keys.</summary>
     public bool HasStrongKeys { get; init; }
 
-    /// <summary>Whether clients also run transactions on several strong keys, which needs the partition logs.</summary>
-    public bool HasTransfers => HasStrongKeys && (Level >= ClusterVersion.V4 || Faults == Migrations);
+    /// <summary>Whether the strong keys begin as registers, and are migrated.</summary>
+    public bool HasRegisters => HasStrongKeys && Level < ClusterVersion.V4;
+
+    /// <summary>Whether the default bucket has fewer copies than the ring, so that it runs without elected leaders.</summary>
+    public bool HasNoTerms { get; init; }
 
     /// <summary>Whether clients also run transactions across the partitions of the default bucket.</summary>
     public bool SpansPartitions { get; init; }
@@ -70,11 +73,13 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     public int Level { get; init; } = ClusterVersion.Highest;
 
     /// <summary>The initial buckets; null for the default bucket only.</summary>
-    public BucketCatalogue? Buckets => HasObjects ? WithObjects() : HasStrongKeys ? WithStrong() : null;
+    public BucketCatalogue? Buckets =>
+        HasObjects ? WithObjects() : HasStrongKeys ? WithStrong() : HasNoTerms ? BucketCatalogue.New(Quorum.Default) : null;
 
     /// <summary>The settings that this scenario adds to those of all simulated nodes.</summary>
     public string Settings =>
         (HasStrictQuorums ? "kv-store.quorum.sloppy = off\n" : "")
+        + (HasNoTerms ? "kv-store.quorum { n = 5, r = 3, w = 3 }\n" : "")
         + (HasDeletes ? "kv-store.anti-entropy { interval = 8s, reap-interval = 6s }\n" : "");
 
     public static IReadOnlyList<Scenario> All { get; } =
@@ -117,13 +122,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         },
         new("strong-pause", "strong keys are changed while nodes pause and resume", 3, Pauses) { HasStrongKeys = true },
         new("strong-outage", "strong keys are changed while all nodes lose power at once", 3, Outages) { HasStrongKeys = true },
-        new("strong-registers", "strong keys in registers are changed during crashes and network partitions", 3,
-            CrashesAndPartitions)
-        {
-            HasStrongKeys = true,
-            Level = ClusterVersion.Objects,
-        },
-        new("strong-migration", "strong keys are migrated from registers while they are changed and nodes crash", 3, Migrations)
+        new("strong-migration", "strong keys are migrated from registers while they are changed and nodes crash", 3, Crashes)
         {
             HasStrongKeys = true,
             Level = ClusterVersion.Objects,
@@ -371,19 +370,6 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         await cluster.Settled();
     }
 
-    private static async Task Migrations(World world, SimulatedCluster cluster)
-    {
-        for (var node = 0; node < cluster.Count; node++)
-        {
-            await world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)));
-            await cluster.Stop(node);
-            cluster.Install(node, ClusterVersion.Highest);
-            await cluster.Start(node);
-        }
-        while (cluster.Ring(0)!.Level < ClusterVersion.Highest) await world.Delay(TimeSpan.FromMilliseconds(20));
-        await Crashes(world, cluster);
-    }
-
     private BucketCatalogue WithStrong()
     {
         var create = new BucketChange.Create(RegisterClients.Bucket, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false));
@@ -391,7 +377,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
             BucketCatalogue.New(Quorum.Create(3, 2, 2, sloppy: !HasStrictQuorums))
                 .Apply(create, RingEpoch.First, replicas: 3, out var buckets) is null);
         var banks = create with { Name = TransferClients.Bucket, Placement = KeyPlacement.Tag };
-        Invariant.Check(!HasTransfers || buckets!.Apply(banks, RingEpoch.First, replicas: 3, out buckets) is null);
+        Invariant.Check(!HasStrongKeys || buckets!.Apply(banks, RingEpoch.First, replicas: 3, out buckets) is null);
         return buckets!;
     }
 

@@ -5,7 +5,6 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Runtime;
@@ -59,7 +58,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
             ? asked
             : null;
         // The ordinary path explains the refusal.
-        if (move is not null && !runner.HasReservations(bucket)) return await keys.Run(request);
+        if (move is not null && bucket.IsStrong) return await keys.Run(request);
         var wait = new PopWait(Gateway, request, bucket, pop) { Move = move is null ? null : () => runner.Move(bucket, move) };
         return await Run(request, wait, Gateway.Time.GetTimestamp());
     }
@@ -100,7 +99,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
 
     private Outcome<BucketDefinition> BucketOf(RespRequest request, IReadOnlyList<ReadOnlyMemory<byte>> names)
     {
-        if (keys.Spaces.Ring.Level < ClusterVersion.V4) return Problem.Wrong(CommandErrors.NotYet.Text);
+        if (keys.Spaces.NotServing is { } notServing) return notServing;
         if (names.Count > MaxKeys) return TooManyKeys;
         foreach (var name in names)
         {

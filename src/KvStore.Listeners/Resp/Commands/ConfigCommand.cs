@@ -3,7 +3,6 @@ using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Keys;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Monitoring;
 using static KvStore.Listeners.Resp.Commands.ConfigParameter;
@@ -63,8 +62,7 @@ internal static class ConfigCommand
     private static ConfigParameter KeyspaceEvents(KeySpaces spaces) =>
         new("notify-keyspace-events", _ => EventClassNames.Format(spaces.Gateway.Announcements.Events.Classes))
         {
-            Check = text => EventClassNames.TryParse(text, out _)
-                ?? (spaces.Ring.Level < ClusterVersion.V4 ? CommandErrors.NotYet.Text : null),
+            Check = text => EventClassNames.TryParse(text, out _) ?? spaces.NotServing?.Text,
             Set = async (_, text) =>
             {
                 EventClassNames.TryParse(text, out var classes);

@@ -105,9 +105,7 @@ internal static class ListingCommands
         if (!ScanOptions.Parse(request.Arguments).TryGet(out var options, out var problem)) return RespArguments.Error(problem);
         var found = new List<RespReply>();
         var share = request.Session.Share();
-        // Below cluster version 4 there is no stream, and a node may not know the type.
-        var matchesNone = options.IsOfOtherType || (options.Only == ObjectType.Stream && spaces.Ring.Level < ClusterVersion.V4);
-        var next = matchesNone ? null : listing.Within(share, options.From);
+        var next = options.IsOfOtherType ? null : listing.Within(share, options.From);
         for (var pages = 0; next is { } from && found.Count < options.Count && pages < PagesOfScan; pages++)
         {
             if (!(await listing.Page(request.Bucket, from, options.Count, request.Cancelled, options.Only))

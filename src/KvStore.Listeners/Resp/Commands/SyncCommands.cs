@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Commands;
-using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Security;
 
@@ -81,7 +80,6 @@ internal sealed class SyncCommands(KeySpaces spaces)
     private RespReply Sync(RespRequest request) =>
         request.Session.SyncOptions != (SyncOptions.EndMarker | SyncOptions.FileOnly) ? NotForReplicas
         : spaces.NotServing is { } notServing ? RespArguments.Error(notServing)
-        : spaces.Ring.Level < ClusterVersion.V4 ? Replies.Of(CommandErrors.NotYet)
         : new RespReply.Streamed(Transfer(new RdbTransfer(spaces, request.Session), request.Cancelled));
 
     /// <summary>The limit is checked here, because a connection may close before it reads any of its reply.</summary>

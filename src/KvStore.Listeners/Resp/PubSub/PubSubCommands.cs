@@ -28,8 +28,6 @@ internal sealed class PubSubCommands
         _hub.Local = _subscribers = new Subscribers(_hub, gateway.Memory.Limit / 2, _channels.MayReceive);
     }
 
-    private int Level => _listener.Spaces.Ring.Level;
-
     public IEnumerable<RespCommandInfo> All() =>
     [
         Subscribing("SUBSCRIBE", TopicKind.Channel, "Subscribes to channels, for the messages of all nodes."),
@@ -68,7 +66,8 @@ internal sealed class PubSubCommands
 
     private async ValueTask<RespResult> Subscribe(RespRequest request, TopicKind kind)
     {
-        if (PublishErrors.Of(request.Arguments.Max(name => name.Length), Level) is { } refused) return Replies.Of(refused);
+        if (_listener.Spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
+        if (PublishErrors.Of(request.Arguments.Max(name => name.Length)) is { } refused) return Replies.Of(refused);
         var topics = request.Arguments.Select(name => new Topic(kind, name)).ToList();
         if (_subscribers.TrySubscribe(request.Session, topics) is not { } counts)
         {
@@ -103,7 +102,8 @@ internal sealed class PubSubCommands
     private async ValueTask<RespResult> Publish(RespRequest request, TopicKind kind)
     {
         var (channel, payload) = (request.Arguments[0], request.Arguments[1]);
-        if (PublishErrors.Of(channel.Length, payload.Length, Level, _listener.Spaces.Gateway.MaxValueBytes) is { } refused)
+        if (_listener.Spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
+        if (PublishErrors.Of(channel.Length, payload.Length, _listener.Spaces.Gateway.MaxValueBytes) is { } refused)
             return Replies.Of(refused);
         return RespArguments.Integer(await _hub.PublishWhenReady(new Publication(new Topic(kind, channel), payload)));
     }

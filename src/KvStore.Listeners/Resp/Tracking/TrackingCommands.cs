@@ -1,5 +1,4 @@
 using KvStore.Commands;
-using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 
 namespace KvStore.Listeners.Resp.Tracking;
@@ -17,7 +16,7 @@ internal sealed class TrackingCommands(TrackingTable table, KeySpaces spaces, Re
                 id => connections.Find(id) is { } target && request.Session.Login.Oversees(target.Login));
             switch (RespArguments.Keyword(request.Arguments[1]))
             {
-                case "ON" when spaces.Ring.Level < ClusterVersion.V4: return Replies.Of(CommandErrors.NotYet);
+                case "ON" when spaces.NotServing is { } notServing: return RespArguments.Error(notServing);
                 case "ON":
                     Enable(request, options.After(request.Session.Tracking?.Options));
                     await spaces.Gateway.Announcements.Confirm();
