@@ -71,13 +71,15 @@ internal static partial class NodeProcess
     {
         using var http = keys.NewClient($"127.0.0.1:{node.HttpPort}", timeout: TimeSpan.FromSeconds(2));
         var address = new Uri("/health/ready", UriKind.Relative);
-        var waited = Stopwatch.StartNew();
+        var (waited, reasons) = (Stopwatch.StartNew(), new HashSet<string> { "" });
         while (waited.Elapsed < ReadyWithin)
         {
             if (!IsRunning(node))
                 throw new CliException(ExitCode.Failed,
                     $"node {node.Index} stopped before it was ready. Its log:\n{LogTail(directory, node)}");
-            if (await Answers(http, address, cancelled)) return;
+            if (await WhyNotReady(http, address, cancelled) is not { } reason) return;
+            // A new reason shows progress: a cluster of an early release must finish its ring change before it is ready.
+            if (reasons.Add(reason)) waited.Restart();
             await Task.Delay(50, cancelled);
         }
         throw new CliException(ExitCode.Failed,
@@ -119,20 +121,21 @@ internal static partial class NodeProcess
         }
     }
 
-    private static async Task<bool> Answers(HttpClient http, Uri address, CancellationToken cancelled)
+    /// <summary>Returns null if the node is ready, and an empty text if it does not respond.</summary>
+    private static async Task<string?> WhyNotReady(HttpClient http, Uri address, CancellationToken cancelled)
     {
         try
         {
             using var answer = await http.GetAsync(address, cancelled);
-            return answer.IsSuccessStatusCode;
+            return answer.IsSuccessStatusCode ? null : await answer.Content.ReadAsStringAsync(cancelled);
         }
         catch (HttpRequestException)
         {
-            return false;
+            return "";
         }
         catch (OperationCanceledException) when (!cancelled.IsCancellationRequested)
         {
-            return false;
+            return "";
         }
     }
 
