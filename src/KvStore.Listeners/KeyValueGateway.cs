@@ -84,7 +84,7 @@ internal sealed class KeyValueGateway(
     public ClientProtocol.Put Put(BucketKey key, ReadOnlyMemory<byte>? value, long expiresAt = 0) =>
         new(NextRequest(), key, value, settings.Timeouts.Request) { ReplacesObjects = true, ExpiresAt = expiresAt };
 
-    public ClientProtocol.DoRegister Register(BucketKey key, RegisterCommand command) =>
+    public ClientProtocol.StrongKeyRequest Register(BucketKey key, RegisterCommand command) =>
         new(NextRequest(), key, command, settings.Timeouts.Request);
 
     public ClientProtocol.ListKeys List(BucketName bucket, ScanPosition from, int max) =>

@@ -142,8 +142,9 @@ internal static class ClientProtocol
             new(request, BadRequestCodec.WrongType(ObjectTypes.NoValue(type)));
     }
 
-    /// <summary>An operation on a strong key. The reply is <see cref="RegisterDone"/>.</summary>
-    public sealed record DoRegister(RequestId Request, BucketKey Key, RegisterCommand Command, TimeSpan Budget) : ILeaderRequest
+    /// <summary>An operation on a strong key. The reply is <see cref="StrongKeyDone"/>.</summary>
+    public sealed record StrongKeyRequest(RequestId Request, BucketKey Key, RegisterCommand Command, TimeSpan Budget)
+        : ILeaderRequest
     {
         /// <summary>
         /// Whether an earlier attempt with the same <paramref name="Request"/> may have made the change, or still may.
@@ -157,7 +158,7 @@ internal static class ClientProtocol
     }
 
     /// <summary>The result of an operation on a strong key.</summary>
-    public sealed record RegisterDone(RequestId Request, RegisterOutcome Outcome) : IWireMessage;
+    public sealed record StrongKeyDone(RequestId Request, RegisterOutcome Outcome) : IWireMessage;
 
     /// <summary>
     /// Runs a command at the leader of its key. The reply is <see cref="CommandDone"/>. Sent and forwarded only from cluster

@@ -172,14 +172,14 @@ internal static class ReplicaProtocol
     public sealed record ReplicaFilled(NodeId Node, PartitionId Partition, RingEpoch Epoch) : IWireMessage;
 
     /// <summary>
-    /// Rewrites every strong key of the partition, unchanged, under this epoch. The reply is <see cref="KeysReaffirmed"/>.
+    /// Rewrites every strong key of the partition, unchanged, under this epoch. The reply is <see cref="StrongDataMoved"/>.
     /// </summary>
-    public sealed record ReaffirmKeys(RingEpoch Epoch, PartitionId Partition) : IReplicaRequest;
+    public sealed record MoveStrongData(RingEpoch Epoch, PartitionId Partition) : IReplicaRequest;
 
     /// <summary>
     /// Every strong key present at the time of the request is held by a majority of both the old and the new primaries.
     /// </summary>
-    public sealed record KeysReaffirmed(NodeId Node, PartitionId Partition, RingEpoch Epoch) : IWireMessage;
+    public sealed record StrongDataMoved(NodeId Node, PartitionId Partition, RingEpoch Epoch) : IWireMessage;
 
     /// <summary>
     /// A fallback's request for the version vector that a primary has seen. The reply is <see cref="SeenReply"/>, or

@@ -100,7 +100,7 @@ internal static class WireCodec
     public static ClientProtocol.ILeaderRequest ReadRoutable(ref WireReader reader) =>
         ByNumber[reader.Byte()] is { } format
             and (MessageFormat<ClientProtocol.Put> or MessageFormat<ClientProtocol.RunCommand>
-                or MessageFormat<ClientProtocol.DoRegister>)
+                or MessageFormat<ClientProtocol.StrongKeyRequest>)
             ? (ClientProtocol.ILeaderRequest)format.Read(ref reader)
             : throw new WireFormatException("Only writes, commands and requests on strong keys are routed to a leader.");
 

@@ -84,13 +84,13 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         var repeats = new ConcurrentQueue<bool>();
         AllAnswer(message =>
         {
-            var asked = (ClientProtocol.DoRegister)message;
+            var asked = (ClientProtocol.StrongKeyRequest)message;
             repeats.Enqueue(asked.IsRepeat);
             return repeats.Count switch
             {
                 1 => new ClientProtocol.Busy(asked.Request),
-                2 => new ClientProtocol.RegisterDone(asked.Request, new RegisterOutcome.Unknown(RegisterFailure.NoMajority)),
-                _ => new ClientProtocol.RegisterDone(
+                2 => new ClientProtocol.StrongKeyDone(asked.Request, new RegisterOutcome.Unknown(RegisterFailure.NoMajority)),
+                _ => new ClientProtocol.StrongKeyDone(
                     asked.Request, new RegisterOutcome.Unknown(RegisterFailure.TooManyChangesSince)),
             };
         });

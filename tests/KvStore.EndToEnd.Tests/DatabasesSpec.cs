@@ -58,7 +58,7 @@ public sealed class DatabasesSpec : IAsyncLifetime
         await _group[3].Stop();
         Assert.Equal("+OK", await Ask(1, 0, "FLUSHALL"));
         await _group.Restart(3);
-        await _group.UntilAcquainted();
+        await _group.UntilConnected();
         Assert.Equal(":0", await Ask(3, 3, "DBSIZE"));
         Assert.Contains("3 restored", await Kv(0, "restore", backup), StringComparison.Ordinal);
     }

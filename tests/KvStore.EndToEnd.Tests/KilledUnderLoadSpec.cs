@@ -25,7 +25,7 @@ public sealed class KilledUnderLoadSpec(ITestOutputHelper output)
 
         await group.Restart(3);
         await traffic.Goes(Between);
-        await group.UntilAcquainted();
+        await group.UntilConnected();
         await traffic.Stop(group[3].Ports.Resp);
         output.WriteLine($"with it back: {traffic.Report()}");
         Assert.Empty(traffic.Violations);

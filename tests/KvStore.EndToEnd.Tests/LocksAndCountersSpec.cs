@@ -63,14 +63,14 @@ public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, I
 
     private async Task CountThrough(string name, Func<RealNode, Task> end)
     {
-        await Group.UntilAcquainted();
+        await Group.UntilConnected();
         int[] ports = [.. Enumerable.Range(0, Clients).Select(client => Group[client % 2 + 1].Ports.Resp)];
         var counting = Buckets.Select(bucket => new CountingClients(ports, bucket, name)).ToList();
         await Go();
         await end(Group[3]);
         await Go();
         await Group.Restart(3);
-        await Group.UntilAcquainted();
+        await Group.UntilConnected();
         await Go();
         var counted = await Task.WhenAll(counting.Select(clients => clients.StopAndCheck()));
         foreach (var (bucket, (steps, errors)) in Buckets.Zip(counted))

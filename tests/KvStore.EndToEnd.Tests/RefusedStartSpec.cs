@@ -38,7 +38,7 @@ public sealed class RefusedStartSpec : IDisposable
         Assert.Equal(before, (await DataDumps.Of(group[1].Data)).SelectMany(lines => lines));
 
         await group.Restart(1);
-        await group.UntilAcquainted();
+        await group.UntilConnected();
         using (var connection = await RespClient.Connect(group[1].Ports.Resp))
             Assert.Equal("v", (await connection.Ask("GET", "k")).Text);
     }

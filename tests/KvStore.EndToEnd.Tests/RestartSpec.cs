@@ -24,7 +24,7 @@ public sealed class RestartSpec
 
         await group.Restart(2);
         await group[1].UntilReady();
-        await group.UntilAcquainted();
+        await group.UntilConnected();
     }
 
     [Fact]

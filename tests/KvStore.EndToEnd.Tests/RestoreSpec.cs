@@ -101,7 +101,7 @@ public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
         kv.Kill();
         Assert.Contains("Its unreadable parts are skipped", await errors, StringComparison.Ordinal);
         await target.Restart(target.Nodes.Count);
-        await target.UntilAcquainted();
+        await target.UntilConnected();
         Say($"{target.Nodes.Count} nodes: killed half way");
     }
 

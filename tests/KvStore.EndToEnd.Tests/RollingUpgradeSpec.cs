@@ -70,7 +70,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
         // The read is this process's first request, so the earlier release has to compile its code within the timeout.
         await Install(1, held, "kv-store.timeouts.request = 50s");
-        await _group.UntilAcquainted();
+        await _group.UntilConnected();
         Assert.Equal("$before", await Ask(1, "GET", "k"));
 
         for (var node = 1; node <= 3; node++) await Install(node, NodeBuild.Today.HeldAt(version));

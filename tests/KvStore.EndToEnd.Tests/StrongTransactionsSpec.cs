@@ -166,7 +166,7 @@ public sealed class StrongTransactionsSpec(ITestOutputHelper output) : IAsyncLif
             _group.Proxy.Heal();
             await Task.WhenAll(_group.Nodes.Select(node => node.Kill()));
             await Task.WhenAll(_group.Restart(first), _group.Restart(second), _group.Restart(third));
-            await _group.UntilAcquainted();
+            await _group.UntilConnected();
         }
         await go();
     }

@@ -27,7 +27,7 @@ public sealed class TableTransactionsSpec(ITestOutputHelper output)
             group.Proxy.Heal();
             await Task.WhenAll(group.Nodes.Select(node => node.Kill()));
             await Task.WhenAll(group.Restart(1), group.Restart(2), group.Restart(3));
-            await group.UntilAcquainted();
+            await group.UntilConnected();
 
             group.Join();
             await RingChanges.UntilStaged(group[1].Api);

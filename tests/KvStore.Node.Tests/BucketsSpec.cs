@@ -146,8 +146,8 @@ public sealed class BucketsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone
     private RegisterOutcome.Done Do(RegisterCommand command, string key)
     {
         _node.Coordinator.Tell(
-            new ClientProtocol.DoRegister(Next(), new BucketKey(Lent, Key.Of(key)), command, Budget), TestActor);
-        return Assert.IsType<RegisterOutcome.Done>(ExpectMsg<ClientProtocol.RegisterDone>(Soon).Outcome);
+            new ClientProtocol.StrongKeyRequest(Next(), new BucketKey(Lent, Key.Of(key)), command, Budget), TestActor);
+        return Assert.IsType<RegisterOutcome.Done>(ExpectMsg<ClientProtocol.StrongKeyDone>(Soon).Outcome);
     }
 
     /// <summary>Returns all keys of a full scan. Each must appear once.</summary>

@@ -53,9 +53,9 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
         var timeout = HangGuard.Timeout;
         for (var i = 0; i < 20; i++)
             _node.Coordinator.Tell(
-                new ClientProtocol.DoRegister(Next(), Lock, new RegisterCommand.Put(Bytes($"{i}")), timeout), TestActor);
+                new ClientProtocol.StrongKeyRequest(Next(), Lock, new RegisterCommand.Put(Bytes($"{i}")), timeout), TestActor);
         var versions = Enumerable.Range(0, 20)
-            .Select(_ => ExpectMsg<ClientProtocol.RegisterDone>(timeout).Outcome)
+            .Select(_ => ExpectMsg<ClientProtocol.StrongKeyDone>(timeout).Outcome)
             .Select(outcome => Assert.IsType<RegisterOutcome.Done>(outcome).Version);
         Assert.Equal(Enumerable.Range(1, 20).Select(i => (ulong)i), versions.Order());
     }
@@ -68,7 +68,7 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
         Assert.Equal("Bucket 'locks' is strong: its keys are registers, without siblings and contexts. Nothing was done.",
             ExpectMsg<ClientProtocol.BadRequest>().Text);
         var plain = new BucketKey(BucketName.Default, Key.Of("door"));
-        _node.Coordinator.Tell(new ClientProtocol.DoRegister(Next(), plain, new RegisterCommand.Get(), Budget), TestActor);
+        _node.Coordinator.Tell(new ClientProtocol.StrongKeyRequest(Next(), plain, new RegisterCommand.Get(), Budget), TestActor);
         Assert.Equal(
             "Bucket 'default' is not strong: its keys are not registers. Nothing was done.",
             ExpectMsg<ClientProtocol.BadRequest>().Text);
@@ -82,7 +82,8 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
     {
         await Start();
         var value = new byte[LimitSettings.LargestString + 1];
-        _node.Coordinator.Tell(new ClientProtocol.DoRegister(Next(), Lock, new RegisterCommand.Put(value), Budget), TestActor);
+        _node.Coordinator.Tell(
+            new ClientProtocol.StrongKeyRequest(Next(), Lock, new RegisterCommand.Put(value), Budget), TestActor);
         _node.Coordinator.Tell(
             new ClientProtocol.Put(Next(), Lock with { Bucket = BucketName.Default }, value, Budget), TestActor);
         Assert.All(ReceiveN(2), answer => Assert.StartsWith(
@@ -103,8 +104,8 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
         try
         {
             var node = await TestNodes.Start(again, init: false, after, Buckets());
-            var answer = await node.Coordinator.Ask<ClientProtocol.RegisterDone>(
-                new ClientProtocol.DoRegister(new RequestId(9, 1), Lock, new RegisterCommand.Get(), Budget),
+            var answer = await node.Coordinator.Ask<ClientProtocol.StrongKeyDone>(
+                new ClientProtocol.StrongKeyRequest(new RequestId(9, 1), Lock, new RegisterCommand.Get(), Budget),
                 HangGuard.Timeout);
             Assert.Equal(("anna", 1UL), Shown(answer.Outcome));
         }
@@ -142,9 +143,9 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
             await Sys.ActorSelection("/user/kv/storage").ResolveOne(HangGuard.Timeout);
         }
         _node.Coordinator.Tell(
-            new ClientProtocol.DoRegister(Next(), Lock, new RegisterCommand.Put(Bytes("anna")), TimeSpan.FromSeconds(1)),
+            new ClientProtocol.StrongKeyRequest(Next(), Lock, new RegisterCommand.Put(Bytes("anna")), TimeSpan.FromSeconds(1)),
             TestActor);
-        var outcome = ExpectMsg<ClientProtocol.RegisterDone>().Outcome;
+        var outcome = ExpectMsg<ClientProtocol.StrongKeyDone>().Outcome;
         Assert.Equal(new RegisterOutcome.NotDone(RegisterFailure.NoMajority), outcome);
         _node.Disk.IsBehind = false;
         Assert.Equal(("(absent)", 0UL), Done(new RegisterCommand.Get()));
@@ -164,8 +165,8 @@ public sealed class StrongKeysSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Al
 
     private RegisterOutcome Do(RegisterCommand command, RequestId? request = null)
     {
-        _node.Coordinator.Tell(new ClientProtocol.DoRegister(request ?? Next(), Lock, command, Budget), TestActor);
-        return ExpectMsg<ClientProtocol.RegisterDone>().Outcome;
+        _node.Coordinator.Tell(new ClientProtocol.StrongKeyRequest(request ?? Next(), Lock, command, Budget), TestActor);
+        return ExpectMsg<ClientProtocol.StrongKeyDone>().Outcome;
     }
 
     private (string Value, ulong Version) Done(RegisterCommand command) => Shown(Do(command));

@@ -107,8 +107,8 @@ public sealed class CountsSpec : IDisposable
                 ExpiresAt = expiresAt,
             };
             Assert.Equal(RequestResult.Done, (await Ask<ClientProtocol.PutDone>(put)).Result);
-            await Ask<ClientProtocol.RegisterDone>(
-                new ClientProtocol.DoRegister(new RequestId(9, ++_requests), KeyOf(Buckets[1], i), command, Budget));
+            await Ask<ClientProtocol.StrongKeyDone>(
+                new ClientProtocol.StrongKeyRequest(new RequestId(9, ++_requests), KeyOf(Buckets[1], i), command, Budget));
         }
     }
 

@@ -57,11 +57,11 @@ public sealed class LostDataSpec
     /// <summary>Returns null on failure or timeout. A request that is forwarded to a silent node gets no reply.</summary>
     private async Task<string?> Do(World world, SimulatedCluster cluster, int node, RegisterCommand command)
     {
-        var request = new ClientProtocol.DoRegister(new RequestId(9, ++_requests), Strong, command, Budget);
+        var request = new ClientProtocol.StrongKeyRequest(new RequestId(9, ++_requests), Strong, command, Budget);
         var asking = cluster.Coordinator(node)!.Ask<IWireMessage>(request, Timeout.InfiniteTimeSpan);
         if (await Task.WhenAny(asking, world.Delay(2 * Budget)) != asking) return null;
         var answer = await asking;
-        var value = Assert.IsType<ClientProtocol.RegisterDone>(answer).Outcome switch
+        var value = Assert.IsType<ClientProtocol.StrongKeyDone>(answer).Outcome switch
         {
             RegisterOutcome.Done done => done.Value,
             _ => null,

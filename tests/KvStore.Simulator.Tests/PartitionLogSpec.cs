@@ -147,9 +147,9 @@ public sealed class PartitionLogSpec : IDisposable
         Assert.False(_cluster.Ring(1)!.IsChanging);
         _cluster.Crash(0, CrashKind.Reset);
         foreach (var name in Names) Assert.Equal([name], await Send(Strong, "GET", name));
-        var put = new ClientProtocol.DoRegister(
+        var put = new ClientProtocol.StrongKeyRequest(
             new RequestId(7, 1), KeyOf(Strong, "purged"), new RegisterCommand.Put(new byte[1]), TimeSpan.FromSeconds(5));
-        var done = await _cluster.Coordinator(1)!.Ask<ClientProtocol.RegisterDone>(put, Timeout.InfiniteTimeSpan);
+        var done = await _cluster.Coordinator(1)!.Ask<ClientProtocol.StrongKeyDone>(put, Timeout.InfiniteTimeSpan);
         Assert.Equal(8ul, Assert.IsType<RegisterOutcome.Done>(done.Outcome).Version);
     }, ClusterVersion.Objects, nodes: 1);
 

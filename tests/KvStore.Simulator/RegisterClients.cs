@@ -66,10 +66,10 @@ internal sealed class RegisterClients(World world, SimulatedCluster cluster, int
     {
         if (cluster.Coordinator(node) is not { } coordinator) return;
         var sent = world.Now;
-        var request = new ClientProtocol.DoRegister(new RequestId(2, ++_lastRequest), key, command, Budget);
+        var request = new ClientProtocol.StrongKeyRequest(new RequestId(2, ++_lastRequest), key, command, Budget);
         var asked = coordinator.Ask<IWireMessage>(request, Timeout.InfiniteTimeSpan);
         var answer = await Task.WhenAny(asked, world.Delay(MaxWait)) == asked ? await asked : null;
-        var call = new RegisterCall(client, key, sent, world.Now, command, (answer as ClientProtocol.RegisterDone)?.Outcome);
+        var call = new RegisterCall(client, key, sent, world.Now, command, (answer as ClientProtocol.StrongKeyDone)?.Outcome);
         History.Add(call);
         if (call.Value is { } value) _lastSeen[key] = value.Version;
     }

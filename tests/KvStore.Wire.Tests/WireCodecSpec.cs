@@ -201,7 +201,7 @@ public sealed class WireCodecSpec
         ReplicaProtocol.ListReplica list => list with { Only = null },
         ReplicaProtocol.ReplicaCounted counted => counted with { Vacant = default },
         ClientProtocol.BadRequest bad => bad with { Mismatch = null },
-        ClientProtocol.DoRegister request => request with { Command = request.Command with { ExpiresAt = 0 } },
+        ClientProtocol.StrongKeyRequest request => request with { Command = request.Command with { ExpiresAt = 0 } },
         _ => null,
     };
 

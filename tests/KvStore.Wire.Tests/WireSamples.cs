@@ -106,8 +106,8 @@ internal static class WireSamples
         ("fenced", new ReplicaProtocol.ReplicaFenced(A, Partition, Epoch)),
         ("fill", new ReplicaProtocol.FillReplica(Epoch, Partition, [A, B])),
         ("filled", new ReplicaProtocol.ReplicaFilled(A, Partition, Epoch)),
-        ("reaffirm", new ReplicaProtocol.ReaffirmKeys(Epoch, Partition)),
-        ("reaffirmed", new ReplicaProtocol.KeysReaffirmed(A, Partition, Epoch)),
+        ("reaffirm", new ReplicaProtocol.MoveStrongData(Epoch, Partition)),
+        ("reaffirmed", new ReplicaProtocol.StrongDataMoved(A, Partition, Epoch)),
         ("ask-reap", new ReplicaProtocol.AskReap(Epoch, Partition, [new KeyHash(Key, 0x0102030405060708)])),
         ("reap-agreed", new ReplicaProtocol.ReapAgreed(A, Partition, [Key])),
         ("list", new ReplicaProtocol.ListReplica(Epoch, Partition, Key.Bucket, new ScanPosition(1UL << 51), 500, Budget)),
@@ -228,23 +228,25 @@ internal static class WireSamples
             new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Accepted(Low) { Next = High })),
         ("holds", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.ReadReply(High, Remembering))),
         ("holds-known", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.ReadReply(High, null))),
-        ("do-put-expiring", new ClientProtocol.DoRegister(
+        ("do-put-expiring", new ClientProtocol.StrongKeyRequest(
             Request, Key, new RegisterCommand.Put(Data) { ExpiresAt = 1_700_000_000_000 }, Budget)),
         ("promised", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Promised(High, Low, Value))),
         ("promised-empty",
             new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Promised(High, default, null))),
         ("accepted", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Accepted(High))),
         ("rejected", new ReplicaProtocol.RegisterAnswered(A, Key, new AcceptorReply<RegisterValue>.Rejected(Low, High))),
-        ("do-get", new ClientProtocol.DoRegister(Request, Key, new RegisterCommand.Get(), Budget)),
+        ("do-get", new ClientProtocol.StrongKeyRequest(Request, Key, new RegisterCommand.Get(), Budget)),
         ("do-put",
-            new ClientProtocol.DoRegister(Request, Key, new RegisterCommand.Put(Data), Budget) { ForwardedAtEpoch = Epoch }),
-        ("do-put-again", new ClientProtocol.DoRegister(Request, Key, new RegisterCommand.Put(Data), Budget) { IsRepeat = true }),
-        ("do-delete", new ClientProtocol.DoRegister(Request, Key, new RegisterCommand.Delete(), Budget)),
-        ("do-create", new ClientProtocol.DoRegister(
+            new ClientProtocol.StrongKeyRequest(
+                Request, Key, new RegisterCommand.Put(Data), Budget) { ForwardedAtEpoch = Epoch }),
+        ("do-put-again", new ClientProtocol.StrongKeyRequest(
+            Request, Key, new RegisterCommand.Put(Data), Budget) { IsRepeat = true }),
+        ("do-delete", new ClientProtocol.StrongKeyRequest(Request, Key, new RegisterCommand.Delete(), Budget)),
+        ("do-create", new ClientProtocol.StrongKeyRequest(
             Request, Key, new RegisterCommand.CompareAndSet(new RegisterExpectation.IsAbsent(), Data), Budget)),
-        ("do-swap", new ClientProtocol.DoRegister(
+        ("do-swap", new ClientProtocol.StrongKeyRequest(
             Request, Key, new RegisterCommand.CompareAndSet(new RegisterExpectation.HasData(Data), Data), Budget)),
-        ("do-remove", new ClientProtocol.DoRegister(
+        ("do-remove", new ClientProtocol.StrongKeyRequest(
             Request, Key, new RegisterCommand.CompareAndSet(new RegisterExpectation.HasVersion(12), null), Budget)),
         ("ask-home", new ReplicaProtocol.LeadershipRequest(Epoch, Partition, A, B, 300, [B, A])),
         ("home-yielded", new ReplicaProtocol.LeadershipYielded(B, Partition, A, 300)),
@@ -253,10 +255,10 @@ internal static class WireSamples
             new ClientProtocol.RunCommand(Request, Key, Data, Budget) { IsRepeat = true, Settled = 6, ForwardedAtEpoch = Epoch }),
         ("command-done", new ClientProtocol.CommandDone(Request, RequestResult.Done, CommandFailure.None, Data)),
         ("command-forgotten", new ClientProtocol.CommandDone(Request, RequestResult.Unknown, CommandFailure.Forgotten, default)),
-        ("done", new ClientProtocol.RegisterDone(Request, new RegisterOutcome.Done(Value, 12))),
-        ("mismatch", new ClientProtocol.RegisterDone(Request, new RegisterOutcome.Mismatch(Value))),
-        ("not-done", new ClientProtocol.RegisterDone(Request, new RegisterOutcome.NotDone(RegisterFailure.NoMajority))),
-        ("unknown", new ClientProtocol.RegisterDone(Request, new RegisterOutcome.Unknown(RegisterFailure.Contention))),
+        ("done", new ClientProtocol.StrongKeyDone(Request, new RegisterOutcome.Done(Value, 12))),
+        ("mismatch", new ClientProtocol.StrongKeyDone(Request, new RegisterOutcome.Mismatch(Value))),
+        ("not-done", new ClientProtocol.StrongKeyDone(Request, new RegisterOutcome.NotDone(RegisterFailure.NoMajority))),
+        ("unknown", new ClientProtocol.StrongKeyDone(Request, new RegisterOutcome.Unknown(RegisterFailure.Contention))),
     ];
 
     private static IEnumerable<(string Name, IWireMessage Message)> Exchanges()
@@ -384,7 +386,8 @@ internal static class WireSamples
             ("routed-command", new LeaderProtocol.RoutedRequest(
                 term, [A, B], timeout, Budget, new ClientProtocol.RunCommand(Request, Key, Data, timeout) { Settled = 6 })),
             ("routed-register", new LeaderProtocol.RoutedRequest(
-                term, [A], timeout, Budget, new ClientProtocol.DoRegister(Request, Key, new RegisterCommand.Get(), timeout))),
+                term, [A], timeout, Budget,
+                new ClientProtocol.StrongKeyRequest(Request, Key, new RegisterCommand.Get(), timeout))),
             ("not-routed", new LeaderProtocol.NotRouted(AttemptFailure.Interrupted)),
             ("find-leader", new LeaderProtocol.FindLeader(Epoch, Partition, A, B, term.Above())),
             ("leader-found", new LeaderProtocol.LeaderFound(Partition, A, B, new ElectionResult(Candidacy.Outvoted, term, A))),

@@ -15,7 +15,7 @@ internal static class UpCommand
     public const int MaxNodes = 20;
 
     private const int DefaultNodes = 3;
-    private static readonly TimeSpan AcquaintedWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ConnectedWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StopsWithin = TimeSpan.FromSeconds(5);
 
     public static Command Create()
@@ -105,7 +105,7 @@ internal static class UpCommand
             await Console.Error.WriteLineAsync($"the cluster in {directory.Path} is already running; nothing was started");
         else cluster = await Start(directory, cluster, missing, cancelled);
 
-        await UntilAcquainted(directory, cluster, cancelled);
+        await UntilConnected(directory, cluster, cancelled);
         Print(cluster, directory.KeysOf(cluster).Scheme, call.WantsJson);
         if (cluster.HasTls)
             await Console.Error.WriteLineAsync(
@@ -199,14 +199,14 @@ internal static class UpCommand
     /// Waits until the nodes can reach each other, which writes require and which happens shortly after they are ready. Returns
     /// silently on timeout, because kv status reports the problem.
     /// </summary>
-    private static async Task UntilAcquainted(ClusterDirectory directory, ClusterLayout cluster, CancellationToken cancelled)
+    private static async Task UntilConnected(ClusterDirectory directory, ClusterLayout cluster, CancellationToken cancelled)
     {
         var nodes = ClusterAccess.Local(directory);
         var running = cluster.Active.Where(node => node.IsAdmitted && NodeProcess.IsRunning(node)).Select(node => node.Id)
             .ToHashSet();
         try
         {
-            for (var waited = Stopwatch.StartNew(); waited.Elapsed < AcquaintedWithin; await Task.Delay(50, cancelled))
+            for (var waited = Stopwatch.StartNew(); waited.Elapsed < ConnectedWithin; await Task.Delay(50, cancelled))
             {
                 var answers = await nodes.AskAll(HttpMethod.Get, "/v1/status", cancelled);
                 var members = answers.SelectMany(answer => answer.Answer?.Items("members") ?? []);

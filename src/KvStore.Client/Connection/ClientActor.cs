@@ -279,7 +279,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     {
         ClientProtocol.GetDone get => get.Request,
         ClientProtocol.PutDone put => put.Request,
-        ClientProtocol.RegisterDone register => register.Request,
+        ClientProtocol.StrongKeyDone register => register.Request,
         ClientProtocol.CommandDone command => command.Request,
         ClientProtocol.BucketChanged bucket => bucket.Request,
         ClientProtocol.KeysListed listed => listed.Request,

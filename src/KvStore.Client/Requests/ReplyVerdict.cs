@@ -25,7 +25,7 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
     {
         ClientProtocol.GetDone get => new ReplyVerdict(get, get.Result == GetResult.Done, MayBeApplied: false),
         ClientProtocol.PutDone put => new ReplyVerdict(put, IsFinalWrite(put), put.Result == RequestResult.Unknown),
-        ClientProtocol.RegisterDone register => new ReplyVerdict(
+        ClientProtocol.StrongKeyDone register => new ReplyVerdict(
             register, IsFinalChange(register.Outcome), register.Outcome is RegisterOutcome.Unknown),
         ClientProtocol.CommandDone command => new ReplyVerdict(
             command,

@@ -10,7 +10,7 @@ internal static class StrongResults
 {
     public static StrongResult Of(ReplyVerdict? last, bool isRead, bool mayBeApplied, int attempts) => last?.Answer switch
     {
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Done done } => new StrongResult
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Done done } => new StrongResult
         {
             Status = StrongStatus.Done,
             Data = done.Value.Data,
@@ -18,7 +18,7 @@ internal static class StrongResults
             Attempts = attempts,
         },
         // After an attempt without a reply, a mismatch may be caused by that attempt's own change, or by later ones.
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Mismatch mismatch } when !mayBeApplied => new StrongResult
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Mismatch mismatch } when !mayBeApplied => new StrongResult
         {
             Status = StrongStatus.Mismatch,
             Data = mismatch.Value.Data,
@@ -54,9 +54,9 @@ internal static class StrongResults
 
     private static string Why(IWireMessage? answer) => answer switch
     {
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.NotDone not } => Why(not.Reason),
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Unknown unknown } => Why(unknown.Reason),
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Mismatch mismatch } =>
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone not } => Why(not.Reason),
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Unknown unknown } => Why(unknown.Reason),
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Mismatch mismatch } =>
             $"The key has version {mismatch.Value.Version}, and an earlier attempt got no reply.",
         ClientProtocol.Busy => "The nodes have too many requests. Try again a little later.",
         ClientProtocol.BadRequest { IsWrongType: true } => "The key holds another type, and an earlier attempt got no reply.",

@@ -11,7 +11,7 @@ namespace KvStore.Core.Handoff;
 /// <para>Invariants: (1) a phase is proposed only after all live old and new primaries, and a majority of the old ones, have
 /// fenced and drained the previous phase; (2) a fill is requested only after the fence, so that every write reaches the new
 /// primary directly or through the stream; (3) reads switch to the new primaries only after all are durably filled and a majority
-/// of the old ones has reaffirmed the strong keys; (4) replies from before an epoch that this coordinator missed are discarded,
+/// of the old ones has moved the strong keys; (4) replies from before an epoch that this coordinator missed are discarded,
 /// because they may belong to another change.</para>
 /// </summary>
 internal sealed class MoveCoordinator(MoveOptions options)
@@ -62,13 +62,13 @@ internal sealed class MoveCoordinator(MoveOptions options)
     }
 
     /// <summary>
-    /// Records that an old primary has reaffirmed all strong keys that it had of the partition when requested in <c>epoch</c>.
+    /// Records that an old primary has moved all strong keys that it had of the partition when requested in <c>epoch</c>.
     /// </summary>
-    public void OnReaffirmed(
+    public void OnStrongDataMoved(
         NodeId primary, PartitionId partition, RingEpoch epoch, Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {
         if (_moving.TryGetValue(partition, out var progress))
-            progress.OnReaffirmed(primary, epoch);
+            progress.OnStrongDataMoved(primary, epoch);
         ProposeNext(isLive, effects);
     }
 
@@ -103,8 +103,8 @@ internal sealed class MoveCoordinator(MoveOptions options)
             return;
         foreach (var fill in progress.Move.Fills.Where(fill => !progress.IsFilled(fill.Receiver)))
             effects.Add(new MoveEffect.AskFill(partition, progress.Epoch, fill));
-        foreach (var primary in progress.Move.Old.Where(primary => isLive(primary) && !progress.HasReaffirmed(primary)))
-            effects.Add(new MoveEffect.AskReaffirm(primary, partition, progress.Epoch));
+        foreach (var primary in progress.Move.Old.Where(primary => isLive(primary) && !progress.HasMovedStrongData(primary)))
+            effects.Add(new MoveEffect.AskStrongMove(primary, partition, progress.Epoch));
     }
 
     /// <summary>
@@ -144,7 +144,7 @@ internal sealed class MoveCoordinator(MoveOptions options)
             return false;
         return progress.Phase switch
         {
-            MovePhase.WriteBothReadOld => progress.IsFilled() && progress.IsReaffirmed(),
+            MovePhase.WriteBothReadOld => progress.IsFilled() && progress.IsStrongDataMoved(),
             MovePhase.WriteBothReadNew => true,
             _ => false,
         };

@@ -20,8 +20,8 @@ internal abstract record MoveEffect
     /// <summary>Request that a new primary fetch the partition. It replies immediately if it is already filled.</summary>
     public sealed record AskFill(PartitionId Partition, RingEpoch Epoch, ReplicaFill Fill) : MoveEffect;
 
-    /// <summary>Request that an old primary reaffirm all its strong keys of the partition under this epoch.</summary>
-    public sealed record AskReaffirm(NodeId Primary, PartitionId Partition, RingEpoch Epoch) : MoveEffect;
+    /// <summary>Request that an old primary move all its strong keys of the partition under this epoch.</summary>
+    public sealed record AskStrongMove(NodeId Primary, PartitionId Partition, RingEpoch Epoch) : MoveEffect;
 
     /// <summary>Propose this ring to the ring log.</summary>
     public sealed record Propose(Ring Ring) : MoveEffect;

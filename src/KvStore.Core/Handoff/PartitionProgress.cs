@@ -5,7 +5,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Handoff;
 
 /// <summary>
-/// Tracks which nodes have fenced, filled and reaffirmed one moving partition in its current phase. Owned by a
+/// Tracks which nodes have fenced, filled and moved the strong data of one moving partition in its current phase. Owned by a
 /// <see cref="MoveCoordinator"/>, which replaces it when the phase changes.
 /// </summary>
 internal sealed class PartitionProgress(PartitionMove move, MovePhase phase, RingEpoch epoch, Func<NodeId, bool> isLost)
@@ -14,7 +14,7 @@ internal sealed class PartitionProgress(PartitionMove move, MovePhase phase, Rin
     private readonly int _oldQuorum = Math.Min(move.Old.Length / 2 + 1, move.Old.Count(node => !isLost(node)));
     private readonly HashSet<NodeId> _fenced = [];
     private readonly HashSet<NodeId> _filled = [];
-    private readonly HashSet<NodeId> _reaffirmed = [];
+    private readonly HashSet<NodeId> _movedStrongData = [];
 
     public PartitionMove Move => move;
 
@@ -38,17 +38,17 @@ internal sealed class PartitionProgress(PartitionMove move, MovePhase phase, Rin
             _filled.Add(receiver);
     }
 
-    public void OnReaffirmed(NodeId primary, RingEpoch requestEpoch)
+    public void OnStrongDataMoved(NodeId primary, RingEpoch requestEpoch)
     {
         if (requestEpoch >= epoch)
-            _reaffirmed.Add(primary);
+            _movedStrongData.Add(primary);
     }
 
     public bool HasFenced(NodeId primary) => _fenced.Contains(primary);
 
     public bool IsFilled(NodeId receiver) => _filled.Contains(receiver);
 
-    public bool HasReaffirmed(NodeId primary) => _reaffirmed.Contains(primary);
+    public bool HasMovedStrongData(NodeId primary) => _movedStrongData.Contains(primary);
 
     /// <summary>
     /// Whether all live primaries have fenced, including so many old ones that a request coordinator with the previous ring
@@ -61,6 +61,8 @@ internal sealed class PartitionProgress(PartitionMove move, MovePhase phase, Rin
     /// <summary>Whether every new primary is filled.</summary>
     public bool IsFilled() => move.Fills.All(fill => _filled.Contains(fill.Receiver));
 
-    /// <summary>Whether a majority of the old primaries has reaffirmed. Any chosen value is stored on one of them.</summary>
-    public bool IsReaffirmed() => move.Old.Count(_reaffirmed.Contains) >= _oldQuorum;
+    /// <summary>
+    /// Whether a majority of the old primaries has moved its strong data. Any chosen value is stored on one of them.
+    /// </summary>
+    public bool IsStrongDataMoved() => move.Old.Count(_movedStrongData.Contains) >= _oldQuorum;
 }

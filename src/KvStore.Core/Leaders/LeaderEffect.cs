@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Core.Leaders;
 
-/// <summary>An action that a <see cref="Leader"/> requests. A closed set; executed in order.</summary>
+/// <summary>An action that a <see cref="TermlessBatchScheduler"/> requests. A closed set; executed in order.</summary>
 internal abstract record LeaderEffect
 {
     private LeaderEffect()

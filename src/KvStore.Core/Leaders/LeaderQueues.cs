@@ -212,7 +212,7 @@ internal sealed class LeaderQueues
         List<BatchCall> calls = [Take(first)];
         for (var i = 0; i < _batchKeys.Count; i++)
         {
-            while (calls.Count < Leader.MaxBatchCommands && NextRunnable(_batchKeys[i], now, effects) is { } next
+            while (calls.Count < TermlessBatchScheduler.MaxBatchCommands && NextRunnable(_batchKeys[i], now, effects) is { } next
                 && Fits(next, first) && MayFollow(next.Call, calls[^1]))
                 calls.Add(Take(next));
         }

@@ -21,7 +21,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     private SeenEvents SeenAsPrimary => state.Role == ReplicaRole.Primary ? state.Seen : SeenEvents.None;
 
     /// <summary>Returns a merge for this key that must first fetch a large object's members from a peer, or null.</summary>
-    public LargeMerge? MergeNeedingFetch(PendingCall call, int keyIndex, SiblingSet held)
+    public LargeMerge? MergeNeedingFetch(ReplicaCall call, int keyIndex, SiblingSet held)
     {
         for (var i = 0; call.StateAt(keyIndex, i) is { } incoming; i++)
         {
@@ -33,7 +33,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     }
 
     /// <summary>Applies a single-key call to <paramref name="next"/>.</summary>
-    public bool TryApply(PendingKey pending, PendingCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    public bool TryApply(PendingKey pending, ReplicaCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
     {
         try
         {
@@ -46,7 +46,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     }
 
     /// <summary>Applies a multi-key call to the states of its keys.</summary>
-    public bool TryApplyMultiKey(PendingCall call, SiblingSet[] next, ReplicaTime time, List<ReplicaEffect> effects)
+    public bool TryApplyMultiKey(ReplicaCall call, SiblingSet[] next, ReplicaTime time, List<ReplicaEffect> effects)
     {
         if (call.Kind == CallKind.Discard && next[0].Cells.IsLarge)
         {
@@ -82,7 +82,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
             state.OnProposalLost(proposal, time.Now, effects);
     }
 
-    private bool Apply(PendingKey pending, PendingCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    private bool Apply(PendingKey pending, ReplicaCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
     {
         switch (call.Kind)
         {
@@ -136,7 +136,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     private LargeMerge MergeOf(SiblingSet held, SiblingSet incoming, SeenEvents seenBySender) =>
         new(held, incoming, SeenAsPrimary, seenBySender);
 
-    private bool Write(PendingCall call, WriteRequest write, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    private bool Write(ReplicaCall call, WriteRequest write, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
     {
         if (state.Terms.Refuses(call.Term))
             return Refuse(call, Refusal.StaleTerm, effects);
@@ -147,7 +147,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         return true;
     }
 
-    private bool RunBatch(PendingCall call, Span<SiblingSet> next, ReplicaTime time, List<ReplicaEffect> effects)
+    private bool RunBatch(ReplicaCall call, Span<SiblingSet> next, ReplicaTime time, List<ReplicaEffect> effects)
     {
         var batch = call.Batch!;
         if (state.Terms.Refuses(call.Term)) return Refuse(call, Refusal.StaleTerm, effects);
@@ -187,14 +187,14 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         return state.Incarnation.TryMint(out var dot) ? ObjectWrites.End(dead, dot) : dead;
     }
 
-    private bool RefuseUnreadable(PendingCall call, CellsException failure, List<ReplicaEffect> effects)
+    private bool RefuseUnreadable(ReplicaCall call, CellsException failure, List<ReplicaEffect> effects)
     {
         if (failure.Problem == CellsProblem.Damaged)
             effects.Add(new ReplicaEffect.PageLost(failure.Key));
         return Refuse(call, Refusal.Unreadable, effects);
     }
 
-    private bool Refuse(PendingCall call, Refusal refusal, List<ReplicaEffect> effects)
+    private bool Refuse(ReplicaCall call, Refusal refusal, List<ReplicaEffect> effects)
     {
         queues.Refuse(call, refusal, effects);
         return false;

@@ -32,7 +32,7 @@ internal sealed class CallScheduler
     public PendingFetches Fetches { get; }
 
     /// <summary>Admits and queues a single-key call, and runs it if its key is free.</summary>
-    public void Submit(BucketKey key, PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
+    public void Submit(BucketKey key, ReplicaCall call, ReplicaTime time, List<ReplicaEffect> effects)
     {
         if (!_queues.Admit(call.Id, call.Epoch, effects))
             return;
@@ -42,7 +42,7 @@ internal sealed class CallScheduler
     }
 
     /// <summary>Queues an admitted multi-key call, and runs it if its keys are free.</summary>
-    public void EnqueueMultiKey(IEnumerable<BucketKey> keys, PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
+    public void EnqueueMultiKey(IEnumerable<BucketKey> keys, ReplicaCall call, ReplicaTime time, List<ReplicaEffect> effects)
     {
         _queues.Enter(call);
         call.Keys = [.. keys.Select(key => _queues.Append(key, call, effects))];
@@ -154,7 +154,7 @@ internal sealed class CallScheduler
             RunMultiKey(multiKey, time, effects);
     }
 
-    private void RunMultiKey(PendingCall call, ReplicaTime time, List<ReplicaEffect> effects)
+    private void RunMultiKey(ReplicaCall call, ReplicaTime time, List<ReplicaEffect> effects)
     {
         if (!call.IsFirstInAllQueues())
             return;

@@ -34,7 +34,7 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
         return refusal == Refusal.None;
     }
 
-    public void Enter(PendingCall call)
+    public void Enter(ReplicaCall call)
     {
         Calls++;
         fence.Enter(call.Epoch);
@@ -42,7 +42,7 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
     }
 
     /// <summary>Appends a call that has entered to the queue of a key.</summary>
-    public PendingKey Append(BucketKey key, PendingCall call, List<ReplicaEffect> effects)
+    public PendingKey Append(BucketKey key, ReplicaCall call, List<ReplicaEffect> effects)
     {
         if (!_keys.TryGetValue(key, out var pending))
         {
@@ -55,7 +55,7 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
     }
 
     /// <summary>Ends a call with its last reply.</summary>
-    public void End(PendingCall call, ReplicaEffect reply, List<ReplicaEffect> effects)
+    public void End(ReplicaCall call, ReplicaEffect reply, List<ReplicaEffect> effects)
     {
         Calls--;
         fence.Leave(call.Epoch);
@@ -63,7 +63,7 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
         terms.Leave(call.Term, effects);
     }
 
-    public void Refuse(PendingCall call, Refusal refusal, List<ReplicaEffect> effects) =>
+    public void Refuse(ReplicaCall call, Refusal refusal, List<ReplicaEffect> effects) =>
         End(call, new ReplicaEffect.Refused(call.Id, refusal, fence.Epoch), effects);
 
     /// <summary>Ends all calls after a storage failure. A multi-key call is refused once, at its first key.</summary>

@@ -28,7 +28,7 @@ internal sealed class PendingFetches(
     {
         if (KeyOf(fetch) is not { } pending)
             return;
-        var (call, result) = (new PendingCall(CallId.None, CallKind.Merge, state.Fence.Epoch), fetch.Result);
+        var (call, result) = (new ReplicaCall(CallId.None, CallKind.Merge, state.Fence.Epoch), fetch.Result);
         if (result.IsEmpty)
             DropStagedPages(pending, effects);
         evaluator.ObserveFetched(pending, fetch.Cause, result, time);
@@ -72,7 +72,7 @@ internal sealed class PendingFetches(
             effects.Add(new ReplicaEffect.WritePages(pending.Key, PageBatch.DeletingBeyond(pending.StoredState!.Cells)));
     }
 
-    private void RefuseWaiting(PendingKey pending, Predicate<PendingCall> which, ReplicaTime time, List<ReplicaEffect> effects)
+    private void RefuseWaiting(PendingKey pending, Predicate<ReplicaCall> which, ReplicaTime time, List<ReplicaEffect> effects)
     {
         var refused = pending.Waiting.FindAll(which);
         pending.Waiting.RemoveAll(which);

@@ -30,10 +30,10 @@ internal sealed class PendingKey(BucketKey key)
     public bool IsMintReported { get; set; }
 
     /// <summary>The calls that the write in flight completes.</summary>
-    public List<PendingCall> InFlight { get; } = new(capacity: 1);
+    public List<ReplicaCall> InFlight { get; } = new(capacity: 1);
 
     /// <summary>The calls that wait for the load or for the write in flight.</summary>
-    public List<PendingCall> Waiting { get; } = new(capacity: 1);
+    public List<ReplicaCall> Waiting { get; } = new(capacity: 1);
 
     /// <summary>The primaries for which the write in flight is kept as a hint.</summary>
     public IReadOnlyList<NodeId> FallbackFor => InFlight.Exists(static call => call.FallbackFor is not null)
@@ -43,16 +43,16 @@ internal sealed class PendingKey(BucketKey key)
     /// <summary>
     /// Whether a call may join the calls in flight. A proposal may be discarded, so it is shared only by plain writes.
     /// </summary>
-    public bool CanShareStore(PendingCall call) =>
+    public bool CanShareStore(ReplicaCall call) =>
         InFlight.Count == 0 || call.Kind == CallKind.Read
         || (InFlight[0].IsProposal == call.IsProposal && (!call.IsProposal || (InFlight[0].Batch ?? call.Batch) is null));
 
     /// <summary>Whether the state is the one to drop, and no call in flight keeps it for a primary again.</summary>
-    public bool MayDrop(SiblingSet held, PendingCall drop) =>
+    public bool MayDrop(SiblingSet held, ReplicaCall drop) =>
         !held.IsEmpty && held.Hash == drop.Hash && !InFlight.Exists(other => other.FallbackFor is not null);
 
     /// <summary>Removes and returns the waiting calls that need the stored state. Merges stay.</summary>
-    public List<PendingCall> TakeAllButMerges()
+    public List<ReplicaCall> TakeAllButMerges()
     {
         var taken = Waiting.FindAll(call => call.Kind != CallKind.Merge);
         Waiting.RemoveAll(call => call.Kind != CallKind.Merge);

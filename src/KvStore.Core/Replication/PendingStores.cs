@@ -42,7 +42,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// keys as one storage batch.
     /// </summary>
     public void StoreMultiKey(
-        PendingCall call, SiblingSet[] next, ulong mintedBefore, ReplicaTime time, List<ReplicaEffect> effects)
+        ReplicaCall call, SiblingSet[] next, ulong mintedBefore, ReplicaTime time, List<ReplicaEffect> effects)
     {
         var keys = call.Keys!;
         int[] changed = [.. Enumerable.Range(0, keys.Length)
@@ -233,7 +233,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         return pages;
     }
 
-    private void Acknowledge(PendingCall call, SiblingSet stored, ReplicaTime time, List<ReplicaEffect> effects)
+    private void Acknowledge(ReplicaCall call, SiblingSet stored, ReplicaTime time, List<ReplicaEffect> effects)
     {
         state.Replies.Remember(call.Batch?.Answers ?? call.Replies, time.Now);
         var differs = call.Set is { } sent && !stored.StateEquals(sent);

@@ -132,7 +132,7 @@ internal sealed class Replica
         List<ReplicaEffect> effects)
     {
         var pending =
-            new PendingCall(call, CallKind.Coordinate, epoch) { Write = write, FallbackFor = fallbackFor, Term = write.Term };
+            new ReplicaCall(call, CallKind.Coordinate, epoch) { Write = write, FallbackFor = fallbackFor, Term = write.Term };
         if (AdmitTerm(pending, effects))
             _scheduler.Submit(key, pending, time, effects);
     }
@@ -143,7 +143,7 @@ internal sealed class Replica
     /// </summary>
     public void OnBatch(CallId call, RingEpoch epoch, CommandBatch batch, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        var pending = new PendingCall(call, CallKind.Coordinate, epoch)
+        var pending = new ReplicaCall(call, CallKind.Coordinate, epoch)
         {
             Batch = batch,
             Term = batch.Mandate?.Term ?? Term.None,
@@ -161,7 +161,7 @@ internal sealed class Replica
         CallId call, RingEpoch epoch, BucketKey key, SiblingSet set, NodeId? fallbackFor, ReplicaTime time,
         List<ReplicaEffect> effects, Replicated? from = null)
     {
-        var merge = new PendingCall(call, CallKind.Merge, epoch)
+        var merge = new ReplicaCall(call, CallKind.Merge, epoch)
         {
             Set = set, FallbackFor = fallbackFor, Replies = from?.Replies ?? [], Term = from?.Term ?? Term.None,
         };
@@ -174,7 +174,7 @@ internal sealed class Replica
         CallId call, RingEpoch epoch, ImmutableArray<KeyState> states, NodeId? fallbackFor, Replicated from,
         ReplicaTime time, List<ReplicaEffect> effects)
     {
-        var merge = new PendingCall(call, CallKind.Merge, epoch)
+        var merge = new ReplicaCall(call, CallKind.Merge, epoch)
         {
             States = states, FallbackFor = fallbackFor, Replies = from.Replies, Term = from.Term,
         };
@@ -191,7 +191,7 @@ internal sealed class Replica
         CallId call, RingEpoch epoch, BucketKey key, SiblingSet set, VersionVector seenBySource, ReplicaTime time,
         List<ReplicaEffect> effects) =>
         _scheduler.Submit(
-            key, new PendingCall(call, CallKind.Merge, epoch) { Set = set, SeenBySender = new SeenEvents(seenBySource, default) },
+            key, new ReplicaCall(call, CallKind.Merge, epoch) { Set = set, SeenBySender = new SeenEvents(seenBySource, default) },
             time, effects);
 
     /// <summary>Whether a read at this epoch can bypass the queue, as most can.</summary>
@@ -210,7 +210,7 @@ internal sealed class Replica
     public void OnRead(CallId call, RingEpoch epoch, BucketKey key, ReplicaTime time, List<ReplicaEffect> effects)
     {
         if (_queues.Find(key)?.StoredState is not { } held)
-            _scheduler.Submit(key, new PendingCall(call, CallKind.Read, epoch), time, effects);
+            _scheduler.Submit(key, new ReplicaCall(call, CallKind.Read, epoch), time, effects);
         else if (_queues.Admit(call, epoch, effects))
             effects.Add(new ReplicaEffect.Answered(call, _state.ReplyTo(key, held)));
     }
@@ -233,7 +233,7 @@ internal sealed class Replica
         CallId call, RingEpoch epoch, BucketKey key, ulong deliveredHash, bool ifRetired, ReplicaTime time,
         List<ReplicaEffect> effects) =>
         _scheduler.Submit(
-            key, new PendingCall(call, CallKind.Drop, epoch) { Hash = deliveredHash, IfRetired = ifRetired }, time, effects);
+            key, new ReplicaCall(call, CallKind.Drop, epoch) { Hash = deliveredHash, IfRetired = ifRetired }, time, effects);
 
     /// <inheritdoc cref="ReplicaState.CanReap"/>
     public bool CanReap(SiblingSet set, ReplicaTime time) => _state.CanReap(set, time);
@@ -242,13 +242,13 @@ internal sealed class Replica
     /// <remarks>The incarnation continues: the key's clock is below the watermarks. Replies with Stored or Refused.</remarks>
     public void OnReap(
         CallId call, RingEpoch epoch, BucketKey key, ulong agreedHash, ReplicaTime time, List<ReplicaEffect> effects) =>
-        _scheduler.Submit(key, new PendingCall(call, CallKind.Reap, epoch) { Hash = agreedHash }, time, effects);
+        _scheduler.Submit(key, new ReplicaCall(call, CallKind.Reap, epoch) { Hash = agreedHash }, time, effects);
 
     /// <summary>Removes a key that another primary has reaped, if its state is unchanged.</summary>
     /// <remarks>That primary has seen every event of the state and holds nothing. Replies with Stored or Refused.</remarks>
     public void OnForget(
         CallId call, RingEpoch epoch, BucketKey key, ulong shownHash, ReplicaTime time, List<ReplicaEffect> effects) =>
-        _scheduler.Submit(key, new PendingCall(call, CallKind.Forget, epoch) { Hash = shownHash }, time, effects);
+        _scheduler.Submit(key, new ReplicaCall(call, CallKind.Forget, epoch) { Hash = shownHash }, time, effects);
 
     // Terms.
 
@@ -283,7 +283,7 @@ internal sealed class Replica
     }
 
     /// <summary>Refuses a call of a superseded term, and returns false. A higher term is promised implicitly.</summary>
-    private bool AdmitTerm(PendingCall call, List<ReplicaEffect> effects)
+    private bool AdmitTerm(ReplicaCall call, List<ReplicaEffect> effects)
     {
         _state.Promise(call.Term, effects);
         if (!_state.Terms.Refuses(call.Term))
@@ -354,7 +354,7 @@ internal sealed class Replica
     /// would never repair it.
     /// </summary>
     public void OnPageLost(BucketKey key, ReplicaTime time, List<ReplicaEffect> effects) =>
-        _scheduler.EnqueueMultiKey([key], new PendingCall(CallId.None, CallKind.Discard, Fence), time, effects);
+        _scheduler.EnqueueMultiKey([key], new ReplicaCall(CallId.None, CallKind.Discard, Fence), time, effects);
 
     // Incarnations and watermarks.
 

@@ -41,12 +41,12 @@ internal static class Problems
     public static Problem? OfRegister(IWireMessage? answer) => answer switch
     {
         null => new Problem("UNKNOWN", $"{NoAnswer}; a change may or may not be applied: read the key to find out"),
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Done } => null,
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.NotDone not } =>
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Done } => null,
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone not } =>
             new Problem("TRYAGAIN", $"{Why(not.Reason)}; nothing was changed"),
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Unknown unknown } => new Problem(
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Unknown unknown } => new Problem(
             "UNKNOWN", $"{Why(unknown.Reason)}; the change may or may not be applied: read the key to find out"),
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Mismatch } => new Problem(
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Mismatch } => new Problem(
             "MISMATCH", "the key is not what was expected; nothing was changed, read it and decide again"),
         _ => Common(answer),
     };

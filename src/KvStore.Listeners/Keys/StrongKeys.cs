@@ -12,7 +12,7 @@ internal sealed class StrongKeys(KeyValueGateway gateway) : IKeySpace
     public async Task<Outcome<KeyValue>> Read(BucketKey key, CancellationToken cancelled) =>
         await gateway.Ask(gateway.Register(key, new RegisterCommand.Get()), cancelled) switch
         {
-            ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Done done } => KeyValue.Of(done.Value),
+            ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Done done } => KeyValue.Of(done.Value),
             ClientProtocol.BadRequest { Mismatch: { } typeMismatch } =>
                 new KeyValue(Exists: true, default, typeMismatch.ExpiresAt, typeMismatch.Version) { Type = typeMismatch.Type },
             var answer => Problems.OfRegister(answer)!,

@@ -70,12 +70,12 @@ internal sealed class VersionedKeys(KeyValueGateway gateway)
     {
         var request = gateway.Register(key, command);
         var answer = await gateway.Ask(request with { Budget = options.Budget ?? request.Budget }, cancelled);
-        if (answer is ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Mismatch mismatch })
+        if (answer is ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Mismatch mismatch })
             return new Problem(
                 "MISMATCH", $"the key has version {mismatch.Value.Version}; nothing was changed, read it and decide again");
         if (answer is null && command is RegisterCommand.Get) return Problems.OfRead(answer);
         if (Problems.OfRegister(answer) is { } failed) return failed;
-        var done = (RegisterOutcome.Done)((ClientProtocol.RegisterDone)answer!).Outcome;
+        var done = (RegisterOutcome.Done)((ClientProtocol.StrongKeyDone)answer!).Outcome;
         return new Versions(done.Value.Data is { } bytes ? [bytes] : [], default, done.Version, default!);
     }
 }

@@ -55,7 +55,7 @@ internal static class LeaderReports
                     request.Key with { Key = Key.Create(key.Key) }, key.After.Exists, key.After.Version, request.Request);
             }
         }
-        else if (request is ClientProtocol.DoRegister { Command: not RegisterCommand.Get and var command }
+        else if (request is ClientProtocol.StrongKeyRequest { Command: not RegisterCommand.Get and var command }
             && result.Answer is StrongCommand.Decided(RegisterOutcome.Done done))
         {
             announcements.Events.OnWritten(request.Key, isDelete: command.NewData is null, expires: command.ExpiresAt != 0);

@@ -30,7 +30,7 @@ internal static class ClientRules
         Get get => Need(login, Access.ToKey(Role.Read, get.Key)),
         Put put when put.ForwardedAtEpoch == RingEpoch.None => Need(login, Access.ToKey(Role.Write, put.Key)),
         RunCommand run when run.ForwardedAtEpoch == RingEpoch.None => RefusalOf(login, run, ref request),
-        DoRegister strong when strong.ForwardedAtEpoch == RingEpoch.None =>
+        StrongKeyRequest strong when strong.ForwardedAtEpoch == RingEpoch.None =>
             Need(login, Access.ToKey(strong.Command is RegisterCommand.Get ? Role.Read : Role.Write, strong.Key)),
         GetRing or AnnouncementProtocol.Watch { Ends: true } => Need(login, Access.Of(Role.Read)),
         ListKeys list => Need(login, Access.InBucket(Role.Read, list.Bucket)),

@@ -46,7 +46,7 @@ internal sealed class GuardedCoordinator(IActorRef coordinator, Login login, Cal
     {
         PutDone put => put with { Request = id },
         CommandDone command => command with { Request = id },
-        RegisterDone register => register with { Request = id },
+        StrongKeyDone register => register with { Request = id },
         Busy => new Busy(id),
         BadRequest bad => bad with { Request = id },
         _ => reply,
@@ -66,7 +66,7 @@ internal sealed class GuardedCoordinator(IActorRef coordinator, Login login, Cal
     {
         Put put => put with { Request = Own(put.Request) },
         RunCommand run => run with { Request = Own(run.Request) },
-        DoRegister strong => strong with { Request = Own(strong.Request) },
+        StrongKeyRequest strong => strong with { Request = Own(strong.Request) },
         AnnouncementProtocol.Watch watch => watch with { Id = Own(watch.Id) },
         _ => request,
     };

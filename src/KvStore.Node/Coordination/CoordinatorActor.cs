@@ -102,7 +102,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case LeaderProtocol.RoutedRequest routed: OnRouted(routed, Sender); break;
             case ClientProtocol.RunCommand command: OnClientCommand(command); break;
             case StartBatch start: _aggregates.Start(start.Batch); break;
-            case ClientProtocol.DoRegister request: OnRegister(request, ArrivalOf(request)); break;
+            case ClientProtocol.StrongKeyRequest request: OnRegister(request, ArrivalOf(request)); break;
             case LogProtocol.RelayedRequest relayed: RunStrong(relayed.Request, Sender, relayed); break;
             case InternalCommand own: OnCommand(own.Command, new Arrival(Sender)); break;
             case ClientProtocol.ListKeys list: OnList(list); break;
@@ -181,7 +181,7 @@ internal sealed class CoordinatorActor : UntypedActor
             });
     }
 
-    private void RunWithoutTerm(ClientCall call) =>
+    private void RunWithoutTerm(RoutedClientCall call) =>
         Dispatch(
             call.Request, call.Deadline, call.Request.Budget - (Now - call.ArrivedAt), new Arrival(call.Client, MayRoute: false));
 
@@ -190,7 +190,7 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         if (request is ClientProtocol.Put put) OnPut(put with { Budget = budget, StartBy = startBy }, arrival);
         else if (request is ClientProtocol.RunCommand run) OnCommand(run with { Budget = budget, StartBy = startBy }, arrival);
-        else OnRegister((ClientProtocol.DoRegister)request with { Budget = budget, StartBy = startBy }, arrival);
+        else OnRegister((ClientProtocol.StrongKeyRequest)request with { Budget = budget, StartBy = startBy }, arrival);
     }
 
     /// <summary>
@@ -244,7 +244,7 @@ internal sealed class CoordinatorActor : UntypedActor
         }
     }
 
-    private void OnRegister(ClientProtocol.DoRegister request, in Arrival arrival)
+    private void OnRegister(ClientProtocol.StrongKeyRequest request, in Arrival arrival)
     {
         var client = arrival.ReplyTo;
         if (request.Key.Bucket.IsReserved && request.Command is not RegisterCommand.Get)

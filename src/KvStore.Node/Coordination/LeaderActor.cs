@@ -15,7 +15,8 @@ namespace KvStore.Node.Coordination;
 
 /// <summary>
 /// /user/kv/coordinator/leader-N: forms batches from the commands of one partition that this node leads.
-/// Commands that are bound to a term go to its <see cref="ElectedLeader"/>, and all others to its <see cref="Leader"/>.
+/// Commands that are bound to a term go to its <see cref="TermBatchScheduler"/>, and all others to its
+/// <see cref="TermlessBatchScheduler"/>.
 /// <para>A child of the coordinator. If it fails, its commands time out at their senders, and the next command starts a new
 /// actor.</para>
 /// </summary>
@@ -24,8 +25,8 @@ internal sealed class LeaderActor : UntypedActor
     private readonly RequestContext _context;
     private readonly PartitionId _partition;
     private readonly LeaderCapacity.Share _slots;
-    private readonly Leader _leader;
-    private readonly ElectedLeader _elected = new();
+    private readonly TermlessBatchScheduler _termless;
+    private readonly TermBatchScheduler _inTerm = new();
     private readonly List<LeaderEffect> _effects = [];
     private readonly Dictionary<(NodeId By, NodeId For), IActorRef> _requesters = [];
     private readonly Func<NodeId, bool> _isReachable;
@@ -40,7 +41,7 @@ internal sealed class LeaderActor : UntypedActor
     {
         (_context, _partition, _slots, _isReachable) = (context, partition, slots, context.Reaches);
         _clock = () => context.Alarms.Now;
-        _leader = new Leader(context.Self);
+        _termless = new TermlessBatchScheduler(context.Self);
     }
 
     private TimeSpan Now => _context.Alarms.Now;
@@ -67,22 +68,22 @@ internal sealed class LeaderActor : UntypedActor
                 break;
             case ReplicaProtocol.LeadershipRequest m:
                 _requesters[(m.From, m.For)] = Sender;
-                _leader.OnAsked(m.From, m.For, m.Number, m.Unreachable, View(), _effects);
+                _termless.OnAsked(m.From, m.For, m.Number, m.Unreachable, View(), _effects);
                 break;
             case ReplicaProtocol.LeadershipYielded m:
-                _leader.OnYielded(m.Node, m.For, m.Number, View(), _effects);
+                _termless.OnYielded(m.Node, m.For, m.Number, View(), _effects);
                 break;
             case ReplicaProtocol.ReplicaRefused m:
-                _leader.OnYieldFailed(m.Node, m.Refusal == Refusal.Unreachable, View(), _effects);
+                _termless.OnYieldFailed(m.Node, m.Refusal == Refusal.Unreachable, View(), _effects);
                 break;
             case Alarm alarm:
                 if (alarm != _alarm) break;
-                _leader.OnTick(View(), _effects);
-                _elected.OnTick(View(), _effects);
+                _termless.OnTick(View(), _effects);
+                _inTerm.OnTick(View(), _effects);
                 break;
             case CloseLeader:
-                _leader.OnClose(View(), _effects);
-                _elected.OnClose(_effects);
+                _termless.OnClose(View(), _effects);
+                _inTerm.OnClose(_effects);
                 break;
             default:
                 Unhandled(message);
@@ -171,15 +172,15 @@ internal sealed class LeaderActor : UntypedActor
             StartBy = request.StartBy ?? run.Deadline,
             Settled = request.Settled,
         };
-        if (run.Mandate is null) _leader.OnCall(keys, run.Bucket, call, View(), _effects);
-        else _elected.OnCall(keys, run.Bucket, call, View(), _effects);
+        if (run.Mandate is null) _termless.OnCall(keys, run.Bucket, call, View(), _effects);
+        else _inTerm.OnCall(keys, run.Bucket, call, View(), _effects);
     }
 
     private void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? confirmedAt)
     {
         _slots.Release(isDone ? batch.Calls.Count(static call => call.Postponement is null) : batch.Calls.Count);
-        if (batch.Mandate is null) _leader.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
-        else _elected.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
+        if (batch.Mandate is null) _termless.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
+        else _inTerm.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
     }
 
     private void Refuse(ClientProtocol.RunCommand request, string error)
@@ -240,7 +241,7 @@ internal sealed class LeaderActor : UntypedActor
                 _context.Alarms.Set(ref _alarm, timer.After, Self);
                 break;
             case LeaderEffect.Closed:
-                // Both _leader and _elected report this.
+                // Both _termless and _inTerm report this.
                 if (++_closed == 2) Context.Parent.Tell(LeaderClosed.Instance);
                 break;
             default:

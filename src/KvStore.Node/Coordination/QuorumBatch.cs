@@ -113,7 +113,9 @@ internal sealed class QuorumBatch : WriteDriver
     /// promised any newer term.
     /// </summary>
     private static Quorum QuorumOf(CommandBatch batch, TimeSpan sinceStart) =>
-        Leader.QuorumOf(batch.Bucket, sinceStart) is var quorum && batch.Mandate is null ? quorum : quorum.ReadingMajority;
+        TermlessBatchScheduler.QuorumOf(batch.Bucket, sinceStart) is var quorum && batch.Mandate is null
+            ? quorum
+            : quorum.ReadingMajority;
 
     /// <summary>Replies to a batch that has changed nothing, once its term, if it has one, is known to be current.</summary>
     private void OnUnchanged()

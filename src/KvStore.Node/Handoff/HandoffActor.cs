@@ -12,7 +12,7 @@ namespace KvStore.Node.Handoff;
 /// <summary>
 /// /user/kv/handoff: manages the partitions that are moving to or from this node. It routes each message to the child that runs
 /// its stream: a <see cref="FillActor"/> receives a partition, a <see cref="SourceActor"/> sends one, and a
-/// <see cref="ReaffirmActor"/> writes registers to the new primaries. A partition's log moves by itself. A child of the node
+/// <see cref="RegisterMoveActor"/> writes registers to the new primaries. A partition's log moves by itself. A child of the node
 /// supervisor. A restart loses all state that is not on disk, and requesters retry.
 /// <para>Invariant: there is at most one stream for each partition, epoch, direction and peer.</para>
 /// </summary>
@@ -24,7 +24,7 @@ internal sealed class HandoffActor : ReceiveActor
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HandoffContext _context;
     private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _fills = [];
-    private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _reaffirmations = [];
+    private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _registerMoves = [];
     private readonly Dictionary<HandoffId, IActorRef> _sources = [];
     private ulong _randomCounter;
 
@@ -32,7 +32,7 @@ internal sealed class HandoffActor : ReceiveActor
     {
         _context = context;
         Receive<ReplicaProtocol.FillReplica>(OnFill);
-        Receive<ReplicaProtocol.ReaffirmKeys>(OnReaffirm);
+        Receive<ReplicaProtocol.MoveStrongData>(OnMoveStrongData);
         Receive<NodeProtocol.HandoffEnvelope>(OnEnvelope);
         Receive<GetTransfers>(
             _ => Sender.Tell(new Transfers([.. _fills.Keys.Select(fill => fill.Partition)], [.. _sources.Keys])));
@@ -53,7 +53,7 @@ internal sealed class HandoffActor : ReceiveActor
     {
         foreach (var (fill, child) in _fills)
             if (ring.PhaseOf(fill.Partition) != MovePhase.WriteBothReadOld) Context.Stop(child);
-        foreach (var (keys, child) in _reaffirmations)
+        foreach (var (keys, child) in _registerMoves)
             if (ring.PhaseOf(keys.Partition) != MovePhase.WriteBothReadOld) Context.Stop(child);
         foreach (var (source, child) in _sources)
             if (ring.PhaseOf(source.Partition) != MovePhase.WriteBothReadOld) Context.Stop(child);
@@ -76,14 +76,14 @@ internal sealed class HandoffActor : ReceiveActor
         child.Forward(fill);
     }
 
-    private void OnReaffirm(ReplicaProtocol.ReaffirmKeys ask)
+    private void OnMoveStrongData(ReplicaProtocol.MoveStrongData ask)
     {
         var (ring, keys) = (_context.Ring.Value!, (ask.Partition, ask.Epoch));
         if (ring.Epoch < ask.Epoch || ring.PhaseOf(ask.Partition) != MovePhase.WriteBothReadOld) return;
         if (!ring.Buckets.HasStrong)
         {
             // A strong bucket that is created later writes to the old and the new primaries from its first key on.
-            _context.Announce(new ReplicaProtocol.KeysReaffirmed(_context.Self, ask.Partition, ask.Epoch));
+            _context.Announce(new ReplicaProtocol.StrongDataMoved(_context.Self, ask.Partition, ask.Epoch));
             return;
         }
         if (ring.LogsSince is not null)
@@ -91,10 +91,10 @@ internal sealed class HandoffActor : ReceiveActor
             _context.Logs.For(ask.Partition).Tell(ask);
             return;
         }
-        if (!_reaffirmations.TryGetValue(keys, out var child))
+        if (!_registerMoves.TryGetValue(keys, out var child))
         {
             if (IsFull()) return;
-            child = _reaffirmations[keys] = Context.Watch(Context.ActorOf(ReaffirmActor.Props(_context, ask)));
+            child = _registerMoves[keys] = Context.Watch(Context.ActorOf(RegisterMoveActor.Props(_context, ask)));
         }
         child.Forward(ask);
     }
@@ -119,13 +119,13 @@ internal sealed class HandoffActor : ReceiveActor
         return _sources[handoff] = Context.Watch(Context.ActorOf(SourceActor.Props(_context, handoff)));
     }
 
-    private bool IsFull() => _fills.Count + _reaffirmations.Count + _sources.Count >= MaxStreams;
+    private bool IsFull() => _fills.Count + _registerMoves.Count + _sources.Count >= MaxStreams;
 
     private void OnEnded(Terminated ended)
     {
         foreach (var fill in _fills.Where(entry => entry.Value.Equals(ended.ActorRef)).ToArray()) _fills.Remove(fill.Key);
-        foreach (var keys in _reaffirmations.Where(entry => entry.Value.Equals(ended.ActorRef)).ToArray())
-            _reaffirmations.Remove(keys.Key);
+        foreach (var keys in _registerMoves.Where(entry => entry.Value.Equals(ended.ActorRef)).ToArray())
+            _registerMoves.Remove(keys.Key);
         foreach (var source in _sources.Where(entry => entry.Value.Equals(ended.ActorRef)).ToArray()) _sources.Remove(source.Key);
     }
 

@@ -117,7 +117,7 @@ internal sealed class LinkDispatcher
     {
         LogProtocol.IForLog forLog => _logs?.For(forLog.Partition),
         LogProtocol.RelayedRequest => Coordinator,
-        ReplicaProtocol.FillReplica or ReplicaProtocol.ReaffirmKeys or NodeProtocol.HandoffEnvelope => Handoff,
+        ReplicaProtocol.FillReplica or ReplicaProtocol.MoveStrongData or NodeProtocol.HandoffEnvelope => Handoff,
         ReplicaProtocol.StoreReplica { FallbackFor: not null } => Hints,
         ReplicaProtocol.LeadershipRequest => Coordinator,
         ReplicaProtocol.IReplicaRequest request => _table?.Find(request) ?? Replicas,
@@ -130,7 +130,7 @@ internal sealed class LinkDispatcher
         ReportProtocol.AskReport => Supervisor,
         NodeProtocol.BootstrapRequest => ClusterJoin,
         NodeProtocol.RingLogEnvelope or NodeProtocol.AskEpoch or ReplicaProtocol.ReplicaFilled
-        or ReplicaProtocol.KeysReaffirmed => Ring,
+        or ReplicaProtocol.StrongDataMoved => Ring,
         _ => null,
     };
 }

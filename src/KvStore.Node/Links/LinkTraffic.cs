@@ -23,7 +23,7 @@ internal static class LinkTraffic
     public static bool ExpectsReply(IWireMessage message) => message is not (
         GossipProtocol.Gossip or ReplicaProtocol.ExchangeStep or ReplicaProtocol.CommitReap or NodeProtocol.RingLogEnvelope
         or NodeProtocol.HandoffEnvelope or ReplicaProtocol.FillReplica or ReplicaProtocol.ReplicaFilled
-        or ReplicaProtocol.ReaffirmKeys or ReplicaProtocol.KeysReaffirmed or HealthProtocol.Probe or HealthProtocol.ProbeReply
+        or ReplicaProtocol.MoveStrongData or ReplicaProtocol.StrongDataMoved or HealthProtocol.Probe or HealthProtocol.ProbeReply
         or AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced
         or PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck
         or LogProtocol.LogEnvelope);
@@ -37,7 +37,7 @@ internal static class LinkTraffic
         LeaderProtocol.RoutedRequest routed => routed.StartTimeLeft + routed.ExtraTimeToFinish,
         ClientProtocol.IClientRequest request => request.Budget,
         LogProtocol.RelayedRequest relayed => relayed.Request.Budget,
-        ReplicaProtocol.FenceReplica or ReplicaProtocol.FillReplica or ReplicaProtocol.ReaffirmKeys => WireLimits.MaxBudget,
+        ReplicaProtocol.FenceReplica or ReplicaProtocol.FillReplica or ReplicaProtocol.MoveStrongData => WireLimits.MaxBudget,
         _ => DefaultBudget,
     };
 
@@ -66,7 +66,7 @@ internal static class LinkTraffic
         ClientProtocol.Get get => new ClientProtocol.GetDone(get.Request, GetResult.QuorumImpossible, SiblingSet.Empty, default),
         ClientProtocol.RunCommand command => new ClientProtocol.CommandDone(
             command.Request, wasSent ? RequestResult.Unknown : RequestResult.NotDone, CommandFailure.Unreachable, default),
-        ClientProtocol.DoRegister register => new ClientProtocol.RegisterDone(register.Request, FailedOutcome(wasSent)),
+        ClientProtocol.StrongKeyRequest register => new ClientProtocol.StrongKeyDone(register.Request, FailedOutcome(wasSent)),
         LogProtocol.RelayedRequest relayed => Refuse(relayed.Request, node, refusal, wasSent),
         ReportProtocol.AskReport => new ReportProtocol.Reported(null),
         _ => null,

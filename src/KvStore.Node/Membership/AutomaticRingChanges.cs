@@ -52,8 +52,8 @@ internal sealed class AutomaticRingChanges(
     public void OnFilled(ReplicaProtocol.ReplicaFilled m) =>
         Run(effects => moves.OnFilled(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
 
-    public void OnReaffirmed(ReplicaProtocol.KeysReaffirmed m) =>
-        Run(effects => moves.OnReaffirmed(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
+    public void OnStrongDataMoved(ReplicaProtocol.StrongDataMoved m) =>
+        Run(effects => moves.OnStrongDataMoved(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
 
     private void Run(Action<List<MoveEffect>> step)
     {
@@ -73,9 +73,9 @@ internal sealed class AutomaticRingChanges(
                 context.Routes.HandoffOf(fill.Fill.Receiver)
                     .Tell(new ReplicaProtocol.FillReplica(fill.Epoch, fill.Partition, fill.Fill.Sources));
                 break;
-            case MoveEffect.AskReaffirm reaffirm:
-                context.Routes.HandoffOf(reaffirm.Primary)
-                    .Tell(new ReplicaProtocol.ReaffirmKeys(reaffirm.Epoch, reaffirm.Partition));
+            case MoveEffect.AskStrongMove strongMove:
+                context.Routes.HandoffOf(strongMove.Primary)
+                    .Tell(new ReplicaProtocol.MoveStrongData(strongMove.Epoch, strongMove.Partition));
                 break;
             case MoveEffect.Propose when clock.MonotonicClock - _steppedAt < context.MoveStepInterval():
                 // The next tick proposes it again.

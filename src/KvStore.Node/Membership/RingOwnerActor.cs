@@ -112,7 +112,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Command<ReplicaProtocol.ReplicaFenced>(_automatic.OnFenced);
         Command<ReplicaProtocol.ReplicaFilled>(_automatic.OnFilled);
         Command<ReplicaProtocol.ReplicaRefused>(_ => { }); // retried at the next tick
-        Command<ReplicaProtocol.KeysReaffirmed>(_automatic.OnReaffirmed);
+        Command<ReplicaProtocol.StrongDataMoved>(_automatic.OnStrongDataMoved);
     }
 
     private void Replay(RingRecord record)

@@ -36,7 +36,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         _open++;
         var identity = request is ClientProtocol.RunCommand command
             ? new CallIdentity(command.Request, command.Settled, command.IsRepeat)
-            : new CallIdentity(request.Request, Settled: null, ((ClientProtocol.DoRegister)request).IsRepeat);
+            : new CallIdentity(request.Request, Settled: null, ((ClientProtocol.StrongKeyRequest)request).IsRepeat);
         return new LogCall(function, now + request.Budget)
         {
             Identity = run.Relayed is { FirstVersion: > 0 and var version }
@@ -58,7 +58,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
             context.Requests.OnRegister(result.Status, (result.Answer as StrongCommand.Decided)?.Outcome, clock() - since);
         if (result.Answer is StrongCommand.WrongType(var mismatch))
             client.Tell(ClientProtocol.BadRequest.WrongType(request.Request, mismatch.Type) with { Mismatch = mismatch });
-        else if (request is ClientProtocol.DoRegister) client.Tell(RegisterReply(request, result));
+        else if (request is ClientProtocol.StrongKeyRequest) client.Tell(RegisterReply(request, result));
         else
             client.Tell(new ClientProtocol.CommandDone(
                 request.Request, result.Status, result.Failure, result.Answer is LogAnswer.Encoded(var reply) ? reply : default));
@@ -74,7 +74,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
             new LogProtocol.RelayedRequest(
                 request is ClientProtocol.RunCommand command
                     ? command with { Budget = budget, IsRepeat = isRepeat }
-                    : (ClientProtocol.DoRegister)request with { Budget = budget, IsRepeat = isRepeat },
+                    : (ClientProtocol.StrongKeyRequest)request with { Budget = budget, IsRepeat = isRepeat },
                 FirstVersion: identity.IsRepeat ? 0 : identity.ProposedVersion ?? 0),
             attempt is null ? replyTo : new RelayReply(replyTo, attempt));
     }
@@ -99,7 +99,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         _open = 0;
     }
 
-    private static ClientProtocol.RegisterDone RegisterReply(ClientProtocol.ILeaderRequest request, LogResult result)
+    private static ClientProtocol.StrongKeyDone RegisterReply(ClientProtocol.ILeaderRequest request, LogResult result)
     {
         var reason = result.Failure switch
         {
@@ -108,7 +108,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
             CommandFailure.Forgotten => RegisterFailure.TooManyChangesSince,
             _ => RegisterFailure.NoMajority,
         };
-        return new ClientProtocol.RegisterDone(request.Request, result.Status switch
+        return new ClientProtocol.StrongKeyDone(request.Request, result.Status switch
         {
             RequestResult.Done => ((StrongCommand.Decided)result.Answer!).Outcome,
             RequestResult.NotDone => new RegisterOutcome.NotDone(reason),
@@ -121,7 +121,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     {
         refusal = null;
         if (request is not ClientProtocol.RunCommand run)
-            return new StrongCommand(request.Key, ((ClientProtocol.DoRegister)request).Command);
+            return new StrongCommand(request.Key, ((ClientProtocol.StrongKeyRequest)request).Command);
         if (run.Kind == InvocationKind.Rows)
         {
             var decoded = RowRequest.Decode(run.Invocation, extension);

@@ -103,7 +103,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case Run or LogProtocol.IForLog or ReplicaProtocol.ReaffirmKeys:
+            case Run or LogProtocol.IForLog or ReplicaProtocol.MoveStrongData:
                 OnRequest(message, sender);
                 break;
             case StorageProtocol.Committed committed when committed.WriterId == _disk.WriterId:
@@ -208,7 +208,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
             case LogProtocol.LogEnvelope envelope when envelope.Epoch >= _view.Ring.LogsSince:
                 _log?.OnMessage(envelope.From, envelope.Message, _view);
                 break;
-            case ReplicaProtocol.ReaffirmKeys request:
+            case ReplicaProtocol.MoveStrongData request:
                 _sealRequest = request.Epoch;
                 _log?.OnSealRequested(request.Epoch, _view);
                 break;
@@ -304,7 +304,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
         if (_sealRequest is { } epoch && log.IsSealed(epoch, _view))
         {
             _sealRequest = null;
-            _context.Announce(new ReplicaProtocol.KeysReaffirmed(Me, _partition, epoch));
+            _context.Announce(new ReplicaProtocol.StrongDataMoved(Me, _partition, epoch));
         }
         if (log.NextTick is not { } next || _tickAt <= next) return;
         _tickAt = next;

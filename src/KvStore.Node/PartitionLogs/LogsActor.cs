@@ -25,7 +25,7 @@ internal sealed class LogsActor : ReceiveActor
         Receive<LogActor.Run>(run => LogOf(run.Partition).Forward(run));
         Receive<LogProtocol.IForLog>(
             message => LogOf(message.Partition).Forward(message), message => message.Partition.Value < _logs.Length);
-        Receive<ReplicaProtocol.ReaffirmKeys>(request => LogOf(request.Partition).Forward(request));
+        Receive<ReplicaProtocol.MoveStrongData>(request => LogOf(request.Partition).Forward(request));
         Receive<Found>(found => found.Partitions.ForEach(partition => LogOf(partition)));
         Receive<CurrentRing.RingChanged>(TellAll);
         Receive<StorageProtocol.StorageRestarted>(restarted =>

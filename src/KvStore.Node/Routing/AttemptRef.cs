@@ -8,7 +8,7 @@ namespace KvStore.Node.Routing;
 /// The reply address of one attempt of a routed request. A final reply goes straight to the client, without a detour through the
 /// coordinator. The reply to an abandoned attempt is dropped. Thread-safe.
 /// </summary>
-internal sealed class AttemptRef(IActorRef coordinator, ClientCall call, int attempt) : MinimalActorRef
+internal sealed class AttemptRef(IActorRef coordinator, RoutedClientCall call, int attempt) : MinimalActorRef
 {
     public override ActorPath Path => coordinator.Path / $"attempt-{attempt}";
 
@@ -22,5 +22,5 @@ internal sealed class AttemptRef(IActorRef coordinator, ClientCall call, int att
     }
 
     /// <summary>To the coordinator: the attempt has ended without a final reply.</summary>
-    public sealed record Failed(ClientCall Call, AttemptFailure Failure, object Reply) : ILocalMessage;
+    public sealed record Failed(RoutedClientCall Call, AttemptFailure Failure, object Reply) : ILocalMessage;
 }

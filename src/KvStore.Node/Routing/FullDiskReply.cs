@@ -49,7 +49,7 @@ internal sealed class FullDiskReply(IInternalActorRef client, NodeId full) : Min
         sender);
 
     private static bool NeedsNoSpace(ClientProtocol.ILeaderRequest request) =>
-        request is ClientProtocol.Put { Value: null } or ClientProtocol.DoRegister { Command: RegisterCommand.Get }
+        request is ClientProtocol.Put { Value: null } or ClientProtocol.StrongKeyRequest { Command: RegisterCommand.Get }
         || (request is ClientProtocol.RunCommand command && InternalBuckets.OnlyReads(command));
 
     private static RequestId? RefusedRequestOf(object reply) => reply switch
@@ -60,7 +60,7 @@ internal sealed class FullDiskReply(IInternalActorRef client, NodeId full) : Min
         {
             Result: RequestResult.NotDone, Failure: CommandFailure.Unreachable or CommandFailure.TooFewPrimaries,
         } command => command.Request,
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.NotDone { Reason: RegisterFailure.NoMajority } } register =>
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone { Reason: RegisterFailure.NoMajority } } register =>
             register.Request,
         _ => null,
     };

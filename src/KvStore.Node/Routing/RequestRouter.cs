@@ -22,7 +22,7 @@ namespace KvStore.Node.Routing;
 /// <param name="runWithoutTerm">Handles a client's request for which no leader can be elected.</param>
 internal sealed class RequestRouter(
     RequestContext context, IActorRef coordinator, Action<LeaderProtocol.RoutedRequest, IActorRef> runHere,
-    Action<ClientCall> runWithoutTerm)
+    Action<RoutedClientCall> runWithoutTerm)
 {
     private readonly PartitionRoute?[] _routes = new PartitionRoute?[context.Ring.PartitionCount];
     private readonly SortedSet<int> _ticking = [];
@@ -38,11 +38,11 @@ internal sealed class RequestRouter(
     {
         var view = ViewOf(partition);
         var deadline = request.StartBy ?? view.Now + request.Budget;
-        var call = new ClientCall(request, partition, client, view.Now, deadline)
+        var call = new RoutedClientCall(request, partition, client, view.Now, deadline)
         {
-            // A strong key deduplicates a DoRegister write only against its last RegisterValue.MaxRecent changes, so a delayed
-            // attempt could be applied a second time.
-            AllowsConcurrentAttempts = request is not ClientProtocol.DoRegister { Command: not RegisterCommand.Get },
+            // A strong key deduplicates a StrongKeyRequest write only against its last RegisterValue.MaxRecent changes, so a
+            // delayed attempt could be applied a second time.
+            AllowsConcurrentAttempts = request is not ClientProtocol.StrongKeyRequest { Command: not RegisterCommand.Get },
             IsStrong = isStrong,
         };
         (_routes[partition.Value] ??= new PartitionRoute()).OnCall(call, view, _effects);
@@ -121,7 +121,7 @@ internal sealed class RequestRouter(
     {
         switch (effect)
         {
-            case RouteEffect.Send { Call: ClientCall call }:
+            case RouteEffect.Send { Call: RoutedClientCall call }:
                 Send(call, now);
                 break;
             case RouteEffect.Lookup lookup:
@@ -129,15 +129,15 @@ internal sealed class RequestRouter(
                     new LeaderProtocol.FindLeader(context.Ring.Epoch, partition, lookup.Candidate, lookup.Via, lookup.MinTerm),
                     coordinator);
                 break;
-            case RouteEffect.NoLeader { Call: ClientCall { MayHaveRun: false } call }:
+            case RouteEffect.NoLeader { Call: RoutedClientCall { MayHaveRun: false } call }:
                 runWithoutTerm(call);
                 break;
-            case RouteEffect.NoLeader { Call: ClientCall call }:
+            case RouteEffect.NoLeader { Call: RoutedClientCall call }:
                 // An earlier attempt may have taken effect. Report an unknown outcome, as for a lost connection, so that the
                 // client can retry under the same request ID.
                 call.Reply(LinkTraffic.Refuse(call.Request, context.Self, Refusal.Unreachable, wasSent: true)!);
                 break;
-            case RouteEffect.Fail { Call: ClientCall call }:
+            case RouteEffect.Fail { Call: RoutedClientCall call }:
                 call.Reply(RoutedReplies.Failed(call));
                 break;
             default:
@@ -145,7 +145,7 @@ internal sealed class RequestRouter(
         }
     }
 
-    private void Send(ClientCall call, TimeSpan now)
+    private void Send(RoutedClientCall call, TimeSpan now)
     {
         var routed = new LeaderProtocol.RoutedRequest(
             call.Term, call.EarlierLeaders, call.Deadline - call.ArrivedAt, call.Deadline - now, call.Request);

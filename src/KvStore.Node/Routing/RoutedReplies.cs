@@ -51,7 +51,7 @@ internal static class RoutedReplies
     };
 
     /// <summary>Returns the reply to a call that gets no further attempt.</summary>
-    public static object Failed(ClientCall call) => call.LastReply switch
+    public static object Failed(RoutedClientCall call) => call.LastReply switch
     {
         ClientProtocol.PutDone { Refusal: Refusal.Busy or Refusal.NotReady } or ClientProtocol.CommandDone => call.LastReply,
         _ => NoQuorum(call.Request, RequestResult.NotDone),
@@ -62,8 +62,8 @@ internal static class RoutedReplies
     {
         ClientProtocol.PutDone { Result: RequestResult.NotDone } put => put with { Result = RequestResult.Unknown },
         ClientProtocol.CommandDone { Result: RequestResult.NotDone } command => command with { Result = RequestResult.Unknown },
-        _ when request is ClientProtocol.DoRegister { Command: RegisterCommand.Get } => reply,
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.NotDone notDone } register =>
+        _ when request is ClientProtocol.StrongKeyRequest { Command: RegisterCommand.Get } => reply,
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone notDone } register =>
             register with { Outcome = new RegisterOutcome.Unknown(notDone.Reason) },
         ClientProtocol.Busy or ClientProtocol.BadRequest => NoQuorum(request, RequestResult.Unknown),
         _ => reply,
@@ -76,7 +76,7 @@ internal static class RoutedReplies
             new ClientProtocol.PutDone(request.Request, result, PutReason.QuorumImpossible, Refusal.None, default, Dot: null),
         ClientProtocol.RunCommand =>
             new ClientProtocol.CommandDone(request.Request, result, CommandFailure.TooFewPrimaries, default),
-        _ => new ClientProtocol.RegisterDone(
+        _ => new ClientProtocol.StrongKeyDone(
             request.Request,
             result == RequestResult.Unknown
                 ? new RegisterOutcome.Unknown(RegisterFailure.NoMajority)

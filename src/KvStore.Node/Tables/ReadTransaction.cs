@@ -29,7 +29,7 @@ internal sealed class ReadTransaction(ITableSender sender, TransactionRouter rou
                 if (found.SelectMany(part => part.Items).Sum(item => item?.Size ?? 0) > ItemLimits.TransactionBytes)
                     throw TableFailures.TransactionTooLarge();
                 if (parts.Count == 1 || AreDone(replies = await Visit(parts, since: part => found[part].Changes)))
-                    return [.. TransactionPart.InOrder(parts, part => found[part].Items).Select(Evaluate)];
+                    return [.. FragmentActions.InOrder(parts, part => found[part].Items).Select(Evaluate)];
             }
             if (Array.Exists(replies, reply => reply.Outcome == CallOutcome.TooLarge)) throw TableFailures.TransactionTooLarge();
             if (Array.Exists(replies, reply => reply.Outcome == CallOutcome.Conflict) && ++_conflicts == MaxConflicts)
@@ -40,15 +40,15 @@ internal sealed class ReadTransaction(ITableSender sender, TransactionRouter rou
 
     private static bool AreDone(CallReply[] replies) => Array.TrueForAll(replies, reply => reply.Outcome == CallOutcome.Done);
 
-    private static TableException ConflictOf(List<TransactionPart> parts, CallReply[] replies)
+    private static TableException ConflictOf(List<FragmentActions> parts, CallReply[] replies)
     {
-        var conflicts = TransactionPart.InOrder<bool>(parts, part => replies[part].Outcome == CallOutcome.Conflict
+        var conflicts = FragmentActions.InOrder<bool>(parts, part => replies[part].Outcome == CallOutcome.Conflict
             ? replies[part].Read(ReadItems.ReadConflicts)
             : new bool[parts[part].Actions.Length]);
         return new TableException(TableError.Canceled([.. conflicts.Select(conflict => conflict ? TableError.Locked : null)]));
     }
 
-    private Task<CallReply[]> Visit(List<TransactionPart> parts, Func<int, long?> since) => Task.WhenAll(parts.Select((part, i) =>
+    private Task<CallReply[]> Visit(List<FragmentActions> parts, Func<int, long?> since) => Task.WhenAll(parts.Select((part, i) =>
         router.Send(part, new ReadItems(part.Table.Id, part.Positions, since(i), Recovers: _conflicts > 0), router.Deadline)));
 
     private (Item?, ConsumedCapacity?) Evaluate(Item? stored, int read)

@@ -17,14 +17,14 @@ internal sealed class TransactionRouter(ITableSender sender, CatalogueClient cat
     /// <param name="tables">The table of each action.</param>
     /// <param name="check">Checks an action, and returns the key of its item.</param>
     /// <exception cref="TableException">A table is missing, an action does not fit its table, or two have one item.</exception>
-    public async Task<List<TransactionPart>> Split(IReadOnlyList<string> tables, Func<int, TableDefinition, ItemKey> check)
+    public async Task<List<FragmentActions>> Split(IReadOnlyList<string> tables, Func<int, TableDefinition, ItemKey> check)
     {
-        var parts = new List<TransactionPart>();
+        var parts = new List<FragmentActions>();
         foreach (var actions in Enumerable.Range(0, tables.Count).GroupBy(action => tables[action]))
         {
             var (table, items) = await catalogue.Resolve(actions.Key, definition => Locate(definition, actions), Deadline);
             parts.AddRange(items.GroupBy(item => Positions.TokenIn(item.Position).PartitionOf(sender.PartitionCount))
-                .Select(part => new TransactionPart(
+                .Select(part => new FragmentActions(
                     table, part.Key, [.. part.Select(item => item.Action)], [.. part.Select(item => item.Position)])));
         }
         return parts;
@@ -54,7 +54,7 @@ internal sealed class TransactionRouter(ITableSender sender, CatalogueClient cat
     /// Runs a call, and enrolls the partition if necessary. After <see cref="CallOutcome.Outdated"/>, the actions must be split
     /// again: their table may have been replaced.
     /// </summary>
-    public async Task<CallReply> Send(TransactionPart part, TableCall call, TimeSpan deadline)
+    public async Task<CallReply> Send(FragmentActions part, TableCall call, TimeSpan deadline)
     {
         for (var attempts = 1; ; attempts++)
         {

@@ -19,10 +19,10 @@ internal sealed class WriteTransaction(
     /// <summary>The time for calls on which the outcome does not depend.</summary>
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(1);
 
-    private List<TransactionPart> _parts = [];
+    private List<FragmentActions> _parts = [];
     private TransactionId _id;
 
-    private IEnumerable<TransactionPart> Others => _parts.Skip(1);
+    private IEnumerable<FragmentActions> Others => _parts.Skip(1);
 
     public async Task<ConsumedCapacity?[]> Run(bool waitsForIndexes)
     {
@@ -58,7 +58,7 @@ internal sealed class WriteTransaction(
         }
     }
 
-    private async Task<List<TransactionPart>> Split()
+    private async Task<List<FragmentActions>> Split()
     {
         try
         {
@@ -70,10 +70,10 @@ internal sealed class WriteTransaction(
         }
     }
 
-    private PartActions ActionsOf(TransactionPart part) => new(
+    private PartActions ActionsOf(FragmentActions part) => new(
         part.Table.Id, part.Table.SchemaVersion, _id, token?.Tag ?? 0, [.. part.Actions.Select(one => (one, actions[one]))]);
 
-    private Task<Vote> Prepare(TransactionPart part) =>
+    private Task<Vote> Prepare(FragmentActions part) =>
         Ask(() => router.Send(part, new PrepareItems(ActionsOf(part), _parts[0].Partition), router.Deadline));
 
     private Task<Vote> Claim() => token is null
@@ -116,7 +116,7 @@ internal sealed class WriteTransaction(
     }
 
     private IEnumerable<WriteResult> ResultsOf(Vote[] votes) =>
-        TransactionPart.InOrder(_parts, part => votes[part].Result!.Results);
+        FragmentActions.InOrder(_parts, part => votes[part].Result!.Results);
 
     /// <summary>DynamoDB charges a repeat as a read of the items. Their sizes are not known here, so it is the minimum.</summary>
     private ConsumedCapacity?[] CapacityOfRepeat() =>
@@ -125,9 +125,9 @@ internal sealed class WriteTransaction(
             action.Capacity == CapacityDetail.None ? null : ConsumedCapacity.OfRead(null, isConsistent: true).InTransaction()),
     ];
 
-    private Task Release(TransactionPart part) => TrySend(part.Partition, new AbortItems(part.Table.Id, _id));
+    private Task Release(FragmentActions part) => TrySend(part.Partition, new AbortItems(part.Table.Id, _id));
 
-    private Task AwaitDeliveries(TransactionPart part) => TrySend(part.Partition, new AwaitDeliveries());
+    private Task AwaitDeliveries(FragmentActions part) => TrySend(part.Partition, new AwaitDeliveries());
 
     /// <summary>If it fails, the partition recovers its locks and delivers its outbox without this node.</summary>
     private async Task TrySend(PartitionId partition, TableCall call) =>

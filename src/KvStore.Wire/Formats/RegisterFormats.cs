@@ -51,7 +51,7 @@ internal static class RegisterFormats
                     reply = accepted with { Next = next };
                 return new(node, key, reply);
             }),
-        new MessageFormat<ClientProtocol.DoRegister>(
+        new MessageFormat<ClientProtocol.StrongKeyRequest>(
             53,
             static (writer, message) =>
             {
@@ -65,7 +65,7 @@ internal static class RegisterFormats
             },
             static (ref WireReader reader) =>
             {
-                var message = new ClientProtocol.DoRegister(
+                var message = new ClientProtocol.StrongKeyRequest(
                     reader.Request(), reader.Key(), ReadCommand(ref reader), reader.Budget())
                 {
                     IsRepeat = reader.Flag(), ForwardedAtEpoch = reader.Epoch(),
@@ -73,7 +73,7 @@ internal static class RegisterFormats
                 var expiresAt = reader.HasMore ? (long)reader.Number(long.MaxValue) : 0;
                 return expiresAt == 0 ? message : message with { Command = message.Command with { ExpiresAt = expiresAt } };
             }),
-        new MessageFormat<ClientProtocol.RegisterDone>(
+        new MessageFormat<ClientProtocol.StrongKeyDone>(
             54,
             static (writer, message) =>
             {

@@ -92,11 +92,11 @@ internal static class ReplicaFormats
             14,
             static (writer, message) => Write(writer, message.Node, message.Partition, message.Epoch),
             static (ref WireReader reader) => new(reader.Node(), reader.Partition(), reader.Epoch())),
-        new MessageFormat<ReplicaProtocol.ReaffirmKeys>(
+        new MessageFormat<ReplicaProtocol.MoveStrongData>(
             15,
             static (writer, message) => Write(writer, message.Epoch, message.Partition),
             static (ref WireReader reader) => new(reader.Epoch(), reader.Partition())),
-        new MessageFormat<ReplicaProtocol.KeysReaffirmed>(
+        new MessageFormat<ReplicaProtocol.StrongDataMoved>(
             16,
             static (writer, message) => Write(writer, message.Node, message.Partition, message.Epoch),
             static (ref WireReader reader) => new(reader.Node(), reader.Partition(), reader.Epoch())),

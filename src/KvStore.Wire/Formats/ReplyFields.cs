@@ -18,7 +18,7 @@ internal static class ReplyFields
         });
 
     public static ImmutableArray<CachedReply> LaterReplies(this ref WireReader reader) => reader.HasMore
-        ? reader.List(Leader.MaxBatchCommands, SmallestAnswer, static (ref WireReader source) => source.Answer())
+        ? reader.List(TermlessBatchScheduler.MaxBatchCommands, SmallestAnswer, static (ref WireReader source) => source.Answer())
         : [];
 
     private static CachedReply Answer(this ref WireReader reader) =>
@@ -29,5 +29,7 @@ internal static class ReplyFields
 
     public static ImmutableArray<RequestId> LaterRequests(this ref WireReader reader) =>
         reader.HasMore
-            ? reader.List(Leader.MaxBatchCommands, itemSize: 2, static (ref WireReader source) => source.Request()) : [];
+            ? reader.List(
+                TermlessBatchScheduler.MaxBatchCommands, itemSize: 2, static (ref WireReader source) => source.Request())
+            : [];
 }

@@ -8,7 +8,7 @@ internal static class StrongKeysBucket
     /// <summary>Creates the bucket, and waits until every node serves it.</summary>
     public static void CreateIn(NodeGroup cluster)
     {
-        cluster.UntilAcquainted().GetAwaiter().GetResult();
+        cluster.UntilConnected().GetAwaiter().GetResult();
         cluster.Api(1).Put($"buckets/{Name}?policy=strong").GetAwaiter().GetResult();
         Waiting.Until(() => Task.FromResult(cluster.Nodes.All(Serves)), "the strong bucket is served").GetAwaiter().GetResult();
     }

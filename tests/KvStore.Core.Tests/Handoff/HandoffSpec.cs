@@ -69,7 +69,7 @@ public sealed class HandoffSpec
         var (director, ring) = Begin();
         ring = Decide(director, Proposed());
         var moving = ring.Partitions.First(partition => ring.PhaseOf(partition) == MovePhase.WriteBothReadOld);
-        Assert.DoesNotContain(_effects, effect => effect is MoveEffect.AskFill or MoveEffect.AskReaffirm);
+        Assert.DoesNotContain(_effects, effect => effect is MoveEffect.AskFill or MoveEffect.AskStrongMove);
         foreach (var phase in new[] { MovePhase.WriteBothReadNew, MovePhase.Done })
         {
             Answer(director, ring.Epoch);
@@ -122,7 +122,7 @@ public sealed class HandoffSpec
             director.OnFilled(Rings.Node(5), partition, RingEpoch.First, _ => true, _effects);
             foreach (var member in ring.Members)
             {
-                director.OnReaffirmed(member.Id, partition, RingEpoch.First, _ => true, _effects);
+                director.OnStrongDataMoved(member.Id, partition, RingEpoch.First, _ => true, _effects);
                 director.OnFenced(member.Id, partition, ring.Epoch, _ => true, _effects);
             }
         }
@@ -212,8 +212,8 @@ public sealed class HandoffSpec
                 director.OnFenced(fence.Primary, fence.Partition, epoch, isLive, _effects);
             else if (_effects[i] is MoveEffect.AskFill fill)
                 director.OnFilled(fill.Fill.Receiver, fill.Partition, fill.Epoch, isLive, _effects);
-            else if (_effects[i] is MoveEffect.AskReaffirm reaffirm)
-                director.OnReaffirmed(reaffirm.Primary, reaffirm.Partition, reaffirm.Epoch, isLive, _effects);
+            else if (_effects[i] is MoveEffect.AskStrongMove strongMove)
+                director.OnStrongDataMoved(strongMove.Primary, strongMove.Partition, strongMove.Epoch, isLive, _effects);
             if (i > 100_000)
                 Assert.Fail("the director asks for ever");
         }

@@ -24,7 +24,7 @@ internal sealed class LeaderWorld
     private readonly Random _random;
     private readonly bool _breaks;
     private readonly NodeId[] _nodes = [A, B, C];
-    private readonly Dictionary<NodeId, Leader> _leaders = [];
+    private readonly Dictionary<NodeId, TermlessBatchScheduler> _leaders = [];
     private readonly Dictionary<NodeId, ulong> _opinions = [];
     private readonly Dictionary<
         (NodeId From, NodeId To), Queue<(bool IsAsk, NodeId For, ulong Number, ImmutableArray<NodeId> Unreachable)>> _lines = [];
@@ -40,7 +40,7 @@ internal sealed class LeaderWorld
         (_random, _cut, _breaks) = (new Random(seed), cut, breaks);
         foreach (var node in _nodes)
         {
-            _leaders.Add(node, new Leader(node));
+            _leaders.Add(node, new TermlessBatchScheduler(node));
             _opinions.Add(node, 1);
         }
     }

@@ -267,8 +267,9 @@ public sealed class InterruptedChangeSpec
                 case MoveEffect.AskFence fence:
                     _moveCoordinator.OnFenced(fence.Primary, fence.Partition, fence.Epoch, IsLive, effects);
                     break;
-                case MoveEffect.AskReaffirm reaffirm:
-                    _moveCoordinator.OnReaffirmed(reaffirm.Primary, reaffirm.Partition, reaffirm.Epoch, IsLive, effects);
+                case MoveEffect.AskStrongMove strongMove:
+                    _moveCoordinator.OnStrongDataMoved(
+                        strongMove.Primary, strongMove.Partition, strongMove.Epoch, IsLive, effects);
                     break;
                 case MoveEffect.AskFill ask when IsLive(ask.Fill.Receiver) && ask.Fill.Sources.All(IsLive):
                     foreach (var holders in _writes[ask.Partition].Where(holders => holders.Overlaps(ask.Fill.Sources)))

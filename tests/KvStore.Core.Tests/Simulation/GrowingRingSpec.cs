@@ -50,7 +50,7 @@ public sealed class GrowingRingSpec(ITestOutputHelper output)
     [Trait("Run", "Planted")]
     [InlineData("OneElectorateWhileMoving")]
     [InlineData("AcceptedValueIgnored")]
-    [InlineData("ReadNewBeforeReaffirmed")]
+    [InlineData("ReadNewBeforeStrongDataMoved")]
     public void A_planted_bug_in_ring_growth_that_affects_registers_is_caught(string bug, int firstSeed = 1) =>
         SimRuns.Catch(bug, GrowingStrong, output, firstSeed);
 

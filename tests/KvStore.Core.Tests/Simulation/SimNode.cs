@@ -169,10 +169,10 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     });
 
     /// <summary>Writes the strong key back to the old and the new primaries.</summary>
-    public void Reaffirm(RingEpoch epoch) => IfUp(() =>
+    public void MoveRegisters(RingEpoch epoch) => IfUp(() =>
     {
         CatchUp(epoch);
-        Registers.Reaffirm(() => World.Ring.OnReaffirmed(Id, epoch));
+        Registers.MoveRegisters(() => World.Ring.OnStrongDataMoved(Id, epoch));
     });
 
     public void OnHandoff(HandoffMessage message) => _handoff.OnMessage(message);

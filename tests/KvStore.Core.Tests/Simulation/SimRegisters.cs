@@ -18,7 +18,7 @@ internal sealed class SimRegisters
     private readonly SimNode _node;
     private readonly RegisterReplica _acceptor;
     private readonly BallotSource _ballots;
-    private bool _isReaffirming;
+    private bool _isMovingRegisters;
 
     public SimRegisters(SimNode node, RingEpoch fence)
     {
@@ -51,7 +51,7 @@ internal sealed class SimRegisters
     public void OnFence(RingEpoch epoch) => _acceptor.OnFence(epoch);
 
     /// <summary>Writes the local state, if any, back to a majority of the old primaries and of the new ones.</summary>
-    public void Reaffirm(Action done)
+    public void MoveRegisters(Action done)
     {
         if (_node.Disk.Register == State.Empty)
         {
@@ -59,9 +59,9 @@ internal sealed class SimRegisters
             return;
         }
 
-        if (_isReaffirming)
+        if (_isMovingRegisters)
             return;
-        _isReaffirming = true;
+        _isMovingRegisters = true;
         var rewrite = new RegisterRewrite(_node.List, _node.World.Now + Budget, _ballots, new RegisterOptions());
         Rewrite(rewrite, effects => rewrite.Start(_node.World.Now, effects), done);
     }
@@ -113,7 +113,7 @@ internal sealed class SimRegisters
                     Rewrite(rewrite, then => rewrite.OnPreferenceList(_node.List, then), done);
                     break;
                 case RegisterRewriteEffect.Reply ended:
-                    _isReaffirming = false;
+                    _isMovingRegisters = false;
                     if (ended.Result == RequestResult.Done)
                         done();
                     break;

@@ -79,9 +79,9 @@ internal sealed class SimRing
         Direct(effects => _moveCoordinator.OnFenced(node, Partition, epoch, IsLive, effects));
 
     /// <summary>Called when an old primary has written its strong key back.</summary>
-    public void OnReaffirmed(NodeId node, RingEpoch epoch)
+    public void OnStrongDataMoved(NodeId node, RingEpoch epoch)
     {
-        Direct(effects => _moveCoordinator.OnReaffirmed(node, Partition, epoch, IsLive, effects));
+        Direct(effects => _moveCoordinator.OnStrongDataMoved(node, Partition, epoch, IsLive, effects));
     }
 
     /// <summary>Called when the receiving node has stored all of its source's data.</summary>
@@ -119,8 +119,9 @@ internal sealed class SimRing
                 case MoveEffect.AskFill fill:
                     AskFill(fill);
                     break;
-                case MoveEffect.AskReaffirm reaffirm:
-                    _world.After(_world.Milliseconds(1, 50), () => _world.Node(reaffirm.Primary).Reaffirm(reaffirm.Epoch));
+                case MoveEffect.AskStrongMove strongMove:
+                    _world.After(
+                        _world.Milliseconds(1, 50), () => _world.Node(strongMove.Primary).MoveRegisters(strongMove.Epoch));
                     break;
             }
         }

@@ -133,7 +133,7 @@ public sealed class CoordinatorSpec : ActorSpec
         coordinator.Tell(PutOf(key), TestActor);
         Assert.Equal(ring.Epoch, ExpectMsg<ClientProtocol.Put>().ForwardedAtEpoch);
         coordinator.Tell(DoOf(key), TestActor);
-        Assert.Equal(ring.Epoch, ExpectMsg<ClientProtocol.DoRegister>().ForwardedAtEpoch);
+        Assert.Equal(ring.Epoch, ExpectMsg<ClientProtocol.StrongKeyRequest>().ForwardedAtEpoch);
         // The node that forwarded it, with the same ring or an older one, could not reach the first primary, but this node can.
         coordinator.Tell(PutOf(key) with { ForwardedAtEpoch = ring.Epoch }, TestActor);
         ExpectMsg<ClientProtocol.Put>();
@@ -185,10 +185,10 @@ public sealed class CoordinatorSpec : ActorSpec
         var relayed = ExpectMsg<LogProtocol.RelayedRequest>();
         LastSender.Tell(new ClientProtocol.Busy(request.Request));
 
-        Assert.Equal(isProposed, ((ClientProtocol.DoRegister)relayed.Request).IsRepeat);
+        Assert.Equal(isProposed, ((ClientProtocol.StrongKeyRequest)relayed.Request).IsRepeat);
         Assert.Equal(call.Identity, calls.Begin(new LogActor.Run(default, relayed.Request, relayed), client)!.Identity);
 
-        if (isProposed) Assert.IsType<RegisterOutcome.Unknown>(client.ExpectMsg<ClientProtocol.RegisterDone>().Outcome);
+        if (isProposed) Assert.IsType<RegisterOutcome.Unknown>(client.ExpectMsg<ClientProtocol.StrongKeyDone>().Outcome);
         else client.ExpectMsg<ClientProtocol.Busy>();
 
         var mismatch = new ClientProtocol.BadRequest(request.Request, "") { Mismatch = new(default, 1, 0) };
@@ -219,7 +219,7 @@ public sealed class CoordinatorSpec : ActorSpec
 
     private ClientProtocol.Put PutOf(Func<BucketName, BucketKey> key) => new(Next(), key(BucketName.Default), null, Budget);
 
-    private ClientProtocol.DoRegister DoOf(Func<BucketName, BucketKey> key) =>
+    private ClientProtocol.StrongKeyRequest DoOf(Func<BucketName, BucketKey> key) =>
         new(Next(), key(Strong), new RegisterCommand.Get(), Budget);
 
     private IActorRef Start(RequestContext context) =>

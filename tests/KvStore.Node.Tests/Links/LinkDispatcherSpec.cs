@@ -16,7 +16,7 @@ public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
     private static readonly Type[] WithoutRoute =
     [
         typeof(ClientProtocol.GetDone), typeof(ClientProtocol.PutDone), typeof(ClientProtocol.Busy),
-        typeof(ReportProtocol.Reported), typeof(ClientProtocol.BadRequest), typeof(ClientProtocol.RegisterDone),
+        typeof(ReportProtocol.Reported), typeof(ClientProtocol.BadRequest), typeof(ClientProtocol.StrongKeyDone),
         typeof(ClientProtocol.KeysListed), typeof(ClientProtocol.ChangeBucket), typeof(ClientProtocol.BucketChanged),
         typeof(ClientProtocol.GetRing), typeof(ClientProtocol.Addressed), typeof(ClientProtocol.OtherCluster),
         typeof(ReplicaProtocol.ReplicaCounted), typeof(ClientProtocol.RingReply), typeof(NodeProtocol.Hello),

@@ -185,7 +185,7 @@ internal sealed class RingOwners : IDisposable
         {
             Receive<ReplicaProtocol.FenceReplica>(m => Reply(new ReplicaProtocol.ReplicaFenced(node, m.Partition, m.Epoch)));
             Receive<ReplicaProtocol.FillReplica>(m => Reply(new ReplicaProtocol.ReplicaFilled(node, m.Partition, m.Epoch)));
-            Receive<ReplicaProtocol.ReaffirmKeys>(m => Reply(new ReplicaProtocol.KeysReaffirmed(node, m.Partition, m.Epoch)));
+            Receive<ReplicaProtocol.MoveStrongData>(m => Reply(new ReplicaProtocol.StrongDataMoved(node, m.Partition, m.Epoch)));
         }
 
         private void Reply(object answer)

@@ -66,7 +66,8 @@ public sealed partial class EveryRightSpec
         Assert.Equal(
             Remoting.KindsOf<BucketChange>(), requests.OfType<ChangeBucket>().Select(one => one.Change.GetType()).ToHashSet());
         Assert.Equal(
-            Remoting.KindsOf<RegisterCommand>(), requests.OfType<DoRegister>().Select(one => one.Command.GetType()).ToHashSet());
+            Remoting.KindsOf<RegisterCommand>(),
+            requests.OfType<StrongKeyRequest>().Select(one => one.Command.GetType()).ToHashSet());
         Assert.Equal(
             Remoting.KindsOf<RowRequest>(),
             requests.OfType<RunCommand>().Select(one => RowRequest.Decode(one.Invocation)?.GetType()).OfType<Type>()
@@ -196,10 +197,10 @@ public sealed partial class EveryRightSpec
                 (Command(key, "INCR", name), write), (Command(key, "INCR", "own"), write),
                 (Run(key, RestoreCodec.Encode(restored)), Admin),
                 (new AnnouncementProtocol.Watch(Next, Next, 0, Interest.In(key), Ends: false), read),
-                (new DoRegister(Next, strong, new RegisterCommand.Get(), Budget), read),
-                (new DoRegister(Next, strong, new RegisterCommand.Put(Value), Budget), write),
-                (new DoRegister(Next, strong, new RegisterCommand.Delete(), Budget), write),
-                (new DoRegister(Next, strong, ifAbsent, Budget), write),
+                (new StrongKeyRequest(Next, strong, new RegisterCommand.Get(), Budget), read),
+                (new StrongKeyRequest(Next, strong, new RegisterCommand.Put(Value), Budget), write),
+                (new StrongKeyRequest(Next, strong, new RegisterCommand.Delete(), Budget), write),
+                (new StrongKeyRequest(Next, strong, ifAbsent, Budget), write),
             ];
         }
 
@@ -247,7 +248,7 @@ public sealed partial class EveryRightSpec
             [
                 new Put(Next, key, Value, Budget) { ForwardedAtEpoch = epoch },
                 Command(key, "INCR", "own") with { ForwardedAtEpoch = epoch },
-                new DoRegister(Next, strong, new RegisterCommand.Delete(), Budget) { ForwardedAtEpoch = epoch },
+                new StrongKeyRequest(Next, strong, new RegisterCommand.Delete(), Budget) { ForwardedAtEpoch = epoch },
                 Run(SliceOf("own"), new WriteRows(SliceOf("own"), [], [new SortedRow(Value, Value)]).Encode()),
                 Run(strong, new ListStrongKeys(strong.Bucket, default, Max: 10, Only: null).Encode()),
                 Run(strong, new CountStrongKeys(strong.Bucket).Encode()), Run(strong, new FinishImport().Encode()),

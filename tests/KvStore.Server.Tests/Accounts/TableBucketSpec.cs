@@ -60,7 +60,8 @@ public sealed class TableBucketSpec(AccountsFixture node) : IClassFixture<Accoun
         return
         [
             new Put(Next(), key, value, Budget),
-            new DoRegister(Next(), key, new RegisterCommand.CompareAndSet(new RegisterExpectation.IsAbsent(), value), Budget),
+            new StrongKeyRequest(
+                Next(), key, new RegisterCommand.CompareAndSet(new RegisterExpectation.IsAbsent(), value), Budget),
             new RunCommand(Next(), key, RestoreCodec.Encode(restored), Budget),
             new ChangeBucket(Next(), new BucketChange.Empty(TableBucket.Name)),
             new ChangeBucket(Next(), new BucketChange.Drop(TableBucket.Name)),

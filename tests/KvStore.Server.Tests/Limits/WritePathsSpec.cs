@@ -155,7 +155,7 @@ public sealed class WritePathsSpec(LimitedNode node) : IClassFixture<LimitedNode
             error.Text,
         ClientProtocol.CommandDone { Result: RequestResult.Done } => null,
         ClientProtocol.PutDone { Result: RequestResult.Done } => null,
-        ClientProtocol.RegisterDone { Outcome: RegisterOutcome.Done } => null,
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Done } => null,
         var other => $"unexpected reply: {other}",
     };
 }

@@ -32,7 +32,7 @@ internal sealed class NodeGroup(int size, int portOffset, string? parentFolder =
         await group.StartMembers(
             _ => $"kv-store.cluster.partitions = {TestLength.Partitions}\n{settings}",
             node => node.Build = build ?? NodeBuild.Today);
-        if (prepare is null) await group.UntilAcquainted();
+        if (prepare is null) await group.UntilConnected();
     });
 
     /// <summary>Starts the initial members together, and waits until they serve.</summary>
@@ -62,7 +62,7 @@ internal sealed class NodeGroup(int size, int portOffset, string? parentFolder =
     public Task Restart(int number) => Start(this[number]).UntilReady();
 
     /// <summary>Waits until the running nodes reach each other, which happens shortly after they start serving.</summary>
-    public Task UntilAcquainted() => Waiting.Until(
+    public Task UntilConnected() => Waiting.Until(
         async () =>
         {
             var running = Nodes.Where(node => node.IsRunning).ToList();

@@ -7,7 +7,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Routing;
 
 /// <summary>A routed request, with the client that awaits the reply.</summary>
-internal sealed class ClientCall(
+internal sealed class RoutedClientCall(
     ClientProtocol.ILeaderRequest request, PartitionId partition, IActorRef client, TimeSpan arrivedAt, TimeSpan deadline)
     : RoutedCall(arrivedAt, deadline)
 {

@@ -20,7 +20,7 @@ namespace KvStore.Core.Leaders;
 /// one; (3) a batch skips the quorum read only if R primaries answered for its keys within <see cref="Freshness"/>;
 /// (4) each call is either in exactly one batch or refused.</para>
 /// </summary>
-internal sealed class Leader(NodeId self)
+internal sealed class TermlessBatchScheduler(NodeId self)
 {
     /// <summary>
     /// How long a quorum read or a yield stays valid, and the interval at which a request to yield is repeated. It is half the

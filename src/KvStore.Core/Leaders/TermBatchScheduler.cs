@@ -6,13 +6,13 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Leaders;
 
 /// <summary>
-/// Forms the batches of one partition whose commands run in a term. Unlike <see cref="Leader"/>, it never waits for another
-/// node, because the replicas refuse the batches of a superseded term. Owned by the leader actor; not thread-safe.
+/// Forms the batches of one partition whose commands run in a term. Unlike <see cref="TermlessBatchScheduler"/>, it never waits
+/// for another node, because the replicas refuse the batches of a superseded term. Owned by the leader actor; not thread-safe.
 /// <para>Invariants: (1) a key is in at most one batch at a time; (2) all calls of a batch have the same mandate; (3) a batch
 /// skips the quorum read only if a majority answered for its keys in the same term and within
-/// <see cref="Leader.Freshness"/>.</para>
+/// <see cref="TermlessBatchScheduler.Freshness"/>.</para>
 /// </summary>
-internal sealed class ElectedLeader
+internal sealed class TermBatchScheduler
 {
     private readonly LeaderQueues _queues = new();
     private (Mandate? Mandate, RingEpoch Epoch, ulong Reachability) _conditions;
@@ -32,23 +32,23 @@ internal sealed class ElectedLeader
         Advance(call.Mandate, view, effects);
     }
 
-    /// <inheritdoc cref="Leader.OnBatchEnded"/>
+    /// <inheritdoc cref="TermlessBatchScheduler.OnBatchEnded"/>
     public void OnBatchEnded(
         CommandBatch batch, bool isDone, TimeSpan? confirmedAt, in LeaderView view, List<LeaderEffect> effects)
     {
         _runningBatches--;
-        _queues.End(batch, isDone ? confirmedAt + Leader.Freshness : TimeSpan.Zero, view.Now);
+        _queues.End(batch, isDone ? confirmedAt + TermlessBatchScheduler.Freshness : TimeSpan.Zero, view.Now);
         if (_isClosing) Close(effects);
         else Advance(_conditions.Mandate, view, effects);
     }
 
-    /// <inheritdoc cref="Leader.OnTick"/>
+    /// <inheritdoc cref="TermlessBatchScheduler.OnTick"/>
     public void OnTick(in LeaderView view, List<LeaderEffect> effects)
     {
         if (!_isClosing) Advance(_conditions.Mandate, view, effects);
     }
 
-    /// <inheritdoc cref="Leader.OnClose"/>
+    /// <inheritdoc cref="TermlessBatchScheduler.OnClose"/>
     public void OnClose(List<LeaderEffect> effects)
     {
         if (_isClosing) return;

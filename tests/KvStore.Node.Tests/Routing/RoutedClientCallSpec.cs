@@ -6,7 +6,7 @@ using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Routing;
 
-public sealed class ClientCallSpec
+public sealed class RoutedClientCallSpec
 {
     /// <summary>Each partition's route keeps its last call until the next one arrives.</summary>
     [Fact]
@@ -19,11 +19,11 @@ public sealed class ClientCallSpec
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static (ClientCall Call, WeakReference Value) Answered()
+    private static (RoutedClientCall Call, WeakReference Value) Answered()
     {
         var value = new byte[100];
         var put = new ClientProtocol.Put(new RequestId(1, 1), new(BucketName.Default, Key.Of("k")), value, TimeSpan.MaxValue);
-        var call = new ClientCall(put, new PartitionId(0), new Client(put), TimeSpan.Zero, TimeSpan.MaxValue);
+        var call = new RoutedClientCall(put, new PartitionId(0), new Client(put), TimeSpan.Zero, TimeSpan.MaxValue);
         call.Reply(new ClientProtocol.Busy(put.Request));
         return (call, new WeakReference(value));
     }

@@ -17,9 +17,9 @@ using KvStore.Wire;
 namespace KvStore.Node.Tests.Handoff;
 
 /// <summary>
-/// An old primary reaffirms its strong keys. The test plays its replicas, the operations on the keys, and the ring owner.
+/// An old primary moves its strong keys. The test plays its replicas, the operations on the keys, and the ring owner.
 /// </summary>
-public sealed class ReaffirmActorSpec : ActorSpec
+public sealed class RegisterMoveActorSpec : ActorSpec
 {
     private static readonly BucketName Locks = BucketName.Create("locks");
 
@@ -28,7 +28,7 @@ public sealed class ReaffirmActorSpec : ActorSpec
     private readonly PartitionId _partition;
     private readonly NodeDisk _disk;
 
-    public ReaffirmActorSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
+    public RegisterMoveActorSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
         _self = settings.Id;
@@ -61,9 +61,9 @@ public sealed class ReaffirmActorSpec : ActorSpec
         ExpectNoMsg(TimeSpan.FromMilliseconds(100));
         Answer(operations[1], RequestResult.Done);
 
-        Assert.Equal(Epoch, ExpectMsg<ReplicaProtocol.KeysReaffirmed>().Epoch);
-        actor.Tell(new ReplicaProtocol.ReaffirmKeys(Epoch, _partition));
-        ExpectMsg<ReplicaProtocol.KeysReaffirmed>();
+        Assert.Equal(Epoch, ExpectMsg<ReplicaProtocol.StrongDataMoved>().Epoch);
+        actor.Tell(new ReplicaProtocol.MoveStrongData(Epoch, _partition));
+        ExpectMsg<ReplicaProtocol.StrongDataMoved>();
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class ReaffirmActorSpec : ActorSpec
         Answer(ExpectMsg<Begun>(), RequestResult.NotDone);
         Answer(ExpectMsg<Begun>(), RequestResult.Done);
 
-        ExpectMsg<ReplicaProtocol.KeysReaffirmed>();
+        ExpectMsg<ReplicaProtocol.StrongDataMoved>();
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class ReaffirmActorSpec : ActorSpec
         Hold(BucketName.Create("gone"), "door");
         Ask().Tell(new ReplicaProtocol.ReplicaFenced(_self, _partition, Epoch));
         ExpectMsg<ReplicaProtocol.FenceReplica>();
-        ExpectMsg<ReplicaProtocol.KeysReaffirmed>();
+        ExpectMsg<ReplicaProtocol.StrongDataMoved>();
     }
 
     private RingEpoch Epoch => _current.Value!.Epoch;
@@ -104,8 +104,8 @@ public sealed class ReaffirmActorSpec : ActorSpec
             OperationOn = (plan, request, requester) =>
                 Props.Create(() => new Operation(TestActor, new Begun(plan, request, requester))),
         };
-        var ask = new ReplicaProtocol.ReaffirmKeys(Epoch, _partition);
-        var actor = Sys.ActorOf(ReaffirmActor.Props(context, ask));
+        var ask = new ReplicaProtocol.MoveStrongData(Epoch, _partition);
+        var actor = Sys.ActorOf(RegisterMoveActor.Props(context, ask));
         actor.Tell(ask);
         return actor;
     }

@@ -4,9 +4,9 @@ using KvStore.Tables.Definitions;
 namespace KvStore.Node.Tables;
 
 /// <summary>The actions of a transaction in one fragment: their numbers, and the positions of their items.</summary>
-internal sealed record TransactionPart(TableDefinition Table, PartitionId Partition, int[] Actions, byte[][] Positions)
+internal sealed record FragmentActions(TableDefinition Table, PartitionId Partition, int[] Actions, byte[][] Positions)
 {
     /// <summary>Puts the values that each part has for its actions into the order of the request.</summary>
-    public static IEnumerable<T> InOrder<T>(List<TransactionPart> parts, Func<int, IReadOnlyList<T>> valuesOf) =>
+    public static IEnumerable<T> InOrder<T>(List<FragmentActions> parts, Func<int, IReadOnlyList<T>> valuesOf) =>
         parts.SelectMany((part, i) => part.Actions.Zip(valuesOf(i))).OrderBy(one => one.First).Select(one => one.Second);
 }

@@ -23,7 +23,7 @@ namespace KvStore.Node.Handoff;
 /// unreadable, this node announces nothing, and the move depends on the other primaries; (4) a majority of the new primaries also
 /// receives this node's floor.</para>
 /// </summary>
-internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
+internal sealed class RegisterMoveActor : ReceiveActor, IWithTimers
 {
     private const int MaxInFlight = 16;
     private const int MaxListed = 512;
@@ -44,10 +44,10 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
     private bool _isListed;
     private ulong _requests;
 
-    public ReaffirmActor(HandoffContext context, ReplicaProtocol.ReaffirmKeys ask)
+    public RegisterMoveActor(HandoffContext context, ReplicaProtocol.MoveStrongData ask)
     {
         (_context, _partition, _epoch) = (context, ask.Partition, ask.Epoch);
-        Receive<ReplicaProtocol.ReaffirmKeys>(_ => OnAsked());
+        Receive<ReplicaProtocol.MoveStrongData>(_ => OnAsked());
         Receive<ReplicaProtocol.ReplicaFenced>(_ => OnFenced());
         Receive<ReplicaProtocol.ReplicaRefused>(_ => { }); // retried on the move coordinator's next request
         Receive<RegisterRewriteActor.RewriteDone>(OnDone);
@@ -64,8 +64,8 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
 
     private bool IsDone => _isFloorStored && _isListed && _waiting.Count == 0 && _inFlight.Count == 0;
 
-    public static Props Props(HandoffContext context, ReplicaProtocol.ReaffirmKeys ask) =>
-        LocalProps.Of(() => new ReaffirmActor(context, ask)).WithDispatcher(StorageSettings.ScanDispatcher);
+    public static Props Props(HandoffContext context, ReplicaProtocol.MoveStrongData ask) =>
+        LocalProps.Of(() => new RegisterMoveActor(context, ask)).WithDispatcher(StorageSettings.ScanDispatcher);
 
     protected override SupervisorStrategy SupervisorStrategy() => KvSupervision.OfParts;
 
@@ -177,7 +177,7 @@ internal sealed class ReaffirmActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Announce() => _context.Announce(new ReplicaProtocol.KeysReaffirmed(_context.Self, _partition, _epoch));
+    private void Announce() => _context.Announce(new ReplicaProtocol.StrongDataMoved(_context.Self, _partition, _epoch));
 
     private sealed record Again(RequestId Request) : ILocalMessage;
 

@@ -6,13 +6,13 @@ using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.Leaders;
 
-public sealed class ElectedLeaderSpec
+public sealed class TermBatchSchedulerSpec
 {
     private static readonly BucketDefinition Bucket = BucketDefinition.Default(3);
 
     private readonly Mandate _first = new(new Term(1, A), Settled());
     private readonly Mandate _second = new(new Term(3, A), Settled());
-    private readonly ElectedLeader _leader = new();
+    private readonly TermBatchScheduler _leader = new();
     private readonly List<LeaderEffect> _effects = [];
     private LeaderView _view = new(Settled(), 1, AllReachable, TimeSpan.FromSeconds(10));
     private ulong _calls;
@@ -57,7 +57,7 @@ public sealed class ElectedLeaderSpec
         {
             "ring" => _view with { Plan = Settled(epoch: 2) },
             "reachability" => _view with { ReachabilityVersion = 2 },
-            "time" => _view with { Now = _view.Now + Leader.Freshness },
+            "time" => _view with { Now = _view.Now + TermlessBatchScheduler.Freshness },
             _ => _view,
         };
         Call(change == "term" ? _second : _first);

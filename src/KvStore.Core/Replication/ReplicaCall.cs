@@ -19,7 +19,7 @@ internal enum CallKind : byte
 }
 
 /// <summary>One call that waits for its key. <see cref="Result"/> is filled in when it is applied.</summary>
-internal sealed class PendingCall(CallId id, CallKind kind, RingEpoch epoch)
+internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
 {
     private int _headOfQueues;
     private RareFields? _rare;
