@@ -142,10 +142,10 @@ public sealed class ObjectSimulationSpec
         WithHash(async (world, cluster, primaries) =>
     {
         var (key, session) = (Hash with { Key = Key.Of("later") }, new CommandSession(world, cluster, 3));
-        var plan = cluster.Ring(0)!.PreferenceList(key, 3);
+        var preferenceList = cluster.Ring(0)!.PreferenceList(key, 3);
         var holder = cluster.Replicas(
-            Enumerable.Range(0, cluster.Count).Single(node => cluster.Node(node)!.Settings.Id == plan.Primaries[0]));
-        var question = new ReplicaProtocol.AskCells(plan.Partition, key, Hash: 0, []);
+            Enumerable.Range(0, cluster.Count).Single(node => cluster.Node(node)!.Settings.Id == preferenceList.Primaries[0]));
+        var question = new ReplicaProtocol.AskCells(preferenceList.Partition, key, Hash: 0, []);
         Assert.True((await holder.Ask<ReplicaProtocol.CellsReply>(question)).State.IsEmpty);
         await session.Send(key, ["HSET", "later", "f", "v"]);
         Assert.False((await holder.Ask<ReplicaProtocol.CellsReply>(question)).State.IsEmpty);

@@ -31,7 +31,7 @@ internal sealed class MergedBackup(
     {
         var copies = CopiesOf(part);
         var described = Array.ConvertAll(copies, copy => copy.Describe(part.Partition));
-        var merge = new CopyMerge(part.Bucket, PlanOf(part, part.Bucket.Quorum.N), described, wallMilliseconds);
+        var merge = new CopyMerge(part.Bucket, PreferenceListOf(part, part.Bucket.Quorum.N), described, wallMilliseconds);
         if (part.Bucket.IsStrong) return ReadStrong(part, copies, described, merge);
         var keys = InStep(copies.Select(copy => copy.States(part, selection.Takes)), (key, held) => merge.Merge(key, held));
         return (merge, keys.Where(MayRestore));
@@ -80,7 +80,7 @@ internal sealed class MergedBackup(
 
     private CopyReader[] CopiesOf(BackupPart part) => Array.FindAll(_copies, copy => !_passedOver.Contains((copy, part)));
 
-    private PreferenceList PlanOf(BackupPart part, int copies) => manifest.Ring.PreferenceList(part.Partition, copies);
+    private PreferenceList PreferenceListOf(BackupPart part, int copies) => manifest.Ring.PreferenceList(part.Partition, copies);
 
     /// <summary>
     /// Reads a strong bucket from its log, and the keys that the log has not imported from their registers. The copies decide
@@ -95,7 +95,7 @@ internal sealed class MergedBackup(
 
         var states = Array.ConvertAll(copies, copy => copy.LogStateOf(part.Partition));
         var merge = new CopyMerge(
-            part.Bucket, PlanOf(part, manifest.Ring.CopiesOf(part.Bucket)),
+            part.Bucket, PreferenceListOf(part, manifest.Ring.CopiesOf(part.Bucket)),
             [.. described.Zip(states, (copy, log) => log?.IsComplete == false
                 ? copy with { Meta = copy.Meta with { IsWhole = false } }
                 : copy)],

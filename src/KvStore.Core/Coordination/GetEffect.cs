@@ -22,7 +22,7 @@ internal abstract record GetEffect
     /// <summary>Read repair: have a stale primary merge this state. Call OnRepaired or OnRefused if it replies.</summary>
     public sealed record Repair(NodeId Node, RingEpoch Epoch, SiblingSet Set) : GetEffect;
 
-    /// <summary>Get a ring of at least this epoch and call OnPreferenceList with the plan made from it.</summary>
+    /// <summary>Get a ring of at least this epoch and call OnPreferenceList with the preference list made from it.</summary>
     public sealed record RefreshRing(RingEpoch AtLeast) : GetEffect;
 
     /// <summary>Answer the client. Exactly one for each operation.</summary>

@@ -39,7 +39,7 @@ internal sealed class GetOperation
     private NodeSet _repairing;
     private NodeSet _unrepaired;
     private NodeSet _upToDate;
-    private PreferenceList _plan;
+    private PreferenceList _preferenceList;
     private Quorum _needed;
     private SiblingSet _merged = SiblingSet.Empty;
     private int _maxPrimaries;
@@ -50,14 +50,14 @@ internal sealed class GetOperation
     private bool _finished;
     private RingEpoch _awaitedEpoch;
 
-    /// <param name="plan">The key's preference list.</param>
+    /// <param name="preferenceList">The key's preference list.</param>
     /// <param name="quorum">The required numbers of replies.</param>
     /// <param name="isReachable">This node's current view of reachability.</param>
     /// <param name="options">The deadline, hedging and monotonicity.</param>
-    public GetOperation(PreferenceList plan, Quorum quorum, Func<NodeId, bool> isReachable, ReadOptions options)
+    public GetOperation(PreferenceList preferenceList, Quorum quorum, Func<NodeId, bool> isReachable, ReadOptions options)
     {
-        (_plan, _quorum, _needed, _isReachable, _options) =
-            (plan, quorum, quorum.Among(plan.Primaries.Length), isReachable, options);
+        (_preferenceList, _quorum, _needed, _isReachable, _options) =
+            (preferenceList, quorum, quorum.Among(preferenceList.Primaries.Length), isReachable, options);
         (_states, _answers) = (new(_needed.R), new(_needed.R));
     }
 
@@ -98,7 +98,7 @@ internal sealed class GetOperation
             return;
         if (refusal == Refusal.StaleEpoch)
         {
-            if (epoch > _plan.Epoch && epoch > _awaitedEpoch)
+            if (epoch > _preferenceList.Epoch && epoch > _awaitedEpoch)
                 effects.Add(new GetEffect.RefreshRing(_awaitedEpoch = epoch));
             return;
         }
@@ -120,20 +120,20 @@ internal sealed class GetOperation
         CheckQuorum(effects);
     }
 
-    /// <summary>Continues with the plan of a newer ring. Replies from nodes that remain primaries are kept.</summary>
-    public void OnPreferenceList(PreferenceList plan, List<GetEffect> effects)
+    /// <summary>Continues with the preference list of a newer ring. Replies from nodes that remain primaries are kept.</summary>
+    public void OnPreferenceList(PreferenceList preferenceList, List<GetEffect> effects)
     {
-        if (_finished || plan.Epoch <= _plan.Epoch)
+        if (_finished || preferenceList.Epoch <= _preferenceList.Epoch)
             return;
-        _maxPrimaries = Math.Max(_maxPrimaries, _plan.Primaries.Length);
-        var needed = _quorum.Among(plan.Primaries.Length);
+        _maxPrimaries = Math.Max(_maxPrimaries, _preferenceList.Primaries.Length);
+        var needed = _quorum.Among(preferenceList.Primaries.Length);
         // A reply may predate data that its primary received from a departed one. So R may shrink only if the read still overlaps
         // every write of the previous ring.
         if (needed.R >= _needed.R || needed.R + _quorum.W > _maxPrimaries)
             _needed = needed;
-        _plan = plan;
-        _states.RemoveAll(known => known.State == State.Asked || !plan.Primaries.Contains(known.Node));
-        _answers.RemoveAll(known => !plan.Primaries.Contains(known.Node));
+        _preferenceList = preferenceList;
+        _states.RemoveAll(known => known.State == State.Asked || !preferenceList.Primaries.Contains(known.Node));
+        _answers.RemoveAll(known => !preferenceList.Primaries.Contains(known.Node));
         _repairing.Clear();
         _unrepaired.Clear();
         ReadFromAll(effects);
@@ -196,19 +196,20 @@ internal sealed class GetOperation
     private void ReadFromMore(List<GetEffect> effects)
     {
         var initial = Math.Max(
-            Math.Max(_options.InitialFanout, _options.Monotonic ? CopiesNeeded(_plan.Primaries) : 0),
+            Math.Max(_options.InitialFanout, _options.Monotonic ? CopiesNeeded(_preferenceList.Primaries) : 0),
             Math.Max(_needed.R, _needed.PR));
-        var fanout = _readsAll ? _plan.Primaries.Length : Math.Min(_plan.Primaries.Length, initial);
+        var fanout = _readsAll ? _preferenceList.Primaries.Length : Math.Min(_preferenceList.Primaries.Length, initial);
         while (_states.Count - CountOf(State.Failed) < fanout && NextTarget() is { } next)
             SendRead(next, effects);
     }
 
     private NodeId? NextTarget()
     {
-        if (_states.Count == 0 && _options.Nearest is { } nearest && _plan.Primaries.Contains(nearest) && _isReachable(nearest)
+        if (_states.Count == 0 && _options.Nearest is { } nearest && _preferenceList.Primaries.Contains(nearest)
+            && _isReachable(nearest)
             && !_options.IsSlow(nearest))
             return nearest;
-        return FirstIdle(_plan.Primaries) ?? (_quorum.Sloppy ? FirstIdle(_plan.Fallbacks) : null);
+        return FirstIdle(_preferenceList.Primaries) ?? (_quorum.Sloppy ? FirstIdle(_preferenceList.Fallbacks) : null);
     }
 
     /// <summary>Returns the first reachable node that has not been queried, a slow one only if there is no other.</summary>
@@ -263,7 +264,7 @@ internal sealed class GetOperation
     private int PrimariesOutstanding()
     {
         var count = 0;
-        foreach (var node in _plan.Primaries)
+        foreach (var node in _preferenceList.Primaries)
             count += StateOf(node) == State.Asked ? 1 : 0;
         return count;
     }
@@ -271,7 +272,7 @@ internal sealed class GetOperation
     private void SendRead(NodeId node, List<GetEffect> effects)
     {
         Set(node, State.Asked);
-        effects.Add(new GetEffect.SendRead(node, _plan.Epoch));
+        effects.Add(new GetEffect.SendRead(node, _preferenceList.Epoch));
     }
 
     private void CheckQuorum(List<GetEffect> effects)
@@ -287,7 +288,7 @@ internal sealed class GetOperation
             Reply(GetResult.Done, effects);
             FinishReadRepair(effects);
         }
-        else if (CountOf(State.Asked) == 0 && _repairing.Count == 0 && _awaitedEpoch <= _plan.Epoch)
+        else if (CountOf(State.Asked) == 0 && _repairing.Count == 0 && _awaitedEpoch <= _preferenceList.Epoch)
         {
             Reply(GetResult.QuorumImpossible, effects);
             FinishReadRepair(effects);
@@ -332,7 +333,8 @@ internal sealed class GetOperation
     }
 
     private bool IsAuthoritative(NodeId node, ReadReply answer) =>
-        !answer.Provisional && _plan.Primaries.Contains(node) && answer.Kind is ReadReplyKind.Found or ReadReplyKind.NotFound;
+        !answer.Provisional && _preferenceList.Primaries.Contains(node)
+        && answer.Kind is ReadReplyKind.Found or ReadReplyKind.NotFound;
 
     private bool Uses(ReadReply answer) => answer.Kind == ReadReplyKind.Found && (_quorum.Sloppy || !answer.Provisional);
 
@@ -346,7 +348,7 @@ internal sealed class GetOperation
                 _upToDate.Add(node);
         }
 
-        if (_merged.IsEmpty || (IsReplicatedTo(_plan.OldPrimaries) && IsReplicatedTo(_plan.NewPrimaries)))
+        if (_merged.IsEmpty || (IsReplicatedTo(_preferenceList.OldPrimaries) && IsReplicatedTo(_preferenceList.NewPrimaries)))
             return true;
         ReadFromAll(effects);
         RepairStale(effects);
@@ -360,9 +362,10 @@ internal sealed class GetOperation
     /// <summary>Repairs the primaries of a moving partition that serve no reads now, but recently did or soon will.</summary>
     private void RepairUnasked(List<GetEffect> effects)
     {
-        foreach (var node in _plan.AllPrimaries)
+        foreach (var node in _preferenceList.AllPrimaries)
         {
-            if (!_plan.Primaries.Contains(node) && !_upToDate.Contains(node) && !_unrepaired.Contains(node) && _isReachable(node))
+            if (!_preferenceList.Primaries.Contains(node) && !_upToDate.Contains(node) && !_unrepaired.Contains(node)
+                && _isReachable(node))
                 Repair(node, effects);
         }
     }
@@ -401,7 +404,7 @@ internal sealed class GetOperation
         else
             _unrepaired.Add(node);
         foreach (var state in missing)
-            effects.Add(new GetEffect.Repair(node, _plan.Epoch, state));
+            effects.Add(new GetEffect.Repair(node, _preferenceList.Epoch, state));
     }
 
     /// <summary>
@@ -419,7 +422,7 @@ internal sealed class GetOperation
     }
 
     private bool IsStale((NodeId Node, ReadReply Answer) known) =>
-        !_merged.IsEmpty && _plan.Primaries.Contains(known.Node) && !_upToDate.Contains(known.Node)
+        !_merged.IsEmpty && _preferenceList.Primaries.Contains(known.Node) && !_upToDate.Contains(known.Node)
         && !_unrepaired.Contains(known.Node)
         && (known.Answer.Kind == ReadReplyKind.Unreadable || !known.Answer.Set.Dominates(_merged));
 

@@ -12,7 +12,7 @@ internal abstract record ListEffect
     /// <summary>Request a page from this primary.</summary>
     public sealed record SendList(NodeId Node, RingEpoch Epoch) : ListEffect;
 
-    /// <summary>Fetch the newer ring from this primary, and call OnPreferenceList with its plan.</summary>
+    /// <summary>Fetch the newer ring from this primary, and call OnPreferenceList with its preference list.</summary>
     public sealed record RefreshRing(NodeId From, RingEpoch AtLeast) : ListEffect;
 
     /// <summary>Reply to the client. The operation is finished.</summary>

@@ -12,17 +12,17 @@ namespace KvStore.Core.Coordination;
 /// (<see cref="Quorum.Among"/>); (3) the result has every key that any of them listed between the start and the next
 /// position.</para>
 /// </summary>
-/// <param name="plan">The partition's preference list.</param>
+/// <param name="preferenceList">The partition's preference list.</param>
 /// <param name="bucket">The bucket to scan.</param>
 /// <param name="partitionCount">Q.</param>
 /// <param name="quorum">The quorum; R primaries must reply.</param>
 /// <param name="isReachable">This node's current view of reachability.</param>
 internal sealed class ListOperation(
-    PreferenceList plan, BucketDefinition bucket, int partitionCount, Quorum quorum, Func<NodeId, bool> isReachable)
+    PreferenceList preferenceList, BucketDefinition bucket, int partitionCount, Quorum quorum, Func<NodeId, bool> isReachable)
 {
     private readonly HashSet<NodeId> _pending = [];
     private readonly Dictionary<NodeId, KeyPage> _pages = [];
-    private PreferenceList _plan = plan;
+    private PreferenceList _preferenceList = preferenceList;
     private RingEpoch _awaitedEpoch;
     private bool _isSlow;
     private bool _replied;
@@ -30,10 +30,10 @@ internal sealed class ListOperation(
     /// <summary>Queries the primaries, or replies immediately if too few are reachable.</summary>
     public void Start(List<ListEffect> effects)
     {
-        foreach (var node in _plan.Primaries.Where(isReachable))
+        foreach (var node in _preferenceList.Primaries.Where(isReachable))
         {
             _pending.Add(node);
-            effects.Add(new ListEffect.SendList(node, _plan.Epoch));
+            effects.Add(new ListEffect.SendList(node, _preferenceList.Epoch));
         }
 
         Decide(effects);
@@ -58,16 +58,16 @@ internal sealed class ListOperation(
     /// <summary>Handles a stale-epoch refusal. The primary stays pending, and is queried again under the newer ring.</summary>
     public void OnStale(NodeId from, RingEpoch epoch, List<ListEffect> effects)
     {
-        if (!_replied && epoch > _plan.Epoch && epoch > _awaitedEpoch)
+        if (!_replied && epoch > _preferenceList.Epoch && epoch > _awaitedEpoch)
             effects.Add(new ListEffect.RefreshRing(from, _awaitedEpoch = epoch));
     }
 
     /// <summary>Restarts with the primaries of a newer ring.</summary>
     public void OnPreferenceList(PreferenceList newer, List<ListEffect> effects)
     {
-        if (_replied || newer.Epoch <= _plan.Epoch)
+        if (_replied || newer.Epoch <= _preferenceList.Epoch)
             return;
-        _plan = newer;
+        _preferenceList = newer;
         _pending.Clear();
         _pages.Clear();
         Start(effects);
@@ -85,7 +85,7 @@ internal sealed class ListOperation(
 
     private void Decide(List<ListEffect> effects)
     {
-        var needed = quorum.Among(_plan.Primaries.Length).R;
+        var needed = quorum.Among(_preferenceList.Primaries.Length).R;
         if (_pages.Count >= needed && (_isSlow || _pending.Count == 0))
             Reply(Merged(), effects);
         else if (_pages.Count + _pending.Count < needed)
@@ -114,9 +114,9 @@ internal sealed class ListOperation(
         return new ListOutcome(GetResult.Done, keys, next ?? NextPartition());
     }
 
-    private ScanPosition? NextPartition() => _plan.Partition.Value + 1 == partitionCount
+    private ScanPosition? NextPartition() => _preferenceList.Partition.Value + 1 == partitionCount
         ? null
-        : ScanPosition.Of(new PartitionId(_plan.Partition.Value + 1), partitionCount);
+        : ScanPosition.Of(new PartitionId(_preferenceList.Partition.Value + 1), partitionCount);
 
     private void Reply(ListOutcome outcome, List<ListEffect> effects)
     {

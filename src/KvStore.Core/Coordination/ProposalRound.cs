@@ -25,7 +25,7 @@ internal sealed class ProposalRound
     public bool IsWithdrawn { get; private set; }
 
     /// <summary>A newer ring's preference list, which applies once the write is accepted.</summary>
-    public PreferenceList? NextPlan { get; set; }
+    public PreferenceList? NextPreferenceList { get; set; }
 
     public void OnSent(NodeId primary) => _awaited.Add(primary);
 

@@ -38,7 +38,7 @@ internal abstract record PutEffect
     /// <summary>Have anti-entropy compare the partition soon with a primary that did not acknowledge and has no hint.</summary>
     public sealed record MarkDirty(NodeId Primary) : PutEffect;
 
-    /// <summary>Get a ring of at least this epoch and call OnPreferenceList with the plan made from it.</summary>
+    /// <summary>Get a ring of at least this epoch and call OnPreferenceList with the preference list made from it.</summary>
     public sealed record RefreshRing(RingEpoch AtLeast) : PutEffect;
 
     /// <summary>Answer the client. Exactly one for each operation.</summary>

@@ -29,7 +29,7 @@ internal sealed class PutOperation
     private readonly List<WriteSlot> _slots = [];
     private NodeSet _failed;
     private Refusal _lastRefusal;
-    private PreferenceList _plan;
+    private PreferenceList _preferenceList;
     private Quorum _oldQuorum;
     private Quorum _newQuorum;
     private NodeId? _selfFallbackFor;
@@ -41,17 +41,19 @@ internal sealed class PutOperation
     private RingEpoch _awaitedEpoch;
     private ProposalRound? _proposal;
 
-    /// <param name="self">The coordinating node, which must be in the plan.</param>
-    /// <param name="plan">The key's preference list.</param>
+    /// <param name="self">The coordinating node, which must be in the preference list.</param>
+    /// <param name="preferenceList">The key's preference list.</param>
     /// <param name="quorum">The required numbers of acknowledgments.</param>
     /// <param name="isReachable">This node's current view of reachability.</param>
     /// <param name="deadline">The remainder of the client's timeout.</param>
     /// <param name="hedgeAfter">The delay before a slow primary gets a fallback, if the quorum is unmet; zero for never.</param>
     public PutOperation(
-        NodeId self, PreferenceList plan, Quorum quorum, Func<NodeId, bool> isReachable, TimeSpan deadline, TimeSpan hedgeAfter)
+        NodeId self, PreferenceList preferenceList, Quorum quorum, Func<NodeId, bool> isReachable, TimeSpan deadline,
+        TimeSpan hedgeAfter)
     {
-        Invariant.Check(plan.IsPrimary(self) || plan.Fallbacks.Contains(self));
-        (_self, _plan, _quorum, _isReachable, _deadline, _hedgeAfter) = (self, plan, quorum, isReachable, deadline, hedgeAfter);
+        Invariant.Check(preferenceList.IsPrimary(self) || preferenceList.Fallbacks.Contains(self));
+        (_self, _preferenceList, _quorum, _isReachable, _deadline, _hedgeAfter) =
+            (self, preferenceList, quorum, isReachable, deadline, hedgeAfter);
         (_oldQuorum, _newQuorum) = (quorum, quorum);
         BuildSlots();
     }
@@ -177,7 +179,7 @@ internal sealed class PutOperation
         if (refusal == Refusal.StaleEpoch)
         {
             _minting &= from != _self;
-            if (epoch > _plan.Epoch && epoch > _awaitedEpoch)
+            if (epoch > _preferenceList.Epoch && epoch > _awaitedEpoch)
                 effects.Add(new PutEffect.RefreshRing(_awaitedEpoch = epoch));
             if (_proposal is not null)
                 CheckQuorum(effects);
@@ -202,21 +204,21 @@ internal sealed class PutOperation
     }
 
     /// <summary>Continues with the preference list of a newer ring. Earlier acknowledgments still count.</summary>
-    public void OnPreferenceList(PreferenceList plan, List<PutEffect> effects)
+    public void OnPreferenceList(PreferenceList preferenceList, List<PutEffect> effects)
     {
-        if (_finished || plan.Epoch <= _plan.Epoch)
+        if (_finished || preferenceList.Epoch <= _preferenceList.Epoch)
             return;
         if (_proposal is not null)
         {
-            // Defer the new plan until the proposal is accepted. New primaries have not promised any term, so they would accept
-            // the write even from a deposed leader.
-            _proposal.NextPlan = plan;
+            // Defer the new preference list until the proposal is accepted. New primaries have not promised any term, so they
+            // would accept the write even from a deposed leader.
+            _proposal.NextPreferenceList = preferenceList;
             return;
         }
 
         var before = _slots.ToArray();
-        _plan = plan;
-        if (!plan.IsPrimary(_self) && !plan.Fallbacks.Contains(_self))
+        _preferenceList = preferenceList;
+        if (!preferenceList.IsPrimary(_self) && !preferenceList.Fallbacks.Contains(_self))
         {
             GiveUpAfterMove(effects);
             return;
@@ -290,11 +292,12 @@ internal sealed class PutOperation
     private void BuildSlots()
     {
         _slots.Clear();
-        (_oldQuorum, _newQuorum) = (_quorum.Among(_plan.OldPrimaries.Length), _quorum.Among(_plan.NewPrimaries.Length));
+        (_oldQuorum, _newQuorum) =
+            (_quorum.Among(_preferenceList.OldPrimaries.Length), _quorum.Among(_preferenceList.NewPrimaries.Length));
         _selfFallbackFor = null;
-        foreach (var primary in _plan.AllPrimaries)
+        foreach (var primary in _preferenceList.AllPrimaries)
             _slots.Add(new WriteSlot(primary));
-        if (_plan.IsPrimary(_self))
+        if (_preferenceList.IsPrimary(_self))
             return;
         var replaced = _slots.Find(slot => !_isReachable(slot.Primary)) ?? _slots[0];
         replaced.Fallback = _self;
@@ -305,7 +308,7 @@ internal sealed class PutOperation
     private bool CanStart()
     {
         var fallbacks = 0;
-        foreach (var node in _plan.Fallbacks)
+        foreach (var node in _preferenceList.Fallbacks)
             fallbacks += _quorum.Sloppy && CanReach(node) ? 1 : 0;
         return MeetsQuorum(
             static (put, slot) => put.CanReach(slot.Primary), static quorum => Math.Max(quorum.W, quorum.DW), fallbacks)
@@ -317,7 +320,7 @@ internal sealed class PutOperation
     private void Mint(List<PutEffect> effects)
     {
         _minting = true;
-        effects.Add(new PutEffect.Mint(_plan.Epoch, _selfFallbackFor));
+        effects.Add(new PutEffect.Mint(_preferenceList.Epoch, _selfFallbackFor));
     }
 
     private void Replicate(WriteSlot slot, List<PutEffect> effects)
@@ -334,7 +337,7 @@ internal sealed class PutOperation
         {
             slot.PrimaryPending = true;
             _proposal?.OnSent(slot.Primary);
-            effects.Add(new PutEffect.Send(slot.Primary, _plan.Epoch, _set!, FallbackFor: null));
+            effects.Add(new PutEffect.Send(slot.Primary, _preferenceList.Epoch, _set!, FallbackFor: null));
         }
         else if (slot.Fallback is null)
         {
@@ -345,7 +348,7 @@ internal sealed class PutOperation
     /// <summary>Has the local replica store the proposed write, and continues as a write without a term does.</summary>
     private void Accept(List<PutEffect> effects)
     {
-        var nextPlan = _proposal!.NextPlan;
+        var nextPreferenceList = _proposal!.NextPreferenceList;
         _proposal = null;
         effects.Add(new PutEffect.SendVerdict(ProposalVerdict.Accepted));
         foreach (var slot in _slots)
@@ -354,10 +357,10 @@ internal sealed class PutOperation
                 ReplacePrimary(slot, effects);
         }
 
-        if (nextPlan is null)
+        if (nextPreferenceList is null)
             CheckQuorum(effects);
         else
-            OnPreferenceList(nextPlan, effects);
+            OnPreferenceList(nextPreferenceList, effects);
     }
 
     /// <summary>Decides whether to keep waiting for the primaries that have not answered a proposal.</summary>
@@ -382,7 +385,7 @@ internal sealed class PutOperation
         _quorum.Sloppy && !PrimariesFirst && proposal is { IsOutdated: false, IsWithdrawn: false }
         && (Origin == _self || (_isReachable(Origin) && !IsSlow(Origin)))
         && proposal.Awaited.All(node => IsSlow(node) || !_isReachable(node))
-        && _plan.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node));
+        && _preferenceList.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node));
 
     /// <summary>Finishes because the local replica has refused the write, or has discarded the proposal.</summary>
     private void FinishWithoutLocalStore(ProposalRound proposal, Refusal refusal, List<PutEffect> effects)
@@ -414,14 +417,14 @@ internal sealed class PutOperation
         Invariant.Check(_proposal is null, "fallbacks get only an accepted write");
         slot.Fallback = node;
         slot.FallbackPending = true;
-        effects.Add(new PutEffect.Send(node, _plan.Epoch, _set!, slot.Primary));
+        effects.Add(new PutEffect.Send(node, _preferenceList.Epoch, _set!, slot.Primary));
     }
 
     /// <summary>Returns the first unused, reachable fallback, a slow one only if there is no other.</summary>
     private NodeId? NextFallback()
     {
         NodeId? slow = null;
-        foreach (var node in _plan.Fallbacks)
+        foreach (var node in _preferenceList.Fallbacks)
         {
             if (node == _self || _failed.Contains(node) || !_isReachable(node) || _slots.Exists(slot => slot.Fallback == node))
                 continue;
@@ -480,7 +483,7 @@ internal sealed class PutOperation
             Reply(RequestResult.Unknown, PutReason.QuorumImpossible, _lastRefusal, effects);
         if (_replied)
             StopWaitingForSlow(IsOverdue, effects);
-        if (_slots.TrueForAll(static slot => !slot.Pending) && _awaitedEpoch <= _plan.Epoch)
+        if (_slots.TrueForAll(static slot => !slot.Pending) && _awaitedEpoch <= _preferenceList.Epoch)
             Finish(effects);
     }
 
@@ -499,7 +502,7 @@ internal sealed class PutOperation
     }
 
     private bool StillPossible() =>
-        _awaitedEpoch > _plan.Epoch
+        _awaitedEpoch > _preferenceList.Epoch
         || (MeetsQuorum(static (put, slot) => put.MayBeFilled(slot), static quorum => quorum.W)
             && MeetsQuorum(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending, static quorum => quorum.PW)
             && MeetsQuorum(
@@ -523,13 +526,13 @@ internal sealed class PutOperation
     private bool MeetsQuorum(Func<PutOperation, WriteSlot, bool> counts, Func<Quorum, int> needed, int more = 0)
     {
         var (old, @new) = CountPerSet(counts);
-        return old + more >= needed(_oldQuorum) && (!_plan.IsMoving || @new + more >= needed(_newQuorum));
+        return old + more >= needed(_oldQuorum) && (!_preferenceList.IsMoving || @new + more >= needed(_newQuorum));
     }
 
     private int MinAcrossSets(Func<PutOperation, WriteSlot, bool> counts)
     {
         var (old, @new) = CountPerSet(counts);
-        return _plan.IsMoving ? Math.Min(old, @new) : old;
+        return _preferenceList.IsMoving ? Math.Min(old, @new) : old;
     }
 
     /// <summary>
@@ -543,8 +546,8 @@ internal sealed class PutOperation
         {
             if (!counts(this, slot))
                 continue;
-            old += _plan.OldPrimaries.Contains(slot.Primary) ? 1 : 0;
-            @new += _plan.IsMoving && _plan.NewPrimaries.Contains(slot.Primary) ? 1 : 0;
+            old += _preferenceList.OldPrimaries.Contains(slot.Primary) ? 1 : 0;
+            @new += _preferenceList.IsMoving && _preferenceList.NewPrimaries.Contains(slot.Primary) ? 1 : 0;
         }
 
         return (old, @new);

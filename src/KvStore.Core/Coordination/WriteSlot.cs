@@ -54,8 +54,8 @@ internal sealed class WriteSlot(NodeId primary)
     }
 
     /// <summary>
-    /// Carries acknowledgments over from the slots of the previous plan. A node counts for itself if it is now a primary, and
-    /// otherwise for the primary that it replaces.
+    /// Carries acknowledgments over from the slots of the previous preference list. A node counts for itself if it is now a
+    /// primary, and otherwise for the primary that it replaces.
     /// </summary>
     public void CarryOver(WriteSlot[] previous, List<WriteSlot> current)
     {

@@ -78,12 +78,12 @@ internal sealed class CountOperation(
     {
         while (_polls.Count < MaxConcurrentPolls && _toPoll.TryDequeue(out var next))
         {
-            var plan = ring().PreferenceList(next.Partition, quorum.N);
-            var primaries = plan.Primaries.Where(isReachable).ToList();
+            var preferenceList = ring().PreferenceList(next.Partition, quorum.N);
+            var primaries = preferenceList.Primaries.Where(isReachable).ToList();
             _polls.Add(++_lastPoll,
-                new PartitionCountPoll(next.Partition, next.Attempt, quorum.Among(plan.Primaries.Length), primaries));
+                new PartitionCountPoll(next.Partition, next.Attempt, quorum.Among(preferenceList.Primaries.Length), primaries));
             foreach (var primary in primaries)
-                effects.Add(new CountEffect.SendCount(_lastPoll, primary, next.Partition, plan.Epoch));
+                effects.Add(new CountEffect.SendCount(_lastPoll, primary, next.Partition, preferenceList.Epoch));
             Decide(_lastPoll);
         }
 

@@ -45,20 +45,20 @@ internal sealed class Election(NodeId self)
     /// <summary>Handles a node that asks this one to lead, in a term of at least <paramref name="minTerm"/>.</summary>
     public void OnLookup(Term minTerm, in PartitionView view, List<ElectionEffect> effects)
     {
-        if (!view.Plan.IsPrimary(self) || !view.ReachesMajority)
+        if (!view.PreferenceList.IsPrimary(self) || !view.ReachesMajority)
         {
             End(new ElectionResult(Candidacy.Declined), effects);
             return;
         }
         _minTerm = Term.Max(_minTerm, minTerm);
-        if (Mandate is { } held && held.IsValidFor(view.Plan) && held.Term >= _minTerm)
+        if (Mandate is { } held && held.IsValidFor(view.PreferenceList) && held.Term >= _minTerm)
         {
             End(new ElectionResult(Candidacy.Leads, held.Term), effects);
             return;
         }
-        if (_voters?.HasSamePrimaries(view.Plan) != true || view.Now - _askedAt > AbandonAfter)
+        if (_voters?.HasSamePrimaries(view.PreferenceList) != true || view.Now - _askedAt > AbandonAfter)
         {
-            (_voters, _proposed, _round) = (view.Plan, Term.None, _round + 1);
+            (_voters, _proposed, _round) = (view.PreferenceList, Term.None, _round + 1);
             _votes.Clear();
             Send(view, effects);
         }
@@ -71,17 +71,17 @@ internal sealed class Election(NodeId self)
 
     public void OnPreVote(NodeId from, ulong round, PreVote vote, PartitionView view, List<ElectionEffect> effects)
     {
-        if (_voters?.HasSamePrimaries(view.Plan) != true || round != _round || !_proposed.IsNone) return;
+        if (_voters?.HasSamePrimaries(view.PreferenceList) != true || round != _round || !_proposed.IsNone) return;
         _votes[from] = vote;
         if (!_votes.ContainsKey(self) || !view.IsMajority(_votes.ContainsKey)) return;
         var highest = _votes.Values.Max(static known => known.Promised);
         var incumbent = highest.Leader;
-        if (incumbent == self || !view.Plan.IsPrimary(incumbent) || HasYielded(incumbent, view)
+        if (incumbent == self || !view.PreferenceList.IsPrimary(incumbent) || HasYielded(incumbent, view)
             || view.IsMajority(node => _votes.GetValueOrDefault(node)?.Prefers(self, incumbent) == true))
         {
             Propose(highest, view, effects);
         }
-        else if (view.Plan.WriteTargets.All(node => _votes.ContainsKey(node) || !view.IsHealthy(node)))
+        else if (view.PreferenceList.WriteTargets.All(node => _votes.ContainsKey(node) || !view.IsHealthy(node)))
         {
             End(new ElectionResult(Candidacy.Outvoted, highest, RelayTo(incumbent, view)), effects);
         }
@@ -91,7 +91,7 @@ internal sealed class Election(NodeId self)
     public void OnPromised(NodeId from, Term promised, in PartitionView view, List<ElectionEffect> effects)
     {
         if (_voters is not { } voters || _proposed.IsNone || promised < _proposed) return;
-        if (promised > _proposed || !voters.HasSamePrimaries(view.Plan))
+        if (promised > _proposed || !voters.HasSamePrimaries(view.PreferenceList))
         {
             // The next lookup starts again.
             _voters = null;
@@ -125,7 +125,7 @@ internal sealed class Election(NodeId self)
         var isSlow = vote.Slow.Contains(incumbent);
         if (!vote.FindsHealthy(self)) return isSlow && vote.IsDiskStalled && !vote.Unreachable.Contains(self);
         return isSlow || !view.IsMajority(node => !vote.Unreachable.Contains(node))
-            || view.Plan.WriteTargets.First(node => node == self || node == incumbent) == self;
+            || view.PreferenceList.WriteTargets.First(node => node == self || node == incumbent) == self;
     }
 
     /// <summary>
@@ -135,7 +135,7 @@ internal sealed class Election(NodeId self)
     private NodeId RelayTo(NodeId incumbent, in PartitionView view)
     {
         var relay = incumbent;
-        foreach (var node in view.Plan.AllPrimaries)
+        foreach (var node in view.PreferenceList.AllPrimaries)
         {
             if (node == incumbent || !_votes.TryGetValue(node, out var vote)) continue;
             if (vote.FindsHealthy(incumbent)) return node;
@@ -161,7 +161,7 @@ internal sealed class Election(NodeId self)
     {
         _sentAt = view.Now;
         if (_first is { } first && !view.IsHealthy(first)) _first = null;
-        foreach (var node in view.Plan.AllPrimaries)
+        foreach (var node in view.PreferenceList.AllPrimaries)
         {
             if (!view.IsReachable(node)) continue;
             if (_proposed.IsNone) effects.Add(new ElectionEffect.Poll(node, _round));

@@ -26,11 +26,11 @@ internal sealed class Mandate(Term term, PreferenceList electedBy)
     /// Whether requests with this quorum need an elected leader. An election makes a majority of the primaries refuse lower
     /// terms. That stops a deposed leader only if its writes need a majority of the same primaries.
     /// </summary>
-    public static bool IsRequired(Ring ring, PreferenceList plan, Quorum quorum) =>
+    public static bool IsRequired(Ring ring, PreferenceList preferenceList, Quorum quorum) =>
         quorum.N == ring.Replicas && quorum.W > quorum.N / 2
-        && plan.OldPrimaries.Length >= MinPrimaries && plan.NewPrimaries.Length >= MinPrimaries;
+        && preferenceList.OldPrimaries.Length >= MinPrimaries && preferenceList.NewPrimaries.Length >= MinPrimaries;
 
-    public bool IsValidFor(PreferenceList plan) => !_isRevoked && plan.HasSamePrimaries(electedBy);
+    public bool IsValidFor(PreferenceList preferenceList) => !_isRevoked && preferenceList.HasSamePrimaries(electedBy);
 
     public void Revoke() => _isRevoked = true;
 }

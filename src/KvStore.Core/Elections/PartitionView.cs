@@ -5,12 +5,12 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Elections;
 
 /// <summary>One node's view of a partition's primaries at the time of an event.</summary>
-/// <param name="Plan">The partition's preference list in the current ring.</param>
+/// <param name="PreferenceList">The partition's preference list in the current ring.</param>
 /// <param name="IsReachable">Tests whether a node is reachable. This node always is.</param>
 /// <param name="IsSlow">Tests whether a node is slow. This node may be.</param>
 /// <param name="Now">The node's monotonic clock.</param>
 internal readonly record struct PartitionView(
-    PreferenceList Plan, Func<NodeId, bool> IsReachable, Func<NodeId, bool> IsSlow, TimeSpan Now)
+    PreferenceList PreferenceList, Func<NodeId, bool> IsReachable, Func<NodeId, bool> IsSlow, TimeSpan Now)
 {
     public bool ReachesMajority => IsMajority(IsReachable);
 
@@ -18,7 +18,8 @@ internal readonly record struct PartitionView(
 
     /// <summary>Whether the matching nodes are a majority of the primaries; during a move, of both sets.</summary>
     public bool IsMajority(Func<NodeId, bool> matches) =>
-        IsMajority(Plan.OldPrimaries, matches) && (!Plan.IsMoving || IsMajority(Plan.NewPrimaries, matches));
+        IsMajority(PreferenceList.OldPrimaries, matches)
+        && (!PreferenceList.IsMoving || IsMajority(PreferenceList.NewPrimaries, matches));
 
     private static bool IsMajority(ImmutableArray<NodeId> primaries, Func<NodeId, bool> matches)
     {

@@ -16,8 +16,8 @@ internal sealed record PreVote(Term Promised, ImmutableArray<NodeId> Unreachable
     public bool IsDiskStalled { get; init; }
 
     public static PreVote Of(Term promised, PartitionView view) => new(
-        promised, [.. view.Plan.WriteTargets.Where(node => !view.IsReachable(node))],
-        [.. view.Plan.WriteTargets.Where(view.IsSlow)]);
+        promised, [.. view.PreferenceList.WriteTargets.Where(node => !view.IsReachable(node))],
+        [.. view.PreferenceList.WriteTargets.Where(view.IsSlow)]);
 
     public bool FindsHealthy(NodeId node) => !Unreachable.Contains(node) && !Slow.Contains(node);
 

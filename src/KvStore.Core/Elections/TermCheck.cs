@@ -8,9 +8,9 @@ namespace KvStore.Core.Elections;
 /// Confirms that a majority of the primaries have promised no higher term. A batch that neither reads from them nor changes
 /// anything needs this, or a deposed leader would reply from its outdated copy. Owned by one write; not thread-safe.
 /// </summary>
-internal sealed class TermCheck(Term term, PreferenceList plan)
+internal sealed class TermCheck(Term term, PreferenceList preferenceList)
 {
-    private readonly Electorate _electorate = Electorate.Of(plan);
+    private readonly Electorate _electorate = Electorate.Of(preferenceList);
     private readonly HashSet<NodeId> _confirmed = [term.Leader];
     private readonly HashSet<NodeId> _failed = [];
 

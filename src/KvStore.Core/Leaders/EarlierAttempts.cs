@@ -22,11 +22,11 @@ internal sealed record EarlierAttempts(ImmutableArray<NodeId> EarlierLeaders, Ti
     public TimeSpan MaxAge(TimeSpan now) => now - FirstSentAt + Margin;
 
     /// <summary>Whether one of these primaries would have the reply if an earlier attempt had taken effect.</summary>
-    public bool IsCoveredBy(IReadOnlyList<Witness> witnesses, PreferenceList plan, TimeSpan now)
+    public bool IsCoveredBy(IReadOnlyList<Witness> witnesses, PreferenceList preferenceList, TimeSpan now)
     {
         var needed = MaxAge(now);
         return EarlierLeaders.All(
-            leader => Remembers(leader) || plan.WriteTargets.All(node => node == leader || Remembers(node)));
+            leader => Remembers(leader) || preferenceList.WriteTargets.All(node => node == leader || Remembers(node)));
 
         bool Remembers(NodeId node) => witnesses.Any(witness => witness.Node == node && witness.IntactFor >= needed);
     }
@@ -38,10 +38,10 @@ internal sealed record EarlierAttempts(ImmutableArray<NodeId> EarlierLeaders, Ti
     /// accepted the write.
     /// </summary>
     public ImmutableArray<NodeId> PrimariesToRead(PartitionView view) =>
-        EarlierLeaders is [var leader] && !view.Plan.IsMoving
-        && view.Plan.Primaries.All(node => node == leader || view.IsHealthy(node))
-            ? view.Plan.Primaries.Remove(leader)
-            : [.. view.Plan.AllPrimaries.Where(view.IsHealthy)];
+        EarlierLeaders is [var leader] && !view.PreferenceList.IsMoving
+        && view.PreferenceList.Primaries.All(node => node == leader || view.IsHealthy(node))
+            ? view.PreferenceList.Primaries.Remove(leader)
+            : [.. view.PreferenceList.AllPrimaries.Where(view.IsHealthy)];
 }
 
 /// <summary>A primary that has promised the batch's term, and has reported its cached replies to the repeated commands.</summary>

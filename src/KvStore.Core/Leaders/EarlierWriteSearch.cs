@@ -16,10 +16,10 @@ namespace KvStore.Core.Leaders;
 /// <param name="patience">The time for which slow primaries are awaited if the others are no majority.</param>
 internal sealed class EarlierWriteSearch(RequestId request, EarlierAttempts earlier, PartitionView start, TimeSpan patience)
 {
-    private readonly HashSet<NodeId> _awaited = [.. start.Plan.AllPrimaries.Where(start.IsReachable)];
+    private readonly HashSet<NodeId> _awaited = [.. start.PreferenceList.AllPrimaries.Where(start.IsReachable)];
     private readonly HashSet<NodeId> _answered = [];
 
-    public IEnumerable<NodeId> Targets => start.Plan.AllPrimaries.Where(_awaited.Contains);
+    public IEnumerable<NodeId> Targets => start.PreferenceList.AllPrimaries.Where(_awaited.Contains);
 
     /// <summary>The attempt's dot, and a state that contains or supersedes it, which the leader's replica must merge.</summary>
     public (Dot Dot, SiblingSet State)? Found { get; private set; }

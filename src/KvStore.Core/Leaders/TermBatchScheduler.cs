@@ -66,7 +66,7 @@ internal sealed class TermBatchScheduler
     {
         // A change of term, ring or reachability invalidates earlier quorum reads. Reachability is included because the other
         // side of a network partition may have written without a term.
-        var conditions = (mandate, view.Plan.Epoch, view.ReachabilityVersion);
+        var conditions = (mandate, view.PreferenceList.Epoch, view.ReachabilityVersion);
         if (conditions != _conditions) (_conditions, _generation) = (conditions, _generation + 1);
         _queues.EvictIdle(_generation, view.Now);
         _queues.EndOverdueHolds(view.Now, effects);

@@ -180,7 +180,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
         // A primary can become unreachable before the reachability version changes. Earlier yields are then invalid,
         // because the requests did not list that primary as one to ask on this node's behalf.
         var unreachable = UnreachablePrimaries(view);
-        var isChanged = view.Plan.Epoch != _epoch || view.ReachabilityVersion != _reachabilityVersion
+        var isChanged = view.PreferenceList.Epoch != _epoch || view.ReachabilityVersion != _reachabilityVersion
             || !unreachable.SequenceEqual(_unreachable);
         // Ignore pending yields too: one may have been delayed by a broken connection, and its sender may be leading again.
         if (isChanged)
@@ -190,7 +190,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
             _isLastLeaderUnreachable = false;
         }
         if (isChanged || view.Now - _lastReplyAt >= Freshness) NextGeneration();
-        (_epoch, _reachabilityVersion, _unreachable) = (view.Plan.Epoch, view.ReachabilityVersion, unreachable);
+        (_epoch, _reachabilityVersion, _unreachable) = (view.PreferenceList.Epoch, view.ReachabilityVersion, unreachable);
         _queues.EvictIdle(_generation, view.Now);
     }
 
@@ -227,7 +227,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
                 effects.Add(LeaderEffect.StartTimer.Instance);
                 continue;
             }
-            if ((_isAcquiring && Precedes(@for, view.Plan)) || !IsHandoverConfirmed(unreachable, @for, view, effects))
+            if ((_isAcquiring && Precedes(@for, view.PreferenceList)) || !IsHandoverConfirmed(unreachable, @for, view, effects))
             {
                 i++;
                 continue;
@@ -263,9 +263,9 @@ internal sealed class TermlessBatchScheduler(NodeId self)
         return isConfirmed;
     }
 
-    private bool Precedes(NodeId other, PreferenceList plan)
+    private bool Precedes(NodeId other, PreferenceList preferenceList)
     {
-        foreach (var node in plan.AllPrimaries)
+        foreach (var node in preferenceList.AllPrimaries)
         {
             if (node == other) return false;
             if (node == self) return true;
@@ -277,7 +277,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
     private bool MayBegin(in LeaderView view, List<LeaderEffect> effects)
     {
         var allYielded = true;
-        foreach (var primary in view.Plan.AllPrimaries)
+        foreach (var primary in view.PreferenceList.AllPrimaries)
         {
             if (primary == self || _yielded.Contains(primary) || !MayBeLeading(primary, view)) continue;
             allYielded = false;
@@ -309,7 +309,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
     private ImmutableArray<NodeId> UnreachablePrimaries(in LeaderView view)
     {
         ImmutableArray<NodeId> unreachable = [];
-        foreach (var primary in view.Plan.AllPrimaries)
+        foreach (var primary in view.PreferenceList.AllPrimaries)
         {
             if (primary != self && !view.IsReachable(primary)) unreachable = unreachable.Add(primary);
         }

@@ -15,13 +15,14 @@ namespace KvStore.Core.Restoring;
 /// a complete primary's copy can prove that a value was deleted without a tombstone.
 /// </summary>
 internal sealed class CopyMerge(
-    BucketDefinition bucket, PreferenceList plan, IReadOnlyList<PartitionCopy> copies, long wallMilliseconds)
+    BucketDefinition bucket, PreferenceList preferenceList, IReadOnlyList<PartitionCopy> copies, long wallMilliseconds)
 {
     /// <summary>The number of copies from complete primaries. If it is zero, the set of keys is unknown.</summary>
     public int CompletePrimaries => copies.Count(IsCompletePrimary);
 
     /// <summary>Whether every write that W primaries acknowledged is in one of the copies.</summary>
-    public bool OverlapsEveryWrite => CompletePrimaries + bucket.Quorum.Among(plan.Primaries.Length).W > plan.Primaries.Length;
+    public bool OverlapsEveryWrite =>
+        CompletePrimaries + bucket.Quorum.Among(preferenceList.Primaries.Length).W > preferenceList.Primaries.Length;
 
     /// <summary>
     /// Returns a key's visible content: nothing, its strings, or the parts of its object, which are read lazily.
@@ -119,7 +120,7 @@ internal sealed class CopyMerge(
         {
             if (held[i]?.Value is null && copies[i].Floor.Ballot >= accepted && IsCompletePrimary(copies[i])) without++;
         }
-        return without > plan.Primaries.Length / 2;
+        return without > preferenceList.Primaries.Length / 2;
     }
 
     /// <summary>
@@ -141,5 +142,5 @@ internal sealed class CopyMerge(
     private bool IsOfBucket(PartitionCopy copy) => copy.Meta.Fence >= bucket.CreatedAt;
 
     private bool IsCompletePrimary(PartitionCopy copy) =>
-        copy.Meta is { Role: ReplicaRole.Primary, IsWhole: true } && plan.Primaries.Contains(copy.Node);
+        copy.Meta is { Role: ReplicaRole.Primary, IsWhole: true } && preferenceList.Primaries.Contains(copy.Node);
 }

@@ -158,7 +158,7 @@ internal sealed class PartitionRoute
         if (result.Term != _term || hop != _via || !IsUsable(view)) effects.Add(new RouteEffect.Lookup(leader, hop, _minTerm));
         if (view.IsHealthy(leader) || result.Relay != leader) return;
         // No voter finds the leader healthy, so the candidate lost because a voter suspects it too. Another primary may win.
-        foreach (var node in view.Plan.AllPrimaries)
+        foreach (var node in view.PreferenceList.AllPrimaries)
         {
             if (node != candidate && view.IsHealthy(node)) effects.Add(new RouteEffect.Lookup(node, node, _minTerm));
         }
@@ -207,7 +207,8 @@ internal sealed class PartitionRoute
         while (_sent.TryPeek(out var head) && (!head.Call.IsOpen(head.Attempt) || head.Call.Deadline <= view.Now))
             _sent.Dequeue();
         var preferred = Preferred(view);
-        if (preferred is null) _graceUntil ??= view.Now + (view.Plan.Fallbacks.IsEmpty ? TimeSpan.Zero : ReconnectGrace);
+        if (preferred is null)
+            _graceUntil ??= view.Now + (view.PreferenceList.Fallbacks.IsEmpty ? TimeSpan.Zero : ReconnectGrace);
         else if (_graceUntil is not null && IsUsable(view)) _graceUntil = null;
         var mayElect = preferred is not null || view.Now < _graceUntil;
         if (releaseWaiting || !mayElect) ReleaseWaiting(mayElect, view, effects);
@@ -256,7 +257,7 @@ internal sealed class PartitionRoute
     {
         if (!view.ReachesMajority) return null;
         NodeId? slow = null;
-        foreach (var node in view.Plan.AllPrimaries)
+        foreach (var node in view.PreferenceList.AllPrimaries)
         {
             if (!view.IsReachable(node) || view.Now < _declinedUntil.GetValueOrDefault(node)) continue;
             if (!view.IsSlow(node)) return node;

@@ -46,24 +46,25 @@ internal static class KeyEndpoints
         var ring = node.Ring;
         if (!TryRead(ring, named, hex, bucketName, out var key, out var bucket, out var wrong)) return Refused(wrong);
         if (login.Refusal(Access.ToKey(Role.Read, key)) is { } deniedKey) return AccessMiddleware.Denied(deniedKey);
-        var plan = ring.PreferenceList(key, ring.CopiesOf(bucket));
+        var preferenceList = ring.PreferenceList(key, ring.CopiesOf(bucket));
         return Results.Json(new
         {
             schema = 1,
             key = key.Key.ToString(),
             bucket = bucket.Name.Value,
-            partition = plan.Partition.Value,
-            epoch = plan.Epoch.ToString(),
-            n = plan.N,
-            moving = plan.IsMoving,
-            degraded = plan.IsDegraded,
-            nodes = plan.Primaries.Concat(plan.WriteTargets).Distinct().Concat(plan.Fallbacks).Select((id, i) => new
+            partition = preferenceList.Partition.Value,
+            epoch = preferenceList.Epoch.ToString(),
+            n = preferenceList.N,
+            moving = preferenceList.IsMoving,
+            degraded = preferenceList.IsDegraded,
+            nodes = preferenceList.Primaries.Concat(preferenceList.WriteTargets).Distinct()
+                .Concat(preferenceList.Fallbacks).Select((id, i) => new
             {
                 position = i + 1,
                 node_id = id.ToString(),
                 address = ring.Member(id)!.Address,
                 rack = ring.Member(id)!.Rack,
-                role = RoleOf(plan, id),
+                role = RoleOf(preferenceList, id),
                 reachable = node.IsReachable(id),
             }),
         });
@@ -74,32 +75,33 @@ internal static class KeyEndpoints
         var ring = node.Ring;
         if (!TryRead(ring, named, hex, bucketName, out var key, out var bucket, out var wrong)) return Refused(wrong);
         if (bucket.IsStrong) return await StrongCopies.Explain(node, ring, bucket, key);
-        var plan = ring.PreferenceList(key, bucket.Quorum.N);
-        var copies = await KeyInspection.Ask(plan, key, node.ReplicasOf, node.Settings.Timeouts.Replica);
+        var preferenceList = ring.PreferenceList(key, bucket.Quorum.N);
+        var copies = await KeyInspection.Ask(preferenceList, key, node.ReplicasOf, node.Settings.Timeouts.Replica);
         var explained = copies.Select(copy => new ExplainedCopy(
             copy.Node, AnswerOf(copy), copy.Answer?.Set.Context.ToString() ?? "", VersionsOf(copy.Answer)));
-        return Explanation(ring, bucket, key, plan, AreEqual(copies), explained);
+        return Explanation(ring, bucket, key, preferenceList, AreEqual(copies), explained);
     }
 
     internal static IResult Explanation(
-        Ring ring, BucketDefinition bucket, BucketKey key, PreferenceList plan, bool equal, IEnumerable<ExplainedCopy> copies) =>
+        Ring ring, BucketDefinition bucket, BucketKey key, PreferenceList preferenceList, bool equal,
+        IEnumerable<ExplainedCopy> copies) =>
         Results.Json(new
         {
             schema = 1,
             key = key.Key.ToString(),
             bucket = bucket.Name.Value,
             policy = PolicyNames.Of(bucket.Policy),
-            partition = plan.Partition.Value,
-            epoch = plan.Epoch.ToString(),
-            n = plan.N,
-            r = bucket.IsStrong ? plan.N / 2 + 1 : bucket.Quorum.R,
-            w = bucket.IsStrong ? plan.N / 2 + 1 : bucket.Quorum.W,
+            partition = preferenceList.Partition.Value,
+            epoch = preferenceList.Epoch.ToString(),
+            n = preferenceList.N,
+            r = bucket.IsStrong ? preferenceList.N / 2 + 1 : bucket.Quorum.R,
+            w = bucket.IsStrong ? preferenceList.N / 2 + 1 : bucket.Quorum.W,
             equal,
             copies = copies.Select(copy => new
             {
                 node_id = copy.Node.ToString(),
                 address = ring.Member(copy.Node)!.Address,
-                role = RoleOf(plan, copy.Node),
+                role = RoleOf(preferenceList, copy.Node),
                 answer = copy.Answer,
                 clock = copy.Clock,
                 versions = copy.Versions,
@@ -181,11 +183,13 @@ internal static class KeyEndpoints
         _ => $"refused ({refusal})",
     };
 
-    private static string RoleOf(PreferenceList plan, NodeId node)
+    private static string RoleOf(PreferenceList preferenceList, NodeId node)
     {
-        if (!plan.IsPrimary(node)) return "fallback";
-        if (!plan.IsMoving || (plan.OldPrimaries.Contains(node) && plan.NewPrimaries.Contains(node))) return "primary";
-        return plan.NewPrimaries.Contains(node) ? "new primary" : "old primary";
+        if (!preferenceList.IsPrimary(node)) return "fallback";
+        if (!preferenceList.IsMoving
+            || (preferenceList.OldPrimaries.Contains(node) && preferenceList.NewPrimaries.Contains(node)))
+            return "primary";
+        return preferenceList.NewPrimaries.Contains(node) ? "new primary" : "old primary";
     }
 
     private static bool TryRead(

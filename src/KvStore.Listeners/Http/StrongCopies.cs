@@ -15,11 +15,11 @@ internal static class StrongCopies
 {
     public static async Task<IResult> Explain(KvNode node, Ring ring, BucketDefinition bucket, BucketKey key)
     {
-        var plan = ring.PreferenceList(key, ring.CopiesOf(bucket));
-        var copies = await StrongInspection.Ask(node, ring, plan, key);
+        var preferenceList = ring.PreferenceList(key, ring.CopiesOf(bucket));
+        var copies = await StrongInspection.Ask(node, ring, preferenceList, key);
         var versions = copies.Where(copy => copy.Refusal == Refusal.None).DistinctBy(copy => copy.Copy?.Version ?? 0).Count();
         return KeyEndpoints.Explanation(
-            ring, bucket, key, plan, equal: versions <= 1,
+            ring, bucket, key, preferenceList, equal: versions <= 1,
             copies.Select(copy => new ExplainedCopy(copy.Node, AnswerOf(copy), Clock: "", VersionsOf(copy))));
     }
 

@@ -17,21 +17,23 @@ internal static class LeaderReports
     /// <summary>Reports a plain write.</summary>
     public static void OnWrite(
         this NodeAnnouncements announcements, ClientProtocol.Put put, PutOutcome outcome, BucketDefinition bucket,
-        PreferenceList plan)
+        PreferenceList preferenceList)
     {
         if (outcome is not { Result: RequestResult.Done, State: { } state }) return;
         announcements.Events.OnWritten(put.Key, isDelete: put.Value is null, expires: put.ExpiresAt != 0);
         if (!announcements.IsInUse) return;
         // A delete with a context may leave siblings.
         var exists = state.Siblings.ToArray().Any(static sibling => !sibling.IsTombstone && !sibling.IsTotal);
-        announcements.OnAcknowledged(put.Key, exists, ReachesAllReads(outcome, bucket, plan) ? state.Hash : 0, put.Request);
+        announcements.OnAcknowledged(
+            put.Key, exists, ReachesAllReads(outcome, bucket, preferenceList) ? state.Hash : 0, put.Request);
     }
 
     /// <summary>Reports a batch of commands, with one announcement for each key.</summary>
-    public static void OnBatch(this NodeAnnouncements announcements, CommandBatch batch, PutOutcome outcome, PreferenceList plan)
+    public static void OnBatch(
+        this NodeAnnouncements announcements, CommandBatch batch, PutOutcome outcome, PreferenceList preferenceList)
     {
         if (!announcements.IsInUse || outcome.Result != RequestResult.Done) return;
-        var (authors, isFinal) = (AuthorsOf(batch), ReachesAllReads(outcome, batch.Bucket, plan));
+        var (authors, isFinal) = (AuthorsOf(batch), ReachesAllReads(outcome, batch.Bucket, preferenceList));
         for (var (index, next) = (0, 0); index < batch.Keys.Length && next < batch.States.Length; index++)
         {
             // The states are in the order of the keys.
@@ -64,8 +66,8 @@ internal static class LeaderReports
     }
 
     /// <summary>Whether every read with the bucket's quorum now includes a primary that has the change.</summary>
-    private static bool ReachesAllReads(PutOutcome outcome, BucketDefinition bucket, PreferenceList plan) =>
-        outcome.Tally.Primaries + bucket.Quorum.R > Math.Min(plan.N, plan.Primaries.Length);
+    private static bool ReachesAllReads(PutOutcome outcome, BucketDefinition bucket, PreferenceList preferenceList) =>
+        outcome.Tally.Primaries + bucket.Quorum.R > Math.Min(preferenceList.N, preferenceList.Primaries.Length);
 
     /// <summary>Returns for each key the only request that may have changed it, or none if there are several.</summary>
     private static RequestId?[] AuthorsOf(CommandBatch batch)

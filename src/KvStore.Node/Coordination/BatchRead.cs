@@ -9,7 +9,8 @@ namespace KvStore.Node.Coordination;
 /// The read phase of a batch: runs a <see cref="KeyRead"/> for each key that needs one, with limited concurrency. Owned by the
 /// batch's actor, which passes it the <see cref="Tagged"/> messages until it has an outcome.
 /// </summary>
-internal sealed class BatchRead(RequestContext context, PreferenceList plan, Quorum quorum, CommandBatch batch, IActorRef self)
+internal sealed class BatchRead(
+    RequestContext context, PreferenceList preferenceList, Quorum quorum, CommandBatch batch, IActorRef self)
 {
     /// <summary>The number of concurrent reads. A link can buffer this many values of the usual maximum size.</summary>
     private const int MaxConcurrent = 16;
@@ -22,14 +23,14 @@ internal sealed class BatchRead(RequestContext context, PreferenceList plan, Quo
     public CommandFailure? Outcome { get; private set; }
 
     /// <summary>The preference list under the newest ring that any read has seen.</summary>
-    public PreferenceList Plan { get; private set; } = plan;
+    public PreferenceList PreferenceList { get; private set; } = preferenceList;
 
     public void StartMore(TimeSpan timeout)
     {
         for (; Outcome is null && _open.Count < MaxConcurrent && _next < batch.Keys.Length; _next++)
         {
             if (!batch.Keys[_next].NeedsQuorumRead) continue;
-            var read = new KeyRead(context, Plan, quorum, batch, batch.Keys[_next], timeout);
+            var read = new KeyRead(context, PreferenceList, quorum, batch, batch.Keys[_next], timeout);
             _open.Add(_next, read);
             read.Start(new TaggedRef(self, _next));
             Collect(_next, read);
@@ -53,7 +54,7 @@ internal sealed class BatchRead(RequestContext context, PreferenceList plan, Quo
     {
         if (read.Outcome is not { } outcome) return;
         _open.Remove(index);
-        if (read.Plan.Epoch > Plan.Epoch) Plan = read.Plan;
+        if (read.PreferenceList.Epoch > PreferenceList.Epoch) PreferenceList = read.PreferenceList;
         foreach (var state in batch.Keys[index].PeerStates) _bytes += state.ValueBytes();
         if (outcome != GetResult.Done) Outcome = CommandFailure.TooFewPrimaries;
         else if (_bytes > BatchLimits.MaxRead) Outcome = CommandFailure.OverBudget;

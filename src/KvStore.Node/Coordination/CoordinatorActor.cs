@@ -149,8 +149,8 @@ internal sealed class CoordinatorActor : UntypedActor
     private void OnGet(ClientProtocol.Get get, IActorRef client, bool hasWaited = false)
     {
         if (!Admit(get, client, asRegister: false, get.Quorum, out _, out var quorum)) return;
-        var plan = PreferenceListOf(get.Key, quorum);
-        Start(new QuorumRead(_context, plan, quorum, get, client, _requestSlots) { HasWaited = hasWaited }, "get");
+        var preferenceList = PreferenceListOf(get.Key, quorum);
+        Start(new QuorumRead(_context, preferenceList, quorum, get, client, _requestSlots) { HasWaited = hasWaited }, "get");
     }
 
     /// <summary>Repeats a plain read or write whose key was reserved.</summary>
@@ -198,11 +198,11 @@ internal sealed class CoordinatorActor : UntypedActor
     /// router's queue is full. Returns false if the caller must handle the request.
     /// </summary>
     private bool TryRoute(
-        ClientProtocol.ILeaderRequest request, PreferenceList plan, Quorum quorum, bool isStrong, in Arrival arrival)
+        ClientProtocol.ILeaderRequest request, PreferenceList preferenceList, Quorum quorum, bool isStrong, in Arrival arrival)
     {
-        if (!arrival.MayRoute || !Mandate.IsRequired(_context.Ring, plan, quorum)) return false;
+        if (!arrival.MayRoute || !Mandate.IsRequired(_context.Ring, preferenceList, quorum)) return false;
         if (_router.Waiting >= _requestSlots.Limit) RefuseAsBusy(request, arrival.ReplyTo);
-        else _router.Route(request, plan.Partition, isStrong, arrival.ReplyTo);
+        else _router.Route(request, preferenceList.Partition, isStrong, arrival.ReplyTo);
         return true;
     }
 
@@ -222,17 +222,20 @@ internal sealed class CoordinatorActor : UntypedActor
             Refuse(put, client, error);
             return;
         }
-        var plan = PreferenceListOf(put.Key, quorum);
-        if (TryRoute(put, plan, quorum, isStrong: false, arrival)) return;
-        var coordinator = arrival.Mandate is null ? CoordinatorOf(plan, put.ForwardedAtEpoch) : _context.Self;
+        var preferenceList = PreferenceListOf(put.Key, quorum);
+        if (TryRoute(put, preferenceList, quorum, isStrong: false, arrival)) return;
+        var coordinator = arrival.Mandate is null ? CoordinatorOf(preferenceList, put.ForwardedAtEpoch) : _context.Self;
         // The ring may have changed since the mandate was looked up.
-        if (arrival.Mandate?.IsValidFor(plan) == false) client.Tell(new LeaderProtocol.NotRouted(AttemptFailure.NotLeader));
+        if (arrival.Mandate?.IsValidFor(preferenceList) == false)
+            client.Tell(new LeaderProtocol.NotRouted(AttemptFailure.NotLeader));
         // Only a replica can assign the write's dot. This node is a replica in the sender's newer ring, but has not received that
         // ring yet, so it replies BUSY.
-        else if (put.ForwardedAtEpoch > plan.Epoch && !plan.IsPrimary(_context.Self)) RefuseAsBusy(put, client);
+        else if (put.ForwardedAtEpoch > preferenceList.Epoch && !preferenceList.IsPrimary(_context.Self))
+            RefuseAsBusy(put, client);
         else if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(put, RequestResult.NotDone));
         else if (node != _context.Self)
-            _context.Peers.Link(node).Tell(put with { ForwardedAtEpoch = plan.Epoch, Budget = TimeToStart(put) }, client);
+            _context.Peers.Link(node)
+                .Tell(put with { ForwardedAtEpoch = preferenceList.Epoch, Budget = TimeToStart(put) }, client);
         else
         {
             var write = new QuorumWrite.Write(put, context, bucket)
@@ -240,7 +243,7 @@ internal sealed class CoordinatorActor : UntypedActor
                 Mandate = arrival.Mandate,
                 EarlierAttempts = arrival.EarlierAttempts,
             };
-            Start(new QuorumWrite(_context, plan, quorum, write, client, _requestSlots), "put");
+            Start(new QuorumWrite(_context, preferenceList, quorum, write, client, _requestSlots), "put");
         }
     }
 
@@ -255,12 +258,13 @@ internal sealed class CoordinatorActor : UntypedActor
         if (!Admit(request, client, asRegister: true, asked: null, out _, out var quorum)
             || !AdmitValue(request, client, request.Command.NewData))
             return;
-        var plan = PreferenceListOf(request.Key, quorum);
-        if (TryRoute(request, plan, quorum, isStrong: true, arrival)) return;
-        var coordinator = arrival.Mandate is null ? CoordinatorOf(plan, request.ForwardedAtEpoch) : _context.Self;
+        var preferenceList = PreferenceListOf(request.Key, quorum);
+        if (TryRoute(request, preferenceList, quorum, isStrong: true, arrival)) return;
+        var coordinator = arrival.Mandate is null ? CoordinatorOf(preferenceList, request.ForwardedAtEpoch) : _context.Self;
         if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (node != _context.Self)
-            _context.Peers.Link(node).Tell(request with { ForwardedAtEpoch = plan.Epoch, Budget = TimeToStart(request) }, client);
+            _context.Peers.Link(node)
+                .Tell(request with { ForwardedAtEpoch = preferenceList.Epoch, Budget = TimeToStart(request) }, client);
         else RunStrong(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, client);
     }
 
@@ -286,14 +290,15 @@ internal sealed class CoordinatorActor : UntypedActor
         var client = arrival.ReplyTo;
         var isStrong = BucketOf(request) is { IsStrong: true };
         if (!Admit(request, client, isStrong, asked: null, out var bucket, out var quorum)) return;
-        var plan = PreferenceListOf(request.Key, quorum);
-        if (TryRoute(request, plan, quorum, isStrong, arrival)) return;
+        var preferenceList = PreferenceListOf(request.Key, quorum);
+        if (TryRoute(request, preferenceList, quorum, isStrong, arrival)) return;
         var leader = arrival.Mandate is not null ? _context.Self
-            : isStrong ? CoordinatorOf(plan, request.ForwardedAtEpoch)
-            : LeaderOf(plan, request.ForwardedAtEpoch);
+            : isStrong ? CoordinatorOf(preferenceList, request.ForwardedAtEpoch)
+            : LeaderOf(preferenceList, request.ForwardedAtEpoch);
         if (leader is not { } node) client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
         else if (node != _context.Self)
-            _context.Peers.Link(node).Tell(request with { ForwardedAtEpoch = plan.Epoch, Budget = TimeToStart(request) }, client);
+            _context.Peers.Link(node)
+                .Tell(request with { ForwardedAtEpoch = preferenceList.Epoch, Budget = TimeToStart(request) }, client);
         else if (_closeRequester is not null)
             client.Tell(NotRun(request, client is Links.ReplyRef ? CommandFailure.Stopping : CommandFailure.Unreachable));
         // A restarted node receives requests shortly before it can reach its peers. The command would fail with too few
@@ -301,11 +306,11 @@ internal sealed class CoordinatorActor : UntypedActor
         else if (client is Links.ReplyRef requester && !_context.IsReachable(requester.Node))
             client.Tell(NotRun(request, CommandFailure.Unreachable));
         else if (isStrong) RunStrong(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, client);
-        else if (arrival.Mandate is null && !MayRunWithoutTerm(plan, quorum))
+        else if (arrival.Mandate is null && !MayRunWithoutTerm(preferenceList, quorum))
             client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
-        else if (!Leader(plan.Partition).Slots.TryTake()) RefuseAsBusy(request, client);
+        else if (!Leader(preferenceList.Partition).Slots.TryTake()) RefuseAsBusy(request, client);
         else
-            Leader(plan.Partition).Actor.Tell(
+            Leader(preferenceList.Partition).Actor.Tell(
                 new LeaderActor.Run(request, bucket, Now + request.Budget)
                 {
                     Mandate = arrival.Mandate,
@@ -319,8 +324,9 @@ internal sealed class CoordinatorActor : UntypedActor
     /// primaries is reachable, so the command needs a reachable fallback. Without one, it could succeed only if a primary came
     /// back, and would then compete with the elected leader.
     /// </summary>
-    private bool MayRunWithoutTerm(PreferenceList plan, Quorum quorum) =>
-        !Mandate.IsRequired(_context.Ring, plan, quorum) || (quorum.Sloppy && plan.Fallbacks.Any(_context.IsReachable));
+    private bool MayRunWithoutTerm(PreferenceList preferenceList, Quorum quorum) =>
+        !Mandate.IsRequired(_context.Ring, preferenceList, quorum)
+        || (quorum.Sloppy && preferenceList.Fallbacks.Any(_context.IsReachable));
 
     /// <summary>Runs a request on this node's log of its partition.</summary>
     private void RunStrong(ClientProtocol.ILeaderRequest request, IActorRef client, LogProtocol.RelayedRequest? relayed = null)
@@ -337,10 +343,10 @@ internal sealed class CoordinatorActor : UntypedActor
     /// <summary>
     /// Like <see cref="CoordinatorOf"/>, but considers only primaries, because only they can hold all acknowledged writes.
     /// </summary>
-    private NodeId? LeaderOf(PreferenceList plan, RingEpoch forwardedAtEpoch)
+    private NodeId? LeaderOf(PreferenceList preferenceList, RingEpoch forwardedAtEpoch)
     {
-        if (forwardedAtEpoch > plan.Epoch && plan.IsPrimary(_context.Self)) return _context.Self;
-        foreach (var primary in plan.WriteTargets)
+        if (forwardedAtEpoch > preferenceList.Epoch && preferenceList.IsPrimary(_context.Self)) return _context.Self;
+        foreach (var primary in preferenceList.WriteTargets)
         {
             if (_context.IsReachable(primary)) return primary;
         }
@@ -430,8 +436,10 @@ internal sealed class CoordinatorActor : UntypedActor
     /// other request may be forwarded again, but never in a cycle: each hop uses a newer ring or goes to an earlier node of the
     /// preference list, because a node always considers itself reachable.
     /// </summary>
-    private NodeId? CoordinatorOf(PreferenceList plan, RingEpoch forwardedAtEpoch) =>
-        forwardedAtEpoch > plan.Epoch ? _context.Self : PutOperation.ChooseCoordinator(plan, _context.IsReachable);
+    private NodeId? CoordinatorOf(PreferenceList preferenceList, RingEpoch forwardedAtEpoch) =>
+        forwardedAtEpoch > preferenceList.Epoch
+            ? _context.Self
+            : PutOperation.ChooseCoordinator(preferenceList, _context.IsReachable);
 
     private void OnList(ClientProtocol.ListKeys request)
     {
@@ -443,9 +451,10 @@ internal sealed class CoordinatorActor : UntypedActor
         else
         {
             var ring = _context.Ring;
-            var plan = ring.PreferenceList(ring.PartitionOf(request.From.First), bucket.Quorum.N);
+            var preferenceList = ring.PreferenceList(ring.PartitionOf(request.From.First), bucket.Quorum.N);
             StartChild(
-                QuorumList.Props(_context, plan, ring.PartitionCount, bucket, new QuorumList.Listing(request, Sender)), "list");
+                QuorumList.Props(_context, preferenceList, ring.PartitionCount, bucket, new QuorumList.Listing(request, Sender)),
+                "list");
         }
     }
 

@@ -13,24 +13,27 @@ namespace KvStore.Node.Coordination;
 internal static class KeyInspection
 {
     /// <summary>Reads from the primaries (old and new ones while the partition moves) and from up to N fallbacks.</summary>
-    /// <param name="plan">The key's preference list.</param>
+    /// <param name="preferenceList">The key's preference list.</param>
     /// <param name="key">The key.</param>
     /// <param name="replicasOf">Returns the actor that accepts requests for a node's replicas.</param>
     /// <param name="timeout">The timeout for each node.</param>
     /// <returns>One entry for each node, including those that did not reply, in the order of the preference list.</returns>
-    public static Task<KeyCopy[]> Ask(PreferenceList plan, BucketKey key, Func<NodeId, IActorRef> replicasOf, TimeSpan timeout)
+    public static Task<KeyCopy[]> Ask(
+        PreferenceList preferenceList, BucketKey key, Func<NodeId, IActorRef> replicasOf, TimeSpan timeout)
     {
-        var asked = plan.Primaries.Concat(plan.WriteTargets).Distinct().Concat(plan.Fallbacks.Take(plan.N));
-        return Task.WhenAll(asked.Select(node => Ask(plan, key, node, replicasOf(node), timeout)));
+        var asked = preferenceList.Primaries.Concat(preferenceList.WriteTargets).Distinct()
+            .Concat(preferenceList.Fallbacks.Take(preferenceList.N));
+        return Task.WhenAll(asked.Select(node => Ask(preferenceList, key, node, replicasOf(node), timeout)));
     }
 
-    private static async Task<KeyCopy> Ask(PreferenceList plan, BucketKey key, NodeId node, IActorRef replicas, TimeSpan timeout)
+    private static async Task<KeyCopy> Ask(
+        PreferenceList preferenceList, BucketKey key, NodeId node, IActorRef replicas, TimeSpan timeout)
     {
-        var copy = new KeyCopy(node, plan.IsPrimary(node));
+        var copy = new KeyCopy(node, preferenceList.IsPrimary(node));
         try
         {
             return await replicas.Ask<IWireMessage>(
-                new ReplicaProtocol.ReadReplica(plan.Epoch, plan.Partition, key, timeout), timeout) switch
+                new ReplicaProtocol.ReadReplica(preferenceList.Epoch, preferenceList.Partition, key, timeout), timeout) switch
             {
                 ReplicaProtocol.ReplicaRead read => copy with { Answer = read.Answer },
                 ReplicaProtocol.ReplicaRefused refused => copy with { Refusal = refused.Refusal },

@@ -20,8 +20,8 @@ namespace KvStore.Node.Coordination;
 /// </para>
 /// </summary>
 internal sealed class KeyRead(
-    RequestContext context, PreferenceList plan, Quorum quorum, CommandBatch batch, BatchKey key, TimeSpan timeout)
-    : ReadDriver(context, plan, key.Name, timeout)
+    RequestContext context, PreferenceList preferenceList, Quorum quorum, CommandBatch batch, BatchKey key, TimeSpan timeout)
+    : ReadDriver(context, preferenceList, key.Name, timeout)
 {
     private readonly bool _needsAll = batch.ReadsAllPrimaries;
     private List<Witness>? _witnesses;
@@ -52,7 +52,7 @@ internal sealed class KeyRead(
             var report = new Witness(read.Node, read.IntactFor);
             (_witnesses ??= []).Add(key.AddPeerReplies(report, read.Answers, read.ConflictAge, batch.Calls, Node.Alarms.Now));
             if ((_lateReplies is not null && !read.Answers.IsEmpty)
-                || (_needsAll && read.Answer.Kind == ReadReplyKind.Found && Plan.IsPrimary(read.Node)))
+                || (_needsAll && read.Answer.Kind == ReadReplyKind.Found && PreferenceList.IsPrimary(read.Node)))
                 (_furtherStates ??= []).Add(read.Answer.Set);
         }
         if (_lateReplies is null) return base.OnMessage(message);
@@ -95,9 +95,10 @@ internal sealed class KeyRead(
             .ToList();
         key.NeverApplied =
         [
-            .. unknown.Where(call => call.EarlierAttempts!.IsCoveredBy(witnesses, Plan, now)).Select(static call => call.Request),
+            .. unknown.Where(call => call.EarlierAttempts!.IsCoveredBy(witnesses, PreferenceList, now))
+                .Select(static call => call.Request),
         ];
-        return (!_needsAll && key.NeverApplied.Length == unknown.Count) || Plan.Primaries.All(
+        return (!_needsAll && key.NeverApplied.Length == unknown.Count) || PreferenceList.Primaries.All(
             node => witnesses.Exists(witness => witness.Node == node) || !Node.IsReachable(node) || Node.IsSlow(node));
     }
 

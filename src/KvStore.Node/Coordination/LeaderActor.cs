@@ -32,7 +32,7 @@ internal sealed class LeaderActor : UntypedActor
     private readonly Func<NodeId, bool> _isReachable;
     private readonly Func<TimeSpan> _clock;
     private Ring? _ring;
-    private PreferenceList _plan = null!;
+    private PreferenceList _preferenceList = null!;
     private Alarm? _alarm;
     private ulong _seedCounter;
     private int _closed;
@@ -191,10 +191,11 @@ internal sealed class LeaderActor : UntypedActor
 
     private LeaderView View()
     {
-        if (_context.Ring is var ring && ring != _ring) (_ring, _plan) = (ring, ring.PreferenceList(_partition, ring.Replicas));
+        if (_context.Ring is var ring && ring != _ring)
+            (_ring, _preferenceList) = (ring, ring.PreferenceList(_partition, ring.Replicas));
         var reachabilityVersion = _context.Reachability.Opinion.Version << 32;
-        foreach (var primary in _plan.OldPrimaries) reachabilityVersion += (uint)_context.Peers.ChangesOf(primary);
-        return new LeaderView(_plan, reachabilityVersion, _isReachable, Now);
+        foreach (var primary in _preferenceList.OldPrimaries) reachabilityVersion += (uint)_context.Peers.ChangesOf(primary);
+        return new LeaderView(_preferenceList, reachabilityVersion, _isReachable, Now);
     }
 
     /// <summary>
@@ -203,14 +204,14 @@ internal sealed class LeaderActor : UntypedActor
     /// </summary>
     private void Begin(CommandBatch commandBatch, bool reads)
     {
-        var needsTerm = commandBatch.Mandate is null && Mandate.IsRequired(_ring!, _plan, commandBatch.Bucket.Quorum)
-            && new PartitionView(_plan, _isReachable, _context.IsSlow, Now).ReachesMajority;
+        var needsTerm = commandBatch.Mandate is null && Mandate.IsRequired(_ring!, _preferenceList, commandBatch.Bucket.Quorum)
+            && new PartitionView(_preferenceList, _isReachable, _context.IsSlow, Now).ReachesMajority;
         if (!needsTerm && _ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
         {
             // Batches are counted under the label "turn", which is kept for compatibility.
             _context.Requests.OnStarted("turn");
-            var plan = _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N);
-            Context.Parent.Tell(new StartBatch(new QuorumBatch(_context, plan, commandBatch, reads, Self)));
+            var preferenceList = _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N);
+            Context.Parent.Tell(new StartBatch(new QuorumBatch(_context, preferenceList, commandBatch, reads, Self)));
             return;
         }
         foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);
@@ -231,7 +232,7 @@ internal sealed class LeaderActor : UntypedActor
             case LeaderEffect.RequestYield ask:
                 _context.Peers.Link(ask.Node).Tell(
                     new ReplicaProtocol.LeadershipRequest(
-                        _plan.Epoch, _partition, _context.Self, ask.For, ask.Number, ask.Unreachable));
+                        _preferenceList.Epoch, _partition, _context.Self, ask.For, ask.Number, ask.Unreachable));
                 break;
             case LeaderEffect.Yield yield:
                 if (_requesters.Remove((yield.Node, yield.For), out var requester))

@@ -30,8 +30,9 @@ internal sealed class QuorumBatch : WriteDriver
     private bool _changesNothing;
     private bool _isReplicaDone;
 
-    public QuorumBatch(RequestContext context, PreferenceList plan, CommandBatch batch, bool reads, IActorRef leader)
-        : base(context, plan, QuorumOf(batch, context.Alarms.Now - context.StartedAt), batch.Bucket.Name, batch.Mandate) =>
+    public QuorumBatch(RequestContext context, PreferenceList preferenceList, CommandBatch batch, bool reads, IActorRef leader)
+        : base(
+            context, preferenceList, QuorumOf(batch, context.Alarms.Now - context.StartedAt), batch.Bucket.Name, batch.Mandate) =>
         (_batch, _reads, _leader, _startedAt) = (batch, reads, leader, Now);
 
     private TimeSpan Remaining =>
@@ -42,7 +43,7 @@ internal sealed class QuorumBatch : WriteDriver
         if (_reads)
         {
             _confirmedAt = Now;
-            _read = new BatchRead(Node, Plan, Quorum, _batch, Self);
+            _read = new BatchRead(Node, PreferenceList, Quorum, _batch, Self);
             ContinueRead(_read);
         }
         else
@@ -83,11 +84,11 @@ internal sealed class QuorumBatch : WriteDriver
         }
     }
 
-    protected override void Mint(PutEffect.Mint mint) => Node.ReplicaOf(Node.Self, Plan.Partition, mint.Epoch)
-        .Tell(new ReplicaMessages.RunBatch(mint.Epoch, Plan.Partition, _batch), Self);
+    protected override void Mint(PutEffect.Mint mint) => Node.ReplicaOf(Node.Self, PreferenceList.Partition, mint.Epoch)
+        .Tell(new ReplicaMessages.RunBatch(mint.Epoch, PreferenceList.Partition, _batch), Self);
 
     protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
-        new(send.Epoch, Plan.Partition, _batch.States[0].Key, _batch.States[0].Set, send.FallbackFor, Remaining)
+        new(send.Epoch, PreferenceList.Partition, _batch.States[0].Key, _batch.States[0].Set, send.FallbackFor, Remaining)
         {
             Answers = _batch.Answers,
             Others = _batch.States[1..],
@@ -98,14 +99,14 @@ internal sealed class QuorumBatch : WriteDriver
     protected override void KeepHint(NodeId primary, SiblingSet written)
     {
         foreach (var (key, set) in _batch.States)
-            Node.Hints.Tell(new HintActor.KeepHint(primary, Plan.Partition, key, set.ValueBytes()));
+            Node.Hints.Tell(new HintActor.KeepHint(primary, PreferenceList.Partition, key, set.ValueBytes()));
     }
 
     protected override void Reply(PutOutcome outcome)
     {
-        Node.Announcements.OnBatch(_batch, outcome, Plan);
+        Node.Announcements.OnBatch(_batch, outcome, PreferenceList);
         if (outcome.Result != RequestResult.Done) Fail(outcome.Result, FailureOf(outcome));
-        else Succeed(outcome.Tally.Primaries >= Quorum.Among(Plan.Primaries.Length).R ? _sentAt : null);
+        else Succeed(outcome.Tally.Primaries >= Quorum.Among(PreferenceList.Primaries.Length).R ? _sentAt : null);
     }
 
     /// <summary>
@@ -142,7 +143,7 @@ internal sealed class QuorumBatch : WriteDriver
         read.StartMore(Remaining);
         if (read.Outcome is not { } outcome) return;
         read.Stop();
-        (Plan, _read) = (read.Plan, null);
+        (PreferenceList, _read) = (read.PreferenceList, null);
         if (outcome == CommandFailure.None) Write();
         else Abort(outcome);
     }
@@ -150,7 +151,8 @@ internal sealed class QuorumBatch : WriteDriver
     private void Write()
     {
         // The read phase may have seen a ring in which this node, which is leaving, is not responsible for the keys.
-        if (Mandate?.IsValidFor(Plan) == false || (!Plan.IsPrimary(Node.Self) && !Plan.Fallbacks.Contains(Node.Self)))
+        if (Mandate?.IsValidFor(PreferenceList) == false
+            || (!PreferenceList.IsPrimary(Node.Self) && !PreferenceList.Fallbacks.Contains(Node.Self)))
         {
             Abort(CommandFailure.StaleRing);
             return;

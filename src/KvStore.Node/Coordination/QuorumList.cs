@@ -15,16 +15,17 @@ namespace KvStore.Node.Coordination;
 internal sealed class QuorumList : ReceiveActor, IWithTimers
 {
     private readonly RequestContext _context;
-    private readonly PreferenceList _plan;
+    private readonly PreferenceList _preferenceList;
     private readonly ClientProtocol.ListKeys _request;
     private readonly IActorRef _client;
     private readonly ListOperation _operation;
     private readonly List<ListEffect> _effects = [];
 
-    public QuorumList(RequestContext context, PreferenceList plan, int partitionCount, BucketDefinition bucket, Listing listing)
+    public QuorumList(
+        RequestContext context, PreferenceList preferenceList, int partitionCount, BucketDefinition bucket, Listing listing)
     {
-        (_context, _plan, _request, _client) = (context, plan, listing.Request, listing.Client);
-        _operation = new ListOperation(plan, bucket, partitionCount, bucket.Quorum, context.IsReachable);
+        (_context, _preferenceList, _request, _client) = (context, preferenceList, listing.Request, listing.Client);
+        _operation = new ListOperation(preferenceList, bucket, partitionCount, bucket.Quorum, context.IsReachable);
         Receive<ReplicaProtocol.ReplicaListed>(m => Do(() => _operation.OnPage(m.Node, m.Page, _effects)));
         Receive<ReplicaProtocol.ReplicaRefused>(m => Do(() => OnRefused(m)));
         Receive<CurrentRing.RingChanged>(m => Do(() => OnRing(m.Ring)));
@@ -35,8 +36,8 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(
-        RequestContext context, PreferenceList plan, int partitionCount, BucketDefinition bucket, Listing listing) =>
-        LocalProps.Of(() => new QuorumList(context, plan, partitionCount, bucket, listing));
+        RequestContext context, PreferenceList preferenceList, int partitionCount, BucketDefinition bucket, Listing listing) =>
+        LocalProps.Of(() => new QuorumList(context, preferenceList, partitionCount, bucket, listing));
 
     protected override void PreStart()
     {
@@ -59,8 +60,8 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
     /// </summary>
     private void OnRing(Ring ring)
     {
-        if (ring.Buckets.Admits(_request.Bucket, _plan.Epoch))
-            _operation.OnPreferenceList(ring.PreferenceList(_plan.Partition, _plan.N), _effects);
+        if (ring.Buckets.Admits(_request.Bucket, _preferenceList.Epoch))
+            _operation.OnPreferenceList(ring.PreferenceList(_preferenceList.Partition, _preferenceList.N), _effects);
         else _operation.OnTimeout(_effects);
     }
 
@@ -77,7 +78,7 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
         {
             case ListEffect.SendList ask:
                 _context.ReplicasOf(ask.Node).Tell(new ReplicaProtocol.ListReplica(
-                    ask.Epoch, _plan.Partition, _request.Bucket, _request.From, _request.Max, _request.Budget)
+                    ask.Epoch, _preferenceList.Partition, _request.Bucket, _request.From, _request.Max, _request.Budget)
                 {
                     Only = _request.Only,
                 });

@@ -12,10 +12,11 @@ namespace KvStore.Node.Coordination;
 
 /// <summary>Coordinates one plain read, including read repair. It holds a slot of the coordinator until it ends.</summary>
 internal sealed class QuorumRead(
-    RequestContext context, PreferenceList plan, Quorum quorum, ClientProtocol.Get get, IActorRef client, RequestCapacity slots)
+    RequestContext context, PreferenceList preferenceList, Quorum quorum, ClientProtocol.Get get, IActorRef client,
+    RequestCapacity slots)
     : QuorumRequest
 {
-    private readonly Driver _driver = new(context, plan, get, client);
+    private readonly Driver _driver = new(context, preferenceList, get, client);
 
     /// <summary>Whether the read has waited for reservations already. Later ones cannot have committed before it began.</summary>
     public bool HasWaited { get => _driver.HasWaited; init => _driver.HasWaited = value; }
@@ -38,8 +39,8 @@ internal sealed class QuorumRead(
         slots.Release();
     }
 
-    private sealed class Driver(RequestContext context, PreferenceList plan, ClientProtocol.Get get, IActorRef client)
-        : ReadDriver(context, plan, get.Key, get.Budget)
+    private sealed class Driver(RequestContext context, PreferenceList preferenceList, ClientProtocol.Get get, IActorRef client)
+        : ReadDriver(context, preferenceList, get.Key, get.Budget)
     {
         private readonly TimeSpan _began = context.Alarms.Now;
 

@@ -17,8 +17,9 @@ namespace KvStore.Node.Coordination;
 
 /// <summary>Coordinates one plain write. It holds a slot of the coordinator until it ends.</summary>
 internal sealed class QuorumWrite(
-    RequestContext context, PreferenceList plan, Quorum quorum, QuorumWrite.Write write, IActorRef client, RequestCapacity slots)
-    : WriteDriver(context, plan, quorum, write.Put.Key.Bucket, write.Mandate)
+    RequestContext context, PreferenceList preferenceList, Quorum quorum, QuorumWrite.Write write, IActorRef client,
+    RequestCapacity slots)
+    : WriteDriver(context, preferenceList, quorum, write.Put.Key.Bucket, write.Mandate)
 {
     private readonly ClientProtocol.Put _put = write.Put;
     private readonly TimeSpan _began = context.Alarms.Now;
@@ -31,7 +32,7 @@ internal sealed class QuorumWrite(
             Start(_put.Budget);
             return;
         }
-        _read = new RepeatedWriteRead(Node, Plan, _put, mandate, new TaggedRef(Self, tag: 0));
+        _read = new RepeatedWriteRead(Node, PreferenceList, _put, mandate, new TaggedRef(Self, tag: 0));
         _read.Start(earlier);
         WriteIfRead(_read);
     }
@@ -55,14 +56,14 @@ internal sealed class QuorumWrite(
 
     /// <summary>If this node is a fallback, the hint actor records a hint before the write is stored.</summary>
     protected override void Mint(PutEffect.Mint mint) =>
-        (mint.FallbackFor is null ? Node.ReplicaOf(Node.Self, Plan.Partition, mint.Epoch) : Node.Hints).Tell(
-            new ReplicaMessages.MintReplica(mint.Epoch, Plan.Partition, _put.Key, Request(), mint.FallbackFor), Self);
+        (mint.FallbackFor is null ? Node.ReplicaOf(Node.Self, PreferenceList.Partition, mint.Epoch) : Node.Hints).Tell(
+            new ReplicaMessages.MintReplica(mint.Epoch, PreferenceList.Partition, _put.Key, Request(), mint.FallbackFor), Self);
 
     protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
-        new(send.Epoch, Plan.Partition, _put.Key, send.Set, send.FallbackFor, _put.Budget) { Term = TermOf(send) };
+        new(send.Epoch, PreferenceList.Partition, _put.Key, send.Set, send.FallbackFor, _put.Budget) { Term = TermOf(send) };
 
     protected override void KeepHint(NodeId primary, SiblingSet written) =>
-        Node.Hints.Tell(new HintActor.KeepHint(primary, Plan.Partition, _put.Key, written.ValueBytes()));
+        Node.Hints.Tell(new HintActor.KeepHint(primary, PreferenceList.Partition, _put.Key, written.ValueBytes()));
 
     protected override void Reply(PutOutcome outcome)
     {
@@ -77,7 +78,7 @@ internal sealed class QuorumWrite(
             return;
         }
 
-        Node.Announcements.OnWrite(_put, outcome, write.Bucket, Plan);
+        Node.Announcements.OnWrite(_put, outcome, write.Bucket, PreferenceList);
         Node.Requests.OnWritten(outcome.Result, Now - _began);
         client.Tell(ReplyOf(outcome), Self.Aggregate);
     }

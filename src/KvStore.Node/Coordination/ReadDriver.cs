@@ -16,7 +16,7 @@ namespace KvStore.Node.Coordination;
 /// performs the resulting effects in order. A subclass handles the outcome. Owned by one <see cref="QuorumRequest"/>, which
 /// may read many keys concurrently.
 /// </summary>
-internal abstract class ReadDriver(RequestContext context, PreferenceList plan, BucketKey key, TimeSpan timeout)
+internal abstract class ReadDriver(RequestContext context, PreferenceList preferenceList, BucketKey key, TimeSpan timeout)
 {
     private readonly List<GetEffect> _effects = [];
     private GetOperation _operation = null!;
@@ -24,7 +24,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
     private RequestTimers _timers = new();
 
     /// <summary>The preference list under the newest ring that this read has seen.</summary>
-    public PreferenceList Plan { get; private set; } = plan;
+    public PreferenceList PreferenceList { get; private set; } = preferenceList;
 
     protected RequestContext Node => context;
 
@@ -66,9 +66,9 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
                 if (m.Refusal == Refusal.StaleTerm) Mandate?.Revoke();
                 _operation.OnRefused(m.Node, m.Refusal, m.Epoch, _effects);
                 break;
-            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(Bucket, Plan.Epoch):
-                Plan = m.Ring.PreferenceList(Plan.Partition, Plan.N);
-                _operation.OnPreferenceList(Plan, _effects);
+            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(Bucket, PreferenceList.Epoch):
+                PreferenceList = m.Ring.PreferenceList(PreferenceList.Partition, PreferenceList.N);
+                _operation.OnPreferenceList(PreferenceList, _effects);
                 break;
             case CurrentRing.RingChanged:
                 // The bucket was dropped or emptied meanwhile, and its old data must not reach the current bucket.
@@ -110,7 +110,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
             Monotonic = monotonic,
             IsSlow = context.IsSlow,
         };
-        (Self, _operation) = (self, new GetOperation(Plan, quorum, context.Reaches, options));
+        (Self, _operation) = (self, new GetOperation(PreferenceList, quorum, context.Reaches, options));
         _effects.Clear();
         _operation.Start(_effects);
         Perform();
@@ -131,15 +131,17 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList plan, 
         switch (effect)
         {
             case GetEffect.SendRead read:
-                var term = Mandate is { } mandate && Plan.IsPrimary(read.Node) ? mandate.Term : Term.None;
-                context.ReplicaOf(read.Node, Plan.Partition, read.Epoch).Tell(
-                    new ReplicaProtocol.ReadReplica(read.Epoch, Plan.Partition, key, timeout) { Repeats = Repeats, Term = term },
+                var term = Mandate is { } mandate && PreferenceList.IsPrimary(read.Node) ? mandate.Term : Term.None;
+                context.ReplicaOf(read.Node, PreferenceList.Partition, read.Epoch).Tell(
+                    new ReplicaProtocol.ReadReplica(
+                        read.Epoch, PreferenceList.Partition, key, timeout) { Repeats = Repeats, Term = term },
                     Self);
                 break;
             case GetEffect.Repair repair:
                 RequestCounters.OnRepair();
-                context.ReplicaOf(repair.Node, Plan.Partition, repair.Epoch).Tell(
-                    new ReplicaProtocol.StoreReplica(repair.Epoch, Plan.Partition, key, repair.Set, FallbackFor: null, timeout),
+                context.ReplicaOf(repair.Node, PreferenceList.Partition, repair.Epoch).Tell(
+                    new ReplicaProtocol.StoreReplica(
+                        repair.Epoch, PreferenceList.Partition, key, repair.Set, FallbackFor: null, timeout),
                     Self);
                 break;
             case GetEffect.StartTimer timer:

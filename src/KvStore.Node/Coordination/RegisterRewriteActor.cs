@@ -17,7 +17,7 @@ namespace KvStore.Node.Coordination;
 internal sealed class RegisterRewriteActor : ReceiveActor, IWithTimers
 {
     private readonly RequestContext _context;
-    private PreferenceList _plan;
+    private PreferenceList _preferenceList;
     private readonly Rewrite _request;
     private readonly IActorRef _requester;
     private readonly RegisterRewrite _rewrite;
@@ -25,10 +25,10 @@ internal sealed class RegisterRewriteActor : ReceiveActor, IWithTimers
     private readonly TimeSpan _began = Now;
     private uint _draws;
 
-    public RegisterRewriteActor(RequestContext context, PreferenceList plan, Rewrite request, IActorRef requester)
+    public RegisterRewriteActor(RequestContext context, PreferenceList preferenceList, Rewrite request, IActorRef requester)
     {
-        (_context, _plan, _request, _requester) = (context, plan, request, requester);
-        _rewrite = new RegisterRewrite(plan, Now + request.Budget, context.Ballots, new RegisterOptions())
+        (_context, _preferenceList, _request, _requester) = (context, preferenceList, request, requester);
+        _rewrite = new RegisterRewrite(preferenceList, Now + request.Budget, context.Ballots, new RegisterOptions())
         {
             // Reachability comes from gossip, not from link state, so that a reconnecting link does not fail the request.
             IsReachable = context.Reachability.IsReachable,
@@ -47,8 +47,8 @@ internal sealed class RegisterRewriteActor : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(RequestContext context, PreferenceList plan, Rewrite request, IActorRef requester) =>
-        LocalProps.Of(() => new RegisterRewriteActor(context, plan, request, requester));
+    public static Props Props(RequestContext context, PreferenceList preferenceList, Rewrite request, IActorRef requester) =>
+        LocalProps.Of(() => new RegisterRewriteActor(context, preferenceList, request, requester));
 
     protected override void PreStart() => Do(() => _rewrite.Start(Now, _effects));
 
@@ -56,9 +56,9 @@ internal sealed class RegisterRewriteActor : ReceiveActor, IWithTimers
 
     private void OnRing(Ring ring) => Do(() =>
     {
-        var plan = ring.PreferenceList(_request.Key, _plan.N);
-        _plan = plan.Epoch > _plan.Epoch ? plan : _plan;
-        _rewrite.OnPreferenceList(plan, _effects);
+        var preferenceList = ring.PreferenceList(_request.Key, _preferenceList.N);
+        _preferenceList = preferenceList.Epoch > _preferenceList.Epoch ? preferenceList : _preferenceList;
+        _rewrite.OnPreferenceList(preferenceList, _effects);
     });
 
     private void Do(Action step)
@@ -74,11 +74,11 @@ internal sealed class RegisterRewriteActor : ReceiveActor, IWithTimers
         {
             case RegisterRewriteEffect.SendPrepare prepare:
                 _context.ReplicasOf(prepare.To).Tell(new ReplicaProtocol.PrepareRegister(
-                    _plan.Epoch, _plan.Partition, _request.Key, prepare.Ballot));
+                    _preferenceList.Epoch, _preferenceList.Partition, _request.Key, prepare.Ballot));
                 break;
             case RegisterRewriteEffect.SendAccept accept:
                 _context.ReplicasOf(accept.To).Tell(new ReplicaProtocol.AcceptRegister(
-                    _plan.Epoch, _plan.Partition, _request.Key, accept.Ballot, accept.Value));
+                    _preferenceList.Epoch, _preferenceList.Partition, _request.Key, accept.Ballot, accept.Value));
                 break;
             case RegisterRewriteEffect.RefreshRing refresh:
                 _context.RingOwner.Tell(new RingCommands.AwaitEpoch(refresh.From, refresh.AtLeast));

@@ -11,7 +11,7 @@ namespace KvStore.Node.Coordination;
 
 /// <summary>Runs an <see cref="EarlierWriteSearch"/>. Owned by a <see cref="QuorumWrite"/>.</summary>
 internal sealed class RepeatedWriteRead(
-    RequestContext context, PreferenceList plan, ClientProtocol.Put put, Mandate mandate, IActorRef self)
+    RequestContext context, PreferenceList preferenceList, ClientProtocol.Put put, Mandate mandate, IActorRef self)
 {
     private readonly TimeSpan _deadline = context.Alarms.Now + put.Budget;
     private EarlierWriteSearch _search = null!;
@@ -22,17 +22,18 @@ internal sealed class RepeatedWriteRead(
 
     public Dot? EarlierDot => _search.Found?.Dot;
 
-    private PartitionView View => new(plan, context.Reaches, context.IsSlow, context.Alarms.Now);
+    private PartitionView View => new(preferenceList, context.Reaches, context.IsSlow, context.Alarms.Now);
 
     public void Start(EarlierAttempts earlier)
     {
         _search = new EarlierWriteSearch(put.Request, earlier, View, context.Timeouts.Replica);
-        var read = new ReplicaProtocol.ReadReplica(plan.Epoch, plan.Partition, put.Key, put.Budget)
+        var read = new ReplicaProtocol.ReadReplica(preferenceList.Epoch, preferenceList.Partition, put.Key, put.Budget)
         {
             Term = mandate.Term,
             RepeatedWrite = context.Ring.Level >= ClusterVersion.V5 ? put.Request : default,
         };
-        foreach (var node in _search.Targets) context.ReplicaOf(node, plan.Partition, plan.Epoch).Tell(read, self);
+        foreach (var node in _search.Targets)
+            context.ReplicaOf(node, preferenceList.Partition, preferenceList.Epoch).Tell(read, self);
         Review();
     }
 
@@ -57,8 +58,9 @@ internal sealed class RepeatedWriteRead(
         MayWrite = context.Alarms.Now > _deadline ? false : _search.MayWrite(View);
         if (MayWrite is null) context.Alarms.Set(ref _review, context.Timeouts.SlowNode / 5, self);
         else if (_search.Found is { State: { IsEmpty: false } state })
-            context.ReplicaOf(context.Self, plan.Partition, plan.Epoch).Tell(
-                new ReplicaProtocol.StoreReplica(plan.Epoch, plan.Partition, put.Key, state, FallbackFor: null, put.Budget),
+            context.ReplicaOf(context.Self, preferenceList.Partition, preferenceList.Epoch).Tell(
+                new ReplicaProtocol.StoreReplica(
+                    preferenceList.Epoch, preferenceList.Partition, put.Key, state, FallbackFor: null, put.Budget),
                 self);
     }
 }

@@ -137,8 +137,8 @@ internal sealed record RequestContext(
     }
 
     /// <summary>Whether this node's disk is full, or so many of the primaries' that the others are no majority.</summary>
-    public bool LacksDiskSpace(PreferenceList plan, bool isOwnDiskFull) => isOwnDiskFull
+    public bool LacksDiskSpace(PreferenceList preferenceList, bool isOwnDiskFull) => isOwnDiskFull
         || (Peers.Health.Slow is { IsEmpty: false } slow
-            && plan.Primaries.Count(node => slow.GetValueOrDefault(node) == SlowReason.DiskFull)
-                > (plan.Primaries.Length - 1) / 2);
+            && preferenceList.Primaries.Count(node => slow.GetValueOrDefault(node) == SlowReason.DiskFull)
+                > (preferenceList.Primaries.Length - 1) / 2);
 }

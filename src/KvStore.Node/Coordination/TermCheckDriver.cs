@@ -6,9 +6,9 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>Runs a <see cref="TermCheck"/>. Owned by a <see cref="WriteDriver"/>, which passes it the tagged messages.</summary>
-internal sealed class TermCheckDriver(RequestContext context, PreferenceList plan, Mandate mandate, IActorRef self)
+internal sealed class TermCheckDriver(RequestContext context, PreferenceList preferenceList, Mandate mandate, IActorRef self)
 {
-    private readonly TermCheck _check = new(mandate.Term, plan);
+    private readonly TermCheck _check = new(mandate.Term, preferenceList);
     private Alarm? _review;
 
     /// <summary>Whether the term is confirmed; null while replies are awaited.</summary>
@@ -17,7 +17,7 @@ internal sealed class TermCheckDriver(RequestContext context, PreferenceList pla
     public void Start()
     {
         foreach (var node in _check.Others.Where(context.IsReachable))
-            context.ReplicasOf(node).Tell(new LeaderProtocol.PromiseTerm(plan.Partition, mandate.Term), self);
+            context.ReplicasOf(node).Tell(new LeaderProtocol.PromiseTerm(preferenceList.Partition, mandate.Term), self);
         Review();
     }
 

@@ -19,7 +19,7 @@ namespace KvStore.Node.Coordination;
 /// supplies the data to write and replies to the clients.
 /// </summary>
 internal abstract class WriteDriver(
-    RequestContext context, PreferenceList plan, Quorum quorum, BucketName bucket, Mandate? mandate)
+    RequestContext context, PreferenceList preferenceList, Quorum quorum, BucketName bucket, Mandate? mandate)
     : QuorumRequest
 {
     /// <summary>The correlation tag of the replies to a term check. Subclasses use non-negative tags.</summary>
@@ -45,11 +45,11 @@ internal abstract class WriteDriver(
     protected Term Term => mandate?.Term ?? Term.None;
 
     /// <summary>The preference list with which the write starts.</summary>
-    protected PreferenceList Plan { get; set; } = plan;
+    protected PreferenceList PreferenceList { get; set; } = preferenceList;
 
     protected void StartWrite(TimeSpan timeout, bool primariesFirst, NodeId origin)
     {
-        _operation = new PutOperation(context.Self, Plan, quorum, context.Reaches, timeout, context.Timeouts.Replica)
+        _operation = new PutOperation(context.Self, PreferenceList, quorum, context.Reaches, timeout, context.Timeouts.Replica)
         {
             PrimariesFirst = primariesFirst,
             HasTerm = mandate is not null,
@@ -79,7 +79,7 @@ internal abstract class WriteDriver(
     /// <summary>Asks a majority whether the term is still current, and passes the result to the callback.</summary>
     protected void CheckTerm(Action<bool> done)
     {
-        var driver = new TermCheckDriver(context, Plan, mandate!, new TaggedRef(Self, CheckTag));
+        var driver = new TermCheckDriver(context, PreferenceList, mandate!, new TaggedRef(Self, CheckTag));
         _check = (driver, done);
         driver.Start();
         EndCheck(driver.Result);
@@ -117,8 +117,8 @@ internal abstract class WriteDriver(
                 if (m.Refusal == Refusal.StaleTerm) mandate?.Revoke();
                 _operation.OnRefused(m.Node, m.Refusal, m.Epoch, _effects);
                 break;
-            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(bucket, Plan.Epoch):
-                _operation.OnPreferenceList(m.Ring.PreferenceList(Plan.Partition, quorum.N), _effects);
+            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(bucket, PreferenceList.Epoch):
+                _operation.OnPreferenceList(m.Ring.PreferenceList(PreferenceList.Partition, quorum.N), _effects);
                 break;
             case CurrentRing.RingChanged:
                 // The bucket was dropped or emptied meanwhile, and this write must not appear in its new contents.
@@ -163,7 +163,7 @@ internal abstract class WriteDriver(
                 Mint(mint);
                 break;
             case PutEffect.Send send:
-                context.ReplicaOf(send.Node, Plan.Partition, send.Epoch).Tell(SharedMessageOf(send), Self);
+                context.ReplicaOf(send.Node, PreferenceList.Partition, send.Epoch).Tell(SharedMessageOf(send), Self);
                 break;
             case PutEffect.SendVerdict verdict:
                 if (_minted.Proposal is { } proposal)
@@ -189,7 +189,7 @@ internal abstract class WriteDriver(
                 KeepHint(hint.Primary, hint.Set);
                 break;
             case PutEffect.MarkDirty dirty:
-                context.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(Plan.Partition, dirty.Primary));
+                context.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(PreferenceList.Partition, dirty.Primary));
                 break;
             case PutEffect.Finish:
                 IsFinished = true;

@@ -15,8 +15,9 @@ namespace KvStore.Node.PartitionLogs;
 internal static class StrongInspection
 {
     /// <summary>Returns one entry for each primary, including those that did not reply.</summary>
-    public static Task<InspectedCopy[]> Ask(KvNode node, Ring ring, PreferenceList plan, BucketKey key) =>
-        Task.WhenAll(plan.Primaries.Union(plan.WriteTargets).Select(primary => Ask(node, ring, plan.Partition, key, primary)));
+    public static Task<InspectedCopy[]> Ask(KvNode node, Ring ring, PreferenceList preferenceList, BucketKey key) =>
+        Task.WhenAll(preferenceList.Primaries.Union(preferenceList.WriteTargets)
+            .Select(primary => Ask(node, ring, preferenceList.Partition, key, primary)));
 
     private static async Task<InspectedCopy> Ask(KvNode node, Ring ring, PartitionId partition, BucketKey key, NodeId primary)
     {

@@ -177,7 +177,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         else Begin(meta, opened);
         Replica.CachedReplies.MarkIncomplete(Now.Now);
         Replica.Reserved.Load(opened.Reservations);
-        _primaries = PlanIn(_context.Ring);
+        _primaries = PreferenceListIn(_context.Ring);
         Perform();
         // Apply a ring from a disaster recovery (a new generation) that arrived while the replica was not open, because no second
         // notification is sent.
@@ -265,7 +265,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void OnPreVote(LeaderProtocol.RequestPreVote m)
     {
         if (!Admits(m, isWrite: false)) return;
-        var view = new PartitionView(PlanIn(_context.Ring), _context.IsReachable, _context.Peers.Health.IsSlow, Now.Now);
+        var view =
+            new PartitionView(PreferenceListIn(_context.Ring), _context.IsReachable, _context.Peers.Health.IsSlow, Now.Now);
         var vote = PreVote.Of(Replica.Promised, view) with
         {
             IsDiskStalled = _context.Disk.Health.Delay >= _context.Settings.Timeouts.SlowNode,
@@ -467,14 +468,14 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void RaiseFence(Ring ring)
     {
         // A departed primary may be the only one that has accepted a command.
-        if (_primaries?.HasSamePrimaries(PlanIn(ring)) != true) Replica.CachedReplies.MarkIncomplete(Now.Now);
-        _primaries = PlanIn(ring);
+        if (_primaries?.HasSamePrimaries(PreferenceListIn(ring)) != true) Replica.CachedReplies.MarkIncomplete(Now.Now);
+        _primaries = PreferenceListIn(ring);
         Replica.OnFence(
             CallId.None, ring.Epoch, ring.RoleOf(_partition, _context.Self), Effects,
             ring.IsOnlyPrimary(_partition, _context.Self));
     }
 
-    private PreferenceList PlanIn(Ring ring) => ring.PreferenceList(_partition, ring.Replicas);
+    private PreferenceList PreferenceListIn(Ring ring) => ring.PreferenceList(_partition, ring.Replicas);
 
     private void OnBucketsDeleted()
     {

@@ -25,7 +25,7 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator)
     /// <summary>Returns the mandate for a term, or null if this node cannot lead in it.</summary>
     public Mandate? Find(PartitionId partition, Term term) =>
         _partitions.TryGetValue(partition, out var known) && known.Election.Mandate is { } mandate && mandate.Term == term
-        && _views.Of(partition) is var view && mandate.IsValidFor(view.Plan) && view.ReachesMajority
+        && _views.Of(partition) is var view && mandate.IsValidFor(view.PreferenceList) && view.ReachesMajority
             ? mandate
             : null;
 

@@ -26,15 +26,15 @@ internal sealed class FullDiskReply(IInternalActorRef client, NodeId full) : Min
             || context.Ring.Buckets.Find(request.Key.Bucket) is not { } bucket)
             return client;
         var quorum = bucket.IsStrong ? Quorum.OfMajorities(context.Ring.CopiesOf(bucket)) : bucket.Quorum;
-        var plan = context.Ring.PreferenceList(request.Key, quorum.N);
+        var preferenceList = context.Ring.PreferenceList(request.Key, quorum.N);
         var (full, writable) = (NodeId.None, 0);
-        foreach (var primary in plan.Primaries)
+        foreach (var primary in preferenceList.Primaries)
         {
             if (!context.IsReachable(primary)) continue;
             if (slow.GetValueOrDefault(primary) == SlowReason.DiskFull) full = primary;
             else writable++;
         }
-        return full.IsNone || writable >= Math.Min(quorum.W, plan.Primaries.Length) || NeedsNoSpace(request)
+        return full.IsNone || writable >= Math.Min(quorum.W, preferenceList.Primaries.Length) || NeedsNoSpace(request)
             ? client
             : new FullDiskReply((IInternalActorRef)client, full);
     }

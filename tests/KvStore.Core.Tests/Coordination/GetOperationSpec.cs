@@ -214,9 +214,9 @@ public sealed class GetOperationSpec
     [Fact]
     public void A_monotonic_read_while_the_partition_moves_is_held_by_enough_of_the_next_primaries_too()
     {
-        var plan = new PreferenceList(
+        var preferenceList = new PreferenceList(
             new RingEpoch(1, 2), Partition, 3, MovePhase.WriteBothReadOld, [A, B, C, D, E], [A, D, E, B, C]);
-        var get = new GetOperation(plan, Quorum.Default, AllReachable, Plain with { Monotonic = true });
+        var get = new GetOperation(preferenceList, Quorum.Default, AllReachable, Plain with { Monotonic = true });
         get.Start(_effects);
         get.OnAnswer(A, Found(New), _effects);
         get.OnAnswer(B, Found(New), _effects);

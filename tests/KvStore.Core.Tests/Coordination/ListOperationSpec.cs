@@ -114,9 +114,9 @@ public sealed class ListOperationSpec
     [Fact]
     public void The_last_partition_is_the_end_of_the_listing()
     {
-        var plan = new PreferenceList(
+        var preferenceList = new PreferenceList(
             new RingEpoch(1, 1), new PartitionId(Partitions - 1), 3, MovePhase.None, [A, B, C], [A, B, C]);
-        var list = new ListOperation(plan, Bucket, Partitions, Quorum.Create(3, 1, 3), Without(B, C));
+        var list = new ListOperation(preferenceList, Bucket, Partitions, Quorum.Create(3, 1, 3), Without(B, C));
         list.Start(_effects);
         list.OnPage(A, Page(), _effects);
         Assert.Null(Assert.Single(Replies()).Next);

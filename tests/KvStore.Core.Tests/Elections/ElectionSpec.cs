@@ -257,8 +257,8 @@ public sealed class ElectionSpec
     {
         var mandate = Win();
         Assert.True(mandate.IsValidFor(Settled(epoch: 2)));
-        _view = _view with { Plan = Moving(3, MovePhase.WriteBothReadOld) };
-        Assert.False(mandate.IsValidFor(_view.Plan));
+        _view = _view with { PreferenceList = Moving(3, MovePhase.WriteBothReadOld) };
+        Assert.False(mandate.IsValidFor(_view.PreferenceList));
         LookUp();
         Assert.Equal([A, B, C, D], Polled());
     }
@@ -267,7 +267,7 @@ public sealed class ElectionSpec
     public void Promises_do_not_count_after_a_change_of_primaries()
     {
         Propose();
-        _view = _view with { Plan = Moving(2, MovePhase.WriteBothReadOld) };
+        _view = _view with { PreferenceList = Moving(2, MovePhase.WriteBothReadOld) };
         Promise(OfB, A, B, C, D);
         Assert.Null(_election.Mandate);
     }
@@ -275,7 +275,7 @@ public sealed class ElectionSpec
     [Fact]
     public void A_moving_partition_needs_a_majority_of_both_sets_of_primaries()
     {
-        _view = _view with { Plan = Moving(2, MovePhase.WriteBothReadOld) };
+        _view = _view with { PreferenceList = Moving(2, MovePhase.WriteBothReadOld) };
         Propose();
         Assert.Empty(Asked());
         Vote(D, OfA, slow: A);

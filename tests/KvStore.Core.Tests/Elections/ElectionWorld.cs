@@ -14,7 +14,7 @@ namespace KvStore.Core.Tests.Elections;
 internal sealed class ElectionWorld
 {
     private static readonly NodeId[] Members = [A, B, C, D];
-    private static readonly PreferenceList Plan = Settled();
+    private static readonly PreferenceList PreferenceList = Settled();
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(1);
 
     private readonly Random _random;
@@ -174,7 +174,7 @@ internal sealed class ElectionWorld
     private Term Promise(NodeId node, Term term) => _promised[node] = Term.Max(_promised[node], term);
 
     private PartitionView ViewOf(NodeId observer) =>
-        new(Plan, node => AreLinked(observer, node), node => _slow.Contains((observer, node)), _now);
+        new(PreferenceList, node => AreLinked(observer, node), node => _slow.Contains((observer, node)), _now);
 
     private bool AreLinked(NodeId from, NodeId to) => from == to || (_cut != (from, to) && _cut != (to, from));
 

@@ -34,7 +34,7 @@ public sealed class EarlierAttemptsSpec
     public void A_repeated_plain_write_waits_for_the_old_and_the_new_primaries_of_a_move()
     {
         var view = new PartitionView(Moving(2, MovePhase.WriteBothReadOld), AllReachable, _ => false, Now.Now);
-        Assert.Equal<NodeId>(view.Plan.AllPrimaries, FromA.PrimariesToRead(view));
+        Assert.Equal<NodeId>(view.PreferenceList.AllPrimaries, FromA.PrimariesToRead(view));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class EarlierAttemptsSpec
         Assert.Equal<NodeId>([B, C], FromA.PrimariesToRead(view));
         Assert.Equal<NodeId>([A, B], FromA.PrimariesToRead(view with { IsSlow = node => node == C }));
         Assert.Equal<NodeId>([A, B, C], (FromA with { EarlierLeaders = [A, B] }).PrimariesToRead(view));
-        Assert.Contains(A, FromA.PrimariesToRead(view with { Plan = Moving(2, MovePhase.WriteBothReadOld) }));
+        Assert.Contains(A, FromA.PrimariesToRead(view with { PreferenceList = Moving(2, MovePhase.WriteBothReadOld) }));
     }
 
     [Fact]
@@ -146,8 +146,8 @@ public sealed class EarlierAttemptsSpec
         Assert.Equal(isReliable ? (1, Now.Now) : (0, TimeSpan.Zero), (key.PeerReplies.Count, witness.IntactFor));
     }
 
-    private static bool IsCovered(EarlierAttempts earlier, PreferenceList plan, params NodeId[] witnesses) =>
-        earlier.IsCoveredBy([.. witnesses.Select(node => new Witness(node, TimeSpan.FromMinutes(1)))], plan, Now.Now);
+    private static bool IsCovered(EarlierAttempts earlier, PreferenceList preferenceList, params NodeId[] witnesses) =>
+        earlier.IsCoveredBy([.. witnesses.Select(node => new Witness(node, TimeSpan.FromMinutes(1)))], preferenceList, Now.Now);
 
     private static BatchKey Unproved(int key) => new(new BucketKey(BucketName.Default, Key.Of($"k{key}")));
 

@@ -18,7 +18,7 @@ internal sealed class LeaderWorld
 {
     private static readonly BucketDefinition Bucket = new(
         BucketName.Default, RingEpoch.First, BucketPolicy.Siblings, Quorum.Default, null);
-    private static readonly PreferenceList Plan = Settled();
+    private static readonly PreferenceList PreferenceList = Settled();
     private static readonly (NodeId, NodeId)[] Pairs = [(A, B), (A, C), (B, C)];
 
     private readonly Random _random;
@@ -77,7 +77,7 @@ internal sealed class LeaderWorld
         return Open == 0 && _batches.Count == 0;
     }
 
-    private LeaderView ViewOf(NodeId node) => new(Plan, _opinions[node], other => IsOpen(node, other), _now);
+    private LeaderView ViewOf(NodeId node) => new(PreferenceList, _opinions[node], other => IsOpen(node, other), _now);
 
     private bool IsOpen(NodeId one, NodeId other) => _cut is not { } cut || !(cut == (one, other) || cut == (other, one));
 

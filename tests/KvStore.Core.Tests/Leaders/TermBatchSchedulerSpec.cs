@@ -55,7 +55,7 @@ public sealed class TermBatchSchedulerSpec
         End(isDone: change != "failure");
         _view = change switch
         {
-            "ring" => _view with { Plan = Settled(epoch: 2) },
+            "ring" => _view with { PreferenceList = Settled(epoch: 2) },
             "reachability" => _view with { ReachabilityVersion = 2 },
             "time" => _view with { Now = _view.Now + TermlessBatchScheduler.Freshness },
             _ => _view,

@@ -25,9 +25,9 @@ public sealed class CopyMergeSpec
         node => new PartitionCopy(node, node == D ? ReplicaMeta.StandIn : Primary, RegisterFloor.None, new Lazy<ulong>(5)));
 
     private BucketDefinition _bucket = BucketDefinition.Default(3);
-    private PreferenceList _plan = Settled();
+    private PreferenceList _preferenceList = Settled();
 
-    private CopyMerge Merge => new(_bucket, _plan, [.. _copies.Values], Now);
+    private CopyMerge Merge => new(_bucket, _preferenceList, [.. _copies.Values], Now);
 
     [Fact]
     public void Merged_copies_equal_the_result_of_anti_entropy() => Prop.ForAll(ArbMap.Default.ArbFor<int[]>(), script =>
@@ -59,7 +59,7 @@ public sealed class CopyMergeSpec
     [Fact]
     public void Only_a_complete_primary_of_the_bucket_can_say_that_a_key_is_gone()
     {
-        _plan = new PreferenceList(RingEpoch.First, Partition, 2, MovePhase.None, [A, B, C], [A, B, C]);
+        _preferenceList = new PreferenceList(RingEpoch.First, Partition, 2, MovePhase.None, [A, B, C], [A, B, C]);
         _copies[A] = _copies[A] with { Meta = SawFive with { IsWhole = false } };
         _copies[C] = _copies[C] with { Meta = SawFive };
         Assert.Equal(["0205"], Values(null, Single(B, 5), null));

@@ -256,7 +256,7 @@ public sealed class PartitionRouteSpec
     public void After_a_change_of_primaries_the_new_first_primary_is_asked_to_lead()
     {
         InFlightAtA();
-        _view = _view with { Plan = Few(2, MovePhase.None, [D, B, C], [D, B, C]) };
+        _view = _view with { PreferenceList = Few(2, MovePhase.None, [D, B, C], [D, B, C]) };
         Call();
         Assert.Equal([D], Candidates());
     }

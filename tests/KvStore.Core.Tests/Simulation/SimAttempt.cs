@@ -20,9 +20,9 @@ internal sealed class SimAttempt(SimNode node, SimCall call, Mandate mandate, Ac
 
     public Mandate Mandate => mandate;
 
-    public PreferenceList Plan { get; } = node.List;
+    public PreferenceList PreferenceList { get; } = node.List;
 
-    public PartitionView View => node.View with { Plan = Plan };
+    public PartitionView View => node.View with { PreferenceList = PreferenceList };
 
     public void Start(EarlierAttempts? earlier)
     {
@@ -41,7 +41,7 @@ internal sealed class SimAttempt(SimNode node, SimCall call, Mandate mandate, Ac
     /// <summary>Asks a majority whether the term is still current. The callback may run more than once.</summary>
     public void CheckTerm(Action<bool> done)
     {
-        var check = new TermCheck(mandate.Term, Plan);
+        var check = new TermCheck(mandate.Term, PreferenceList);
         foreach (var other in check.Others.Where(node.Health.IsReachable))
         {
             node.AskOnce(other, (to, answer) => to.Promise(mandate.Term, answer), promised =>
@@ -70,7 +70,7 @@ internal sealed class SimAttempt(SimNode node, SimCall call, Mandate mandate, Ac
         if (promised > mandate.Term)
             answer((SimNode.Lost with { Refusal = Refusal.StaleTerm }, null));
         else
-            at.Read(Plan.Epoch, call.Key, effect => answer(
+            at.Read(PreferenceList.Epoch, call.Key, effect => answer(
                 (effect, effect is ReplicaEffect.Answered read ? at.Replica!.DotOf(call.Write.Request, read.Answer.Set) : null)));
     });
 
@@ -99,7 +99,7 @@ internal sealed class SimAttempt(SimNode node, SimCall call, Mandate mandate, Ac
         _search = null;
         node.World.Terms.OnRepeat(this);
         if (found is { State: { IsEmpty: false } state })
-            node.Merge(Plan.Epoch, call.Key, state, fallbackFor: null, (_, _) => { });
+            node.Merge(PreferenceList.Epoch, call.Key, state, fallbackFor: null, (_, _) => { });
         if (mayWrite)
             Write(found?.Dot);
         else

@@ -31,7 +31,8 @@ internal sealed class SimPut(SimNode node, BucketKey key, WriteRequest write, Qu
     {
         var left = TimeSpan.FromTicks(Math.Max(0, (attempt.Call.Deadline - node.World.Now).Ticks));
         _attempt = attempt;
-        _operation = new PutOperation(node.Id, attempt.Plan, quorum, node.Health.IsReachable, left, TimeSpan.FromSeconds(1))
+        _operation =
+            new PutOperation(node.Id, attempt.PreferenceList, quorum, node.Health.IsReachable, left, TimeSpan.FromSeconds(1))
         {
             HasTerm = true, IsSlow = node.Health.IsSlow, Origin = attempt.Call.Origin,
         };

@@ -56,7 +56,7 @@ internal sealed class TermChecker(SimWorld world)
     /// <summary>Records the healthy primaries when a leader decides on a repeated request.</summary>
     public void OnRepeat(SimAttempt attempt) => _healthyAtRepeat[attempt] =
     [
-        .. attempt.Plan.AllPrimaries.Where(attempt.View.IsHealthy).Select(world.Node).Select(node =>
+        .. attempt.PreferenceList.AllPrimaries.Where(attempt.View.IsHealthy).Select(world.Node).Select(node =>
             (node.Id, node.Losses, node.Disk.Losses == 0 ? node.Disk.Durable(attempt.Call.Key) : SiblingSet.Empty)),
     ];
 

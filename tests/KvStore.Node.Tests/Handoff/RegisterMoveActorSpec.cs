@@ -56,7 +56,7 @@ public sealed class RegisterMoveActorSpec : ActorSpec
         actor.Tell(new ReplicaProtocol.ReplicaFenced(_self, _partition, Epoch));
         var operations = new[] { ExpectMsg<Begun>(), ExpectMsg<Begun>() };
         Assert.Equal(["door", "gate"], operations.Select(begun => begun.Request.Key.Key.ToString()).Order());
-        Assert.All(operations, begun => Assert.Equal(2, begun.Plan.WriteTargets.Count()));
+        Assert.All(operations, begun => Assert.Equal(2, begun.PreferenceList.WriteTargets.Count()));
         Answer(operations[0], RequestResult.Done);
         ExpectNoMsg(TimeSpan.FromMilliseconds(100));
         Answer(operations[1], RequestResult.Done);
@@ -101,8 +101,8 @@ public sealed class RegisterMoveActorSpec : ActorSpec
     {
         var context = new HandoffContext(_self, _disk, ActorRefs.Nobody, TestActor, _current, _ => ActorRefs.Nobody, TestActor)
         {
-            OperationOn = (plan, request, requester) =>
-                Props.Create(() => new Operation(TestActor, new Begun(plan, request, requester))),
+            OperationOn = (preferenceList, request, requester) =>
+                Props.Create(() => new Operation(TestActor, new Begun(preferenceList, request, requester))),
         };
         var ask = new ReplicaProtocol.MoveStrongData(Epoch, _partition);
         var actor = Sys.ActorOf(RegisterMoveActor.Props(context, ask));
@@ -113,7 +113,7 @@ public sealed class RegisterMoveActorSpec : ActorSpec
     private static void Answer(Begun begun, RequestResult result) =>
         begun.Requester.Tell(new RegisterRewriteActor.RewriteDone(begun.Request.Request, result), ActorRefs.NoSender);
 
-    private sealed record Begun(PreferenceList Plan, RegisterRewriteActor.Rewrite Request, IActorRef Requester);
+    private sealed record Begun(PreferenceList PreferenceList, RegisterRewriteActor.Rewrite Request, IActorRef Requester);
 
     private sealed class Operation : ReceiveActor
     {
