@@ -12,7 +12,7 @@ internal sealed class RefusalLog(ILoggingAdapter log, Func<TimeSpan> clock)
     private static readonly TimeSpan Silence = TimeSpan.FromMinutes(10);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Host, string Reason), TimeSpan> _said = [];
+    private readonly Dictionary<(string Host, string Reason), TimeSpan> _loggedAt = [];
 
     /// <summary>The most recent failure, whether or not it was logged.</summary>
     public string? Last { get; set; }
@@ -32,11 +32,11 @@ internal sealed class RefusalLog(ILoggingAdapter log, Func<TimeSpan> clock)
         var now = clock();
         lock (_gate)
         {
-            if (_said.TryGetValue(pair, out var last) && now - last < Silence) return false;
-            if (_said.Count >= MaxRemembered)
-                foreach (var old in _said.Where(one => now - one.Value >= Silence).Select(one => one.Key).ToList())
-                    _said.Remove(old);
-            return _said.Count < MaxRemembered && (_said[pair] = now) == now;
+            if (_loggedAt.TryGetValue(pair, out var last) && now - last < Silence) return false;
+            if (_loggedAt.Count >= MaxRemembered)
+                foreach (var old in _loggedAt.Where(one => now - one.Value >= Silence).Select(one => one.Key).ToList())
+                    _loggedAt.Remove(old);
+            return _loggedAt.Count < MaxRemembered && (_loggedAt[pair] = now) == now;
         }
     }
 }

@@ -121,9 +121,9 @@ public sealed class RoutingSpec
     [InlineData(ContactPoint.Plain, "akka.ssl.tcp://a@h:1", null, "needs a KvClientOptions.CertificateFile")]
     public void A_contact_point_must_use_the_protocol_of_the_client(string protocol, string text, string? address, string? error)
     {
-        Assert.Equal(error is null, ContactPoint.TryParse(text, "kv", protocol, out var parsed, out var said));
+        Assert.Equal(error is null, ContactPoint.TryParse(text, "kv", protocol, out var parsed, out var parseError));
         Assert.Equal(address, parsed?.ToString());
-        Assert.Contains(error ?? "", said ?? "", StringComparison.Ordinal);
+        Assert.Contains(error ?? "", parseError ?? "", StringComparison.Ordinal);
     }
 
     [Fact]

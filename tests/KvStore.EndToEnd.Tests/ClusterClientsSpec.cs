@@ -73,10 +73,11 @@ public sealed class ClusterClientsSpec
         async Task<string[]> RoundOfAll()
         {
             rounds++;
-            var said = await Task.WhenAll(Round(dotnet.GetDatabase()), ioredis.Round(), python.Round());
+            var results = await Task.WhenAll(Round(dotnet.GetDatabase()), ioredis.Round(), python.Round());
             Assert.All(
-                said, line => Assert.True(line.StartsWith($"{rounds} at ", StringComparison.Ordinal), $"round {rounds}: {line}"));
-            return said;
+                results,
+                line => Assert.True(line.StartsWith($"{rounds} at ", StringComparison.Ordinal), $"round {rounds}: {line}"));
+            return results;
         }
     }
 

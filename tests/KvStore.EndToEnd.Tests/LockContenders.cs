@@ -6,7 +6,7 @@ namespace KvStore.EndToEnd;
 internal sealed class LockContenders : IAsyncDisposable
 {
     private readonly List<ChildProcess> _processes;
-    private readonly ConcurrentQueue<string[]> _said = new();
+    private readonly ConcurrentQueue<string[]> _printed = new();
     private readonly ConcurrentQueue<string> _errors = new();
 
     /// <summary>Starts one process per port.</summary>
@@ -16,7 +16,7 @@ internal sealed class LockContenders : IAsyncDisposable
 
         void Record(string line)
         {
-            if (line.Split(' ') is var words && modes.Contains(words[0])) _said.Enqueue(words);
+            if (line.Split(' ') is var words && modes.Contains(words[0])) _printed.Enqueue(words);
             else _errors.Enqueue(line);
         }
     }
@@ -30,13 +30,13 @@ internal sealed class LockContenders : IAsyncDisposable
     public List<(TimeSpan From, TimeSpan Until)> Holds(string mode) =>
         [.. Lines(mode, "held").Select(line => (new TimeSpan(long.Parse(line[2])), new TimeSpan(long.Parse(line[3])))).Order()];
 
-    public Task UntilSaid(string mode, string word, int times = 1) => Waiting.Until(
+    public Task UntilPrinted(string mode, string word, int times = 1) => Waiting.Until(
         () =>
         {
             if (_processes.Exists(process => process.HasExited)) Assert.Fail($"a contender has ended:\n{Errors}");
             return Task.FromResult(Count(mode, word) >= times);
         },
-        $"'{mode} {word}' is said {times} times");
+        $"'{mode} {word}' is reply {times} times");
 
     /// <summary>Kills the processes. Their output remains available.</summary>
     public ValueTask DisposeAsync()
@@ -46,5 +46,5 @@ internal sealed class LockContenders : IAsyncDisposable
     }
 
     private IEnumerable<string[]> Lines(string mode, string word) =>
-        _said.Where(line => line.Length > 1 && line[0] == mode && line[1] == word);
+        _printed.Where(line => line.Length > 1 && line[0] == mode && line[1] == word);
 }

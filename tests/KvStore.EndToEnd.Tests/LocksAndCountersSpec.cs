@@ -23,7 +23,7 @@ public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, I
             Enumerable.Range(0, Clients).Select(client => Group[client % 3 + 1].Ports.Resp), Modes);
         try
         {
-            await contenders.UntilSaid("version", "began", Clients);
+            await contenders.UntilPrinted("version", "began", Clients);
             await Go();
             // The long run kills every node, so each lock loses its leader.
             for (var kills = 0;
@@ -32,8 +32,8 @@ public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, I
                 await Group[kills % 3 + 1].Kill();
                 await Task.WhenAll(Go(), Group.Restart(kills % 3 + 1));
             }
-            await contenders.UntilSaid("version", "kept");
-            foreach (var mode in Modes[1..]) await contenders.UntilSaid(mode, "extended");
+            await contenders.UntilPrinted("version", "kept");
+            foreach (var mode in Modes[1..]) await contenders.UntilPrinted(mode, "extended");
             await Go();
         }
         finally
@@ -50,7 +50,7 @@ public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, I
         }
 
         Task Go() =>
-            Task.WhenAll(Modes.Select(mode => contenders.UntilSaid(mode, "released", contenders.Count(mode, "released") + 1)));
+            Task.WhenAll(Modes.Select(mode => contenders.UntilPrinted(mode, "released", contenders.Count(mode, "released") + 1)));
     }
 
     [Fact]

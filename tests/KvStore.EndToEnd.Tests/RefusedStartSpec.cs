@@ -48,18 +48,19 @@ public sealed class RefusedStartSpec : IDisposable
     {
         for (var attempt = 0; attempt < 2; attempt++)
         {
-            var said = await Refused(ForeignData, $"""
+            var refusal = await Refused(ForeignData, $"""
                 kv-store.node.id = "{NodeGroup.IdOf(1)}"
                 kv-store.cluster.members = [{Members(1, 2, 3)}]
                 """);
-            Assert.Contains("is empty, but this node is one of the first nodes of its cluster", said, StringComparison.Ordinal);
+            Assert.Contains(
+                "is empty, but this node is one of the first nodes of its cluster", refusal, StringComparison.Ordinal);
         }
     }
 
     [Fact]
     public async Task Every_error_in_the_configuration_is_named_and_no_data_directory_is_made()
     {
-        var said = await Refused(WrongConfiguration, """
+        var refusal = await Refused(WrongConfiguration, """
             kv-store.quorum { n = 3, r = 4 }
             kv-store.storage.sync = sometimes
             kv-store.cluster.partitions = 100
@@ -69,9 +70,9 @@ public sealed class RefusedStartSpec : IDisposable
             """);
         foreach (var mistake in
             (string[])["quorum", "storage.sync", "cluster.partitions", "cluster.members", "timeouts.request", "no-such-setting"])
-            Assert.Contains(mistake, said, StringComparison.Ordinal);
-        Assert.Contains("node.conf:6", said, StringComparison.Ordinal);
-        Assert.Contains("nothing was started", said, StringComparison.Ordinal);
+            Assert.Contains(mistake, refusal, StringComparison.Ordinal);
+        Assert.Contains("node.conf:6", refusal, StringComparison.Ordinal);
+        Assert.Contains("nothing was started", refusal, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(_folder, "data")));
     }
 
@@ -88,14 +89,14 @@ public sealed class RefusedStartSpec : IDisposable
     [Fact]
     public async Task A_setting_that_Akka_refuses_is_reported_with_its_location_too()
     {
-        var said = await Refused(WrongConfiguration, $"""
+        var refusal = await Refused(WrongConfiguration, $"""
             akka.cluster.downing-provider-class = Nobody
             kv-store.cluster.members = [{Members(9)}]
             """);
         Assert.Contains(
-            "Akka.NET does not start with these settings: Could not resolve type 'Nobody'", said, StringComparison.Ordinal);
-        Assert.Contains("Check node.conf:1: akka.cluster.downing-provider-class", said, StringComparison.Ordinal);
-        Assert.DoesNotContain("Unhandled exception", said, StringComparison.Ordinal);
+            "Akka.NET does not start with these settings: Could not resolve type 'Nobody'", refusal, StringComparison.Ordinal);
+        Assert.Contains("Check node.conf:1: akka.cluster.downing-provider-class", refusal, StringComparison.Ordinal);
+        Assert.DoesNotContain("Unhandled exception", refusal, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(_folder, "data")));
     }
 
@@ -105,13 +106,13 @@ public sealed class RefusedStartSpec : IDisposable
         var port = NodePorts.Of(Offset, 9).Remoting;
         using var other = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, port);
         other.Start();
-        var said = await Refused(TakenPort, $"""
+        var refusal = await Refused(TakenPort, $"""
             kv-store.node.id = "{NodeGroup.IdOf(1)}"
             kv-store.cluster.members = [{Members(1, 2, 3)}]
             """);
-        Assert.Contains($"KvStore.Server: Port {port} of 127.0.0.1 is taken", said, StringComparison.Ordinal);
-        Assert.Contains("set another port in akka.remote.dot-netty.tcp.port", said, StringComparison.Ordinal);
-        Assert.DoesNotContain("Unhandled exception", said, StringComparison.Ordinal);
+        Assert.Contains($"KvStore.Server: Port {port} of 127.0.0.1 is taken", refusal, StringComparison.Ordinal);
+        Assert.Contains("set another port in akka.remote.dot-netty.tcp.port", refusal, StringComparison.Ordinal);
+        Assert.DoesNotContain("Unhandled exception", refusal, StringComparison.Ordinal);
     }
 
     /// <summary>Returns the output of a node that must refuse to start.</summary>

@@ -171,10 +171,11 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         if (kills)
         {
             await _group[node].Kill();
-            var (exitCode, said) = await Check(through: node % 3 + 1, seconds: 0);
+            var (exitCode, verdict) = await Check(through: node % 3 + 1, seconds: 0);
             Assert.Equal(1, exitCode);
             Assert.Contains(
-                said.GetProperty("obstacles").EnumerateArray(), obstacle => obstacle.GetProperty("kind").GetString() == "down");
+                verdict.GetProperty("obstacles").EnumerateArray(),
+                obstacle => obstacle.GetProperty("kind").GetString() == "down");
         }
         else Assert.Equal(0, await _group[node].Stop());
         await Load.Goes();
@@ -218,18 +219,18 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
 
     private async Task UntilReady(int through, int clusterVersion)
     {
-        var (exitCode, said) = await Check(through, seconds: TestLength.Of(100, 300));
-        Assert.True(exitCode == 0, $"{said}");
+        var (exitCode, verdict) = await Check(through, seconds: TestLength.Of(100, 300));
+        Assert.True(exitCode == 0, $"{verdict}");
         Assert.Equal(
             (clusterVersion, clusterVersion < ClusterVersion.Highest),
-            (said.GetProperty("level").GetInt32(), said.GetProperty("way_back").GetBoolean()));
+            (verdict.GetProperty("level").GetInt32(), verdict.GetProperty("way_back").GetBoolean()));
         Assert.Equal(
             _group.Nodes.Select(node => (node.Build.Server != Programs.Server, node.Build.MaxLevel is not null)),
-            said.GetProperty("nodes").EnumerateArray().Select(node =>
+            verdict.GetProperty("nodes").EnumerateArray().Select(node =>
                 (node.GetProperty("needs_update").GetBoolean(), node.GetProperty("held_at").ValueKind != JsonValueKind.Null)));
     }
 
-    private async Task<(int ExitCode, JsonElement Said)> Check(int through, int seconds)
+    private async Task<(int ExitCode, JsonElement Verdict)> Check(int through, int seconds)
     {
         var check = await Programs.Kv(
             "upgrade", "--check", "--json", "--wait", $"{seconds}", "--node", $"127.0.0.1:{_group[through].Ports.Http}");

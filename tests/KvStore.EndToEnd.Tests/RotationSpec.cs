@@ -83,8 +83,8 @@ public sealed class RotationSpec(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>A change waits only three seconds for a slow node, and then names it. This waits for such a node.</summary>
     private async Task DoneEverywhere(Task<Ended> change)
     {
-        var said = await Done(change) + (await change).Errors;
-        if (!Regex.IsMatch(said, "not applied yet|not confirmed it yet")) return;
+        var printed = await Done(change) + (await change).Errors;
+        if (!Regex.IsMatch(printed, "not applied yet|not confirmed it yet")) return;
         await Waiting.Until(
             async () => await _cluster.Kv("status") is { ExitCode: 0 } status
                 && status.Output.Split('\n').Skip(1).DistinctBy(line => line.Split('\t')[4]).Count() == 1,

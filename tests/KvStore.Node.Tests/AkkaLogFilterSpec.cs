@@ -32,11 +32,11 @@ public sealed class AkkaLogFilterSpec() : ActorSpec(ConfigurationFactory.ParseSt
         AwaitCondition(() =>
         {
             nobody.Tell(new NodeProtocol.IdentityRequest(new ClusterId(1, 1), new NodeId(1, 1)));
-            while (ReceiveOne(TimeSpan.Zero) is LogEvent said)
+            while (ReceiveOne(TimeSpan.Zero) is LogEvent reply)
             {
-                if (said.ToString().Contains("Tried to associate", StringComparison.Ordinal)) attempts++;
+                if (reply.ToString().Contains("Tried to associate", StringComparison.Ordinal)) attempts++;
                 // Each logger calls the filter separately.
-                if (filter.ShouldTryKeepMessage(said, out var line) && filter.ShouldTryKeepMessage(said, out _)) kept.Add(line);
+                if (filter.ShouldTryKeepMessage(reply, out var line) && filter.ShouldTryKeepMessage(reply, out _)) kept.Add(line);
             }
             return attempts >= 3;
         }, Soon, TimeSpan.FromMilliseconds(50));

@@ -15,15 +15,15 @@ public sealed class DescriptionSpec(PackedPackages packages)
         foreach (var file in packages.Files)
         {
             using var package = ZipFile.OpenRead(file);
-            var said = Description(package);
-            string Said(string name) => said.Element(said.Name.Namespace + name)?.Value ?? "";
-            Assert.Equal("Apache-2.0", Said("license"));
-            Assert.Contains("KvStore", Said("description"), StringComparison.Ordinal);
-            Assert.Contains("kvstore", Said("tags"), StringComparison.Ordinal);
-            Assert.Equal(commit, said.Element(said.Name.Namespace + "repository")?.Attribute("commit")?.Value);
-            using var readme = new StreamReader(package.GetEntry(Said("readme"))!.Open());
+            var metadata = Description(package);
+            string Field(string name) => metadata.Element(metadata.Name.Namespace + name)?.Value ?? "";
+            Assert.Equal("Apache-2.0", Field("license"));
+            Assert.Contains("KvStore", Field("description"), StringComparison.Ordinal);
+            Assert.Contains("kvstore", Field("tags"), StringComparison.Ordinal);
+            Assert.Equal(commit, metadata.Element(metadata.Name.Namespace + "repository")?.Attribute("commit")?.Value);
+            using var readme = new StreamReader(package.GetEntry(Field("readme"))!.Open());
             // The tool's packages for each runtime share its readme.
-            Assert.Equal($"# {string.Join('.', Said("id").Split('.')[..2])}", await readme.ReadLineAsync());
+            Assert.Equal($"# {string.Join('.', Field("id").Split('.')[..2])}", await readme.ReadLineAsync());
         }
     }
 
@@ -33,9 +33,9 @@ public sealed class DescriptionSpec(PackedPackages packages)
         foreach (var file in packages.Files)
         {
             using var package = ZipFile.OpenRead(file);
-            var said = Description(package);
-            var version = said.Element(said.Name.Namespace + "version")!.Value;
-            foreach (var needed in said.Descendants(said.Name.Namespace + "dependency"))
+            var metadata = Description(package);
+            var version = metadata.Element(metadata.Name.Namespace + "version")!.Value;
+            foreach (var needed in metadata.Descendants(metadata.Name.Namespace + "dependency"))
             {
                 var id = needed.Attribute("id")!.Value;
                 // Akka.NET's durable distributed data does not work with the version that this repository pins.

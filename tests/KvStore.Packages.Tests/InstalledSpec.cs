@@ -15,8 +15,8 @@ public sealed class InstalledSpec(PackedPackages packages)
         try
         {
             foreach (var command in commands.SkipLast(1))
-                if (await _freshUser.Does(folder, command) is { } said && command.Contains(" GET ", StringComparison.Ordinal))
-                    Assert.Equal("apple", said);
+                if (await _freshUser.Does(folder, command) is { } reply && command.Contains(" GET ", StringComparison.Ordinal))
+                    Assert.Equal("apple", reply);
             Assert.Equal("apple", await Runs(folder, "KvStore.Client"));
             Assert.Equal(4, (await _freshUser.Does(folder, "kv status")).Split('\n').Length);
             Assert.True(Directory.Exists(Path.Combine(folder, ".kv", "1", "data")));

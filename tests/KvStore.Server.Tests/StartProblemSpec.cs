@@ -35,9 +35,9 @@ public sealed class StartProblemSpec
     [MemberData(nameof(Problems))]
     public void Every_failure_has_an_exit_code_and_says_what_to_do(Exception problem, int code, string message)
     {
-        var said = StartProblem.Of(problem);
-        Assert.Equal(code, said.Code);
-        Assert.Contains(message, said.Message, StringComparison.Ordinal);
+        var described = StartProblem.Of(problem);
+        Assert.Equal(code, described.Code);
+        Assert.Contains(message, described.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -49,12 +49,13 @@ public sealed class StartProblemSpec
             ConfigurationFiles.Parse(
                 $"kv-store.listeners {{ resp.port = 0, http.port = {((IPEndPoint)other.LocalEndpoint).Port} }}")
                 .WithFallback(ConfigurationFiles.Reference));
-        var said = StartProblem.Of(Assert.Throws<IOException>(() => ListenerPorts.EnsureFree(listeners)));
-        Assert.Equal(ExitCode.Ports, said.Code);
+        var described = StartProblem.Of(Assert.Throws<IOException>(() => ListenerPorts.EnsureFree(listeners)));
+        Assert.Equal(ExitCode.Ports, described.Code);
         Assert.StartsWith(
-            $"The HTTP port cannot listen on {other.LocalEndpoint}: another program uses this port", said.Message,
+            $"The HTTP port cannot listen on {other.LocalEndpoint}: another program uses this port", described.Message,
             StringComparison.Ordinal);
         Assert.EndsWith(
-            "set another port in kv-store.listeners.http.port. Nothing was started.", said.Message, StringComparison.Ordinal);
+            "set another port in kv-store.listeners.http.port. Nothing was started.", described.Message,
+            StringComparison.Ordinal);
     }
 }

@@ -167,8 +167,8 @@ public sealed partial class StrongCommandsSpec
             {
                 var answer = await Ask(cluster.Coordinator((node + i) % cluster.Count), request);
                 if (answer is ClientProtocol.CommandDone { Result: RequestResult.Done } done
-                    && ReplyCodec.TryRead(done.Answer, out var said))
-                    return said;
+                    && ReplyCodec.TryRead(done.Answer, out var decoded))
+                    return decoded;
                 request = request with
                 {
                     IsRepeat = request.IsRepeat || answer is null or ClientProtocol.CommandDone { Result: RequestResult.Unknown },

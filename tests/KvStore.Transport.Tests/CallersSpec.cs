@@ -17,7 +17,7 @@ public sealed class CallersSpec
     [InlineData("FFFFFF7F", "begins with the bytes FFFFFF7F")]
     [InlineData("474554202F20485454502F312E310D0A0D0A", "it uses HTTP")]
     [InlineData("16030102000100", "it uses TLS, and this system does not")]
-    public async Task A_peer_that_sends_nothing_or_garbage_affects_no_other(string said, string named)
+    public async Task A_peer_that_sends_nothing_or_garbage_affects_no_other(string sent, string named)
     {
         // A refusal is logged only if the bytes are read before the timeout.
         await using var here = new TestSystem(
@@ -25,7 +25,7 @@ public sealed class CallersSpec
         await using var friend = new TestSystem();
         await here.Reaches(friend);
         using var caller = await Call(here);
-        await caller.GetStream().WriteAsync(Convert.FromHexString(said));
+        await caller.GetStream().WriteAsync(Convert.FromHexString(sent));
         await IsHungUpOn(caller);
         if (named.Length > 0)
             Assert.Contains(named, await here.Says("Refused a connection from 127.0.0.1"), StringComparison.Ordinal);

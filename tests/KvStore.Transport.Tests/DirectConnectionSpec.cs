@@ -132,16 +132,16 @@ public sealed class DirectConnectionSpec
     [Theory]
     [InlineData("4B5601FF")]
     [InlineData("4B5601FF0400000061")]
-    public async Task A_peer_that_asks_for_a_connection_and_names_no_target_is_disconnected(string said)
+    public async Task A_peer_that_asks_for_a_connection_and_names_no_target_is_disconnected(string greeting)
     {
         await using var patient = new TestSystem();
-        using var answered = await Call(patient, said);
+        using var answered = await Call(patient, greeting);
         var echo = new byte[4];
         await answered.GetStream().ReadExactlyAsync(echo).AsTask().WaitAsync(TestSystem.Timeout);
         Assert.Equal("4B5601FF", Convert.ToHexString(echo));
 
         await using var here = new TestSystem(settings: "akka.remote.dot-netty.tcp.greeting-timeout = 200ms");
-        using var caller = await Call(here, said);
+        using var caller = await Call(here, greeting);
         using var heard = new MemoryStream();
         try
         {
@@ -154,11 +154,11 @@ public sealed class DirectConnectionSpec
         Assert.Matches("^(4B5601FF)?$", Convert.ToHexString(heard.ToArray()));
     }
 
-    private static async Task<TcpClient> Call(TestSystem system, string said)
+    private static async Task<TcpClient> Call(TestSystem system, string greeting)
     {
         var caller = new TcpClient();
         await caller.ConnectAsync("127.0.0.1", system.Port);
-        await caller.GetStream().WriteAsync(Convert.FromHexString(said));
+        await caller.GetStream().WriteAsync(Convert.FromHexString(greeting));
         return caller;
     }
 

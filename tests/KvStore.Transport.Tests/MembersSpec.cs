@@ -16,10 +16,11 @@ public sealed class MembersSpec
         await using var friend = Of("ours", "2");
         await using var stranger = Of("theirs", "3");
         await here.Reaches(friend);
-        var said = stranger.Says("it is node 1 of cluster ours, and this is node 3 of cluster theirs: two clusters never merge");
+        var logged =
+            stranger.Says("it is node 1 of cluster ours, and this is node 3 of cluster theirs: two clusters never merge");
         await here.SaysWhenCalling(
             stranger, "it is node 3 of cluster theirs, and this is node 1 of cluster ours: two clusters never merge");
-        await said;
+        await logged;
         await Assert.ThrowsAsync<AskTimeoutException>(() => stranger.Asks(here, Moment));
         await friend.Reaches(here);
     }

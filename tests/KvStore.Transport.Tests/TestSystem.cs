@@ -18,7 +18,7 @@ internal sealed class TestSystem : IAsyncDisposable
 
     private readonly EventLoop? _loop;
     private readonly ConcurrentQueue<string> _log = new();
-    private readonly List<(string Part, TaskCompletionSource<string> Said)> _awaited = [];
+    private readonly List<(string Part, TaskCompletionSource<string> Logged)> _awaited = [];
 
     public TestSystem(Kind kind = Kind.Ours, int port = 0, string settings = "")
     {
@@ -99,9 +99,9 @@ internal sealed class TestSystem : IAsyncDisposable
         {
             if (_log.FirstOrDefault(line => line.Contains(part, StringComparison.Ordinal)) is { } line)
                 return Task.FromResult(line);
-            var said = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-            _awaited.Add((part, said));
-            return said.Task.WaitAsync(Timeout);
+            var logged = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _awaited.Add((part, logged));
+            return logged.Task.WaitAsync(Timeout);
         }
     }
 
@@ -111,10 +111,10 @@ internal sealed class TestSystem : IAsyncDisposable
     /// </summary>
     public async Task<string> SaysWhenCalling(TestSystem other, string part)
     {
-        var said = Says(part);
-        while (!said.IsCompleted)
+        var logged = Says(part);
+        while (!logged.IsCompleted)
             await Assert.ThrowsAsync<AskTimeoutException>(() => Asks(other, TimeSpan.FromMilliseconds(200)));
-        return await said;
+        return await logged;
     }
 
     private void Hear(string line)
@@ -122,8 +122,8 @@ internal sealed class TestSystem : IAsyncDisposable
         lock (_awaited)
         {
             _log.Enqueue($"{DateTime.UtcNow:ss.fff} {line}");
-            foreach (var (_, said) in _awaited.Where(one => line.Contains(one.Part, StringComparison.Ordinal)))
-                said.TrySetResult(line);
+            foreach (var (_, logged) in _awaited.Where(one => line.Contains(one.Part, StringComparison.Ordinal)))
+                logged.TrySetResult(line);
         }
     }
 

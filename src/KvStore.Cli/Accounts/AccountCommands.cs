@@ -83,7 +83,7 @@ internal static class AccountCommands
             }
             var account = parsed.GetValue(name)!;
             return await Change(
-                context, HttpMethod.Put, PathOf(account), fields, said => $"created: account {account}{RightsIn(said)}");
+                context, HttpMethod.Put, PathOf(account), fields, reply => $"created: account {account}{RightsIn(reply)}");
         }, [name, .. rights.Symbols, certificates, .. password.Symbols, none]);
     }
 
@@ -101,7 +101,7 @@ internal static class AccountCommands
             return fields.Count == 0
                 ? throw new CliException(ExitCode.Usage, "give --role, --bucket, --key or --channel; nothing was changed.")
                 : Change(
-                    context, HttpMethod.Patch, PathOf(account), fields, said => $"altered: account {account}{RightsIn(said)}");
+                    context, HttpMethod.Patch, PathOf(account), fields, reply => $"altered: account {account}{RightsIn(reply)}");
         }, [name, .. rights.Symbols, anonymous]);
     }
 

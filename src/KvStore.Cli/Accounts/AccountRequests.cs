@@ -39,13 +39,13 @@ internal static class AccountRequests
         {
             using var content = body is null ? null : JsonContent.Create(body);
             var answer = await endpoint.Send(method, path, content, context.Cancelled);
-            return HttpVerb.Say(context, answer, said => string.Join('\n', ((string?[])
+            return HttpVerb.Say(context, answer, reply => string.Join('\n', ((string?[])
             [
-                $"{done(said)}, from ring {said.Text("epoch")} on",
-                Line(said, "password", "password (shown only now)"),
-                Line(said, "access_key_id", "access key id"),
-                Line(said, "secret_access_key", "secret access key (shown only now)"),
-                Unconfirmed(context, said),
+                $"{done(reply)}, from ring {reply.Text("epoch")} on",
+                Line(reply, "password", "password (shown only now)"),
+                Line(reply, "access_key_id", "access key id"),
+                Line(reply, "secret_access_key", "secret access key (shown only now)"),
+                Unconfirmed(context, reply),
             ]).OfType<string>()));
         }
     }

@@ -40,7 +40,7 @@ internal static class CredentialCommands
             return await Change(
                 context, HttpMethod.Post, $"{PathOf(account)}/passwords",
                 new { password = given, generate_password = given is null, replace = replaces },
-                said => $"{(replaces ? "set" : "added")}: password {said.Text("password_id")} of account {account}");
+                reply => $"{(replaces ? "set" : "added")}: password {reply.Text("password_id")} of account {account}");
         }, [name, .. password.Symbols, replace]);
     }
 

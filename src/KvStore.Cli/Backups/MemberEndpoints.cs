@@ -60,10 +60,10 @@ internal sealed class MemberEndpoints : IDisposable
     {
         while (true)
         {
-            var said = (await Task.WhenAll(_endpoints.Keys.Except(_problems.Keys).Select(node => StatusOf(node, cancelled))))
+            var statuses = (await Task.WhenAll(_endpoints.Keys.Except(_problems.Keys).Select(node => StatusOf(node, cancelled))))
                 .OfType<Status>().ToList();
-            _newest = said.Append(_newest).MaxBy(status => status.RingEpoch)!;
-            var sought = said.SelectMany(status => status.Members)
+            _newest = statuses.Append(_newest).MaxBy(status => status.RingEpoch)!;
+            var sought = statuses.SelectMany(status => status.Members)
                 .Where(member => !_endpoints.ContainsKey(member.NodeId)).ToList();
             var placed = sought.Where(member => PlaceOf(member) is not null).DistinctBy(member => member.NodeId).ToList();
             foreach (var member in placed) _endpoints[member.NodeId] = new CheckpointClient(PlaceOf(member)!, _access.Keys);

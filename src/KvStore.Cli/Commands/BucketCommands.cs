@@ -83,8 +83,8 @@ internal static class BucketCommands
                     : $"bucket '{name}' exists already; nothing was changed. Use kv bucket change, or another name.");
             var answer = await endpoint.Send(
                 HttpMethod.Put, $"/v1/buckets/{Uri.EscapeDataString(name)}?{query}", context.Cancelled);
-            return HttpVerb.Say(context, answer, said =>
-                $"{(mustExist ? "changed" : "created")}: bucket {name}, from ring {said.Text("epoch")} on");
+            return HttpVerb.Say(context, answer, reply =>
+                $"{(mustExist ? "changed" : "created")}: bucket {name}, from ring {reply.Text("epoch")} on");
         }
     }
 
@@ -99,7 +99,7 @@ internal static class BucketCommands
             if (Confirmation.IsNeeded(context.Parsed, yes)) await ConfirmLoss(context, bucket);
             return await HttpVerb.Do(
                 context, HttpMethod.Post, $"/v1/buckets/{Uri.EscapeDataString(bucket)}/empty{query}",
-                said => $"emptied: bucket {bucket}, from ring {said.Text("epoch")} on");
+                reply => $"emptied: bucket {bucket}, from ring {reply.Text("epoch")} on");
         }, name, placement, yes);
     }
 
@@ -119,7 +119,7 @@ internal static class BucketCommands
             if (Confirmation.IsNeeded(context.Parsed, yes)) await ConfirmLoss(context, bucket);
             return await HttpVerb.Do(
                 context, HttpMethod.Delete, $"/v1/buckets/{Uri.EscapeDataString(bucket)}",
-                said => $"dropped: bucket {bucket} with everything in it, from ring {said.Text("epoch")} on");
+                reply => $"dropped: bucket {bucket} with everything in it, from ring {reply.Text("epoch")} on");
         }, name, yes);
     }
 

@@ -28,10 +28,10 @@ internal static class HealingCommands
         var answers = await context.Cluster.AskAll(HttpMethod.Get, "/v1/hints", context.Cancelled);
         var table = new TextTable("node", "state", "hints", "bytes", "delivered", "given up", "for");
         foreach (var (node, answer) in answers)
-            if (answer is { } said)
+            if (answer is { } reply)
                 table.Add(
-                    node.Name, "up", said.Text("hints"), said.Text("bytes"), said.Text("delivered"), said.Text("given_up"),
-                    Owners(context, said));
+                    node.Name, "up", reply.Text("hints"), reply.Text("bytes"), reply.Text("delivered"), reply.Text("given_up"),
+                    Owners(context, reply));
             else table.Add(node.Name, "no answer", "", "", "", "", "");
         table.Write(Console.Out);
         return answers.All(answer => answer.Answer is not null) ? ExitCode.Done : ExitCode.Failed;

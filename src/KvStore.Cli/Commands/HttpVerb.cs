@@ -65,7 +65,7 @@ internal static class HttpVerb
             table.Add(
                 [
                     node.Name, answer is null ? "no answer" : "up",
-                    .. fields.Select(field => answer is { } said ? said.Text(field) : ""),
+                    .. fields.Select(field => answer is { } reply ? reply.Text(field) : ""),
                 ]);
         table.Write(Console.Out);
         return ExitCodeOf(answers);

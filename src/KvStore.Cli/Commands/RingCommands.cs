@@ -84,7 +84,7 @@ internal static class RingCommands
                 var path = context.Parsed.GetValue(risk) ? "/v1/ring/commit?acceptRisk=true" : "/v1/ring/commit";
                 var answer = await endpoint.Send(HttpMethod.Post, path, context.Cancelled);
                 await Follow(context, endpoint);
-                HttpVerb.Say(context, answer, said => $"committed: the ring is {said.Text("epoch")}"
+                HttpVerb.Say(context, answer, reply => $"committed: the ring is {reply.Text("epoch")}"
                     + (context.Parsed.GetValue(wait) ? "" : ". Partitions are moving, kv transfers --watch shows the progress"));
                 if (!context.Parsed.GetValue(wait)) return ExitCode.Done;
                 await TransfersCommand.Watch(context, endpoint);
@@ -102,7 +102,8 @@ internal static class RingCommands
             var answer = await endpoint.Send(HttpMethod.Post, "/v1/ring/cancel", context.Cancelled);
             await Follow(context, endpoint);
             return HttpVerb.Say(
-                context, answer, said => $"cancelled: the ring is {said.Text("epoch")}, and each partition is on its old nodes");
+                context, answer,
+                reply => $"cancelled: the ring is {reply.Text("epoch")}, and each partition is on its old nodes");
         }
     }
 

@@ -48,13 +48,13 @@ internal static class TransfersCommand
         var table = new TextTable("node", "does", "partition", "to");
         foreach (var (node, answer) in answers)
         {
-            if (answer is not { } said)
+            if (answer is not { } reply)
             {
                 table.Add(node.Name, "no answer", "", "");
                 continue;
             }
-            foreach (var partition in said.Items("filling")) table.Add(node.Name, "is filled", partition.ToString(), node.Name);
-            foreach (var stream in said.Items("sending"))
+            foreach (var partition in reply.Items("filling")) table.Add(node.Name, "is filled", partition.ToString(), node.Name);
+            foreach (var stream in reply.Items("sending"))
                 table.Add(node.Name, "sends", stream.Text("partition"), context.Cluster.NameOf(stream.Text("to")));
         }
         table.Write(Console.Out);
@@ -63,12 +63,12 @@ internal static class TransfersCommand
 
     private static async Task WatchPlain(VerbContext context, NodeHttpClient endpoint)
     {
-        var said = "";
+        var lastShown = "";
         while (await Look(context, endpoint) is { } ring)
         {
             var words = Words(ring);
-            if (words != said) HttpVerb.Remark(words);
-            said = words;
+            if (words != lastShown) HttpVerb.Remark(words);
+            lastShown = words;
         }
     }
 

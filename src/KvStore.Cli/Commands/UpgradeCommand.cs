@@ -61,7 +61,7 @@ internal static class UpgradeCommand
     private static async Task<UpgradeVerdict> UntilReady(
         ClusterSurvey survey, bool acceptsRisk, TimeSpan longest, CancellationToken cancelled)
     {
-        var (waited, said) = (Stopwatch.StartNew(), "");
+        var (waited, lastShown) = (Stopwatch.StartNew(), "");
         while (true)
         {
             UpgradeBlocker first;
@@ -76,8 +76,8 @@ internal static class UpgradeCommand
             {
                 first = new UpgradeBlocker("down", problem.Message);
             }
-            if (first.Kind != said) HttpVerb.Remark($"waiting: {first.Message}");
-            said = first.Kind;
+            if (first.Kind != lastShown) HttpVerb.Remark($"waiting: {first.Message}");
+            lastShown = first.Kind;
             await Task.Delay(LookEvery, cancelled);
         }
     }

@@ -59,12 +59,12 @@ internal static class WhereCommands
         var table = new TextTable("node", "role", "answer", "version", "bytes", "value", "hash", "written", "expires");
         foreach (var copy in answer.Items("copies"))
         {
-            var (node, role, said) = (context.Cluster.NameOf(copy.Text("node_id")), copy.Text("role"), copy.Text("answer"));
+            var (node, role, copyState) = (context.Cluster.NameOf(copy.Text("node_id")), copy.Text("role"), copy.Text("answer"));
             var versions = copy.Items("versions").ToList();
-            if (versions.Count == 0) table.Add(node, role, said, "", "", "", "", "", "");
+            if (versions.Count == 0) table.Add(node, role, copyState, "", "", "", "", "", "");
             foreach (var version in versions)
                 table.Add(
-                    node, role, said, version.Text("dot"), version.Text("bytes"), ValueOf(version),
+                    node, role, copyState, version.Text("dot"), version.Text("bytes"), ValueOf(version),
                     version.Is("deleted") || version.Text("type") == "total" ? "" : version.Text("hash"), version.Text("written"),
                     version.Text("expires"));
         }

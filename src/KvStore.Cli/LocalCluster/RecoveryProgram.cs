@@ -21,9 +21,9 @@ internal static class RecoveryProgram
         var (output, errors) =
             (process.StandardOutput.ReadToEndAsync(cancelled), process.StandardError.ReadToEndAsync(cancelled));
         await process.WaitForExitAsync(cancelled);
-        var said = (await output).Split('\n').LastOrDefault(line => line.StartsWith('{'));
-        return said is not null
-            ? JsonSerializer.Deserialize<JsonElement>(said)
+        var lastJson = (await output).Split('\n').LastOrDefault(line => line.StartsWith('{'));
+        return lastJson is not null
+            ? JsonSerializer.Deserialize<JsonElement>(lastJson)
             : throw new CliException(ExitCode.Failed, $"{configFile}: {(await errors).Trim()}");
     }
 }

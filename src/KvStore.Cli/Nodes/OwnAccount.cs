@@ -14,11 +14,11 @@ internal sealed record OwnAccount(string Name, Rights Rights)
     public static async Task<OwnAccount> At(NodeHttpClient node, int clusterVersion, CancellationToken cancelled)
     {
         if (clusterVersion < ClusterVersion.V4) return Unlimited;
-        var said = await node.Get("/v1/whoami", cancelled);
-        var role = RoleNames.Parse(said.Text("role")) ?? Role.Admin;
-        return new OwnAccount(said.Text("name"), new Rights(role, Patterns("buckets"), Patterns("keys"), Patterns("channels")));
+        var reply = await node.Get("/v1/whoami", cancelled);
+        var role = RoleNames.Parse(reply.Text("role")) ?? Role.Admin;
+        return new OwnAccount(reply.Text("name"), new Rights(role, Patterns("buckets"), Patterns("keys"), Patterns("channels")));
 
-        PatternSet Patterns(string name) => new(said.Items(name).Select(pattern => pattern.GetString()!));
+        PatternSet Patterns(string name) => new(reply.Items(name).Select(pattern => pattern.GetString()!));
     }
 
     /// <summary>Returns the account of <see cref="DataAccess"/>, or no limits if that is not the HTTP port's.</summary>

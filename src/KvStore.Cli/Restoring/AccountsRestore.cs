@@ -57,7 +57,7 @@ internal static class AccountsRestore
             else
             {
                 Console.WriteLine(message);
-                if (answer is { } said && AccountRequests.Unconfirmed(context, said) is { } late) Console.WriteLine(late);
+                if (answer is { } reply && AccountRequests.Unconfirmed(context, reply) is { } late) Console.WriteLine(late);
             }
             return ExitCode.Done;
         }

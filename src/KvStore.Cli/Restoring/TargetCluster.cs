@@ -40,10 +40,10 @@ internal sealed class TargetCluster : IDisposable
     /// <param name="cancelled">Cancels the request.</param>
     public async Task<TargetState> Describe(bool whole, CancellationToken cancelled)
     {
-        var said = await Insist(endpoint => endpoint.Send(HttpMethod.Get, $"/v1/restore?whole={whole}", cancelled), cancelled);
+        var reply = await Insist(endpoint => endpoint.Send(HttpMethod.Get, $"/v1/restore?whole={whole}", cancelled), cancelled);
         return new TargetState(
-            WireCodec.DecodeRing(said.GetProperty("ring").GetBytesFromBase64()), said.Number("value_bytes"),
-            said.Text("bucket_with_keys"), RestoreMarker.Read(said.GetProperty("note").GetBytesFromBase64()));
+            WireCodec.DecodeRing(reply.GetProperty("ring").GetBytesFromBase64()), reply.Number("value_bytes"),
+            reply.Text("bucket_with_keys"), RestoreMarker.Read(reply.GetProperty("note").GetBytesFromBase64()));
     }
 
     public Task Change(BucketChange change, CancellationToken cancelled) =>
@@ -52,10 +52,10 @@ internal sealed class TargetCluster : IDisposable
     public async Task<OutcomeCounts> Write(BucketName bucket, RestoreBatch batch, CancellationToken cancelled)
     {
         var body = RestoreCodec.Encode(batch);
-        var said = await Insist(
+        var reply = await Insist(
             endpoint => Post(endpoint, $"/v1/restore/keys?bucket={Uri.EscapeDataString(bucket.Value)}", body, cancelled),
             cancelled);
-        return new OutcomeCounts(said.Number("restored"), said.Number("replaced"), said.Number("kept"));
+        return new OutcomeCounts(reply.Number("restored"), reply.Number("replaced"), reply.Number("kept"));
     }
 
     public Task Write(WriteRows rows, CancellationToken cancelled)
@@ -67,16 +67,16 @@ internal sealed class TargetCluster : IDisposable
     public async Task<OutcomeCounts> Write(ItemBatch batch, CancellationToken cancelled)
     {
         var body = batch.Encode().ToArray();
-        var said = await Insist(endpoint => Post(endpoint, "/v1/restore/items", body, cancelled), cancelled);
-        return new OutcomeCounts(said.Number("restored"), said.Number("replaced"), said.Number("kept"));
+        var reply = await Insist(endpoint => Post(endpoint, "/v1/restore/items", body, cancelled), cancelled);
+        return new OutcomeCounts(reply.Number("restored"), reply.Number("replaced"), reply.Number("kept"));
     }
 
     public async Task<ExistingJournal> JournalIn(BucketName bucket, CancellationToken cancelled)
     {
         var path = $"/v1/restore/journal?bucket={Uri.EscapeDataString(bucket.Value)}";
-        var said = await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled);
+        var reply = await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled);
         return new ExistingJournal(
-            said.GetProperty("marker").GetBytesFromBase64(), said.Is("unused"), said.Text("restored_from"));
+            reply.GetProperty("marker").GetBytesFromBase64(), reply.Is("unused"), reply.Text("restored_from"));
     }
 
     public void Dispose() => _nodes.Dispose();

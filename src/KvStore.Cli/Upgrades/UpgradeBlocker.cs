@@ -17,25 +17,25 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
     {
         var (node, kv) = ($"node {member.Name}", Installation.Kv);
         if (member.Silence is { } silence) yield return new("down", $"{node} {silence}");
-        if (member.Reported is not { } said) yield break;
-        if (!said.IsReady && cluster.Level >= ClusterVersion.Lowest)
+        if (member.Reported is not { } reported) yield break;
+        if (!reported.IsReady && cluster.Level >= ClusterVersion.Lowest)
             yield return new("unheard", $"{node} cannot send messages to the other nodes. Wait, or read its log.");
-        if (said.Misses.Count > 0)
+        if (reported.Misses.Count > 0)
             yield return new(
                 "unreachable",
-                $"{node} does not reach {string.Join(", ", said.Misses)}. If all of them run, wait, or check the network.");
-        if (said.Transfers > 0)
+                $"{node} does not reach {string.Join(", ", reported.Misses)}. If all of them run, wait, or check the network.");
+        if (reported.Transfers > 0)
             yield return new(
-                "transfers", $"{node} sends or receives partitions ({said.Transfers}). Wait: {kv} transfers shows them.");
-        if (said.IncompletePartitions > 0)
+                "transfers", $"{node} sends or receives partitions ({reported.Transfers}). Wait: {kv} transfers shows them.");
+        if (reported.IncompletePartitions > 0)
             yield return new(
                 "incomplete",
-                $"{node} has partitions that may lack keys ({said.IncompletePartitions}). "
+                $"{node} has partitions that may lack keys ({reported.IncompletePartitions}). "
                 + "Wait until the others have filled them.");
-        if (said.Hints > 0)
-            yield return new("hints", $"{node} holds hints for other nodes ({said.Hints}). Wait until they are delivered.");
-        if (said.IsDiskFull) yield return new("disk_full", $"the disk of {node} is full. Make room on it.");
-        if (said.IsDamaged)
+        if (reported.Hints > 0)
+            yield return new("hints", $"{node} holds hints for other nodes ({reported.Hints}). Wait until they are delivered.");
+        if (reported.IsDiskFull) yield return new("disk_full", $"the disk of {node} is full. Make room on it.");
+        if (reported.IsDamaged)
             yield return new("damage", $"{node} has read damaged data. Run {kv} repair and check its disk, or replace the node.")
             {
                 IsRisk = true,

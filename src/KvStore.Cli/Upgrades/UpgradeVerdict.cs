@@ -67,7 +67,7 @@ internal sealed class UpgradeVerdict
     }
 
     public bool IsBehind(MemberFacts member) =>
-        member.Reported is { } said && (said.Release, said.ReleaseClusterVersion).CompareTo(_newest) < 0;
+        member.Reported is { } reported && (reported.Release, reported.ReleaseClusterVersion).CompareTo(_newest) < 0;
 
     private IEnumerable<string> Unchecked()
     {

@@ -36,7 +36,7 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
         ClientProtocol.CommandDone { Result: RequestResult.Done } done when isRaw =>
             new(WriteStatus.Done, "", attempts) { Raw = done.Answer },
         ClientProtocol.CommandDone { Result: RequestResult.Done } done =>
-            (ReplyCodec.TryRead(done.Answer, out var said) ? said : null) switch
+            (ReplyCodec.TryRead(done.Answer, out var decoded) ? decoded : null) switch
             {
                 Reply.Error { Code: ObjectCalls.WrongType } => new(WriteStatus.WrongType, ObjectCalls.OtherType, attempts),
                 Reply.Error wrong => new(WriteStatus.NotDone, $"Nothing was changed: {wrong.Text}.", attempts),

@@ -11,11 +11,11 @@ public sealed class ParsedArguments
                     let known = definition.ArgumentOf(argument.Item1)
                     where known is not null
                     select (known.Name, Value: argument.Item2);
-        var said = given.ToList();
+        var supplied = given.ToList();
         var left = from argument in definition.Arguments
-                   where argument.Default is not null && said.TrueForAll(one => one.Name != argument.Name)
+                   where argument.Default is not null && supplied.TrueForAll(one => one.Name != argument.Name)
                    select (argument.Name, Value: argument.Default!);
-        _values = said.Concat(left).ToLookup(one => one.Name, one => one.Value);
+        _values = supplied.Concat(left).ToLookup(one => one.Name, one => one.Value);
     }
 
     /// <summary>Returns all given values, or else the default. Empty if there is neither.</summary>

@@ -203,10 +203,10 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
         _handler.Tell(command, _run);
     }
 
-    private void OnResponded(CommandRun.Responded said)
+    private void OnResponded(CommandRun.Responded responded)
     {
-        if (!said.Run.Equals(_run) || _isCancelled) return;
-        var (response, hasFailed) = (said.Response, said.Response is ErroredCommandResponse);
+        if (!responded.Run.Equals(_run) || _isCancelled) return;
+        var (response, hasFailed) = (responded.Response, responded.Response is ErroredCommandResponse);
         if (response.Final) End(hasFailed, response.Msg, isKnown: response is not ErroredCommandResponse { IsUnknown: true });
         else Write(new ConsoleMessage.Output(Cut(response.Msg)));
     }

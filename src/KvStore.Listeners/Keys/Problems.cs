@@ -58,8 +58,8 @@ internal static class Problems
         null => new Problem("UNKNOWN", $"{NoAnswer}; the command may or may not have been done: read the key to find out"),
         ClientProtocol.CommandDone { Result: RequestResult.Done, Answer.IsEmpty: true } => new Problem(
             "UNKNOWN", "the command was done, but its reply was lost: read the key to find out"),
-        ClientProtocol.CommandDone { Result: RequestResult.Done } done => ReplyCodec.TryRead(done.Answer, out var said)
-            ? said
+        ClientProtocol.CommandDone { Result: RequestResult.Done } done => ReplyCodec.TryRead(done.Answer, out var decoded)
+            ? decoded
             : new Problem("UNKNOWN", "the command was done, but this node cannot decode its reply: read the key to find out"),
         ClientProtocol.CommandDone { Result: RequestResult.NotDone, Failure: CommandFailure.TooLarge } => Problem.Wrong(
             "the key with all its siblings would be too large; nothing was changed. "

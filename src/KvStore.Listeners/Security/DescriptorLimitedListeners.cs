@@ -21,7 +21,7 @@ internal sealed partial class DescriptorLimitedListeners(
 {
     private static readonly TimeSpan Silence = TimeSpan.FromMinutes(1);
 
-    private long _saidAt;
+    private long _loggedAt;
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
         new Listener(this, await sockets.BindAsync(endpoint, cancellationToken), farewell(endpoint));
@@ -32,9 +32,9 @@ internal sealed partial class DescriptorLimitedListeners(
 
     private async ValueTask Refuse(ConnectionContext connection, ReadOnlyMemory<byte> words)
     {
-        var (time, before) = (ListenerRuntime.Machine.Time, Interlocked.Read(ref _saidAt));
-        var isTimeToSay = before == 0 || time.GetElapsedTime(before) > Silence;
-        if (isTimeToSay && Interlocked.CompareExchange(ref _saidAt, time.GetTimestamp(), before) == before)
+        var (time, before) = (ListenerRuntime.Machine.Time, Interlocked.Read(ref _loggedAt));
+        var isTimeToLog = before == 0 || time.GetElapsedTime(before) > Silence;
+        if (isTimeToLog && Interlocked.CompareExchange(ref _loggedAt, time.GetTimestamp(), before) == before)
             LogRefusal(log, descriptors.FirstReserved, descriptors.Most);
         // Close gracefully, because an abort would discard the message.
         try

@@ -127,8 +127,8 @@ internal sealed class HoconSettings(Func<string, string?> variable, HoconSetting
     }
 
     /// <summary>Appends a string with a length prefix, so that adjacent strings are unambiguous.</summary>
-    private static void Say(char kind, string? said, StringBuilder text) =>
-        text.Append(said?.Length ?? -1).Append(kind).Append(said);
+    private static void Say(char kind, string? token, StringBuilder text) =>
+        text.Append(token?.Length ?? -1).Append(kind).Append(token);
 
     private HoconValue? Find(string[] path)
     {

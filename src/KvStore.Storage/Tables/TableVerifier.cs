@@ -114,9 +114,9 @@ internal sealed unsafe class TableVerifier(TableFile file, TableReader table)
         }
 
         TableProperties counted = _statistics.ToProperties(_blocks, dataSize, (int)table.Properties.FilterBitsPerKey);
-        foreach (((string name, ulong said, byte[]? saidBytes), (_, ulong found, byte[]? foundBytes))
+        foreach (((string name, ulong declared, byte[]? declaredBytes), (_, ulong found, byte[]? foundBytes))
             in table.Properties.Fields().Zip(counted.Fields()))
-            if (said != found || !saidBytes.AsSpan().SequenceEqual(foundBytes))
+            if (declared != found || !declaredBytes.AsSpan().SequenceEqual(foundBytes))
                 throw file.Damaged(file.Length, $"the table's property {name} does not match the table's contents");
     }
 }

@@ -177,9 +177,9 @@ public sealed class HostSpec() : ActorSpec(ConfigurationFactory.ParseString(Sett
         other.EventStream.Subscribe(errors.Ref, typeof(Error));
         PetabridgeCmd.Get(other).Start();
         Assert.Null(await PetabridgeCmd.Get(other).Bound);
-        var said = errors.ExpectMsg<Error>().ToString();
-        Assert.Contains($"could not be bound to [127.0.0.1:{taken.Port}]", said, StringComparison.Ordinal);
-        Assert.Contains("works without a console", said, StringComparison.Ordinal);
+        var logged = errors.ExpectMsg<Error>().ToString();
+        Assert.Contains($"could not be bound to [127.0.0.1:{taken.Port}]", logged, StringComparison.Ordinal);
+        Assert.Contains("works without a console", logged, StringComparison.Ordinal);
         Assert.False(other.WhenTerminated.IsCompleted);
         await other.Terminate();
     }

@@ -107,13 +107,13 @@ public sealed class ClusterPalettesSpec() : ActorSpec(ConfigurationFactory.Parse
         var lines = new List<string>();
         while (true)
         {
-            IEnumerable<CommandResponse> said = asking.ExpectMsg<object>() switch
+            IEnumerable<CommandResponse> responses = asking.ExpectMsg<object>() switch
             {
                 CommandResponse one => [one],
                 IEnumerable<CommandResponse> many => many,
                 var other => throw new InvalidOperationException($"{other} is no answer"),
             };
-            foreach (var response in said)
+            foreach (var response in responses)
             {
                 lines.Add(response is ErroredCommandResponse ? $"!{response.Msg}" : response.Msg);
                 if (response.Final) return lines;

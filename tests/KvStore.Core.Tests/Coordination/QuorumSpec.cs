@@ -9,10 +9,10 @@ public sealed class QuorumSpec
     [InlineData(3, 4, 1, 0, "R is 4")]
     [InlineData(3, 1, 0, 0, "W is 0")]
     [InlineData(3, 1, 1, 4, "PR is 4")]
-    public void Quorums_out_of_range_are_named(int n, int r, int w, int pr, string said)
+    public void Quorums_out_of_range_are_named(int n, int r, int w, int pr, string expected)
     {
         Assert.False(Quorum.TryCreate(n, r, w, pr, 0, 0, true, out _, out var error));
-        Assert.Contains(said, error, StringComparison.Ordinal);
+        Assert.Contains(expected, error, StringComparison.Ordinal);
     }
 
     [Fact]

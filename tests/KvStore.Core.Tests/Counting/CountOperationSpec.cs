@@ -86,11 +86,12 @@ public sealed class CountOperationSpec
         while (_done < _effects.Count)
         {
             if (_effects[_done++] is not CountEffect.SendCount ask) continue;
-            var said = envelope[Array.IndexOf(Owners, ask.Node)];
-            Assert.NotEqual('-', said);
-            if (said != '?')
+            var response = envelope[Array.IndexOf(Owners, ask.Node)];
+            Assert.NotEqual('-', response);
+            if (response != '?')
                 count.OnAnswer(
-                    ask.Poll, ask.Node, said == '!' ? null : new KeyTotals(said == 'x' ? 1 : said - '0', 0, 0, said), _effects);
+                    ask.Poll, ask.Node,
+                    response == '!' ? null : new KeyTotals(response == 'x' ? 1 : response - '0', 0, 0, response), _effects);
         }
     }
 

@@ -116,8 +116,8 @@ public sealed class KvPaletteSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alo
         var lines = new List<string>();
         while (true)
         {
-            var said = asking.ExpectMsg<object>();
-            foreach (var response in said as IEnumerable<CommandResponse> ?? [(CommandResponse)said])
+            var reply = asking.ExpectMsg<object>();
+            foreach (var response in reply as IEnumerable<CommandResponse> ?? [(CommandResponse)reply])
             {
                 lines.Add(response.Msg);
                 if (response.Final) return (lines, response is ErroredCommandResponse);

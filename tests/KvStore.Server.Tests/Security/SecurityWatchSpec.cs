@@ -25,7 +25,7 @@ public sealed class SecurityWatchSpec : ActorSpec
         Sys.ActorOf(SecurityWatchActor.Props(Listeners("kv-store.listeners { insecure = on, resp.host = 0.0.0.0 }"), () => null));
         for (var minute = 0; minute < 3; minute++)
         {
-            Said<Warning>("(kv-store.listeners.insecure = on): kv-store.listeners.resp (0.0.0.0:6380): no TLS");
+            ExpectLogged<Warning>("(kv-store.listeners.insecure = on): kv-store.listeners.resp (0.0.0.0:6380): no TLS");
             Advance(TimeSpan.FromMinutes(1));
         }
     }
@@ -37,16 +37,16 @@ public sealed class SecurityWatchSpec : ActorSpec
     {
         var tls = Tls(daysLeft);
         Sys.ActorOf(SecurityWatchActor.Props(Listeners(""), () => tls));
-        Said<Warning>("The certificate CN=n1 expires at");
+        ExpectLogged<Warning>("The certificate CN=n1 expires at");
         Advance(TimeSpan.FromDays(1));
-        if (daysLeft > 1) Said<Warning>("The certificate CN=n1 expires at");
-        else Said<Error>("The certificate CN=n1 expired at");
+        if (daysLeft > 1) ExpectLogged<Warning>("The certificate CN=n1 expires at");
+        else ExpectLogged<Error>("The certificate CN=n1 expired at");
     }
 
     private void Advance(TimeSpan time) => ((TestScheduler)Sys.Scheduler).Advance(time);
 
-    private void Said<T>(string text) where T : LogEvent =>
-        FishForMessage<T>(said => said.ToString().Contains(text, StringComparison.Ordinal), TimeSpan.FromSeconds(30));
+    private void ExpectLogged<T>(string text) where T : LogEvent =>
+        FishForMessage<T>(logged => logged.ToString().Contains(text, StringComparison.Ordinal), TimeSpan.FromSeconds(30));
 
     private static ListenerSettings Listeners(string settings) =>
         TestListeners.Read(ConfigurationFactory.ParseString(settings).WithFallback(ConfigurationFiles.Reference));

@@ -41,7 +41,7 @@ public sealed class TlsSettingsSpec : IDisposable
     [InlineData("n1.key", "n1.key", "n1.ca.pem", "has no certificate")]
     [InlineData("n1.pem", "n1.pem", "n1.ca.pem", "does not have the private key of CN=n1")]
     public void Missing_or_wrong_files_are_named(string certificate, string key, string ca, string mistake) =>
-        Assert.Contains(Mistakes(certificate, key, ca), said => said.Contains(mistake, StringComparison.Ordinal));
+        Assert.Contains(Mistakes(certificate, key, ca), reported => reported.Contains(mistake, StringComparison.Ordinal));
 
     [Fact]
     public void The_key_of_another_certificate_is_refused()

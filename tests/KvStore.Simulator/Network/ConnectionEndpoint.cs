@@ -64,7 +64,7 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (!_isShut && message is IWireMessage said) Other.Enqueue(WireCodec.EncodeNumbered(said));
+        if (!_isShut && message is IWireMessage reply) Other.Enqueue(WireCodec.EncodeNumbered(reply));
     }
 
     /// <summary>The last messages may be delayed and arrive after those of a newer connection.</summary>

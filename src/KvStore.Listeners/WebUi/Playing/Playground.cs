@@ -149,11 +149,11 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
 #pragma warning disable RS0030 // Starting a process blocks.
         using var kv = await Task.Run(() => Process.Start(start)!);
 #pragma warning restore RS0030
-        var said = JsonSerializer.Deserialize<JsonElement>(await kv.StandardOutput.ReadToEndAsync()).GetProperty("message")
+        var errorText = JsonSerializer.Deserialize<JsonElement>(await kv.StandardOutput.ReadToEndAsync()).GetProperty("message")
             .GetString()!;
         await kv.WaitForExitAsync();
         if (kv.ExitCode == 0 && action == "thaw") await HaveLook(other);
-        var sentence = $"{char.ToUpperInvariant(said[0])}{said[1..].TrimEnd('.')}.";
+        var sentence = $"{char.ToUpperInvariant(errorText[0])}{errorText[1..].TrimEnd('.')}.";
         return kv.ExitCode == 0 ? WebUiResponses.Done(sentence) : NotNow(sentence);
     }
 

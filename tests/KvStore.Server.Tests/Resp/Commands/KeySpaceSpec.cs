@@ -50,7 +50,7 @@ public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable
             Ask(
                 "COPY {t}a {t}c DB 0; COPY {t}a {t}a DB 1; EVAL redis.call('copy',KEYS[1],KEYS[2],'db',0) 2 {t}a {t}c; "
                 + "MOVE {t}a 1; SWAPDB 3 1"),
-            said => Assert.Matches("^-ERR .*DUMP and RESTORE", said));
+            reply => Assert.Matches("^-ERR .*DUMP and RESTORE", reply));
         Assert.Equal(":2", Last("DBSIZE"));
     }
 
@@ -87,8 +87,8 @@ public sealed class KeySpaceSpec : IClassFixture<RespNode>, IDisposable
         var part = new string('v', 1_000_000);
         Assert.Equal(":1", Last($"KV.USE {RespNode.Strong}; HSET full a {part}; EXPIRE full 900"));
         Assert.Equal(":4", Last($"HSET full b {part} c {part} d {part} e {part}"));
-        Assert.All(Ask("KV.GET full; KV.PUT full text; GET full"), said =>
-            Assert.StartsWith("-WRONGTYPE", said, StringComparison.Ordinal));
+        Assert.All(Ask("KV.GET full; KV.PUT full text; GET full"), reply =>
+            Assert.StartsWith("-WRONGTYPE", reply, StringComparison.Ordinal));
         Assert.Equal("*3 +hash :5 :1", Last("WATCH full; MULTI; TYPE full; HLEN full; PERSIST full; EXEC"));
     }
 
