@@ -53,3 +53,25 @@ internal record CommandMetadata(string Name, int Arity, KeyRange Keys, CommandFl
 
 /// <summary>Returns the keys among arguments of a valid count, or none if the arguments do not determine them.</summary>
 internal delegate IReadOnlyList<ReadOnlyMemory<byte>> FindKeys(IReadOnlyList<ReadOnlyMemory<byte>> arguments);
+
+/// <summary>A subcommand, which COMMAND, INFO and CLIENT LIST report under a name such as "client|list".</summary>
+/// <param name="Name">The name in upper case, without that of the command.</param>
+/// <param name="Arity">The number of arguments including both names; -n means at least n.</param>
+/// <param name="Tips">The <see cref="CommandTips"/>, separated by spaces.</param>
+internal sealed record Subcommand(string Name, int Arity, string Tips = "");
+
+/// <summary>The tips of COMMAND INFO, by which cluster clients route a command and combine its replies.</summary>
+internal static class CommandTips
+{
+    public const string Varies = "nondeterministic_output", OrderVaries = "nondeterministic_output_order";
+
+    public const string AllShards = "request_policy:all_shards", AllNodes = "request_policy:all_nodes";
+
+    public const string MultiShard = "request_policy:multi_shard", SpecialRequest = "request_policy:special";
+
+    public const string AllSucceeded = "response_policy:all_succeeded", OneSucceeded = "response_policy:one_succeeded";
+
+    public const string Sum = "response_policy:agg_sum", Minimum = "response_policy:agg_min";
+
+    public const string LogicalAnd = "response_policy:agg_logical_and", SpecialResponse = "response_policy:special";
+}

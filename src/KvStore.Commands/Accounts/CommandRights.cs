@@ -109,3 +109,8 @@ internal static class CommandRights
         return $"Account '{account}' {reason}. Nothing was changed. Use another account, or ask an admin for the right.";
     }
 }
+
+/// <summary>Why a client's encoded command is not sent to its leader.</summary>
+/// <param name="Denial">The missing right; <see cref="Denial.None"/> if the command is invalid.</param>
+/// <param name="Message">The error for the client.</param>
+internal sealed record CommandRefusal(Denial Denial, string Message);

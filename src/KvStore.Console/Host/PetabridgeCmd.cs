@@ -70,3 +70,9 @@ public class PetabridgeCmd : IExtension
             HostActor.Name);
     }
 }
+
+/// <summary>Creates the <see cref="PetabridgeCmd"/> of an actor system.</summary>
+internal sealed class PetabridgeCmdProvider : ExtensionIdProvider<PetabridgeCmd>
+{
+    public override PetabridgeCmd CreateExtension(ExtendedActorSystem system) => new(system);
+}

@@ -47,3 +47,15 @@ internal readonly ref struct Access
     /// <summary>A subscription to all channels that match a pattern.</summary>
     public static Access ToChannels(ReadOnlySpan<byte> pattern) => new(Role.Read, AccessScope.ChannelPattern, default, pattern);
 }
+
+/// <summary>What an <see cref="Access"/> refers to.</summary>
+internal enum AccessScope : byte
+{
+    None,
+    Bucket,
+    Key,
+    WholeBucket,
+    Everything,
+    Channel,
+    ChannelPattern,
+}

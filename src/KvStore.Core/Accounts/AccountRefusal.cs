@@ -7,3 +7,14 @@ internal sealed record AccountRefusal(AccountProblem Problem, string Reason)
 {
     public string Message => $"{Reason} Nothing was changed.";
 }
+
+/// <summary>The kinds of <see cref="AccountRefusal"/>.</summary>
+internal enum AccountProblem : byte
+{
+    /// <summary>The account itself breaks a rule.</summary>
+    Invalid = 1,
+    NotFound,
+
+    /// <summary>The change conflicts with the state of the catalogue or of the cluster.</summary>
+    Conflict,
+}

@@ -56,3 +56,14 @@ internal sealed record Rights(Role Role, PatternSet Buckets, PatternSet Keys, Pa
         return $"Account '{account}' {reason}. Nothing was changed. Use another account, or ask an admin for the right.";
     }
 }
+
+/// <summary>The part of an account's <see cref="Rights"/> that refuses a request.</summary>
+internal enum Denial : byte
+{
+    /// <summary>The request is allowed.</summary>
+    None,
+    Role,
+    Bucket,
+    Key,
+    Channel,
+}

@@ -113,3 +113,29 @@ internal sealed record ClusterTime
     private ClockReading? KeptCorrection(List<ClockReading> others, long wall, long now) =>
         Correct(wall, now) == wall || (others is [var only] && Math.Abs(only.OffsetOf(wall, now)) <= Allowed) ? null : Median;
 }
+
+/// <summary>
+/// The sender's clocks in a gossip message. A reply echoes the request's stamp, which gives the requester the round-trip time.
+/// </summary>
+/// <param name="Wall">The raw wall clock, in milliseconds since 1970 (UTC). Never the corrected one: a correction must not
+/// confirm itself.</param>
+/// <param name="SentAt">The monotonic clock, in milliseconds.</param>
+/// <param name="Echo"><see cref="SentAt"/> of the request if this message is a reply; otherwise null.</param>
+internal sealed record ClockStamp(long Wall, long SentAt, long? Echo)
+{
+    /// <summary>The largest value of any field.</summary>
+    public const long Max = (1L << 48) - 1;
+}
+
+/// <summary>The result of comparing a node's wall clock with those of the reachable nodes.</summary>
+internal enum ClockState
+{
+    /// <summary>It is close to their median, or there is no other clock.</summary>
+    Ok = 0,
+
+    /// <summary>It is far from the median of at least three clocks. The node uses the median.</summary>
+    Corrected = 1,
+
+    /// <summary>It is far from the only other clock. Either could be wrong, so the node uses its own.</summary>
+    Disputed = 2,
+}

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Registers;
 
 namespace KvStore.Core.Handoff;
 
@@ -27,4 +28,17 @@ internal abstract record HandoffMessage(HandoffId Handoff, ulong Session)
 
     /// <summary>Either side: aborts the handoff, because the move was cancelled or the other side is not part of it.</summary>
     public sealed record Cancel(HandoffId Handoff, ulong Session) : HandoffMessage(Handoff, Session);
+}
+
+/// <summary>Identifies one stream by its partition, source, receiver and the epoch of its move.</summary>
+internal readonly record struct HandoffId(PartitionId Partition, NodeId Source, NodeId Receiver, RingEpoch Epoch);
+
+/// <summary>One streamed key with its siblings or, for a strong key, its acceptor state.</summary>
+internal sealed record HandoffItem(BucketKey Key, SiblingSet? Siblings, AcceptorState<RegisterValue>? Register)
+{
+    /// <summary>A key of an ordinary bucket.</summary>
+    public static HandoffItem Of(BucketKey key, SiblingSet siblings) => new(key, siblings, null);
+
+    /// <summary>A strong key.</summary>
+    public static HandoffItem Of(BucketKey key, AcceptorState<RegisterValue> register) => new(key, null, register);
 }

@@ -51,3 +51,30 @@ internal sealed class ReadinessCheck(NodeId self, TimeSpan slowAfter)
         return now - first;
     }
 }
+
+/// <summary>The condition of a member, as one node sees it.</summary>
+internal enum NodeCondition
+{
+    Healthy,
+
+    /// <summary>It is reachable, but slow.</summary>
+    Slow,
+
+    /// <summary>It is unreachable, and was connected earlier.</summary>
+    Lost,
+
+    /// <summary>It has not been connected since this node started.</summary>
+    NeverConnected,
+}
+
+/// <summary>A fault because of which a load balancer should prefer the other nodes.</summary>
+internal enum ReadinessFault
+{
+    None,
+
+    /// <summary>A disk operation of this node hangs.</summary>
+    DiskHangs,
+
+    /// <summary>This node has lost so many peers that it has no quorum in any bucket.</summary>
+    CutOff,
+}

@@ -25,3 +25,9 @@ internal sealed class HintEntry(HintId id, TimeSpan since, bool counts)
     /// <summary>Whether the hint is older than the window, so that it may be delivered to any primary.</summary>
     public bool IsOverdue { get; set; }
 }
+
+/// <summary>
+/// Identifies a hint: a record that this node keeps a key's state for an unreachable primary. There is one hint per primary and
+/// key, however many writes it covers, because a delivery sends the current state.
+/// </summary>
+internal readonly record struct HintId(NodeId Primary, PartitionId Partition, BucketKey Key);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
 namespace KvStore.Core.Registers;
@@ -40,4 +41,11 @@ internal sealed record RegisterValue(ReadOnlyMemory<byte>? Data, ulong Version, 
 
     /// <summary>Returns the value of a key that was never written or was purged.</summary>
     public static RegisterValue Blank(ulong floor) => floor == 0 ? Absent : Absent with { Floor = floor };
+}
+
+/// <summary>A request that changed a register, kept with its result so that a repetition changes nothing.</summary>
+internal readonly record struct RecentRequest(RequestId Id, ulong Version)
+{
+    /// <summary>The reply, kept for retries; empty if it is not kept or can be derived from the request.</summary>
+    public ReadOnlyMemory<byte> Answer { get; init; }
 }

@@ -145,3 +145,10 @@ internal static class RespWriter
         output.Advance(length + 3);
     }
 }
+
+/// <summary>The protocol version that a connection has negotiated with HELLO. The default is RESP2.</summary>
+internal enum RespVersion
+{
+    Resp2 = 2,
+    Resp3 = 3,
+}

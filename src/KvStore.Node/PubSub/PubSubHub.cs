@@ -190,3 +190,10 @@ internal sealed class PubSubHub(ulong process = 0)
         while (_unconfirmed.TryPeek(out var first) && first.Version <= confirmed) _unconfirmed.Dequeue().Done.SetResult();
     }
 }
+
+/// <summary>The subscribers that are connected to this node. Thread-safe.</summary>
+internal interface ILocalSubscribers
+{
+    /// <summary>Passes a message to its subscribers without waiting. Returns the number of subscriptions that took it.</summary>
+    int Deliver(Publication message);
+}

@@ -9,3 +9,13 @@ internal interface IWorkQueue
     /// <summary>Queues an item that ends a batch. It runs as late as the queue allows, so that the batch can grow.</summary>
     void Defer(IThreadPoolWorkItem work);
 }
+
+/// <summary>The work queue of a process without an <see cref="EventLoop"/>.</summary>
+internal sealed class ThreadPoolQueue : IWorkQueue
+{
+    public static readonly ThreadPoolQueue Instance = new();
+
+    public void Post(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+
+    public void Defer(IThreadPoolWorkItem work) => Post(work);
+}
