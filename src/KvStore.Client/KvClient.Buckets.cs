@@ -4,7 +4,7 @@ using KvStore.Client.Requests;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Transport;
 
 namespace KvStore.Client;

@@ -2,8 +2,8 @@ using KvStore.Client.Requests;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Restoring;
 using KvStore.Core.SortedRows;
 using KvStore.Wire;
 

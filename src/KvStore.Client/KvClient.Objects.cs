@@ -4,7 +4,7 @@ using KvStore.Commands.Calls;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Transport;
 
 namespace KvStore.Client;

@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Client;
 

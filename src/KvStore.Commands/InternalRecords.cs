@@ -1,8 +1,8 @@
 using System.Text;
 using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Restoring;
 
 namespace KvStore.Commands;
 

@@ -1,6 +1,6 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Objects;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Commands;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
 
 namespace KvStore.Commands;
 

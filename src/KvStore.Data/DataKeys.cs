@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
-using KvStore.Core.Deletes;
 using KvStore.Core.Handoff;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 
 namespace KvStore.Data;

@@ -1,8 +1,8 @@
 using System.Globalization;
+using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Storage;
 using KvStore.Storage.Scheduling;
 using KvStore.Storage.Vfs;

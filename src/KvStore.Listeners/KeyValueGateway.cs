@@ -1,12 +1,12 @@
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
-using KvStore.Core.Restoring;
 using KvStore.Core.Routing;
 using KvStore.Core.SortedRows;
+using KvStore.Core.StrongCalls;
 using KvStore.Listeners.Requests;
 using KvStore.Listeners.Runtime;
 using KvStore.Node.Announcements;

@@ -2,8 +2,6 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Client.Connection;
 using KvStore.Node.Clients;
-using KvStore.Node.Embedding;
-using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Transport;
 using KvStore.Transport.Connections;

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.Event;
 using KvStore.Client;
 using KvStore.Client.Connection;
+using KvStore.Node.Embedding;
 using KvStore.Node.Settings;
 using KvStore.Transport;
 

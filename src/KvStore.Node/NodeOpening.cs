@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
+using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
@@ -8,6 +9,7 @@ using KvStore.Core.Replication;
 using KvStore.Node.Disk;
 using KvStore.Node.Embedding;
 using KvStore.Node.Links;
+using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Transport;

@@ -2,8 +2,9 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Coordination;
+using KvStore.Node.Gossip;
 using KvStore.Node.Hints;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using static KvStore.Wire.ReportProtocol;
 
 namespace KvStore.Node;

@@ -2,6 +2,7 @@ using System.Text.Json;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 
 namespace KvStore.Server;

@@ -1,6 +1,5 @@
 using System.Text;
-using KvStore.Core.Cells;
-using KvStore.Core.Rows;
+using KvStore.Core.Binary;
 
 namespace KvStore.Tables;
 

@@ -1,11 +1,12 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire;
 

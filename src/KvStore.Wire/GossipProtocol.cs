@@ -1,6 +1,6 @@
 using KvStore.Core.Clocks;
+using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
-using KvStore.Core.Membership;
 
 namespace KvStore.Wire;
 

@@ -1,15 +1,17 @@
 using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
-using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire;
 

@@ -1,9 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
-using KvStore.Core.Restoring;
 using KvStore.Wire.Formats;
 
 namespace KvStore.Wire;

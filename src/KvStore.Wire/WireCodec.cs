@@ -3,8 +3,10 @@ using System.Collections.Frozen;
 using System.Globalization;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire.Formats;
 
 namespace KvStore.Wire;

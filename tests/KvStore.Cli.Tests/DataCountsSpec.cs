@@ -3,10 +3,10 @@ using Akka.Actor;
 using KvStore.Cli.Accounts;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
-using KvStore.Node.Coordination;
+using KvStore.Node.Calls;
 using KvStore.Wire;
 
 namespace KvStore.Cli;

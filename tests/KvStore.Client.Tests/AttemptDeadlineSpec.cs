@@ -1,9 +1,10 @@
 using KvStore.Client.Requests;
 using KvStore.Client.Routing;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
-using KvStore.Node.Links;
+using KvStore.Core.StrongCalls;
+using KvStore.Node.Clients;
 using KvStore.Wire;
 
 namespace KvStore.Client.Tests;

@@ -5,12 +5,13 @@ using Akka.TestKit.Xunit2;
 using KvStore.Client.Connection;
 using KvStore.Client.Requests;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Client.Tests;
@@ -382,7 +383,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     {
         var client = Connected().Client;
         Assert.Same(CommandOutcome.NotYet, await Run(client));
-        var expiring = new Core.Registers.RegisterCommand.Put(new byte[1]) { ExpiresAt = 1 };
+        var expiring = new Core.StrongCalls.RegisterCommand.Put(new byte[1]) { ExpiresAt = 1 };
         var refused = await client.Ask<StrongResult>(new StrongCall(Rings.SomeKey, expiring, TimeSpan.FromSeconds(60)));
         Assert.Equal((StrongStatus.NotDone, CommandOutcome.NotYet.Problem), (refused.Status, refused.Problem));
         Assert.All(_nodes, node => Assert.Empty(node.Asked));

@@ -2,9 +2,10 @@ using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Node.Coordination;
+using KvStore.Node.Calls;
 using KvStore.Wire;
 
 namespace KvStore.Client.Tests;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Configuration;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Wire;

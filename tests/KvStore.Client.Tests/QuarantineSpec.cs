@@ -3,7 +3,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Links;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 
 namespace KvStore.Client.Tests;
 

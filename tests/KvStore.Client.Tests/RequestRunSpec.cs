@@ -1,10 +1,11 @@
 using KvStore.Client.Requests;
 using KvStore.Client.Routing;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Client.Tests;

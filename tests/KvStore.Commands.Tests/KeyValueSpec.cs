@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Commands.Tests;
 

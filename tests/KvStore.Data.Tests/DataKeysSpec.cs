@@ -1,6 +1,6 @@
-using KvStore.Core.Deletes;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 

@@ -1,11 +1,12 @@
 using System.Text;
 using Akka.Actor;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
-using KvStore.Node.Membership;
+using KvStore.Core.StrongCalls;
+using KvStore.Node.RingOwner;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
 

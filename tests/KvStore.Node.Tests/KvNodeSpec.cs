@@ -1,6 +1,6 @@
 using Akka.Actor;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Wire;
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core;
+using KvStore.Node.Actors;
 using KvStore.Storage;
 
 namespace KvStore.Node.Tests;

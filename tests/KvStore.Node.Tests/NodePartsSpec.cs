@@ -4,7 +4,7 @@ using Akka.Pattern;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 

@@ -1,8 +1,8 @@
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Node.Disk;

@@ -2,6 +2,7 @@ using Akka.Configuration;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 
 namespace KvStore.Node.Tests;

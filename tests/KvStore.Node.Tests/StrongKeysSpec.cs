@@ -1,11 +1,11 @@
 using System.Text;
 using Akka.Actor;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
-using KvStore.Core.Registers;
-using KvStore.Node.Replication;
+using KvStore.Core.Paxos;
+using KvStore.Core.StrongCalls;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;

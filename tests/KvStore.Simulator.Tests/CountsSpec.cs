@@ -1,12 +1,12 @@
 using Akka.Actor;
 using KvStore.Core.Buckets;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Data;
 using KvStore.Node.Counting;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;

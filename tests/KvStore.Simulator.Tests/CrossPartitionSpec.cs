@@ -1,7 +1,7 @@
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Transactions;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 using KvStore.Core.Transactions;
 using KvStore.Simulator.Machines;

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Data;
 using KvStore.Node.AntiEntropy;
 using KvStore.Simulator.Machines;

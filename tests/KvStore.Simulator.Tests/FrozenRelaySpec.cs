@@ -1,7 +1,7 @@
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;

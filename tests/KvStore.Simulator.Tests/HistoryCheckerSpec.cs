@@ -1,6 +1,6 @@
 using System.Text;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Simulator.Histories;
 

@@ -1,11 +1,12 @@
 using System.Text;
 using Akka.Actor;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;

@@ -1,7 +1,7 @@
 using System.Text;
 using Akka.Actor;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;

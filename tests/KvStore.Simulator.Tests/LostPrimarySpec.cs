@@ -1,10 +1,10 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Hints;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;

@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Simulator.Histories;
 
 namespace KvStore.Simulator.Tests;

@@ -1,6 +1,6 @@
 using System.Text;
 using Akka.Actor;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.AntiEntropy;
 using KvStore.Simulator.Worlds;

@@ -3,7 +3,7 @@ using System.Text;
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Core.Identity;
 using KvStore.Node;
-using KvStore.Node.Links;
+using KvStore.Node.Actors;
 using KvStore.Node.Settings;
 using KvStore.Releases;
 using KvStore.Simulator.Machines;

@@ -1,14 +1,14 @@
 using System.Text;
 using Akka.Actor;
 using KvStore.Core.Buckets;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Tables;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;

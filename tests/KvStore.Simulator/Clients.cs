@@ -1,7 +1,7 @@
 using System.Text;
 using Akka.Actor;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Histories;

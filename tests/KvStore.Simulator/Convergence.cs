@@ -1,5 +1,5 @@
 using Akka.Actor;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Hints;

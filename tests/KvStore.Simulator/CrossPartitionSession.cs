@@ -1,6 +1,6 @@
 using KvStore.Commands;
 using KvStore.Commands.Transactions;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Simulator.Worlds;

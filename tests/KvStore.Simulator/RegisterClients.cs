@@ -1,7 +1,7 @@
 using System.Text;
 using Akka.Actor;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;

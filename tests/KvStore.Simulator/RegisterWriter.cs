@@ -1,7 +1,9 @@
 using System.Text;
 using Akka.Actor;
 using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
 using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
 

@@ -9,7 +9,7 @@ using KvStore.Data;
 using KvStore.Node;
 using KvStore.Node.Disk;
 using KvStore.Node.Links;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;

@@ -21,6 +21,6 @@ internal static class BanExemptions
         // It only limits the requests that a restore has in flight.
         ["Listeners/Keys/RestoredKeys"] = @"Parallel\.ForEachAsync",
         // Hashing does no I/O, despite its namespace.
-        ["Core/Placement/StableHash"] = @"System\.IO\.Hashing",
+        ["Core/Model/Binary/StableHash"] = @"System\.IO\.Hashing",
     }.ToDictionary(entry => $"src/KvStore.{entry.Key}.cs", entry => entry.Value);
 }

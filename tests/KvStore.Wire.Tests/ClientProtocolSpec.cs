@@ -1,5 +1,5 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 

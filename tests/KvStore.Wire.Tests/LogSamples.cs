@@ -1,9 +1,11 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Paxos;
 using KvStore.Core.Registers;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire.Tests;
 

@@ -1,6 +1,6 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Restoring;
 using KvStore.Parsers;
 
 namespace KvStore.Wire.Tests;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.Paxos;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire.Tests;
 

@@ -1,22 +1,26 @@
 using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Elections;
+using KvStore.Core.Gossip;
 using KvStore.Core.Handoff;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Core.Membership;
 using KvStore.Core.Objects;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 using KvStore.Core.Routing;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire.Tests;
 

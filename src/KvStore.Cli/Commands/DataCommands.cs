@@ -13,7 +13,7 @@ namespace KvStore.Cli.Commands;
 internal static class DataCommands
 {
     /// <summary>The highest value size limit that nodes can be configured with.</summary>
-    private const int MaxValueBytes = Core.Restoring.RestoreBatch.MaxValueBytes;
+    private const int MaxValueBytes = Core.Calls.RestoreBatch.MaxValueBytes;
 
     /// <summary>
     /// The name of the quorum options in error messages. Strong buckets reject them, because they use majorities.

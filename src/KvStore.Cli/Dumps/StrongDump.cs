@@ -1,8 +1,8 @@
+using KvStore.Core.Binary;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;

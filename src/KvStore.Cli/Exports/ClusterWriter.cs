@@ -3,11 +3,11 @@ using KvStore.Client;
 using KvStore.Client.Requests;
 using KvStore.Commands;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
-using KvStore.Core.Restoring;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Cli.Exports;
 

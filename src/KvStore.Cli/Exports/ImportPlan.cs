@@ -4,11 +4,10 @@ using KvStore.Cli.Rows;
 using KvStore.Commands.Dumps;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
-using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
-using KvStore.Core.Restoring;
 
 namespace KvStore.Cli.Exports;
 

@@ -1,8 +1,8 @@
 using KvStore.Cli.Nodes;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Restoring;
 
 namespace KvStore.Cli.Exports;
 

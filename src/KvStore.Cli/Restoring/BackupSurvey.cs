@@ -1,6 +1,6 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Restoring;
 using KvStore.Tables.Catalogue;
 
 namespace KvStore.Cli.Restoring;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Restoring;
 
 namespace KvStore.Cli.Restoring;
 

@@ -1,4 +1,5 @@
 using KvStore.Commands;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;

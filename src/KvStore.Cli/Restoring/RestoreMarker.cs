@@ -1,6 +1,6 @@
 using System.Text.Json;
 using KvStore.Core.Buckets;
-using KvStore.Core.Restoring;
+using KvStore.Core.Calls;
 using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Restoring;

@@ -1,7 +1,7 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
-using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 using KvStore.Data.Backups;

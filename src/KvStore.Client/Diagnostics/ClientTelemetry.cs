@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
 using KvStore.Client.Requests;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using Microsoft.Extensions.Logging;
 
 namespace KvStore.Client.Diagnostics;

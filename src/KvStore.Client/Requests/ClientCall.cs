@@ -1,7 +1,7 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Client.Requests;

@@ -1,7 +1,7 @@
 using KvStore.Commands;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Codecs;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Wire;
 
 namespace KvStore.Client.Requests;

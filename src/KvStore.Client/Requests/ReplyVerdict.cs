@@ -1,5 +1,6 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Client.Requests;

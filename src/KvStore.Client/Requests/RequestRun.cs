@@ -1,6 +1,6 @@
 using KvStore.Client.Routing;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Routing;
 
 namespace KvStore.Client.Requests;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using KvStore.Core.Objects;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Client.Requests;

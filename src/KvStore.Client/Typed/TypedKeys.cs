@@ -8,7 +8,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Client.Typed;

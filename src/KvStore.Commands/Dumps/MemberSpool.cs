@@ -1,6 +1,6 @@
+using KvStore.Core.Binary;
 using KvStore.Core.Cells;
 using KvStore.Core.Objects;
-using KvStore.Core.Rows;
 
 namespace KvStore.Commands.Dumps;
 

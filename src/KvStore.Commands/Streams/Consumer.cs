@@ -1,5 +1,5 @@
+using KvStore.Core.Binary;
 using KvStore.Core.Causality;
-using KvStore.Core.Cells;
 using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Streams;

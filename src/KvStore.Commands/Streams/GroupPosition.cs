@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using KvStore.Core.Binary;
 using KvStore.Core.Causality;
-using KvStore.Core.Cells;
 
 namespace KvStore.Commands.Streams;
 

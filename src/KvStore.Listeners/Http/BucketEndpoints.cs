@@ -5,7 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Node;
 using KvStore.Node.Counting;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

@@ -2,7 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Http;

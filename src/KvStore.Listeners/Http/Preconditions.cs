@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Listeners.Keys;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;

@@ -1,7 +1,7 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Restoring;
 using KvStore.Core.SortedRows;
 using KvStore.DynamoDb.Administration;
 using KvStore.Listeners.Keys;

@@ -4,7 +4,7 @@ using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.Handoff;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

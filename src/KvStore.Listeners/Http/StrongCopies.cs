@@ -1,11 +1,10 @@
 using System.Globalization;
 using KvStore.Core.Buckets;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Node;
-using KvStore.Node.PartitionLogs;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Http;

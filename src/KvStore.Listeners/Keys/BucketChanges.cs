@@ -1,7 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Listeners.Runtime;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 
 namespace KvStore.Listeners.Keys;
 

@@ -3,7 +3,7 @@ using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 using KvStore.Listeners.Runtime;

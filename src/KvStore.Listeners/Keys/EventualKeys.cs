@@ -1,7 +1,7 @@
 using KvStore.Commands;
 using KvStore.Commands.Keys;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Wire;

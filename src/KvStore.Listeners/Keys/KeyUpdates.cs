@@ -1,7 +1,7 @@
 using KvStore.Commands;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Strings;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Wire;

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
-using KvStore.Core.Leaders;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Keys;

@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using KvStore.Commands;
 using KvStore.Core.Buckets;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Restoring;
 using KvStore.Core.SortedRows;
 using KvStore.Wire;
 

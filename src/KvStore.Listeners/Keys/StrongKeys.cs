@@ -1,6 +1,6 @@
 using KvStore.Commands;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Keys;

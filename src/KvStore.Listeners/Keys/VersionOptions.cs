@@ -1,6 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Listeners.Keys;
 

@@ -1,9 +1,9 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Keys;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Routing;
 using KvStore.Listeners.Runtime;
-using KvStore.Node.Coordination;
+using KvStore.Node.Calls;
 using KvStore.Node.Routing;
 using KvStore.Transport.Loop;
 using KvStore.Wire;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
+using KvStore.Core.Routing;
 using KvStore.Listeners.Runtime;
 using KvStore.Transport.Loop;
 using KvStore.Wire;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Accounts;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 
 namespace KvStore.Listeners.Security;
 

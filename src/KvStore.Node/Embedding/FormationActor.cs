@@ -3,6 +3,7 @@ using Akka.Cluster;
 using Akka.Event;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
+using KvStore.Node.Actors;
 using KvStore.Wire;
 using ClusterSettings = KvStore.Node.Settings.ClusterSettings;
 

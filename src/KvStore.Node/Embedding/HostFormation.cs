@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Client.Connection;
 using KvStore.Core.Placement;
+using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 
 namespace KvStore.Node.Embedding;

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Wire;
 
 namespace KvStore.Node.Embedding;

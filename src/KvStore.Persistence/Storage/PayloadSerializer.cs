@@ -3,9 +3,8 @@ using System.Text;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Serialization;
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Core.Journals;
-using KvStore.Core.Rows;
 
 namespace KvStore.Persistence.Storage;
 

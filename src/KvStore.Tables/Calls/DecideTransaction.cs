@@ -1,7 +1,6 @@
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Rows;
 using KvStore.Tables.Partitions;
 using KvStore.Tables.Transactions;
 

@@ -1,5 +1,5 @@
+using KvStore.Core.Binary;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Rows;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Partitions;
 using KvStore.Tables.Requests;

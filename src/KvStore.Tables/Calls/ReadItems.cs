@@ -1,6 +1,5 @@
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Rows;
 using KvStore.Tables.Partitions;
 using KvStore.Tables.Transactions;
 using KvStore.Tables.Values;

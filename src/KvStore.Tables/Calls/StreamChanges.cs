@@ -1,4 +1,4 @@
-using KvStore.Core.Rows;
+using KvStore.Core.Binary;
 using KvStore.Tables.Partitions;
 using KvStore.Tables.Streams;
 

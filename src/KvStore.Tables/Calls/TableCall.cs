@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using KvStore.Core.Cells;
-using KvStore.Core.Coordination;
+using KvStore.Core.Binary;
+using KvStore.Core.Calls;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Rows;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Partitions;
 using KvStore.Tables.Requests;

@@ -1,10 +1,9 @@
 using System.Diagnostics;
+using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
-using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
-using KvStore.Core.Rows;
 using KvStore.Tables.Catalogue;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Partitions;

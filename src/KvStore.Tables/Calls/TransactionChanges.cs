@@ -1,5 +1,5 @@
+using KvStore.Core.Binary;
 using KvStore.Core.Identity;
-using KvStore.Core.Rows;
 using KvStore.Tables.Partitions;
 using KvStore.Tables.Transactions;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Core.Identity;
-using KvStore.Core.Rows;
 using KvStore.Tables.Definitions;
 
 namespace KvStore.Tables.Catalogue;

@@ -1,4 +1,4 @@
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Rows;
 using KvStore.Tables.Calls;

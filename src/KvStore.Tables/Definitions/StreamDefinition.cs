@@ -1,5 +1,4 @@
-using KvStore.Core.Cells;
-using KvStore.Core.Rows;
+using KvStore.Core.Binary;
 
 namespace KvStore.Tables.Definitions;
 

@@ -1,6 +1,5 @@
 using System.Text;
-using KvStore.Core.Cells;
-using KvStore.Core.Rows;
+using KvStore.Core.Binary;
 using KvStore.Tables.Values;
 
 namespace KvStore.Tables.Errors;

@@ -1,4 +1,4 @@
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Tables.Values;
 
 namespace KvStore.Tables.Expressions;

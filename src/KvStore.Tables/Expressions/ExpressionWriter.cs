@@ -1,4 +1,4 @@
-using KvStore.Core.Rows;
+using KvStore.Core.Binary;
 
 namespace KvStore.Tables.Expressions;
 

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
-using KvStore.Core.Cells;
-using KvStore.Core.Rows;
+using KvStore.Core.Binary;
 using KvStore.Tables.Errors;
 using KvStore.Tables.Requests;
 using KvStore.Tables.Validation;

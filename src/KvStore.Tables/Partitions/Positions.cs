@@ -1,3 +1,4 @@
+using KvStore.Core.Binary;
 using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Tables.Definitions;

@@ -1,6 +1,5 @@
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Rows;
 
 namespace KvStore.Tables.Partitions;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
-using KvStore.Core.Cells;
-using KvStore.Core.Rows;
+using KvStore.Core.Binary;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Errors;
 using KvStore.Tables.Expressions;

@@ -1,7 +1,6 @@
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Rows;
 
 namespace KvStore.Tables.Streams;
 

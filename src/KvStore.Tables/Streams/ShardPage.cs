@@ -1,4 +1,4 @@
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 
 namespace KvStore.Tables.Streams;
 

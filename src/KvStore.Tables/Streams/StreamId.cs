@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Core.Rows;
 using KvStore.Tables.Definitions;
 

@@ -1,5 +1,4 @@
-using KvStore.Core.Cells;
-using KvStore.Core.Rows;
+using KvStore.Core.Binary;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Values;
 

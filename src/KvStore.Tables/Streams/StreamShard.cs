@@ -1,4 +1,4 @@
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Core.Rows;
 using KvStore.Tables.Partitions;
 

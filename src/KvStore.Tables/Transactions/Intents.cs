@@ -1,6 +1,5 @@
 using KvStore.Core;
-using KvStore.Core.Cells;
-using KvStore.Core.Placement;
+using KvStore.Core.Binary;
 using KvStore.Core.Rows;
 using KvStore.Tables.Calls;
 using KvStore.Tables.Partitions;

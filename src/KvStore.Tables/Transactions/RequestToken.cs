@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using KvStore.Core.Binary;
 using KvStore.Core.Causality;
-using KvStore.Core.Cells;
 using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Tables.Validation;

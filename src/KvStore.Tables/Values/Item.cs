@@ -1,7 +1,6 @@
 using KvStore.Core;
+using KvStore.Core.Binary;
 using KvStore.Core.Causality;
-using KvStore.Core.Cells;
-using KvStore.Core.Rows;
 using KvStore.Tables.Errors;
 
 namespace KvStore.Tables.Values;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using KvStore.Core.Clocks;
+using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
@@ -139,7 +140,7 @@ internal static class GossipFields
 
     private static Heartbeat Heartbeat(this ref WireReader reader) => new(
         reader.Node(), (uint)reader.Number(uint.MaxValue), reader.Number(), reader.Text(), reader.Epoch(), reader.Byte(),
-        reader.List(Core.Membership.Heartbeat.MaxSuspects, NodeId.Size, static (ref WireReader source) => source.Node()))
+        reader.List(Core.Gossip.Heartbeat.MaxSuspects, NodeId.Size, static (ref WireReader source) => source.Node()))
     {
         Description = new NodeDescription
         {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Paxos;
 using KvStore.Core.Registers;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;

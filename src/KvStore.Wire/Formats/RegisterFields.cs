@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using KvStore.Core.Objects;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire.Formats;
 

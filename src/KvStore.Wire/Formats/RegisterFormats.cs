@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using KvStore.Core.Registers;
+using KvStore.Core.Paxos;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire.Formats;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire.Formats;
 

@@ -1,4 +1,5 @@
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 

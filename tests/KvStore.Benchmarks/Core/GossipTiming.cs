@@ -1,4 +1,4 @@
-using KvStore.Core.Membership;
+using KvStore.Core.Gossip;
 using KvStore.Core.Tests.Membership;
 
 namespace KvStore.Benchmarks.Core;

@@ -1,8 +1,8 @@
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Restoring;
 
 namespace KvStore.Cli.Exports;
 

@@ -1,8 +1,8 @@
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
-using KvStore.Core.Restoring;
 using KvStore.Parsers;
 using static KvStore.Cli.Exports.TestRows;
 

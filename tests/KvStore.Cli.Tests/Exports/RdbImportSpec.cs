@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Cli.Rows;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
-using KvStore.Core.Restoring;
 using KvStore.Parsers;
 using KvStore.RedisDumps;
 using static KvStore.Cli.Exports.TestRows;

@@ -1,4 +1,4 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Routing;
 
 namespace KvStore.Core.Tests.Coordination;
 

@@ -1,5 +1,5 @@
 using KvStore.Core.Causality;
-using KvStore.Core.Deletes;
+using KvStore.Core.Objects;
 using KvStore.Core.Tests.Objects;
 using static KvStore.Core.Tests.Nodes;
 using static KvStore.Core.Tests.Objects.ObjectOperations;

@@ -1,9 +1,8 @@
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Clocks;
-using KvStore.Core.Coordination;
 using KvStore.Core.Deletes;
-using KvStore.Core.Leaders;
 using KvStore.Core.Tests.Objects;
 using static KvStore.Core.Tests.Nodes;
 using static KvStore.Core.Tests.Objects.ObjectOperations;

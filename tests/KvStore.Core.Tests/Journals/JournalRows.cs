@@ -1,9 +1,9 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
-using KvStore.Core.Replication;
 using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;

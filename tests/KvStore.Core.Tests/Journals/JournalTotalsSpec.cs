@@ -1,5 +1,5 @@
 using KvStore.Core.Buckets;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;

@@ -1,11 +1,12 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
+using KvStore.Core.Clocks;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
-using KvStore.Core.Replication;
+using KvStore.Core.Routing;
 using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.Leaders;

@@ -1,5 +1,5 @@
-using KvStore.Core.Leaders;
-using KvStore.Core.Replication;
+using KvStore.Core.Calls;
+using KvStore.Core.Clocks;
 
 namespace KvStore.Core.Tests.Leaders;
 

@@ -1,4 +1,4 @@
-using KvStore.Core.Leaders;
+using KvStore.Core.Routing;
 
 namespace KvStore.Core.Tests.Leaders;
 

@@ -1,7 +1,7 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Core.Tests.Placement;
 
 namespace KvStore.Core.Tests.Membership;

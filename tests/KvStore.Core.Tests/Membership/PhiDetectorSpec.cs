@@ -1,4 +1,4 @@
-using KvStore.Core.Membership;
+using KvStore.Core.Gossip;
 
 namespace KvStore.Core.Tests.Membership;
 

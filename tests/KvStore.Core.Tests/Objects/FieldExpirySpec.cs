@@ -1,8 +1,7 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Clocks;
-using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
-using KvStore.Core.Deletes;
 using KvStore.Core.Objects;
 using KvStore.Core.Strong;
 using KvStore.Core.Tests.Strong;

@@ -1,6 +1,5 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Cells;
-using KvStore.Core.Coordination;
-using KvStore.Core.Leaders;
 using KvStore.Core.Replication;
 using static KvStore.Core.Tests.Objects.ObjectOperations;
 

@@ -1,4 +1,4 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using static KvStore.Core.Tests.Objects.ObjectOperations;
 
 namespace KvStore.Core.Tests.Objects;

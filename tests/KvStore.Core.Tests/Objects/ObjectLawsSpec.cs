@@ -1,5 +1,5 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
 using static KvStore.Core.Tests.Objects.ObjectOperations;

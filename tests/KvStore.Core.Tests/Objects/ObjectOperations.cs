@@ -1,8 +1,8 @@
 using System.Globalization;
-using KvStore.Core.Leaders;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 using static KvStore.Core.Tests.Objects.TestReplica;
-using Order = System.Func<KvStore.Core.Leaders.KeyContent, KvStore.Core.Leaders.KeyContent?>;
+using Order = System.Func<KvStore.Core.Calls.KeyContent, KvStore.Core.Calls.KeyContent?>;
 
 namespace KvStore.Core.Tests.Objects;
 

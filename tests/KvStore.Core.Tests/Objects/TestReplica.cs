@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;

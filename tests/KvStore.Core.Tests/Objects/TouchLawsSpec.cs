@@ -1,6 +1,6 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
-using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
 using static KvStore.Core.Tests.Objects.ObjectOperations;
 using static KvStore.Core.Tests.Objects.TestReplica;

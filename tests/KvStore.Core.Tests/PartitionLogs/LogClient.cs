@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.SortedRows;

@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Registers;
+using KvStore.Core.Paxos;
 
 namespace KvStore.Core.Tests.PartitionLogs;
 

@@ -1,6 +1,6 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 
 namespace KvStore.Core.Tests.PartitionLogs;
 

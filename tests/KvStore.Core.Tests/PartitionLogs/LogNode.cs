@@ -1,9 +1,9 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
-using KvStore.Core.Replication;
 using KvStore.Core.Rows;
 
 namespace KvStore.Core.Tests.PartitionLogs;

@@ -1,3 +1,4 @@
+using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 

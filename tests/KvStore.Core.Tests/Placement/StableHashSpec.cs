@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Core.Placement;
+using KvStore.Core.Binary;
 
 namespace KvStore.Core.Tests.Placement;
 

@@ -1,5 +1,5 @@
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.Paxos;
 using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.Registers;

@@ -1,5 +1,7 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
 using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.Registers;

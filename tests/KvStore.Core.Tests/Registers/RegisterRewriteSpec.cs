@@ -1,6 +1,8 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
 using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.Registers;

@@ -1,7 +1,8 @@
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Replication;

@@ -1,4 +1,4 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using static KvStore.Core.Tests.Nodes;

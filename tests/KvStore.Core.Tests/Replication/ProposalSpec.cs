@@ -1,7 +1,6 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
 using KvStore.Core.Replication;
 using KvStore.Core.Tests.Objects;
 using static KvStore.Core.Tests.Nodes;

@@ -1,6 +1,7 @@
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using static KvStore.Core.Tests.Nodes;

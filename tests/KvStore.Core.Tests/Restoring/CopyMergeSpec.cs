@@ -1,12 +1,15 @@
 using FsCheck;
 using FsCheck.Fluent;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
 using KvStore.Core.Restoring;
+using KvStore.Core.StrongCalls;
 using KvStore.Core.Tests.Causality;
 using static KvStore.Core.Tests.Nodes;
 

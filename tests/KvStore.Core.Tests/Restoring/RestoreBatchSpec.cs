@@ -1,10 +1,11 @@
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Replication;
-using KvStore.Core.Restoring;
 using KvStore.Core.Strong;
 using KvStore.Core.Tests.PartitionLogs;
 using KvStore.Core.Tests.Strong;

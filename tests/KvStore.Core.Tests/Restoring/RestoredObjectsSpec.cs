@@ -1,6 +1,5 @@
 using KvStore.Core.Buckets;
-using KvStore.Core.Leaders;
-using KvStore.Core.Objects;
+using KvStore.Core.Calls;
 using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
 using KvStore.Core.Tests.Objects;

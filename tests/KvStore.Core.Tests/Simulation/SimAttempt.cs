@@ -1,3 +1,4 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
@@ -5,6 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
+using KvStore.Core.Routing;
 
 namespace KvStore.Core.Tests.Simulation;
 

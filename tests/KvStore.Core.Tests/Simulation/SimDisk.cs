@@ -1,9 +1,10 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Core.Replication;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Core.Tests.Simulation;
 

@@ -1,3 +1,4 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;

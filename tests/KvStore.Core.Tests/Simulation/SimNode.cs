@@ -1,5 +1,7 @@
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
+using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Deletes;
 using KvStore.Core.Elections;

@@ -1,8 +1,10 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
 using KvStore.Core.Registers;
-using Reply = KvStore.Core.Registers.AcceptorReply<KvStore.Core.Registers.RegisterValue>;
-using State = KvStore.Core.Registers.AcceptorState<KvStore.Core.Registers.RegisterValue>;
+using KvStore.Core.StrongCalls;
+using Reply = KvStore.Core.Paxos.AcceptorReply<KvStore.Core.StrongCalls.RegisterValue>;
+using State = KvStore.Core.Paxos.AcceptorState<KvStore.Core.StrongCalls.RegisterValue>;
 
 namespace KvStore.Core.Tests.Simulation;
 

@@ -1,7 +1,7 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
 using KvStore.Core.Routing;
 
 namespace KvStore.Core.Tests.Simulation;

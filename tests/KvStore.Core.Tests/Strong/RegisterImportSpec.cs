@@ -1,9 +1,11 @@
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
 using KvStore.Core.Strong;
+using KvStore.Core.StrongCalls;
 using KvStore.Core.Tests.PartitionLogs;
 using KvStore.Core.Tests.Placement;
 

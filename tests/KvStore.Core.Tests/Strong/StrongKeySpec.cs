@@ -1,13 +1,13 @@
 using System.Text;
 using KvStore.Core.Buckets;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
+using KvStore.Core.StrongCalls;
 using KvStore.Core.Tests.PartitionLogs;
 
 namespace KvStore.Core.Tests.Strong;

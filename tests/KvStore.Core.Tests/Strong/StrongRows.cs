@@ -1,10 +1,10 @@
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
-using KvStore.Core.Replication;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
+using KvStore.Core.StrongCalls;
 using KvStore.Core.Tests.PartitionLogs;
 using KvStore.Core.Tests.Placement;
 

@@ -1,7 +1,8 @@
 using Akka.Actor;
 using KvStore.Core.AntiEntropy;
-using KvStore.Core.Deletes;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Replication;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.TestKit;
-using KvStore.Node.Coordination;
+using KvStore.Node.Actors;
 
 namespace KvStore.Node.Tests.Coordination;
 

@@ -1,5 +1,5 @@
 using KvStore.Core.Identity;
-using KvStore.Node.Coordination;
+using KvStore.Node.Clients;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Coordination;

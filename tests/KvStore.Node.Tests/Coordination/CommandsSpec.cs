@@ -2,9 +2,9 @@ using System.Text;
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Node.Coordination;
+using KvStore.Node.Calls;
 using KvStore.Node.Links;
 using KvStore.Wire;
 

@@ -1,15 +1,22 @@
 using Akka.Actor;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
+using KvStore.Node.Coordinator;
+using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.PartitionLogs;
 using KvStore.Node.Replication;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 

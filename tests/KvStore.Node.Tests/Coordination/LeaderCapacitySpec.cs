@@ -1,4 +1,4 @@
-using KvStore.Node.Coordination;
+using KvStore.Node.Calls;
 
 namespace KvStore.Node.Tests.Coordination;
 

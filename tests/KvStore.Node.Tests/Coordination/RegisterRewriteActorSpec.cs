@@ -1,12 +1,19 @@
 using Akka.Actor;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
+using KvStore.Node.Links;
 using KvStore.Node.Membership;
+using KvStore.Node.Registers;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 

@@ -1,4 +1,5 @@
 using Akka.TestKit;
+using KvStore.Node.Actors;
 using KvStore.Node.Coordination;
 
 namespace KvStore.Node.Tests.Coordination;

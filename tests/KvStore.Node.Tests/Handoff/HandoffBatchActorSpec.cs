@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -9,6 +9,7 @@ using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Handoff;
 using KvStore.Node.Membership;
+using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;

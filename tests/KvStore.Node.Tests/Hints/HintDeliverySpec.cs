@@ -1,12 +1,14 @@
 using Akka.Actor;
 using Akka.TestKit;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Coordination;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
 using KvStore.Node.Hints;
+using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Wire;

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using KvStore.Node.Links;
-using KvStore.Node.PartitionLogs;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Links;

@@ -3,11 +3,11 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Node.Gossip;
 using KvStore.Node.Links;
-using KvStore.Node.Membership;
 using KvStore.Transport;
 using KvStore.Wire;
 

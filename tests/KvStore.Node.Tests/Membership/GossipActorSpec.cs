@@ -1,10 +1,11 @@
 using Akka.Actor;
+using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node.Disk;
+using KvStore.Node.Gossip;
 using KvStore.Node.Links;
-using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 

@@ -3,7 +3,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Membership;

@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Core.Identity;
-using KvStore.Core.Membership;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
 using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 

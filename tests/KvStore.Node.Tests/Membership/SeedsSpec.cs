@@ -4,6 +4,7 @@ using Akka.Event;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 
 namespace KvStore.Node.Tests.Membership;
 

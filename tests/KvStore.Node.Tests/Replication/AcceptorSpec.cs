@@ -1,12 +1,15 @@
 using Akka.Actor;
 using Akka.TestKit;
 using KvStore.Core.Buckets;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Node.Disk;
+using KvStore.Node.Links;
 using KvStore.Node.Membership;
+using KvStore.Node.Registers;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;

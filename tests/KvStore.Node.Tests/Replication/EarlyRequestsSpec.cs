@@ -2,7 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Replication;

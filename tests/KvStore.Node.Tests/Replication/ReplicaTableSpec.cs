@@ -1,9 +1,8 @@
 using Akka.Actor;
-using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Node.Links;
 using KvStore.Node.Membership;
-using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 

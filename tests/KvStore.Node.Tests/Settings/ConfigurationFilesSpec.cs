@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 
 namespace KvStore.Node.Tests.Settings;

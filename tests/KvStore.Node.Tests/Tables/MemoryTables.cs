@@ -1,9 +1,9 @@
 using KvStore.Core.Buckets;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
-using KvStore.Core.Replication;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Node.Tables;

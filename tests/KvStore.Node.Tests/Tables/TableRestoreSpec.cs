@@ -1,4 +1,4 @@
-using KvStore.Core.Restoring;
+using KvStore.Core.Calls;
 using KvStore.Node.Tables;
 using KvStore.Tables.Calls;
 using KvStore.Tables.Definitions;

@@ -3,7 +3,7 @@ using KvStore.Core.Accounts;
 using KvStore.Listeners.Security;
 using KvStore.Node;
 using KvStore.Node.Accounts;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Testing;
 
 namespace KvStore.Server.Tests.Accounts;

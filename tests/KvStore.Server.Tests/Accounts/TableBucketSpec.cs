@@ -1,9 +1,9 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Registers;
-using KvStore.Core.Restoring;
 using KvStore.Core.SortedRows;
+using KvStore.Core.StrongCalls;
 using KvStore.Tables.Calls;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Values;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Commands;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Listeners;

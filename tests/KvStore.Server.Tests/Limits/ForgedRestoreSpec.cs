@@ -1,7 +1,7 @@
 using KvStore.Commands.Scripts;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Restoring;
 using KvStore.Core.SortedRows;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Restoring;

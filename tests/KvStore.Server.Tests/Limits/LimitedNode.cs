@@ -1,8 +1,8 @@
 using System.Text;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Restoring;
 using KvStore.Listeners;
 using KvStore.Wire;
 

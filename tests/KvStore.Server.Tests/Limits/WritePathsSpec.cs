@@ -1,10 +1,9 @@
 using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
-using KvStore.Core.Restoring;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Server.Tests.Limits;

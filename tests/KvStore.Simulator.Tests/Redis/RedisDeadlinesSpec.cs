@@ -1,4 +1,4 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;

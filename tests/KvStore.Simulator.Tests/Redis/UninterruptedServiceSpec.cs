@@ -1,6 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Placement;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Tables;

@@ -1,5 +1,5 @@
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 
 namespace KvStore.Simulator.Histories;
 

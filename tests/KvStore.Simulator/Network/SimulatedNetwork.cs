@@ -1,5 +1,5 @@
 using Akka.Actor;
-using KvStore.Node.Links;
+using KvStore.Node.Actors;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
 

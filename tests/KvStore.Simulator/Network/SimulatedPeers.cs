@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
+using KvStore.Node.Actors;
 using KvStore.Node.Links;
 using KvStore.Simulator.Machines;
 

@@ -1,4 +1,4 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 
 namespace KvStore.Simulator.Objects;

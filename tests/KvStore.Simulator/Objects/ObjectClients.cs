@@ -1,5 +1,5 @@
 using KvStore.Commands;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Simulator.Scenarios;

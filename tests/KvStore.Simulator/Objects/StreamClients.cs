@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Streams;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Simulator.Worlds;
 

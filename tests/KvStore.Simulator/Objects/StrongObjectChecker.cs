@@ -1,5 +1,5 @@
 using System.Numerics;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 
 namespace KvStore.Simulator.Objects;

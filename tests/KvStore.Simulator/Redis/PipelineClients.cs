@@ -1,5 +1,5 @@
 using System.Globalization;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Simulator.Histories;
 

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Worlds;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 
 namespace KvStore.Simulator.Redis;
 

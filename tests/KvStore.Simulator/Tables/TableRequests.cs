@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using KvStore.Core.Placement;
+using KvStore.Core.Binary;
 using KvStore.Node.Tables;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Requests;

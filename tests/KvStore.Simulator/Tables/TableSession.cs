@@ -1,4 +1,4 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Node;
 using KvStore.Node.Tables;
 using KvStore.Simulator.Worlds;

@@ -1,4 +1,4 @@
-using KvStore.Core.Coordination;
+using KvStore.Core.Calls;
 using KvStore.Simulator.Worlds;
 using KvStore.Tables.Errors;
 using static KvStore.Simulator.Tables.TableRequests;

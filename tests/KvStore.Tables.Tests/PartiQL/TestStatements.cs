@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Core.Rows;
 using KvStore.Tables.Requests;
 using KvStore.Tables.Values;

@@ -1,4 +1,4 @@
-using KvStore.Core.Cells;
+using KvStore.Core.Binary;
 using KvStore.Tables.Errors;
 using KvStore.Tables.Values;
 using static KvStore.Tables.Requests.TestRequests;

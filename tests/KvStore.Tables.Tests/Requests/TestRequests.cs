@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using KvStore.Core.Cells;
-using KvStore.Core.Rows;
+using KvStore.Core.Binary;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Errors;
 using KvStore.Tables.Validation;

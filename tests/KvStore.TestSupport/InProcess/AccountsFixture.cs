@@ -8,7 +8,7 @@ using KvStore.Listeners.Palettes;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Node;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Server.Settings;
 using Microsoft.AspNetCore.Builder;

@@ -1,7 +1,7 @@
 using KvStore.Core.Accounts;
 using KvStore.Listeners.Security;
 using KvStore.Node;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Http.Accounts;

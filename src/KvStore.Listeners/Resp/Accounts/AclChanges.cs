@@ -2,7 +2,7 @@ using KvStore.Commands;
 using KvStore.Core.Accounts;
 using KvStore.Listeners.Security;
 using KvStore.Node.Accounts;
-using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 
 namespace KvStore.Listeners.Resp.Accounts;
 

@@ -2,8 +2,8 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Leaders;
 using KvStore.Listeners.Keys;
 
 namespace KvStore.Listeners.Resp.Commands;

@@ -4,7 +4,7 @@ using KvStore.Commands;
 using KvStore.Commands.Expiries;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Listeners.Keys;
 
 namespace KvStore.Listeners.Resp.Commands;

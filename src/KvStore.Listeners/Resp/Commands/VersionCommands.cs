@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using KvStore.Commands;
 using KvStore.Core.Coordination;
-using KvStore.Core.Registers;
+using KvStore.Core.StrongCalls;
 using KvStore.Listeners.Keys;
 
 namespace KvStore.Listeners.Resp.Commands;

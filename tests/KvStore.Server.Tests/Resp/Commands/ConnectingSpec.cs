@@ -6,7 +6,7 @@ using KvStore.Listeners;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Resp.Slots;
-using KvStore.Node;
+using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 
 namespace KvStore.Server.Tests.Resp.Commands;

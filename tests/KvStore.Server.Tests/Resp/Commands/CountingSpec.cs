@@ -4,6 +4,7 @@ using System.Text.Json;
 using Akka.Actor;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;

@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;

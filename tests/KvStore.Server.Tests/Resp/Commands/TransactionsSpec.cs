@@ -1,5 +1,5 @@
 using System.Globalization;
-using KvStore.Core.Leaders;
+using KvStore.Core.Calls;
 
 namespace KvStore.Server.Tests.Resp.Commands;
 

@@ -1,0 +1,25 @@
+using KvStore.Core.Causality;
+
+namespace KvStore.Core.Clocks;
+
+/// <summary>The time of an event, as the driver read it.</summary>
+/// <param name="Now">The node's monotonic clock.</param>
+/// <param name="WallMilliseconds">Milliseconds since 1970 (UTC), for expiry and timestamps only.</param>
+internal readonly record struct ReplicaTime(TimeSpan Now, long WallMilliseconds)
+{
+    /// <summary>The time that the clocks of the partition's other primaries have reached.</summary>
+    public MajorityTime Majority { get; init; }
+
+    /// <summary>A write treats a value as expired by this time.</summary>
+    public long ExpiryTime => Majority.ExpiryTime(WallMilliseconds);
+
+    /// <summary>Whether a write to this state has to wait for the other primaries' clocks.</summary>
+    public bool IsExpiryUncertain(SiblingSet state)
+    {
+        foreach (var sibling in state.Siblings)
+        {
+            if (Majority.IsExpiryUncertain(sibling.ExpiresAt, WallMilliseconds)) return true;
+        }
+        return Majority.IsExpiryUncertain(state.Cells);
+    }
+}

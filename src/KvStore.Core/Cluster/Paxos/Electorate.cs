@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Paxos;
+
+/// <summary>
+/// The voters of a round. A decision needs a majority of the acceptors; while a partition moves, of both the old and the new set.
+/// </summary>
+internal sealed class Electorate
+{
+    private readonly ImmutableArray<NodeId> _old;
+    private readonly ImmutableArray<NodeId> _new;
+
+    private Electorate(ImmutableArray<NodeId> old, ImmutableArray<NodeId> next)
+    {
+        _old = old;
+        _new = next;
+        Voters = old == next ? old : [.. old.Union(next)];
+    }
+
+    /// <summary>All distinct voters.</summary>
+    public ImmutableArray<NodeId> Voters { get; }
+
+    public static Electorate Of(ImmutableArray<NodeId> voters) => new(voters, voters);
+
+    /// <summary>The primaries of a partition; fallbacks never vote.</summary>
+    public static Electorate Of(PreferenceList list) => new(list.OldPrimaries, list.NewPrimaries);
+
+    /// <summary>Whether these are a majority of each set.</summary>
+    public bool IsMajority(IReadOnlySet<NodeId> nodes) => HasMajority(_old, nodes) && HasMajority(_new, nodes);
+
+    /// <summary>Whether a majority is impossible once these nodes have refused.</summary>
+    public bool IsBlockedBy(IReadOnlySet<NodeId> refusing) => IsBlocked(_old, refusing) || IsBlocked(_new, refusing);
+
+    private static bool HasMajority(ImmutableArray<NodeId> set, IReadOnlySet<NodeId> nodes)
+    {
+        var votes = 0;
+        foreach (var node in set) votes += nodes.Contains(node) ? 1 : 0;
+        return votes >= set.Length / 2 + 1;
+    }
+
+    private static bool IsBlocked(ImmutableArray<NodeId> set, IReadOnlySet<NodeId> refusing) =>
+        set.Length - set.Count(refusing.Contains) < set.Length / 2 + 1;
+}

@@ -1,0 +1,31 @@
+using KvStore.Core.Binary;
+
+namespace KvStore.Core.Journals;
+
+/// <summary>The state of one persistence id. It is never deleted, because the highest number must outlive the events.</summary>
+/// <param name="Highest">The highest sequence number that was used, even by a rejected event.</param>
+/// <param name="DeletedTo">No event up to this sequence number exists.</param>
+/// <param name="LastWrite">The last append or claim. Only later ones of the same source may append.</param>
+/// <param name="FirstChunk">The chunk in which the id was sent to the index of ids.</param>
+/// <param name="Generation">Increases with the first append and with each claim, from cluster version 5.</param>
+internal readonly record struct JournalHead(long Highest, long DeletedTo, UniqueId LastWrite, long FirstChunk, long Generation)
+{
+    /// <summary>An empty value is the head of an id without events. A missing generation is 0.</summary>
+    public static JournalHead Decode(ReadOnlyMemory<byte> value)
+    {
+        var reader = new FieldReader(value);
+        return new JournalHead(
+            reader.Count(long.MaxValue), reader.Count(long.MaxValue), UniqueId.Read(ref reader), reader.Count(), reader.Count());
+    }
+
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var fields = new FieldBuffer(40);
+        fields.Count(Highest);
+        fields.Count(DeletedTo);
+        LastWrite.Write(fields);
+        fields.Count(FirstChunk);
+        if (Generation > 0) fields.Count(Generation);
+        return fields.Written;
+    }
+}

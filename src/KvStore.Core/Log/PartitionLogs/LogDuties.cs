@@ -1,0 +1,114 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Strong;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>
+/// Starts the work that no client asks for: finishing an open slot, sweeping, verifying, delivering the outbox and sealing. The
+/// leader does it at once. If there is none, or it falls silent, the reachable members take over one after another, in the order
+/// of the preference list. Owned by a <see cref="PartitionLog"/>.
+/// </summary>
+internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress peers, LogOptions options, LogOutput output)
+{
+    private static readonly TimeSpan LongestSleep = TimeSpan.FromHours(1);
+
+    private LogCall? _call;
+    private TimeSpan? _waitingSince;
+    private TimeSpan _pause;
+    private (RingEpoch Epoch, ulong Slot)? _sealRequest;
+    private (Ring? Ring, RingEpoch SweptAt, bool Result) _hasGoneBuckets;
+
+    public TimeSpan? NextTick { get; private set; }
+
+    /// <summary>Records a sign of life from a leader.</summary>
+    public void OnLeaderHeard() => _waitingSince = null;
+
+    /// <summary>Begins to seal the log for the move whose first phase began in this epoch or earlier.</summary>
+    public void RequestSeal(RingEpoch epoch, TimeSpan now)
+    {
+        if (_sealRequest?.Epoch != epoch)
+        {
+            _sealRequest = (epoch, member.State.Applied.Slot);
+            peers.Forget();
+        }
+        peers.AnnounceAt(now);
+    }
+
+    /// <summary>Whether this member knows that the new primaries have every batch, and will get every later one.</summary>
+    public bool IsSealed(RingEpoch epoch, in LogView view) => member.State.IsEmpty
+        || (member.State.Agenda.Epoch >= epoch && member.State.Agenda.Seal == LogQuorums.SealOf(view.List));
+
+    public void OnReply(LogCall call, LogResult result)
+    {
+        if (call != _call) return;
+        (_call, _waitingSince) = (null, null);
+        // Repeated takeovers pause too: an outbox whose destination is down keeps its leader silent.
+        _pause = result.Status == Calls.RequestResult.Done
+            && (!member.State.Agenda.HasOutbox || call.Function is StrongSweep)
+            ? TimeSpan.Zero
+            : options.Doubled(Times.Longest(_pause, options.TakeOverAfter / 2));
+    }
+
+    public void Advance(in LogView view)
+    {
+        NextTick = null;
+        leader.ShouldSeal = ShouldSeal(view);
+        var state = member.State;
+        if (_call is not null || state.IsEmpty || !state.IsComplete) return;
+        var dueIn = TimeToSweep(view);
+        var isSweepDue = dueIn <= TimeSpan.Zero;
+        if (!isSweepDue && !leader.ShouldSeal && (leader.IsActive || (state.Accepted.IsNone && !state.Agenda.HasOutbox)))
+        {
+            (_waitingSince, NextTick) = (null, view.Now + dueIn);
+            return;
+        }
+        var startAt = (_waitingSince ??= view.Now) + _pause + (leader.IsActive ? TimeSpan.Zero : Patience(view));
+        if (view.Now < startAt) NextTick = startAt;
+        else
+            leader.Calls.Add(
+                _call = new LogCall(isSweepDue ? StrongSweep.Instance : NoChange.Instance, view.Now + options.LongestPause));
+    }
+
+    /// <summary>Without an open slot, there may be no leader to wait for.</summary>
+    private TimeSpan Patience(in LogView view)
+    {
+        var (rank, self) = (0, output.Self);
+        foreach (var node in view.List.AllPrimaries)
+        {
+            if (node == self) break;
+            if (view.IsReachable(node)) rank++;
+        }
+        var hasLeader = !member.State.Accepted.IsNone || member.State.Agenda.HasOutbox;
+        return options.TakeOverAfter * (rank + (hasLeader ? 1 : 0));
+    }
+
+    /// <summary>The new primaries get their copies first, because writes would wait for them after the seal.</summary>
+    private bool ShouldSeal(in LogView view)
+    {
+        if (_sealRequest is not var (epoch, slot)) return false;
+        if (view.Ring.PhaseOf(view.Partition) != MovePhase.WriteBothReadOld || IsSealed(epoch, view))
+        {
+            _sealRequest = null;
+            return false;
+        }
+        foreach (var node in view.List.NewPrimaries)
+        {
+            if (!view.List.OldPrimaries.Contains(node) && !view.Ring.IsLost(node) && !peers.HasApplied(node, slot)) return false;
+        }
+        return true;
+    }
+
+    /// <summary>The result is limited, because the wall clock may be corrected meanwhile.</summary>
+    private TimeSpan TimeToSweep(in LogView view)
+    {
+        var agenda = member.State.Agenda;
+        if (member.State.Applied.Slot == 0) return LongestSleep;
+        if (_hasGoneBuckets.Ring != view.Ring || _hasGoneBuckets.SweptAt != agenda.SweptAt)
+            _hasGoneBuckets = (view.Ring, agenda.SweptAt, view.Ring.Buckets.GoneSince(agenda.SweptAt) is not null);
+        if (_hasGoneBuckets.Result) return TimeSpan.Zero;
+        var dueAt = agenda.DueAt == 0 ? agenda.VerifyAt : Math.Min(agenda.DueAt, agenda.VerifyAt);
+        var longest = agenda.DueAt == 0 ? LongestSleep : options.SweepInterval;
+        return TimeSpan.FromMilliseconds(Math.Clamp(dueAt - view.Time.WallMilliseconds, 0, longest.TotalMilliseconds));
+    }
+}

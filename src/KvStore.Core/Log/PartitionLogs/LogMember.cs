@@ -1,0 +1,180 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>
+/// One node's acceptor and copy of a partition's log. Owned by a <see cref="PartitionLog"/>; not thread-safe.
+/// <para>Invariants: (1) the rows contain only chosen batches, applied in order; (2) a member accepts a slot only if it is
+/// complete and has applied the previous one, so a majority has everything up to a chosen slot; (3) a promise or acceptance is on
+/// stable storage before it is reported; (4) a copy keeps the promise, and never lowers the applied slot; (5) ballots of an epoch
+/// below the node's ring are rejected.</para>
+/// </summary>
+internal sealed class LogMember(LogState state, LogBatch? open, LogOptions options, LogOutput output)
+{
+    private readonly LogWriter _writer = new(output);
+    private LogState _lastStored = state;
+    private LogBatch? _open = open;
+
+    public LogState State { get; private set; } = state;
+
+    /// <summary>The ballot that chose the last applied slot; none if it is unknown.</summary>
+    public Ballot ChosenAt { get; private set; }
+
+    /// <summary>Changes whenever the rows do.</summary>
+    public long RowsVersion { get; private set; }
+
+    /// <summary>The time at which applied batches are stored unless a vote takes them along; null if there are none.</summary>
+    public TimeSpan? StoreAt { get; private set; }
+
+    public (long Issued, long Completed) Stores => _writer.Stores;
+
+    public bool IsDiskBehind(in LogView view) => view.IsDiskStalled || _writer.UnstoredBytes > options.MaxUnstoredBytes;
+
+    public IReadOnlyList<RowWrite>[] UnstoredRows() => _writer.UnstoredRows();
+
+    /// <summary>Rejects the ballot and returns true if it is too low.</summary>
+    public bool Rejects(NodeId leader, Ballot ballot, in LogView view)
+    {
+        var floor = new Ballot(view.Ring.Epoch, 0, NodeId.None, 0);
+        var promised = State.Promised > floor ? State.Promised : floor;
+        if (ballot >= promised) return false;
+        output.Send(leader, new LogMessage.Rejected(ballot, promised));
+        return true;
+    }
+
+    public void Promise(NodeId leader, Ballot ballot)
+    {
+        Invariant.Check(State.Accepted.IsNone || _open is not null, "a promise reports the accepted batch");
+        State = State with { Promised = ballot };
+        Store(leader, new LogMessage.Promise(ballot, State.Applied, State.Accepted, _open));
+    }
+
+    public bool CanAccept(ulong slot) => State.IsComplete && slot == State.Applied.Slot + 1;
+
+    public void Accept(NodeId leader, LogMessage.Accept accept, LogPosition keepAfter)
+    {
+        Invariant.Check(CanAccept(accept.Slot));
+        if (State.Accepted != accept.Ballot)
+            _writer.Add(new LogChange.PutBatch(accept.Slot, accept.Batch), accept.Batch.Encoded.Length);
+        Trim(keepAfter);
+        (State, _open) = (State with { Promised = accept.Ballot, Accepted = accept.Ballot }, accept.Batch);
+        Store(leader, new LogMessage.Accepted(accept.Ballot, State.Applied));
+    }
+
+    /// <summary>Applies the open slot if it holds the value that this ballot chose, as every later ballot's value does.</summary>
+    public void Learn(ulong slot, Ballot chosenAt, TimeSpan now)
+    {
+        if (slot != State.Applied.Slot + 1 || chosenAt.IsNone || State.Accepted < chosenAt) return;
+        Invariant.Check(_open is not null, "an accepted ballot has a batch");
+        Apply(_open);
+        ChosenAt = chosenAt;
+        if (State.Applied.Offset - State.Previous.Offset > (ulong)options.BatchBytes) Flush();
+        else if (_writer.HasGathered) StoreAt ??= now + options.CommitAfter;
+    }
+
+    /// <summary>Applies what is new in the reply to a fetch, and returns whether anything was.</summary>
+    /// <param name="fetched">The reply, which may be an old one.</param>
+    /// <param name="copyFrom">The key from which this member wants rows, or null.</param>
+    /// <param name="keepAfter">The position after which other members need this one's batches.</param>
+    public bool Apply(LogMessage.Fetched fetched, byte[]? copyFrom, LogPosition keepAfter)
+    {
+        var before = RowsVersion;
+        if (fetched.Start.Slot > State.Applied.Slot)
+        {
+            if (fetched.Page is not { From: [] }) return false;
+            SkipTo(fetched.Start);
+            copyFrom = [];
+        }
+        var known = (int)Math.Min(State.Applied.Slot - fetched.Start.Slot, (ulong)fetched.Batches.Count);
+        foreach (var batch in fetched.Batches.Skip(known))
+        {
+            _writer.Add(new LogChange.PutBatch(State.Applied.Slot + 1, batch), batch.Encoded.Length);
+            Apply(batch);
+        }
+        if (fetched.Page is { } page && fetched.SourceSlot == State.Applied.Slot && copyFrom is not null
+            && page.From.AsSpan().SequenceEqual(copyFrom))
+            Apply(page);
+        if (RowsVersion == before) return false;
+        Trim(keepAfter);
+        Store();
+        return true;
+    }
+
+    /// <summary>Stops using the rows, which are wrong, until a copy has replaced them.</summary>
+    public void Distrust()
+    {
+        (State, RowsVersion) = (State with { CopyFrom = [] }, RowsVersion + 1);
+        Store();
+    }
+
+    /// <summary>Deletes the rows, the batches and the vote. Invariant 5 takes the place of the promise.</summary>
+    public void Erase(RingEpoch since)
+    {
+        _writer.Add(new LogChange.WriteRows([RowWrite.Delete(RowRange.All)]));
+        _writer.Add(new LogChange.DeleteBatches(State.Trimmed.Slot + 1, State.Applied.Slot + 1));
+        (State, _open, ChosenAt, StoreAt, RowsVersion) = (new LogState(since), null, Ballot.None, null, RowsVersion + 1);
+        _lastStored = State;
+        _writer.Store(state: null);
+    }
+
+    /// <summary>Stores the batches that have been applied in memory only.</summary>
+    public void Flush()
+    {
+        if (_writer.HasGathered) Store();
+    }
+
+    public void OnStored() => _writer.OnStored();
+
+    private void Apply(LogBatch batch)
+    {
+        _writer.Add(new LogChange.WriteRows(batch.Writes), batch.Encoded.Length);
+        State = State with
+        {
+            Previous = State.Applied, Applied = State.Applied.After(batch), Accepted = Ballot.None, Agenda = batch.Agenda,
+        };
+        (_open, ChosenAt, RowsVersion) = (null, Ballot.None, RowsVersion + 1);
+        if (!batch.IsVerified || !State.IsComplete) return;
+        Store();
+        output.Effects.Add(new LogEffect.ComputeChecksum(State.Applied.Slot));
+    }
+
+    /// <summary>Replaces only the page's range, so that an interrupted copy destroys no rows that it has not replaced.</summary>
+    private void Apply(RowPage page)
+    {
+        RowWrite[] writes =
+        [
+            RowWrite.Delete(new RowRange(page.From, page.Next ?? RowRange.All.End)),
+            .. page.Rows.Select(row => RowWrite.Put(row.Key, row.Value)),
+        ];
+        _writer.Add(new LogChange.WriteRows(writes), writes.Sum(write => write.Bytes));
+        (State, RowsVersion) = (State with { CopyFrom = page.Next }, RowsVersion + 1);
+    }
+
+    /// <summary>Begins a copy at a later position.</summary>
+    private void SkipTo(LogPosition position)
+    {
+        _writer.Add(new LogChange.DeleteBatches(State.Trimmed.Slot + 1, State.Applied.Slot + 1));
+        State = State with { Applied = position, Previous = position, Trimmed = position, Accepted = Ballot.None, CopyFrom = [] };
+        _open = null;
+    }
+
+    private void Trim(LogPosition keepAfter)
+    {
+        keepAfter = LogPosition.Min(keepAfter, State.Previous);
+        if (keepAfter.Slot <= State.Trimmed.Slot) return;
+        _writer.Add(new LogChange.DeleteBatches(State.Trimmed.Slot + 1, keepAfter.Slot));
+        State = State with { Trimmed = keepAfter };
+    }
+
+    private void Store(NodeId replyTo = default, LogMessage? reply = null)
+    {
+        Invariant.Check(State.Promised >= _lastStored.Promised, "a promise is never lowered");
+        Invariant.Check(State.Applied.Slot >= _lastStored.Applied.Slot, "the applied slot is never lowered");
+        Invariant.Check(State.Accepted <= State.Promised);
+        Invariant.Check(State.Trimmed.Slot <= State.Previous.Slot && State.Previous.Slot <= State.Applied.Slot);
+        (StoreAt, _lastStored) = (null, State);
+        _writer.Store(State, replyTo, reply);
+    }
+}

@@ -1,0 +1,86 @@
+using KvStore.Core.Binary;
+using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>A member's vote and progress. It is stored atomically with the rows and batches that it describes.</summary>
+/// <param name="Since">The <see cref="Placement.Ring.LogsSince"/> of the log that it belongs to.</param>
+internal sealed record LogState(RingEpoch Since)
+{
+    private const int Format = 1;
+
+    /// <summary>Lower ballots are rejected, in every slot.</summary>
+    public Ballot Promised { get; init; }
+
+    /// <summary>The ballot of the batch in the open slot, which follows <see cref="Applied"/>; none without a batch.</summary>
+    public Ballot Accepted { get; init; }
+
+    /// <summary>The last slot that is known to be chosen, and whose changes are in the rows.</summary>
+    public LogPosition Applied { get; init; }
+
+    /// <summary>The slot before <see cref="Applied"/>.</summary>
+    public LogPosition Previous { get; init; }
+
+    /// <summary>The batches up to this position have been deleted. The last applied one is always kept.</summary>
+    public LogPosition Trimmed { get; init; }
+
+    /// <summary>During a copy, the key from which the rows are missing or stale; otherwise null.</summary>
+    public byte[]? CopyFrom { get; init; }
+
+    public LogAgenda Agenda { get; init; }
+
+    public bool IsComplete => CopyFrom is null;
+
+    /// <summary>Whether the member has neither applied nor accepted a batch.</summary>
+    public bool IsEmpty => Applied.Slot == 0 && Accepted.IsNone;
+
+    /// <summary>Returns null if the bytes are malformed.</summary>
+    public static LogState? Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new FieldReader(bytes);
+        reader.Require(reader.Count() == Format);
+        var state = new LogState(reader.Epoch())
+        {
+            Promised = ReadBallot(ref reader),
+            Accepted = ReadBallot(ref reader),
+            Applied = new LogPosition(reader.Number(), reader.Number()),
+            Previous = new LogPosition(reader.Number(), reader.Number()),
+            Trimmed = new LogPosition(reader.Number(), reader.Number()),
+            CopyFrom = reader.Flag() ? reader.Bytes().ToArray() : null,
+            Agenda = LogAgenda.Read(ref reader),
+        };
+        return reader.IsDone ? state : null;
+    }
+
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var fields = new FieldBuffer(128);
+        fields.Count(Format);
+        fields.Epoch(Since);
+        WriteBallot(fields, Promised);
+        WriteBallot(fields, Accepted);
+        foreach (var position in (ReadOnlySpan<LogPosition>)[Applied, Previous, Trimmed])
+        {
+            fields.Number(position.Slot);
+            fields.Number(position.Offset);
+        }
+        fields.Flag(CopyFrom is not null);
+        if (CopyFrom is not null) fields.Bytes(CopyFrom);
+        Agenda.Write(fields);
+        return fields.Written;
+    }
+
+    private static void WriteBallot(FieldBuffer fields, Ballot ballot)
+    {
+        fields.Number(ballot.Round);
+        if (ballot.IsNone) return;
+        fields.Epoch(ballot.Epoch);
+        fields.Node(ballot.Node);
+        fields.Number(ballot.Start);
+    }
+
+    private static Ballot ReadBallot(ref FieldReader reader) => reader.Number() is > 0 and var round
+        ? new Ballot(reader.Epoch(), round, reader.Node(), (uint)reader.Count(uint.MaxValue))
+        : Ballot.None;
+}

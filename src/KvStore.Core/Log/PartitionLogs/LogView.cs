@@ -1,0 +1,31 @@
+using KvStore.Core.Clocks;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>A node's view of one partition at the time of an event.</summary>
+/// <param name="Ring">The newest ring that the node has on disk.</param>
+/// <param name="Partition">The partition.</param>
+/// <param name="Time">The clocks.</param>
+/// <param name="Random">A random number, new for each event.</param>
+/// <param name="IsReachable">Whether a node, which may be this one, is reachable.</param>
+internal readonly record struct LogView(
+    Ring Ring, PartitionId Partition, ReplicaTime Time, ulong Random, Func<NodeId, bool> IsReachable)
+{
+    /// <summary>Whether the engine does not take writes at present.</summary>
+    public bool IsDiskStalled { get; init; }
+
+    /// <summary>Whether writes use the disk's reserved space.</summary>
+    public bool IsDiskFull { get; init; }
+
+    /// <summary>Whether a node is known to be slow; null if none is.</summary>
+    public Func<NodeId, bool>? IsSlow { get; init; }
+
+    public TimeSpan Now => Time.Now;
+
+    /// <summary>The members of the log are the partition's primaries, old and new.</summary>
+    public PreferenceList List => Ring.PreferenceList(Partition, Ring.Replicas);
+
+    public bool IsHealthy(NodeId node) => IsReachable(node) && IsSlow?.Invoke(node) != true;
+}

@@ -1,0 +1,118 @@
+using KvStore.Core.Binary;
+using KvStore.Core.Identity;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>
+/// The one way from a partition to another. An entry is a change for its destination, and is written in the same batch as the
+/// change that causes it. It stays until the destination has applied it. The entries of a destination are numbered consecutively,
+/// so that no operation needs a scan. Owned by a <see cref="BatchContext"/>.
+/// </summary>
+internal sealed class Outbox
+{
+    /// <summary>From this size on, the outbox takes no more entries.</summary>
+    public const long MaxBytes = 64 << 20;
+
+    private const int DeliveryBytes = 256 << 10;
+    private const int MaxRemovals = 4096;
+
+    private readonly BatchContext _batch;
+    private readonly SortedDictionary<PartitionId, (ulong First, ulong Last)> _queues = [];
+
+    /// <summary>At least the highest number that any entry has had.</summary>
+    private ulong _sequence;
+    private long _bytes;
+    private bool _isChanged;
+
+    public Outbox(BatchContext batch)
+    {
+        _batch = batch;
+        if (!batch.Rows.TryGet(RowKeys.OutboxTotals, out var value)) return;
+        var reader = new FieldReader(value);
+        (_sequence, _bytes) = (reader.Number(), reader.Count());
+        for (var count = reader.Items(); count > 0; count--)
+            _queues.Add(new PartitionId((int)reader.Count()), (reader.Number(), reader.Number()));
+    }
+
+    public bool IsFull => _bytes >= MaxBytes;
+
+    /// <summary>The size of the entries.</summary>
+    public long Bytes => _bytes;
+
+    /// <summary>The newest entry of each destination that has entries.</summary>
+    public IEnumerable<OutboxMark> Newest => _queues.Select(queue => new OutboxMark(queue.Key, queue.Value.Last));
+
+    /// <summary>Whether an entry is still stored. If not, its destination has applied it.</summary>
+    public bool Holds(OutboxMark mark) => _queues.TryGetValue(mark.Destination, out var queue) && queue.First <= mark.Sequence;
+
+    public OutboxMark Add(PartitionId destination, DeferredChange change)
+    {
+        _sequence++;
+        var (first, last) = _queues.TryGetValue(destination, out var queue)
+            ? (queue.First, queue.Last + 1)
+            : (_sequence, _sequence);
+        var entry = change.Encode();
+        _batch.Rows.Put(RowKeys.OutboxEntry(destination, last), entry);
+        (_queues[destination], _bytes, _isChanged) = ((first, last), _bytes + entry.Length, true);
+        return new OutboxMark(destination, last);
+    }
+
+    /// <summary>Deletes a limited number of the entries that their destinations have applied.</summary>
+    public void Remove(IReadOnlyDictionary<PartitionId, ulong> delivered)
+    {
+        var left = MaxRemovals;
+        foreach (var (destination, (first, last)) in _queues.ToArray())
+        {
+            var (next, end) = (first, Math.Min(last, delivered.GetValueOrDefault(destination)));
+            for (; next <= end && left > 0 && !_batch.HasReadEnough; next++, left--)
+            {
+                _bytes -= Read(destination, next).Length;
+                _batch.Rows.Delete(RowKeys.OutboxEntry(destination, next));
+                _isChanged = true;
+            }
+            if (next > last) _queues.Remove(destination);
+            else _queues[destination] = (next, last);
+        }
+    }
+
+    /// <summary>Returns the oldest entries of a destination that follow a number. There must be one.</summary>
+    public OutboxDelivery DeliveryTo(PartitionId destination, ulong after)
+    {
+        var (entries, bytes, (first, last)) = (new List<OutboxEntry>(), 0L, _queues[destination]);
+        for (var next = Math.Max(first, after + 1); next <= last && bytes < DeliveryBytes; next++)
+        {
+            entries.Add(new OutboxEntry(next, Read(destination, next)));
+            bytes += entries[^1].Change.Length + sizeof(ulong);
+        }
+        return new OutboxDelivery(_batch.Ring.LogsSince!.Value, _batch.Partition, destination, entries);
+    }
+
+    public void Flush()
+    {
+        if (!_isChanged) return;
+        var fields = new FieldBuffer();
+        fields.Number(_sequence);
+        fields.Count(_bytes);
+        fields.Count(_queues.Count);
+        foreach (var (destination, (first, last)) in _queues)
+        {
+            fields.Count(destination.Value);
+            fields.Number(first);
+            fields.Number(last);
+        }
+        _batch.Rows.Put(RowKeys.OutboxTotals, fields.Written);
+        (_batch.Agenda, _isChanged) = (_batch.Agenda with { HasOutbox = _queues.Count > 0 }, false);
+    }
+
+    private ReadOnlyMemory<byte> Read(PartitionId destination, ulong sequence)
+    {
+        if (!_batch.Rows.TryGet(RowKeys.OutboxEntry(destination, sequence), out var entry))
+            throw new RowsUnavailableException(RowsProblem.Damaged);
+        _batch.BytesRead += entry.Length;
+        return entry;
+    }
+}
+
+/// <summary>The entries of an outbox for one destination, up to a number.</summary>
+internal readonly record struct OutboxMark(PartitionId Destination, ulong Sequence);

@@ -1,0 +1,280 @@
+using System.Diagnostics;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>
+/// One node's part in the replicated log of a partition: docs/internals/partition-log.md describes the protocol. It passes each
+/// event to its parts, and then lets each of them take its next step. The driver performs and clears <see cref="Effects"/> after
+/// every call, and calls <see cref="OnTick"/> at <see cref="NextTick"/> and when the ring changes.
+/// <para>Owned by an actor; not thread-safe. The driver closes the log when it <see cref="IsObsolete"/>, and delivers a message
+/// only when this node's ring is at least as new as the sender's.</para>
+/// <para>Invariant: an idle log whose members are up to date sends nothing until its next sweep.</para>
+/// </summary>
+internal sealed class PartitionLog
+{
+    private readonly LogOutput _output;
+    private readonly LogOptions _options;
+    private readonly LogMember _member;
+    private readonly CatchUp _catchUp;
+    private readonly PeerProgress _peers;
+    private readonly LogFollower _follower;
+    private readonly LogLeader _leader;
+    private readonly LogDuties _duties;
+    private readonly OutboxRelay _outbox;
+    private readonly HeldReplies _held;
+    private readonly DetachedReads _reads;
+    private readonly ChecksumVote _checksums;
+
+    /// <param name="state">The stored state, or a new one.</param>
+    /// <param name="open">The batch in the open slot, if the state has one.</param>
+    /// <param name="ballots">The node's ballots.</param>
+    /// <param name="fetches">The node's limit on fetches.</param>
+    /// <param name="options">The limits and delays.</param>
+    public PartitionLog(LogState state, LogBatch? open, BallotSource ballots, FetchBudget fetches, LogOptions options)
+    {
+        (_output, _options) = (new LogOutput(ballots.Node), options);
+        _member = new LogMember(state, open, options, _output);
+        _catchUp = new CatchUp(_member, fetches, options, _output);
+        _peers = new PeerProgress(_member, options, _output);
+        _follower = new LogFollower(_member, _catchUp, _peers, options, _output);
+        _outbox = new OutboxRelay(_member, options, _output);
+        _held = new HeldReplies(_outbox, options, _output);
+        _reads = new DetachedReads(_member, options, _output);
+        _leader = new LogLeader(_member, _catchUp, _peers, ballots, _outbox, _held, options, _output);
+        _duties = new LogDuties(_member, _leader, _peers, options, _output);
+        _checksums = new ChecksumVote(ballots.Node);
+        // Either this member or another may have missed batches while this node was down.
+        if (!state.IsEmpty) _peers.AnnounceAt(TimeSpan.Zero);
+    }
+
+    public List<LogEffect> Effects => _output.Effects;
+
+    /// <summary>The state in memory, which may be ahead of the disk.</summary>
+    public LogState State => _member.State;
+
+    /// <summary>The time of the next timeout; null if there is none.</summary>
+    public TimeSpan? NextTick { get; private set; }
+
+    /// <summary>The size of the outbox while this member leads; otherwise 0.</summary>
+    public long OutboxBytes => State.Agenda.HasOutbox && _leader.IsLeading ? _outbox.Bytes : 0;
+
+    public void OnCall(LogCall call, in LogView view)
+    {
+        if (call.Function.Evaluation == Evaluation.Unconfirmed && State.IsComplete && !_catchUp.IsDamaged
+            && (_leader.IsLeading || !_leader.CanWin(view)))
+        {
+            _reads.Start(call, view);
+            return;
+        }
+        _leader.Calls.Add(call);
+        Advance(view);
+    }
+
+    public void OnMessage(NodeId from, LogMessage message, in LogView view)
+    {
+        Handle(from, message, view);
+        Advance(view);
+    }
+
+    /// <summary>The oldest store in flight has completed.</summary>
+    public void OnStored(in LogView view)
+    {
+        _member.OnStored();
+        if (!_catchUp.IsBehind) _follower.Resume(view);
+        Advance(view);
+    }
+
+    public void OnEvaluated(BatchEvaluation evaluation, in LogView view)
+    {
+        _leader.Check(view);
+        _leader.OnEvaluated(evaluation, view);
+        Advance(view);
+    }
+
+    /// <summary>A read that has failed is also reported to <see cref="OnUnreadable"/>.</summary>
+    public void OnRead(DetachedRead read, bool isDone) => _reads.End(read, isDone);
+
+    /// <summary>Rows could not be read: for an evaluation, or for any other purpose if it is null.</summary>
+    public void OnUnreadable(BatchEvaluation? evaluation, RowsProblem problem, in LogView view)
+    {
+        var wasDamaged = _catchUp.IsDamaged;
+        if (problem == RowsProblem.Damaged && view.List.AllPrimaries.Length > 1) _catchUp.OnDamaged();
+        _catchUp.Advance(view);
+        // Calls that may not be relayed run once more, and then fail.
+        if (evaluation is not null) _leader.OnUnreadable(evaluation, canRelay: !wasDamaged && RelayTarget(view) is not null);
+        Advance(view);
+    }
+
+    public void OnChecksum(ulong slot, ulong hash, in LogView view)
+    {
+        foreach (var node in view.List.AllPrimaries) _output.Send(node, new LogMessage.Checksum(slot, hash));
+        Advance(view);
+    }
+
+    public void OnDelivered(OutboxDelivery delivery, bool isDone, in LogView view)
+    {
+        _outbox.OnDelivered(delivery, isDone, view.Now);
+        Advance(view);
+    }
+
+    /// <summary>The move coordinator waits for the seal. It repeats its request until <see cref="IsSealed"/>.</summary>
+    public void OnSealRequested(RingEpoch epoch, in LogView view)
+    {
+        if (!IsSealed(epoch, view)) _duties.RequestSeal(epoch, view.Now);
+        Advance(view);
+    }
+
+    public bool IsSealed(RingEpoch epoch, in LogView view) => _duties.IsSealed(epoch, view);
+
+    public void OnTick(in LogView view) => Advance(view);
+
+    /// <summary>Stores the batches that are applied in memory only, for a reader of the disk.</summary>
+    public void Flush() => _member.Flush();
+
+    /// <summary>Whether the node is no longer a primary, or every strong bucket has been dropped since the log began.</summary>
+    public bool IsObsolete(in LogView view) => view.Ring.LogsSince != State.Since || !view.List.IsPrimary(_output.Self);
+
+    /// <summary>Ends all calls, and stores what is applied in memory only. No event may follow.</summary>
+    /// <param name="reason">The failure of the calls.</param>
+    /// <param name="erase">Whether to delete the log from this node.</param>
+    public void Close(CommandFailure reason, bool erase)
+    {
+        _leader.StepDown();
+        _leader.Calls.FailWaiting(reason);
+        _held.ReleaseAll();
+        _reads.FailAll(reason);
+        _catchUp.Release();
+        if (erase) _member.Erase(State.Since);
+        else _member.Flush();
+    }
+
+    private void Handle(NodeId from, LogMessage message, in LogView view)
+    {
+        _leader.Check(view);
+        switch (message)
+        {
+            case LogMessage.Accept accept:
+                _duties.OnLeaderHeard();
+                _follower.OnAccept(from, accept, view);
+                break;
+            case LogMessage.Accepted accepted:
+                _peers.Record(from, accepted.Applied, isComplete: true);
+                _leader.OnAccepted(from, accepted, view);
+                break;
+            case LogMessage.Confirm confirm:
+                if (!_member.Rejects(from, confirm.Ballot, view))
+                    _output.Send(from, new LogMessage.Confirmed(confirm.Ballot, confirm.Round));
+                break;
+            case LogMessage.Confirmed confirmed:
+                _leader.OnConfirmed(from, confirmed, view.Now);
+                break;
+            case LogMessage.Prepare prepare:
+                _duties.OnLeaderHeard();
+                _peers.AnnounceTo(from);
+                if (!_member.Rejects(from, prepare.Ballot, view) && !_member.IsDiskBehind(view))
+                    _member.Promise(from, prepare.Ballot);
+                break;
+            case LogMessage.Promise promise:
+                _catchUp.OnAhead(from, promise.Applied.Slot);
+                _leader.OnPromise(from, promise);
+                break;
+            case LogMessage.Rejected rejected:
+                _leader.OnRejected(from, rejected, view);
+                break;
+            default:
+                HandleRepair(from, message, view);
+                break;
+        }
+    }
+
+    private void HandleRepair(NodeId from, LogMessage message, in LogView view)
+    {
+        switch (message)
+        {
+            case LogMessage.Commit commit:
+                if (State.IsComplete) _member.Learn(commit.Slot, commit.ChosenAt, view.Now);
+                _catchUp.OnAhead(from, commit.Slot);
+                _output.Send(from, new LogMessage.Progress(State.Applied, State.IsComplete));
+                break;
+            case LogMessage.Progress progress:
+                _peers.Record(from, progress.Applied, progress.IsComplete);
+                _catchUp.OnAhead(from, progress.Applied.Slot);
+                break;
+            case LogMessage.Fetch fetch:
+                _peers.OnFetch(from, fetch, view.Now);
+                _member.Flush();
+                _output.Effects.Add(new LogEffect.Serve(from, fetch, MayBeginCopy: !_catchUp.IsDamaged));
+                break;
+            case LogMessage.Fetched fetched:
+                var hasProgressed = _catchUp.OnFetched(from, fetched, _peers.KeepAfter(State.Previous, view.Now), view);
+                _follower.Resume(view);
+                if (hasProgressed && State.IsComplete)
+                    _output.Send(from, new LogMessage.Progress(State.Applied, IsComplete: true));
+                break;
+            case LogMessage.Checksum checksum:
+                if (_checksums.Add(from, checksum, view.List) is not { } difference) break;
+                _output.Effects.Add(difference);
+                if (difference.IsOutvoted) _member.Distrust();
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    private void Advance(in LogView view)
+    {
+        do
+        {
+            while (_output.ToSelf.TryDequeue(out var message)) Handle(_output.Self, message, view);
+            while (_output.OwnReplies.TryDequeue(out var reply))
+            {
+                _duties.OnReply(reply.Call, reply.Result);
+                _outbox.OnReply(reply.Call, reply.Result, view.Now);
+            }
+            _catchUp.Advance(view);
+            if (_leader.Calls.HasWaiting && RelayTarget(view) is { } target)
+                _leader.Calls.RelayWaiting(target, includeRelayed: false);
+            _leader.Check(view);
+            // Each such hop leads to a higher ballot, so a call that has been relayed before cannot circle.
+            if (_leader.Rival(view) is { } rival) _leader.Calls.RelayWaiting(rival, includeRelayed: true);
+            _duties.Advance(view);
+            _outbox.Advance(_leader, view);
+            _leader.Advance(view);
+        }
+        while (_output.ToSelf.Count > 0 || _output.OwnReplies.Count > 0);
+        while (_output.ToRead.TryDequeue(out var call)) _reads.Start(call, view);
+        _held.Advance(view.Now);
+        _peers.Advance(view);
+        if (view.Now >= _member.StoreAt) _member.Flush();
+        var relayAt = _leader.Calls.HasWaiting ? _catchUp.BehindSince + _options.RelayAfter : null;
+        NextTick = Times.Earliest(
+            _leader.NextTick, _catchUp.NextTick, _peers.NextTick, _duties.NextTick, _outbox.NextTick, _member.StoreAt,
+            _held.NextTick, relayAt > view.Now ? relayAt : null);
+    }
+
+    /// <summary>Returns the member that should run this one's calls, or null if they can run here soon.</summary>
+    private NodeId? RelayTarget(in LogView view) =>
+        (_catchUp.IsDamaged || !State.IsComplete || IsSourceFaster(view))
+        && !_catchUp.Source.IsNone && view.IsReachable(_catchUp.Source)
+            ? HealthyPeer(_catchUp.Source, view)
+            : null;
+
+    /// <summary>Returns the source, unless it is slow and another primary is not.</summary>
+    private NodeId HealthyPeer(NodeId source, in LogView view)
+    {
+        if (view.IsHealthy(source)) return source;
+        foreach (var node in view.List.Primaries)
+        {
+            if (node != _output.Self && view.IsHealthy(node)) return node;
+        }
+        return source;
+    }
+
+    /// <summary>The source may have stalled, and the leader can recover a single batch without it.</summary>
+    private bool IsSourceFaster(in LogView view) =>
+        _catchUp.IsOverdue(view.Now) && !_catchUp.AwaitsLastBatch && !_catchUp.Source.IsNone && view.IsHealthy(_catchUp.Source);
+}

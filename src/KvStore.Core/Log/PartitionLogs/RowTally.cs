@@ -1,0 +1,95 @@
+using KvStore.Core.Counting;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using KvStore.Core.Placement;
+using KvStore.Core.Rows;
+using KvStore.Core.Strong;
+
+namespace KvStore.Core.PartitionLogs;
+
+/// <summary>
+/// What one member has stored of a partition's log. It mirrors the rows that hold totals, so that a node reports its data without
+/// reading the disk. Owned by the log's driver; not thread-safe.
+/// </summary>
+internal sealed class RowTally(ILogExtension? extension)
+{
+    private readonly Dictionary<byte[], RowCounts> _byRow = new(KeyOrder.Instance);
+
+    public RowCounts Total { get; private set; }
+
+    /// <summary>Reads the stored totals. Unreadable rows leave a gap until a new copy replaces them.</summary>
+    public void Load(IRowReader rows)
+    {
+        try
+        {
+            foreach (var bucket in BucketRows.In(rows))
+            {
+                if (rows.TryGet(bucket.Totals, out var keys)) Put(bucket.Totals, keys);
+                if (rows.TryGet(bucket.JournalTotals, out var journal)) Put(bucket.JournalTotals, journal);
+                else if (JournalTotals.SliceRows(rows, bucket, from: []).Any()) Set(bucket.JournalTotals, RowCounts.Unknown);
+                foreach (var (key, counts) in extension?.Totals(rows, bucket) ?? []) Set(key, counts);
+            }
+        }
+        catch (RowsUnavailableException)
+        {
+            Set(RowRange.All.Begin, RowCounts.Unknown);
+        }
+    }
+
+    public void Apply(RowWrite write)
+    {
+        if (write.Kind == RowWriteKind.Put) Put(write.Key, write.Value);
+        else if (write.Kind == RowWriteKind.Delete) Remove(write.Key);
+        else Remove(new RowRange(write.Key, write.Value.ToArray()));
+    }
+
+    /// <summary>Returns a bucket that needs a <see cref="CountJournal"/>, or null.</summary>
+    public BucketName? UncountedIn(Ring ring)
+    {
+        if (Total.Gaps == 0 || ring.Level < ClusterVersion.V5) return null;
+        return ring.Buckets.Definitions.Concat(ring.Buckets.Implicit)
+            .FirstOrDefault(bucket => _byRow.GetValueOrDefault(new BucketRows(bucket).JournalTotals).Gaps > 0)?.Name;
+    }
+
+    private void Put(byte[] key, ReadOnlyMemory<byte> value)
+    {
+        var inBucket = BucketRows.WithinBucket(key);
+        switch (inBucket)
+        {
+            case [BucketRows.TotalsArea]:
+                Set(key, new RowCounts(Keys: StrongTotals.Decode(value).Keys));
+                break;
+            case [BucketRows.JournalTotalsArea]:
+                Set(key, JournalTotals.CountsIn(value));
+                break;
+            case [BucketRows.TablesArea, .. var rest] when extension?.CountsIn(rest, value) is { } counts:
+                Set(key, counts);
+                break;
+            // Every append writes its slice's counter, so the events need no lookup.
+            case [BucketRows.SortedArea, ..]
+                when JournalKeys.SliceAreaOf(key) is JournalKeys.CounterArea or JournalKeys.PartArea:
+                byte[] totals = [.. key.AsSpan(..^inBucket.Length), BucketRows.JournalTotalsArea];
+                if (!_byRow.ContainsKey(totals)) Set(totals, RowCounts.Unknown);
+                break;
+        }
+    }
+
+    private void Set(byte[] key, RowCounts counts)
+    {
+        Total = Total.Minus(_byRow.GetValueOrDefault(key)).Plus(counts);
+        _byRow[key] = counts;
+    }
+
+    private void Remove(byte[] key)
+    {
+        if (_byRow.Remove(key, out var counts)) Total = Total.Minus(counts);
+    }
+
+    private void Remove(RowRange range)
+    {
+        foreach (var key in _byRow.Keys)
+        {
+            if (range.Contains(key)) Remove(key);
+        }
+    }
+}

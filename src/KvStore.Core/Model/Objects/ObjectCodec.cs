@@ -1,0 +1,173 @@
+using System.Collections.Immutable;
+using KvStore.Core.Binary;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Objects;
+
+/// <summary>
+/// Encodes the part that follows the siblings in a state with cells or totals. docs/internals/formats/objects.md has the grammar.
+/// </summary>
+internal static class ObjectCodec
+{
+    public const int MaxDigest = (4 * CellMap.Trees + 7) * ClockCodec.MaxVarint;
+
+    /// <summary>The kinds of a sibling that is a counter's total or a stream's head. Any other kind is its type.</summary>
+    private const int Total = 5, StreamHead = 6;
+
+    /// <summary>Added to the form of a state that has a stream or a field with an expiry.</summary>
+    private const int Extended = 3;
+
+    private enum Form
+    {
+        Inline = 0,
+        Digest = 1,
+        DigestWithChange = 2,
+    }
+
+    public static long MaxSize(SiblingSet set)
+    {
+        var size = MaxDigest + (!set.Cells.IsLarge ? MaxSize(set.Cells) : 0);
+        if (set.Cells.Change is { } change)
+            size += ClockCodec.MaxSize(change.BaseContext) + MaxSize(change.Written) + change.Bytes - change.Written.Bytes;
+        foreach (var sibling in set.Siblings)
+            size += (1 + (sibling.Part?.Tallies.Length ?? 0)) * (ClockCodec.MaxDot + 3 * ClockCodec.MaxVarint);
+        return size;
+    }
+
+    public static int Write(Span<byte> target, SiblingSet set)
+    {
+        var writer = new FieldWriter(target);
+        foreach (var sibling in set.Siblings) Write(ref writer, sibling);
+        var cells = set.Cells;
+        var form = !cells.IsLarge ? Form.Inline : cells.Change is null ? Form.Digest : Form.DigestWithChange;
+        var isExtended = cells.IsExtended || cells.Change is { Written.IsExtended: true };
+        writer.Count((int)form + (isExtended ? Extended : 0));
+        if (cells.IsLarge)
+        {
+            writer.Node(cells.Holder);
+            WriteDigest(ref writer, cells, isExtended);
+        }
+        else WriteInline(ref writer, cells, isExtended);
+        if (cells.Change is { } change) Write(ref writer, change, isExtended);
+        return writer.Length;
+    }
+
+    /// <summary>
+    /// Decodes the state, and takes over the validated siblings. Returns null if the bytes are malformed or do not match them.
+    /// </summary>
+    public static SiblingSet? Read(ReadOnlyMemory<byte> source, VersionVector clock, Sibling[] siblings)
+    {
+        var reader = new FieldReader(source);
+        for (var i = 0; i < siblings.Length; i++) siblings[i] = siblings[i].With(ReadPart(ref reader, siblings[i]));
+        var number = reader.Count((int)Form.DigestWithChange + Extended);
+        var (form, isExtended) = ((Form)(number % Extended), number >= Extended);
+        var cells = form == Form.Inline
+            ? ReadInline(ref reader, clock, isExtended)
+            : ReadDigest(ref reader, reader.Node(), isExtended);
+        if (form == Form.DigestWithChange) cells = cells.With(ReadChange(ref reader, clock, isExtended));
+        return reader.IsDone && SiblingSet.Wrap(clock, siblings).With(cells) is { IsPlain: false } set ? set : null;
+    }
+
+    private static long MaxSize(CellMap cells)
+    {
+        long size = CellMap.Trees;
+        for (var type = ObjectType.Hash; type <= ObjectTypes.Last; type++)
+            size += cells.CountOf(type) == 0 ? 0 : CellCodec.MaxSize(cells.All(type));
+        return size;
+    }
+
+    private static void Write(ref FieldWriter writer, Sibling sibling)
+    {
+        writer.Count(sibling.IsTotal ? Total : sibling.Type == ObjectType.Stream ? StreamHead : (int)sibling.Type);
+        if (sibling.Type != ObjectType.Bytes) writer.Number(sibling.DecidedAt.Value);
+        var tallies = sibling.Part?.Tallies ?? [];
+        if (!sibling.IsTotal) writer.Count(tallies.Length);
+        foreach (var tally in tallies)
+        {
+            if (!sibling.IsTotal) writer.Dot(tally.Last);
+            writer.Number(tally.Began);
+            var low = unchecked((long)tally.Sum);
+            writer.Signed(low);
+            writer.Signed(unchecked((long)((tally.Sum - low) >> 64)));
+        }
+    }
+
+    private static ObjectPart? ReadPart(ref FieldReader reader, Sibling sibling)
+    {
+        var kind = reader.Count(StreamHead);
+        reader.Require(kind == 0 || !sibling.IsTombstone);
+        if (kind == Total) return ObjectPart.TotalOf(ReadTally(ref reader, sibling.Dot));
+        var decidedAt = new HybridTimestamp(kind == 0 ? 0 : reader.Number());
+        ImmutableArray<Tally>.Builder? tallies = null;
+        for (var left = reader.Items(); left > 0 && reader.IsValid; left--)
+            (tallies ??= ImmutableArray.CreateBuilder<Tally>(1)).Add(ReadTally(ref reader, reader.Dot()));
+        var type = kind == StreamHead ? ObjectType.Stream : (ObjectType)kind;
+        return ObjectPart.HeadOf(type, decidedAt, tallies?.DrainToImmutable() ?? []);
+    }
+
+    private static Tally ReadTally(ref FieldReader reader, Dot last) =>
+        new(last, reader.Number(), unchecked(reader.Signed() + ((Int128)reader.Signed() << 64)));
+
+    private static ObjectType LastType(bool isExtended) => isExtended ? ObjectType.Stream : ObjectType.SortedSet;
+
+    private static int TreesOf(bool isExtended) => isExtended ? CellMap.Trees : (int)ObjectType.SortedSet + 1;
+
+    private static void WriteInline(ref FieldWriter writer, CellMap cells, bool isExtended)
+    {
+        for (var type = ObjectType.Hash; type <= LastType(isExtended); type++)
+            CellCodec.Write(ref writer, cells.CountOf(type), cells.CountOf(type) == 0 ? [] : cells.All(type));
+    }
+
+    private static CellMap ReadInline(ref FieldReader reader, VersionVector clock, bool isExtended)
+    {
+        var map = CellMap.None;
+        for (var type = ObjectType.Hash; type <= LastType(isExtended); type++)
+            map = map.WithAll(type, CellCodec.Read(ref reader, type, clock));
+        return map;
+    }
+
+    /// <summary>Writes the roots of a large map, without its holder.</summary>
+    public static void WriteDigest(ref FieldWriter writer, CellMap cells, bool isExtended)
+    {
+        writer.Count(cells.Layout!.Next);
+        writer.Count(cells.Bytes);
+        for (var i = 0; i < TreesOf(isExtended); i++)
+        {
+            writer.Count(cells.RootAt(i).Height);
+            PageCodec.WriteLink(ref writer, cells.RootAt(i));
+        }
+        if (isExtended) writer.Count(cells.LatestExpiry);
+    }
+
+    public static CellMap ReadDigest(ref FieldReader reader, NodeId holder, bool isExtended)
+    {
+        var (next, bytes, roots) = (reader.Count(), reader.Count(), new CellNode[CellMap.Trees]);
+        Array.Fill(roots, CellNode.Empty);
+        for (var i = 0; i < TreesOf(isExtended); i++)
+            roots[i] = PageCodec.ReadLink(ref reader, (int)reader.Count(PageCodec.MaxHeight));
+        return new CellMap(roots, bytes, isExtended ? reader.Count(Member.MaxExpiry) : 0, new PageLayout(holder, roots, next));
+    }
+
+    private static void Write(ref FieldWriter writer, CellChange change, bool isExtended)
+    {
+        writer.Clock(change.BaseContext);
+        WriteInline(ref writer, change.Written, isExtended);
+        writer.Count(change.Removed.Count);
+        foreach (var (type, name) in change.Removed)
+        {
+            writer.Count((int)type - 1);
+            writer.Bytes(name);
+        }
+    }
+
+    private static CellChange ReadChange(ref FieldReader reader, VersionVector clock, bool isExtended)
+    {
+        var (baseContext, written, removed) =
+            (reader.Clock(), ReadInline(ref reader, clock, isExtended), new List<(ObjectType, ReadOnlyMemory<byte>)>());
+        for (var left = reader.Items(); left > 0 && reader.IsValid; left--)
+            removed.Add(((ObjectType)(reader.Count((int)ObjectTypes.Last - 1) + 1), reader.Bytes()));
+        return new CellChange(baseContext, written, removed);
+    }
+}

@@ -1,0 +1,56 @@
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Coordination;
+
+/// <summary>
+/// Builds one page of a scan from unordered keys, keeping those with the lowest tokens. Not thread-safe.
+/// <para>Each page costs a read of its partition, and one slot may hold millions of keys. A page therefore covers a full segment
+/// (1/32 of a slot), however few keys were requested, so that a crowded slot is read a few dozen times instead of once per ten
+/// keys.</para>
+/// Invariants: (1) a page never splits a position; (2) it has at most <see cref="MaxBytes"/>, unless a single position is larger.
+/// </summary>
+/// <param name="from">The current scan position.</param>
+/// <param name="pageSize">The requested number of keys.</param>
+internal sealed class KeyPageBuilder(ScanPosition from, int pageSize)
+{
+    public const int MaxBytes = 1 << 20;
+
+    private const int SegmentBits = HashSlot.Bits + 5;
+
+    private readonly PriorityQueue<Key, Token> _highestFirst = new(Comparer<Token>.Create((a, b) => b.CompareTo(a)));
+    private Token _lowest = new(ulong.MaxValue);
+    private ScanPosition? _next;
+    private long _bytes;
+
+    private Token Highest => _highestFirst.TryPeek(out _, out var token) ? token : _lowest;
+
+    /// <summary>Whether a key with this token can still be part of the page.</summary>
+    public bool Wants(Token token) => ScanPosition.Of(token) is var position && position >= from && !(position >= _next);
+
+    /// <summary>Adds a key for which <see cref="Wants"/> is true.</summary>
+    public void Add(Key key, Token token)
+    {
+        _highestFirst.Enqueue(key, token);
+        _bytes += key.Length;
+        if (token < _lowest)
+            _lowest = token;
+        while (_highestFirst.Count > pageSize && SegmentOf(Highest) > _lowest)
+            TruncateAt(SegmentOf(Highest));
+        while (_bytes > MaxBytes && ScanPosition.Of(Highest).First > _lowest)
+            TruncateAt(ScanPosition.Of(Highest).First);
+    }
+
+    public KeyPage Build() =>
+        new([.. _highestFirst.UnorderedItems.OrderBy(item => item.Priority).Select(item => item.Element)], _next);
+
+    private static Token SegmentOf(Token token) => new(token.Value & ~(ulong.MaxValue >> SegmentBits));
+
+    private void TruncateAt(Token first)
+    {
+        _next = ScanPosition.Of(first);
+        while (Highest >= first)
+            _bytes -= _highestFirst.Dequeue().Length;
+    }
+}

@@ -1,0 +1,580 @@
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+
+namespace KvStore.Core.Coordination;
+
+/// <summary>
+/// The coordinator's state machine for one quorum write. The local replica assigns the write its unique ID (mints the dot); the
+/// resulting sibling set is sent to the other primaries, or to fallbacks for unreachable ones. The operation replies once, then
+/// continues until every primary has the write or a hint. The coordinator is a primary or fallback of the key. It does no I/O:
+/// the owning actor (the driver) executes the returned effects in order; not thread-safe.
+/// <para>In a leader's term, the local replica only proposes the write (<see cref="ProposalRound"/>). It stores the write, and
+/// fallbacks and hints get it, only after another primary has acknowledged it. The one exception is
+/// <see cref="MayStoreWithFallbacks"/>.</para>
+/// <para>Invariants: (1) there is at most one Reply; (2) Done requires acknowledgments for W distinct primaries, each from the
+/// primary or its fallback; PW of them must come from primaries and DW must be durable; while the partition moves, this holds for
+/// both the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no node stores the write; (4) a node
+/// is the fallback for at most one primary; (5) events after Finish, such as late replies, are ignored.</para>
+/// <para>Based on DeCandia et al., "Dynamo" (2007), sections 4.5 and 4.6.</para>
+/// </summary>
+internal sealed class PutOperation
+{
+    private readonly NodeId _self;
+    private readonly Quorum _quorum;
+    private readonly Func<NodeId, bool> _isReachable;
+    private readonly TimeSpan _deadline;
+    private readonly TimeSpan _hedgeAfter;
+    private readonly List<WriteSlot> _slots = [];
+    private NodeSet _failed;
+    private Refusal _lastRefusal;
+    private PreferenceList _preferenceList;
+    private Quorum _oldQuorum;
+    private Quorum _newQuorum;
+    private NodeId? _selfFallbackFor;
+    private SiblingSet? _set;
+    private Dot? _dot;
+    private bool _replied;
+    private bool _finished;
+    private bool _minting;
+    private RingEpoch _awaitedEpoch;
+    private ProposalRound? _proposal;
+
+    /// <param name="self">The coordinating node, which must be in the preference list.</param>
+    /// <param name="preferenceList">The key's preference list.</param>
+    /// <param name="quorum">The required numbers of acknowledgments.</param>
+    /// <param name="isReachable">This node's current view of reachability.</param>
+    /// <param name="deadline">The remainder of the client's timeout.</param>
+    /// <param name="hedgeAfter">The delay before a slow primary gets a fallback, if the quorum is unmet; zero for never.</param>
+    public PutOperation(
+        NodeId self, PreferenceList preferenceList, Quorum quorum, Func<NodeId, bool> isReachable, TimeSpan deadline,
+        TimeSpan hedgeAfter)
+    {
+        Invariant.Check(preferenceList.IsPrimary(self) || preferenceList.Fallbacks.Contains(self));
+        (_self, _preferenceList, _quorum, _isReachable, _deadline, _hedgeAfter) =
+            (self, preferenceList, quorum, isReachable, deadline, hedgeAfter);
+        (_oldQuorum, _newQuorum) = (quorum, quorum);
+        BuildSlots();
+    }
+
+    /// <summary>
+    /// If true, fallbacks count toward W only while fewer than W primaries are reachable. Without this rule, a later read from R
+    /// primaries could miss a write that was acknowledged by a fallback.
+    /// </summary>
+    public bool PrimariesFirst { get; init; }
+
+    /// <summary>Whether the write runs in a leader's term.</summary>
+    public bool HasTerm
+    {
+        init => _proposal = value ? new ProposalRound() : null;
+    }
+
+    /// <summary>This node's current view of which nodes are slow.</summary>
+    public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
+
+    /// <summary>
+    /// Whether a slow node has left an earlier request unanswered for longer than the hedge delay. A write that has met its
+    /// quorum does not wait for such a node.
+    /// </summary>
+    public Func<NodeId, bool> IsOverdue { get; init; } = static _ => false;
+
+    /// <summary>The node that received the write from its client. It may retry at a new leader if it loses this one.</summary>
+    public NodeId Origin { get; init; }
+
+    /// <summary>
+    /// Whether a majority must confirm the term before the minted write is sent. With three primaries, the leader and the first
+    /// one to store the write are a majority. With more, a deposed leader could have its write stored by a primary that has not
+    /// seen the newer term, and the write's later timestamp would override the new leader's writes.
+    /// </summary>
+    public bool NeedsTermCheck => _proposal is not null && _slots.Count > 3;
+
+    /// <summary>The counts of the acknowledgments so far.</summary>
+    public OperationTally Tally => new(
+        MinAcrossSets(static (_, slot) => slot.PrimaryAcked), Count(static slot => !slot.PrimaryAcked && slot.FallbackAcked),
+        MinAcrossSets(static (_, slot) => slot.Durable), Count(static slot => slot.Hinted), _failed.Count);
+
+    /// <summary>
+    /// Returns the first reachable node, primaries before fallbacks, or null. Every other node forwards its writes there,
+    /// so that only replicas mint dots.
+    /// </summary>
+    public static NodeId? ChooseCoordinator(PreferenceList list, Func<NodeId, bool> isReachable)
+    {
+        foreach (var node in list.WriteTargets.Concat(list.Fallbacks))
+        {
+            if (isReachable(node))
+                return node;
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Asks the local replica to assign the dot, or replies immediately if the quorum cannot be met.
+    /// </summary>
+    public void Start(List<PutEffect> effects)
+    {
+        if (!CanStart())
+        {
+            Reply(RequestResult.NotDone, PutReason.QuorumImpossible, Refusal.None, effects);
+            Finish(effects);
+            return;
+        }
+
+        effects.Add(new PutEffect.StartTimer(_deadline));
+        Mint(effects);
+    }
+
+    /// <summary>
+    /// Replicates the write once the local replica has minted it, and has logged or proposed it. The local acknowledgment follows
+    /// when the write is as durable as configured. If the term check has failed (<paramref name="isOutdated"/>), the proposal is
+    /// withdrawn and nothing is sent.
+    /// </summary>
+    public void OnMinted(Dot dot, SiblingSet set, List<PutEffect> effects, bool isOutdated = false)
+    {
+        if (_finished || _set is not null)
+            return;
+        (_dot, _set) = (dot, set);
+        if (isOutdated)
+        {
+            _proposal!.Withdraw(effects);
+            return;
+        }
+
+        foreach (var slot in _slots)
+            Replicate(slot, effects);
+        if (_hedgeAfter > TimeSpan.Zero && (_quorum.Sloppy || _proposal is not null))
+            effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter));
+        CheckQuorum(effects);
+    }
+
+    /// <summary>Handles an acknowledgment from a replica, including the local one.</summary>
+    public void OnAck(NodeId from, bool durable, List<PutEffect> effects)
+    {
+        if (_finished || _set is null)
+            return;
+        foreach (var slot in _slots)
+            slot.OnAck(from, durable);
+        if (_proposal is not null)
+            Accept(effects);
+        else
+            CheckQuorum(effects);
+    }
+
+    /// <summary>
+    /// Handles a replica that refused the write or is unreachable. If it rejected the ring epoch as stale,
+    /// <paramref name="epoch"/> is the lowest epoch that it accepts.
+    /// </summary>
+    public void OnRefused(NodeId from, Refusal refusal, RingEpoch epoch, List<PutEffect> effects)
+    {
+        if (_finished)
+            return;
+        if (_proposal is { } proposal && from == _self)
+        {
+            FinishWithoutLocalStore(proposal, refusal, effects);
+            return;
+        }
+
+        _proposal?.OnRefused(from, refusal);
+        if (refusal == Refusal.StaleEpoch)
+        {
+            _minting &= from != _self;
+            if (epoch > _preferenceList.Epoch && epoch > _awaitedEpoch)
+                effects.Add(new PutEffect.RefreshRing(_awaitedEpoch = epoch));
+            if (_proposal is not null)
+                CheckQuorum(effects);
+            return;
+        }
+
+        if (from == _self && _set is null)
+        {
+            var result = refusal is Refusal.OutcomeUnknown or Refusal.HandedOff ? RequestResult.Unknown : RequestResult.NotDone;
+            Reply(result, PutReason.Refused, refusal, effects);
+            Finish(effects);
+            return;
+        }
+
+        _failed.Add(from);
+        _lastRefusal = refusal;
+        if (refusal != Refusal.Unreachable && _slots.Find(slot => slot.Primary == from) is { } primary)
+            primary.PrimaryRefused = true;
+        foreach (var slot in _slots)
+            Fail(slot, from, effects);
+        CheckQuorum(effects);
+    }
+
+    /// <summary>Continues with the preference list of a newer ring. Earlier acknowledgments still count.</summary>
+    public void OnPreferenceList(PreferenceList preferenceList, List<PutEffect> effects)
+    {
+        if (_finished || preferenceList.Epoch <= _preferenceList.Epoch)
+            return;
+        if (_proposal is not null)
+        {
+            // Defer the new preference list until the proposal is accepted. New primaries have not promised any term, so they
+            // would accept the write even from a deposed leader.
+            _proposal.NextPreferenceList = preferenceList;
+            return;
+        }
+
+        var before = _slots.ToArray();
+        _preferenceList = preferenceList;
+        if (!preferenceList.IsPrimary(_self) && !preferenceList.Fallbacks.Contains(_self))
+        {
+            GiveUpAfterMove(effects);
+            return;
+        }
+
+        BuildSlots();
+        if (_set is null)
+        {
+            if (!_minting)
+                Mint(effects);
+            return;
+        }
+
+        foreach (var slot in _slots)
+        {
+            slot.CarryOver(before, _slots);
+            if (!slot.PrimaryAcked && !slot.FallbackAcked)
+                Replicate(slot, effects);
+        }
+
+        CheckQuorum(effects);
+    }
+
+    /// <summary>
+    /// Sends the write to a fallback for each primary that has not acknowledged, if the quorum is still unmet. Once it is met,
+    /// stops waiting for slow primaries.
+    /// </summary>
+    public void OnHedge(List<PutEffect> effects)
+    {
+        if (_finished || _set is null)
+            return;
+        if (_replied)
+        {
+            StopWaitingForSlow(static _ => true, effects);
+            CheckQuorum(effects);
+            return;
+        }
+
+        var wasProposed = _proposal is not null;
+        if (wasProposed)
+            ReviewProposal(_proposal!, effects);
+        if (_proposal is not null || _finished || !_quorum.Sloppy)
+            return;
+        foreach (var slot in _slots)
+        {
+            // The local replica needs no fallback: it has not acknowledged only because the proposal was accepted just now.
+            if (wasProposed && slot.Primary == _self)
+                continue;
+            if (!slot.Filled && slot.Fallback is null && NextFallback() is { } node)
+                SendToFallback(slot, node, effects);
+        }
+    }
+
+    /// <summary>The deadline has passed.</summary>
+    public void OnTimeout(List<PutEffect> effects)
+    {
+        if (_finished)
+            return;
+        Reply(RequestResult.Unknown, PutReason.Timeout, Refusal.None, effects);
+        if (_set is not null)
+            _proposal?.Withdraw(effects);
+        foreach (var slot in _slots)
+        {
+            if (!slot.Filled && !slot.Hinted && _set is not null && _proposal is null)
+                effects.Add(new PutEffect.MarkDirty(slot.Primary));
+        }
+
+        Finish(effects);
+    }
+
+    private void BuildSlots()
+    {
+        _slots.Clear();
+        (_oldQuorum, _newQuorum) =
+            (_quorum.Among(_preferenceList.OldPrimaries.Length), _quorum.Among(_preferenceList.NewPrimaries.Length));
+        _selfFallbackFor = null;
+        foreach (var primary in _preferenceList.AllPrimaries)
+            _slots.Add(new WriteSlot(primary));
+        if (_preferenceList.IsPrimary(_self))
+            return;
+        var replaced = _slots.Find(slot => !_isReachable(slot.Primary)) ?? _slots[0];
+        replaced.Fallback = _self;
+        _selfFallbackFor = replaced.Primary;
+    }
+
+    /// <summary>Whether enough primaries or fallbacks are reachable to meet the quorum.</summary>
+    private bool CanStart()
+    {
+        var fallbacks = 0;
+        foreach (var node in _preferenceList.Fallbacks)
+            fallbacks += _quorum.Sloppy && CanReach(node) ? 1 : 0;
+        return MeetsQuorum(
+            static (put, slot) => put.CanReach(slot.Primary), static quorum => Math.Max(quorum.W, quorum.DW), fallbacks)
+            && MeetsQuorum(static (put, slot) => put.CanReach(slot.Primary), static quorum => quorum.PW);
+    }
+
+    private bool CanReach(NodeId node) => node == _self || _isReachable(node);
+
+    private void Mint(List<PutEffect> effects)
+    {
+        _minting = true;
+        effects.Add(new PutEffect.Mint(_preferenceList.Epoch, _selfFallbackFor));
+    }
+
+    private void Replicate(WriteSlot slot, List<PutEffect> effects)
+    {
+        if (slot.Primary == _self)
+        {
+            slot.PrimaryPending = true;
+            return;
+        }
+
+        if (slot.Fallback == _self && !slot.FallbackAcked)
+            slot.FallbackPending = true;
+        if (_isReachable(slot.Primary) && !_failed.Contains(slot.Primary))
+        {
+            slot.PrimaryPending = true;
+            _proposal?.OnSent(slot.Primary);
+            effects.Add(new PutEffect.Send(slot.Primary, _preferenceList.Epoch, _set!, FallbackFor: null));
+        }
+        else if (slot.Fallback is null)
+        {
+            ReplacePrimary(slot, effects);
+        }
+    }
+
+    /// <summary>Has the local replica store the proposed write, and continues as a write without a term does.</summary>
+    private void Accept(List<PutEffect> effects)
+    {
+        var nextPreferenceList = _proposal!.NextPreferenceList;
+        _proposal = null;
+        effects.Add(new PutEffect.SendVerdict(ProposalVerdict.Accepted));
+        foreach (var slot in _slots)
+        {
+            if (!slot.Pending && !slot.Filled)
+                ReplacePrimary(slot, effects);
+        }
+
+        if (nextPreferenceList is null)
+            CheckQuorum(effects);
+        else
+            OnPreferenceList(nextPreferenceList, effects);
+    }
+
+    /// <summary>Decides whether to keep waiting for the primaries that have not answered a proposal.</summary>
+    private void ReviewProposal(ProposalRound proposal, List<PutEffect> effects)
+    {
+        if (proposal.IsWithdrawn)
+            return;
+        if (MayStoreWithFallbacks(proposal))
+            Accept(effects);
+        else if (proposal.IsOutdated || !proposal.Awaited.Any(_isReachable))
+            proposal.Withdraw(effects);
+        else
+            effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter));
+    }
+
+    /// <summary>
+    /// Whether a proposed plain write may be stored although no other primary has it. This keeps a sloppy quorum writable on the
+    /// minority side of a network partition. The origin must be healthy as seen from this node; otherwise it may already have
+    /// retried the write at a new leader.
+    /// </summary>
+    private bool MayStoreWithFallbacks(ProposalRound proposal) =>
+        _quorum.Sloppy && !PrimariesFirst && proposal is { IsOutdated: false, IsWithdrawn: false }
+        && (Origin == _self || (_isReachable(Origin) && !IsSlow(Origin)))
+        && proposal.Awaited.All(node => IsSlow(node) || !_isReachable(node))
+        && _preferenceList.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node));
+
+    /// <summary>Finishes because the local replica has refused the write, or has discarded the proposal.</summary>
+    private void FinishWithoutLocalStore(ProposalRound proposal, Refusal refusal, List<PutEffect> effects)
+    {
+        if (refusal is Refusal.OutcomeUnknown or Refusal.HandedOff)
+            Reply(RequestResult.Unknown, PutReason.Refused, Refusal.Unreachable, effects);
+        else
+            Reply(RequestResult.NotDone, PutReason.Refused, _set is null ? refusal : proposal.Refusal, effects);
+        Finish(effects);
+    }
+
+    private void ReplacePrimary(WriteSlot slot, List<PutEffect> effects)
+    {
+        if (_proposal is not null)
+            return;
+        if (_quorum.Sloppy && NextFallback() is { } node)
+        {
+            SendToFallback(slot, node, effects);
+        }
+        else if (!slot.Hinted && slot.Primary != _self)
+        {
+            slot.Hinted = true;
+            effects.Add(new PutEffect.LeaveHint(slot.Primary, _set!));
+        }
+    }
+
+    private void SendToFallback(WriteSlot slot, NodeId node, List<PutEffect> effects)
+    {
+        Invariant.Check(_proposal is null, "fallbacks get only an accepted write");
+        slot.Fallback = node;
+        slot.FallbackPending = true;
+        effects.Add(new PutEffect.Send(node, _preferenceList.Epoch, _set!, slot.Primary));
+    }
+
+    /// <summary>Returns the first unused, reachable fallback, a slow one only if there is no other.</summary>
+    private NodeId? NextFallback()
+    {
+        NodeId? slow = null;
+        foreach (var node in _preferenceList.Fallbacks)
+        {
+            if (node == _self || _failed.Contains(node) || !_isReachable(node) || _slots.Exists(slot => slot.Fallback == node))
+                continue;
+            if (!IsSlow(node))
+                return node;
+            slow ??= node;
+        }
+
+        return slow;
+    }
+
+    private void Fail(WriteSlot slot, NodeId from, List<PutEffect> effects)
+    {
+        if (slot.Primary == from && slot.PrimaryPending)
+        {
+            slot.PrimaryPending = false;
+            if (slot.Fallback is null && _set is not null)
+                ReplacePrimary(slot, effects);
+        }
+        else if (slot.Fallback == from && slot.FallbackPending)
+        {
+            slot.FallbackPending = false;
+            slot.Fallback = null;
+            if (!slot.PrimaryPending && !slot.PrimaryAcked)
+                ReplacePrimary(slot, effects);
+        }
+    }
+
+    /// <summary>
+    /// Finishes because this node no longer replicates the key. A write minted under the old ring spreads from the nodes that
+    /// have it.
+    /// </summary>
+    private void GiveUpAfterMove(List<PutEffect> effects)
+    {
+        Reply(_set is null ? RequestResult.NotDone : RequestResult.Unknown, PutReason.Refused, Refusal.StaleEpoch, effects);
+        Finish(effects);
+    }
+
+    private void CheckQuorum(List<PutEffect> effects)
+    {
+        if (_proposal is { } proposal)
+        {
+            if (proposal.Awaited.Count == 0)
+                ReviewProposal(proposal, effects);
+            // The new leader may be waiting for this proposal to end, so a deposed leader waits only briefly for a slow primary.
+            else if (proposal.Refusal == Refusal.StaleTerm && proposal.Awaited.All(IsSlow))
+                effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter / 10));
+            return;
+        }
+
+        if (!_replied && MeetsQuorum(static (put, slot) => put.IsFilled(slot), static quorum => quorum.W)
+            && MeetsQuorum(static (_, slot) => slot.PrimaryAcked, static quorum => quorum.PW)
+            && MeetsQuorum(static (put, slot) => slot.Durable && put.IsFilled(slot), static quorum => quorum.DW))
+            Reply(RequestResult.Done, PutReason.None, Refusal.None, effects);
+        else if (!_replied && !StillPossible())
+            Reply(RequestResult.Unknown, PutReason.QuorumImpossible, _lastRefusal, effects);
+        if (_replied)
+            StopWaitingForSlow(IsOverdue, effects);
+        if (_slots.TrueForAll(static slot => !slot.Pending) && _awaitedEpoch <= _preferenceList.Epoch)
+            Finish(effects);
+    }
+
+    /// <summary>
+    /// Treats the selected slow primaries as unreachable, so that answered writes do not pile up in memory while a disk hangs.
+    /// </summary>
+    private void StopWaitingForSlow(Func<NodeId, bool> isSelected, List<PutEffect> effects)
+    {
+        foreach (var slot in _slots)
+        {
+            if (!slot.PrimaryPending || slot.Primary == _self || !IsSlow(slot.Primary) || !isSelected(slot.Primary))
+                continue;
+            _failed.Add(slot.Primary);
+            Fail(slot, slot.Primary, effects);
+        }
+    }
+
+    private bool StillPossible() =>
+        _awaitedEpoch > _preferenceList.Epoch
+        || (MeetsQuorum(static (put, slot) => put.MayBeFilled(slot), static quorum => quorum.W)
+            && MeetsQuorum(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending, static quorum => quorum.PW)
+            && MeetsQuorum(
+                static (put, slot) => slot.Durable || (put.MayBeFilled(slot) && slot.Pending), static quorum => quorum.DW));
+
+    /// <summary>
+    /// Whether a slot counts toward W. A write without a sloppy quorum counts only primaries, although a fallback coordinator
+    /// still keeps its copy as a hint.
+    /// </summary>
+    private bool IsFilled(WriteSlot slot) => CountsFallbacks ? slot.Filled : slot.PrimaryAcked;
+
+    private bool MayBeFilled(WriteSlot slot) => IsFilled(slot) || (CountsFallbacks ? slot.Pending : slot.PrimaryPending);
+
+    private bool CountsFallbacks =>
+        _quorum.Sloppy
+        && (!PrimariesFirst
+            || !MeetsQuorum(
+                static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending || slot.PrimaryRefused, static quorum => quorum.W));
+
+    /// <summary>Whether enough slots count in both the old and the new set of primaries, whose quorums may differ.</summary>
+    private bool MeetsQuorum(Func<PutOperation, WriteSlot, bool> counts, Func<Quorum, int> needed, int more = 0)
+    {
+        var (old, @new) = CountPerSet(counts);
+        return old + more >= needed(_oldQuorum) && (!_preferenceList.IsMoving || @new + more >= needed(_newQuorum));
+    }
+
+    private int MinAcrossSets(Func<PutOperation, WriteSlot, bool> counts)
+    {
+        var (old, @new) = CountPerSet(counts);
+        return _preferenceList.IsMoving ? Math.Min(old, @new) : old;
+    }
+
+    /// <summary>
+    /// Counts the matching slots among the old and the new primaries. It runs several times per reply, so predicates are static
+    /// to avoid allocations.
+    /// </summary>
+    private (int Old, int New) CountPerSet(Func<PutOperation, WriteSlot, bool> counts)
+    {
+        var (old, @new) = (0, 0);
+        foreach (var slot in _slots)
+        {
+            if (!counts(this, slot))
+                continue;
+            old += _preferenceList.OldPrimaries.Contains(slot.Primary) ? 1 : 0;
+            @new += _preferenceList.IsMoving && _preferenceList.NewPrimaries.Contains(slot.Primary) ? 1 : 0;
+        }
+
+        return (old, @new);
+    }
+
+    private int Count(Predicate<WriteSlot> counts)
+    {
+        var count = 0;
+        foreach (var slot in _slots)
+            count += counts(slot) ? 1 : 0;
+        return count;
+    }
+
+    private void Reply(RequestResult result, PutReason reason, Refusal refusal, List<PutEffect> effects)
+    {
+        if (_replied)
+            return;
+        Invariant.Check(result != RequestResult.Done || _proposal is null, "only an accepted write is done");
+        Invariant.Check(result != RequestResult.NotDone || _set is null || _proposal is not null, "not done means not stored");
+        _replied = true;
+        effects.Add(new PutEffect.Reply(new PutOutcome(result, reason, refusal, Tally, _dot, _set)));
+    }
+
+    private void Finish(List<PutEffect> effects)
+    {
+        _finished = true;
+        effects.Add(PutEffect.Finish.Instance);
+    }
+}

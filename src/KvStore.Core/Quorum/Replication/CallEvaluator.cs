@@ -1,0 +1,203 @@
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Clocks;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+
+namespace KvStore.Core.Replication;
+
+/// <summary>
+/// Computes the state of a key after a call: a read, merge, client write, batch of commands, drop or reap. Owned by one
+/// <see cref="Replica"/>; not thread-safe.
+/// <para>Invariant: a method that returns false has ended the call, with a read reply or a refusal. Otherwise the call stays in
+/// flight until the new state is stored.</para>
+/// </summary>
+internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, ClientWrites writes, RetiredEvents retired)
+{
+    /// <summary>
+    /// The writes seen here, used to recognize late copies of purged keys. Empty on a fallback, which also deletes live keys
+    /// after it has handed them off.
+    /// </summary>
+    private SeenEvents SeenAsPrimary => state.Role == ReplicaRole.Primary ? state.Seen : SeenEvents.None;
+
+    /// <summary>Returns a merge for this key that must first fetch a large object's members from a peer, or null.</summary>
+    public LargeMerge? MergeNeedingFetch(ReplicaCall call, int keyIndex, SiblingSet held)
+    {
+        for (var i = 0; call.StateAt(keyIndex, i) is { } incoming; i++)
+        {
+            if (MergeOf(held, incoming, call.SeenBySender) is { NeedsFetch: true } merge && !call.HasFetched(incoming))
+                return merge;
+        }
+
+        return null;
+    }
+
+    /// <summary>Applies a single-key call to <paramref name="next"/>.</summary>
+    public bool TryApply(PendingKey pending, ReplicaCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        try
+        {
+            return Apply(pending, call, ref next, time, effects);
+        }
+        catch (CellsException failure)
+        {
+            return RefuseUnreadable(call, failure, effects);
+        }
+    }
+
+    /// <summary>Applies a multi-key call to the states of its keys.</summary>
+    public bool TryApplyMultiKey(ReplicaCall call, SiblingSet[] next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        if (call.Kind == CallKind.Discard && next[0].Cells.IsLarge)
+        {
+            state.OnDamageFound(call.Keys![0].Key, effects);
+            next[0] = SiblingSet.Empty;
+        }
+
+        try
+        {
+            for (var i = 0; i < call.States.Length; i++)
+                next[i] = Merge(call.Keys![i].Key, next[i], call.States[i].Set, SeenEvents.None, time);
+            return call.Batch is null || RunBatch(call, next, time, effects);
+        }
+        catch (CellsException failure)
+        {
+            return RefuseUnreadable(call, failure, effects);
+        }
+    }
+
+    /// <summary>Records the requests, timestamps and conflicts of a merge that a fetch has computed.</summary>
+    public void ObserveFetched(PendingKey pending, SiblingSet incoming, SiblingSet merged, ReplicaTime time)
+    {
+        if (IsConflict(pending.StoredState!, incoming, merged))
+            state.Replies.RecentConflicts.Add(pending.Key, time.Now);
+        writes.Observe(pending.StoredState!, merged, time);
+    }
+
+    /// <summary>Undoes what computing a proposal has recorded.</summary>
+    public void OnDiscarded(Proposal proposal, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        writes.OnDiscarded(proposal);
+        if (proposal.MayHaveSpread)
+            state.OnProposalLost(proposal, time.Now, effects);
+    }
+
+    private bool Apply(PendingKey pending, ReplicaCall call, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        switch (call.Kind)
+        {
+            case CallKind.Read:
+                queues.End(call, new ReplicaEffect.Answered(call.Id, state.ReplyTo(pending.Key, pending.StoredState!)), effects);
+                return false;
+            case CallKind.Merge:
+                next = Merge(pending.Key, next, call.Set!, call.SeenBySender, time);
+                return true;
+            case CallKind.Coordinate:
+                if (call.Write is not null && !state.ReservationsOf(pending.Key).IsEmpty)
+                    return Refuse(call, Refusal.Reserved, effects);
+                return call.Write is { } write
+                    ? Write(call, write, ref next, time, effects)
+                    : RunBatch(call, new Span<SiblingSet>(ref next), time, effects);
+            case CallKind.Drop:
+                if (state.Role == ReplicaRole.Primary || !pending.MayDrop(next, call) || (call.IfRetired && !retired.CoversAll))
+                    return true;
+                next = SiblingSet.Empty;
+                state.OnDropped(effects);
+                return true;
+            case CallKind.Reap or CallKind.Forget:
+                if (next.Hash == call.Hash && (call.Kind == CallKind.Forget || state.CanReap(next, time)))
+                    next = next.IsPlain || call.Kind == CallKind.Forget ? SiblingSet.Empty : EndObject(next, effects);
+                return true;
+            default:
+                throw new InvariantViolationException($"No such call: {call.Kind}.");
+        }
+    }
+
+    private SiblingSet Merge(BucketKey key, SiblingSet held, SiblingSet incoming, SeenEvents seenBySender, ReplicaTime time)
+    {
+        writes.Observe(held, incoming, time);
+        var merged = MergeOf(held, incoming, seenBySender).Result();
+        if (IsConflict(held, incoming, merged))
+            state.Replies.RecentConflicts.Add(key, time.Now);
+        return merged;
+    }
+
+    /// <summary>
+    /// Whether a merge shows concurrent writes, after which cached replies are unreliable. Increments and touches leave no second
+    /// head, but two leaders may have replied with the same number, or one may have renewed a lock that the other has granted.
+    /// </summary>
+    private static bool IsConflict(SiblingSet held, SiblingSet incoming, SiblingSet merged) =>
+        merged.HeadCount > 1
+        || ((MayHideConflict(held) || MayHideConflict(incoming))
+            && !held.Context.Covers(incoming.Context) && !incoming.Context.Covers(held.Context));
+
+    private static bool MayHideConflict(SiblingSet input) => !input.IsPlain || Touches.HasAny(input);
+
+    private LargeMerge MergeOf(SiblingSet held, SiblingSet incoming, SeenEvents seenBySender) =>
+        new(held, incoming, SeenAsPrimary, seenBySender);
+
+    private bool Write(ReplicaCall call, WriteRequest write, ref SiblingSet next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        if (state.Terms.Refuses(call.Term))
+            return Refuse(call, Refusal.StaleTerm, effects);
+        var refusal = writes.Apply(write, next, state.Incarnation, SeenAsPrimary, time, out var dot, out var after);
+        if (refusal != Refusal.None)
+            return Refuse(call, refusal, effects);
+        (next, call.Result) = (after, dot);
+        return true;
+    }
+
+    private bool RunBatch(ReplicaCall call, Span<SiblingSet> next, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        var batch = call.Batch!;
+        if (state.Terms.Refuses(call.Term)) return Refuse(call, Refusal.StaleTerm, effects);
+        // After the deadline the coordinator has stopped, so the proposal would get no verdict and would block its keys.
+        if (call.IsProposal && time.Now > batch.Deadline) return Refuse(call, Refusal.Expired, effects);
+        // A batch that skipped the quorum read relies on the local copy. If that was lost, the refusal makes the leader read the
+        // key from the other primaries.
+        var reliesOnLostCopy = false;
+        foreach (var key in batch.Keys) reliesOnLostCopy |= state.ClearLossSinceBatch(key.Name) && !key.NeedsQuorumRead;
+        if (reliesOnLostCopy) return Refuse(call, Refusal.NotReady, effects);
+        for (var i = 0; i < next.Length; i++)
+        {
+            foreach (var peerState in batch.Keys[i].PeerStates)
+                next[i] = Merge(batch.Keys[i].Name, next[i], peerState, SeenEvents.None, time);
+            if (time.IsExpiryUncertain(next[i])) return Refuse(call, Refusal.NotReady, effects);
+        }
+
+        batch.Run(next, state.Replies, time, state.Reserved);
+        for (var i = 0; i < next.Length; i++)
+        {
+            if (batch.Keys[i].Write(batch.Keys[i].PolicyIn(batch.Bucket)) is { } write
+                && !Write(call, write, ref next[i], time, effects))
+                return false;
+        }
+
+        batch.OnMinted(next);
+        return true;
+    }
+
+    /// <summary>
+    /// Replaces a deleted or expired object with a tombstone. If no dot is available, the next purge (reap round) retries.
+    /// </summary>
+    private SiblingSet EndObject(SiblingSet dead, List<ReplicaEffect> effects)
+    {
+        if (state.Incarnation.Current is null)
+            state.Incarnation.RequestNew(effects);
+        return state.Incarnation.TryMint(out var dot) ? ObjectWrites.End(dead, dot) : dead;
+    }
+
+    private bool RefuseUnreadable(ReplicaCall call, CellsException failure, List<ReplicaEffect> effects)
+    {
+        if (failure.Problem == CellsProblem.Damaged)
+            effects.Add(new ReplicaEffect.PageLost(failure.Key));
+        return Refuse(call, Refusal.Unreadable, effects);
+    }
+
+    private bool Refuse(ReplicaCall call, Refusal refusal, List<ReplicaEffect> effects)
+    {
+        queues.Refuse(call, refusal, effects);
+        return false;
+    }
+}

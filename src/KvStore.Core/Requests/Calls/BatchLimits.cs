@@ -1,0 +1,14 @@
+namespace KvStore.Core.Calls;
+
+/// <summary>The limits of a batch of commands, under either kind of replication.</summary>
+internal static class BatchLimits
+{
+    /// <summary>The maximum number of keys in one command.</summary>
+    public const int MaxKeys = 4096;
+
+    /// <summary>The maximum bytes of keys and values that a batch writes. They are sent in one message.</summary>
+    public const int MaxWrittenBytes = 16 * 1024 * 1024;
+
+    /// <summary>The maximum bytes of values or pages that a batch reads.</summary>
+    public const int MaxRead = 64 * 1024 * 1024;
+}

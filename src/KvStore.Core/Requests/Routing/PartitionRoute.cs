@@ -1,0 +1,266 @@
+using KvStore.Core.Elections;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Routing;
+
+/// <summary>
+/// Routes the requests that this node receives from clients to the leader of one partition. Each attempt carries the leader's
+/// term and may run only in that term. The preferred leader is the first healthy primary. While another node leads, this class
+/// asks the preferred one to stand for election (a lookup), and keeps using the current leader. When the route changes, it
+/// retries the attempts that are stuck at an unhealthy node. If this node finds the leader slow or unreachable but the other
+/// primaries refuse to replace it, one of them relays the requests. Owned by the coordinator; not thread-safe.
+/// <para>Invariants: (1) a call has at most one open attempt, and the replies to others are ignored; (2) after an attempt with
+/// an unknown outcome, the next one has a higher term, in which the earlier one can no longer take effect; (3) an attempt is
+/// abandoned only when there is another route, so a slow cluster is not slowed further by repetitions; (4) an attempt whose
+/// repetition would have an unknown outcome, because the primaries have just changed, is abandoned only at an unreachable
+/// node; (5) where fallbacks could accept it, no call runs without a term until no election has been possible for
+/// <see cref="ReconnectGrace"/>.</para>
+/// </summary>
+internal sealed class PartitionRoute
+{
+    /// <summary>The interval between ticks while <see cref="NeedsTick"/> holds.</summary>
+    public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(40);
+
+    /// <summary>
+    /// The number of refusals after which a busy reply, such as for a full disk, is returned to the client. The retries leave
+    /// time for a failover to another primary.
+    /// </summary>
+    public const int MaxBusyAttempts = 6;
+
+    /// <summary>
+    /// A route that had a call within this time replaces an unhealthy leader without waiting for the next call. It waits for
+    /// <see cref="IdleLookupDelay"/> first, so that the partitions with stuck calls have their elections before it.
+    /// </summary>
+    public static readonly TimeSpan ActiveFor = TimeSpan.FromSeconds(10);
+
+    public static readonly TimeSpan IdleLookupDelay = TimeSpan.FromMilliseconds(240);
+
+    /// <summary>
+    /// How long calls wait for a majority to return. While one primary is down, a reconnect between the other two would otherwise
+    /// let both lead, each with fallbacks.
+    /// </summary>
+    public static readonly TimeSpan ReconnectGrace = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The number of lookups after which their interval doubles, up to <see cref="MaxLookupInterval"/>.</summary>
+    private const int FastLookups = 8;
+
+    private static readonly TimeSpan MaxLookupInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DeclinedFor = TimeSpan.FromSeconds(1);
+
+    /// <summary>Twice the margin of the proof, because the primaries may learn of their change later than this node.</summary>
+    private static readonly TimeSpan UnprovableFor = 2 * EarlierAttempts.Margin;
+
+    private static readonly RetrySchedule Retries = new(MaxAttempts: int.MaxValue, ImmediateRetries: 1, MaxDoublings: 3);
+
+    /// <summary>The attempts in the order of sending. Those that have ended are removed when they reach the head.</summary>
+    private readonly Queue<(RoutedCall Call, int Attempt)> _sent = new();
+
+    private readonly Queue<RoutedCall> _waiting = new();
+    private readonly Dictionary<NodeId, TimeSpan> _declinedUntil = [];
+    private Term _term;
+    private NodeId _via;
+
+    /// <summary>The lowest term that may still be used.</summary>
+    private Term _minTerm = Term.None.Above();
+
+    private int _lookups;
+    private TimeSpan _nextLookup;
+    private TimeSpan _nextIdleLookup;
+    private TimeSpan _activeUntil;
+
+    /// <summary>The end of the <see cref="ReconnectGrace"/> after the last candidate was lost; null once one is back.</summary>
+    private TimeSpan? _graceUntil;
+
+    /// <summary>The primaries cannot prove that a call from before this time had no effect.</summary>
+    private TimeSpan _provableFrom = TimeSpan.MinValue;
+
+    /// <summary>The number of calls that wait for a route or a retry.</summary>
+    public int Waiting => _waiting.Count;
+
+    public bool NeedsTick { get; private set; }
+
+    public void OnCall(RoutedCall call, in PartitionView view, List<RouteEffect> effects)
+    {
+        // An idle route does not notice that the candidates have reconnected to each other.
+        if (view.Now >= _activeUntil && Preferred(view) is not null) _graceUntil = null;
+        _activeUntil = view.Now + ActiveFor;
+        if (IsUsable(view)) Send(call, effects);
+        else _waiting.Enqueue(call);
+        Advance(view, effects, releaseWaiting: false);
+    }
+
+    /// <summary>Handles an attempt that the driver has ended, and whose reply is not final.</summary>
+    public void OnAttemptFailed(RoutedCall call, AttemptFailure failure, in PartitionView view, List<RouteEffect> effects)
+    {
+        if (failure == AttemptFailure.Interrupted) call.OnInterrupted();
+        if (failure is AttemptFailure.NotLeader or AttemptFailure.Interrupted) AbandonTerm(call.Term);
+        else call.NotBefore = view.Now + Retries.PauseAfter(++call.Refusals);
+        if (call.Deadline <= view.Now || (failure == AttemptFailure.Busy && call.Refusals >= MaxBusyAttempts)
+            || (call.MayHaveRun && !call.AllowsConcurrentAttempts))
+            effects.Add(new RouteEffect.Fail(call));
+        else if (IsUsable(view) && call.NotBefore <= view.Now) Send(call, effects);
+        else _waiting.Enqueue(call);
+        Advance(view, effects, releaseWaiting: false);
+    }
+
+    /// <summary>Handles the reply to a <see cref="RouteEffect.Lookup"/> with this candidate and first hop.</summary>
+    public void OnLookupResult(
+        NodeId candidate, NodeId via, ElectionResult result, in PartitionView view, List<RouteEffect> effects)
+    {
+        var term = result.Term;
+        if (result.Status == Candidacy.Declined)
+        {
+            if (view.Now >= _declinedUntil.GetValueOrDefault(candidate)) LookUpSoon();
+            _declinedUntil[candidate] = view.Now + DeclinedFor;
+            if (candidate == _term.Leader) AbandonTerm(_term);
+        }
+        else if (result.Status == Candidacy.Outvoted)
+        {
+            // Only the preferred candidate's reply leads to further lookups, so that they cannot form a cycle.
+            if (candidate == Preferred(view)) OnOutvoted(candidate, result, view, effects);
+        }
+        else if (term >= _minTerm && (term != _term || view.IsHealthy(via) || !view.IsReachable(_via)))
+        {
+            (_term, _minTerm, _via) = (term, term, via);
+            RescueStuck(view);
+        }
+        Advance(view, effects, releaseWaiting: true);
+    }
+
+    /// <summary>Handles a change in the health or reachability of any node.</summary>
+    public void OnAvailabilityChanged(in PartitionView view, List<RouteEffect> effects)
+    {
+        LookUpSoon();
+        _nextIdleLookup = view.Now + IdleLookupDelay;
+        if (Preferred(view) is not null) _graceUntil = null;
+        RescueStuck(view);
+        Advance(view, effects, releaseWaiting: true);
+    }
+
+    public void OnPrimariesChanged(TimeSpan now) => _provableFrom = now + UnprovableFor;
+
+    public void OnTick(in PartitionView view, List<RouteEffect> effects)
+    {
+        // The candidates may have declined only because they were reconnecting to each other.
+        if (view.Now < _graceUntil) _declinedUntil.Clear();
+        Advance(view, effects, releaseWaiting: true);
+    }
+
+    private bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsReachable(_via);
+
+    /// <summary>Looks up the incumbent after a failed election, through a relay if this node finds it unhealthy.</summary>
+    private void OnOutvoted(NodeId candidate, ElectionResult result, in PartitionView view, List<RouteEffect> effects)
+    {
+        var leader = result.Term.Leader;
+        var hop = view.IsHealthy(leader) ? leader : view.IsReachable(result.Relay) ? result.Relay : candidate;
+        if (result.Term != _term || hop != _via || !IsUsable(view)) effects.Add(new RouteEffect.Lookup(leader, hop, _minTerm));
+        if (view.IsHealthy(leader) || result.Relay != leader) return;
+        // No voter finds the leader healthy, so the candidate lost because a voter suspects it too. Another primary may win.
+        foreach (var node in view.PreferenceList.AllPrimaries)
+        {
+            if (node != candidate && view.IsHealthy(node)) effects.Add(new RouteEffect.Lookup(node, node, _minTerm));
+        }
+    }
+
+    private void Send(RoutedCall call, List<RouteEffect> effects)
+    {
+        call.BeginAttempt(_term, _via);
+        _sent.Enqueue((call, call.Attempts));
+        effects.Add(new RouteEffect.Send(call));
+    }
+
+    /// <summary>Stops using a term and all lower ones.</summary>
+    private void AbandonTerm(Term term)
+    {
+        if (term < _minTerm) return;
+        _minTerm = term.Above();
+        LookUpSoon();
+    }
+
+    private void LookUpSoon() => (_lookups, _nextLookup) = (0, TimeSpan.Zero);
+
+    /// <summary>
+    /// Abandons the attempts that went to an unhealthy node, or through a relay to one, if the route has changed since.
+    /// </summary>
+    private void RescueStuck(in PartitionView view)
+    {
+        if (!IsUsable(view)) return;
+        foreach (var (call, attempt) in _sent)
+        {
+            var isStuck = (call.Via != _via && !IsWorthWaiting(call, call.Via, view))
+                || (call.Term.Leader != _term.Leader && !IsWorthWaiting(call, call.Term.Leader, view));
+            if (!isStuck || !call.AllowsConcurrentAttempts || call.Deadline <= view.Now || !call.TryEndAttempt(attempt)) continue;
+            call.OnInterrupted();
+            AbandonTerm(call.Term);
+            _waiting.Enqueue(call);
+        }
+    }
+
+    /// <summary>A new node is often slow when it first leads, which is right after the primaries change.</summary>
+    private bool IsWorthWaiting(RoutedCall call, NodeId node, in PartitionView view) =>
+        view.IsHealthy(node) || (view.IsReachable(node) && call.ArrivedAt < _provableFrom && call.NeedsProof);
+
+    private void Advance(in PartitionView view, List<RouteEffect> effects, bool releaseWaiting)
+    {
+        while (_sent.TryPeek(out var head) && (!head.Call.IsOpen(head.Attempt) || head.Call.Deadline <= view.Now))
+            _sent.Dequeue();
+        var preferred = Preferred(view);
+        if (preferred is null)
+            _graceUntil ??= view.Now + (view.PreferenceList.Fallbacks.IsEmpty ? TimeSpan.Zero : ReconnectGrace);
+        else if (_graceUntil is not null && IsUsable(view)) _graceUntil = null;
+        var mayElect = preferred is not null || view.Now < _graceUntil;
+        if (releaseWaiting || !mayElect) ReleaseWaiting(mayElect, view, effects);
+        var isSettled = IsUsable(view) && _via == preferred && _term.Leader == preferred;
+        var hasCalls = _sent.Count + _waiting.Count > 0;
+        var needsLookup = !isSettled && preferred is not null
+            && (hasCalls || (view.Now < _activeUntil && !view.IsHealthy(_via)));
+        if (isSettled) LookUpSoon();
+        if (needsLookup && view.Now >= _nextLookup && (hasCalls || view.Now >= _nextIdleLookup))
+        {
+            _nextLookup = view.Now + IntervalAfter(++_lookups);
+            _nextIdleLookup = view.Now + MaxLookupInterval;
+            effects.Add(new RouteEffect.Lookup(preferred!.Value, preferred.Value, _minTerm));
+        }
+        NeedsTick = needsLookup || _waiting.Count > 0;
+    }
+
+    /// <summary>
+    /// Returns the pause before a lookup is repeated. It grows from the first retry on: all partitions of a failed leader hold
+    /// elections at once, and rapid retries would overload the other nodes.
+    /// </summary>
+    private static TimeSpan IntervalAfter(int lookups)
+    {
+        var interval = TickInterval * (Math.Min(lookups, 3) << Math.Clamp(lookups - FastLookups, 0, 4));
+        return interval < MaxLookupInterval ? interval : MaxLookupInterval;
+    }
+
+    private void ReleaseWaiting(bool mayElect, in PartitionView view, List<RouteEffect> effects)
+    {
+        var isUsable = IsUsable(view);
+        for (var left = _waiting.Count; left > 0; left--)
+        {
+            var call = _waiting.Dequeue();
+            if (call.Deadline <= view.Now) effects.Add(new RouteEffect.Fail(call));
+            else if (!mayElect) effects.Add(new RouteEffect.NoLeader(call));
+            else if (isUsable && call.NotBefore <= view.Now) Send(call, effects);
+            else _waiting.Enqueue(call);
+        }
+    }
+
+    /// <summary>
+    /// Returns the node that should lead: the first healthy primary or, if all are slow, the present leader. Returns null if no
+    /// election can succeed.
+    /// </summary>
+    private NodeId? Preferred(in PartitionView view)
+    {
+        if (!view.ReachesMajority) return null;
+        NodeId? slow = null;
+        foreach (var node in view.PreferenceList.AllPrimaries)
+        {
+            if (!view.IsReachable(node) || view.Now < _declinedUntil.GetValueOrDefault(node)) continue;
+            if (!view.IsSlow(node)) return node;
+            if (slow is null || node == _term.Leader) slow = node;
+        }
+        return slow;
+    }
+}

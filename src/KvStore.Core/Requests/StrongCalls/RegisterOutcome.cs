@@ -1,0 +1,37 @@
+namespace KvStore.Core.StrongCalls;
+
+/// <summary>The reply to a <see cref="RegisterCommand"/>, as the client protocol carries it.</summary>
+internal abstract record RegisterOutcome
+{
+    private RegisterOutcome()
+    {
+    }
+
+    /// <summary>Done: a read, or a change that took effect once. <paramref name="Value"/> is the value right after it.</summary>
+    public sealed record Done(RegisterValue Value, ulong Version) : RegisterOutcome;
+
+    /// <summary>A compare-and-set found something else; nothing was changed. <paramref name="Value"/> is what it found.</summary>
+    public sealed record Mismatch(RegisterValue Value) : RegisterOutcome;
+
+    /// <summary>Definitely not done: no acceptor was asked to accept the new value.</summary>
+    public sealed record NotDone(RegisterFailure Reason) : RegisterOutcome;
+
+    /// <summary>It may have taken effect, now or later; the same request id may be tried again safely.</summary>
+    public sealed record Unknown(RegisterFailure Reason) : RegisterOutcome;
+}
+
+/// <summary>Why an operation on a strong key has no result.</summary>
+internal enum RegisterFailure
+{
+    /// <summary>No majority answered before the deadline.</summary>
+    NoMajority = 1,
+
+    /// <summary>Competing rounds on the same key interrupted this one until the deadline.</summary>
+    Contention = 2,
+
+    /// <summary>The ring has changed; the request must be sent again with the new one.</summary>
+    StaleRing = 3,
+
+    /// <summary>The history is too short to tell whether an earlier attempt took effect.</summary>
+    TooManyChangesSince = 4,
+}

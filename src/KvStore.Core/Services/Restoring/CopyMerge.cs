@@ -1,0 +1,148 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Paxos;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Core.StrongCalls;
+
+namespace KvStore.Core.Restoring;
+
+/// <summary>
+/// Merges the nodes' backup copies of one bucket in one partition into the state that the cluster would have converged to. The
+/// copies were taken at different times, and some may be missing. Fallbacks and former primaries contribute their data, but only
+/// a complete primary's copy can prove that a value was deleted without a tombstone.
+/// </summary>
+internal sealed class CopyMerge(
+    BucketDefinition bucket, PreferenceList preferenceList, IReadOnlyList<PartitionCopy> copies, long wallMilliseconds)
+{
+    /// <summary>The number of copies from complete primaries. If it is zero, the set of keys is unknown.</summary>
+    public int CompletePrimaries => copies.Count(IsCompletePrimary);
+
+    /// <summary>Whether every write that W primaries acknowledged is in one of the copies.</summary>
+    public bool OverlapsEveryWrite =>
+        CompletePrimaries + bucket.Quorum.Among(preferenceList.Primaries.Length).W > preferenceList.Primaries.Length;
+
+    /// <summary>
+    /// Returns a key's visible content: nothing, its strings, or the parts of its object, which are read lazily.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="held">The key's state in each copy, or null.</param>
+    public IEnumerable<RestoredKey> Merge(Key key, SiblingSet?[] held)
+    {
+        var all = SiblingSet.Empty;
+        for (var i = 0; i < held.Length; i++)
+        {
+            if (held[i] is { } state && IsOfBucket(copies[i])) all = SiblingSet.Sync(all, state.With(CellMap.None));
+        }
+        for (var i = 0; i < held.Length; i++)
+        {
+            var state = held[i]?.With(CellMap.None) ?? SiblingSet.Empty;
+            if (!all.StateEquals(state) && IsOfBucket(copies[i]) && IsCompletePrimary(copies[i]))
+                all = WithoutForgotten(all, state, copies[i]);
+        }
+        // One cell of each type decides which head is shown, and whether a hash has expired with its last field.
+        var firsts = all.IsPlain
+            ? CellMap.None
+            : CellMap.Of(type => [.. Living(type).Concat(CellsOf(key, held, type)).Take(1)]);
+        return SiblingView.Shown(all.With(firsts), bucket.Conflicts, wallMilliseconds) switch
+        {
+            [] => [],
+            [{ Type: not ObjectType.Bytes } head] =>
+                RestoredPart.Split(new RestoredKey(key, [ValueOf(head)]), head.Type, all.Hash, Living(head.Type)),
+            [var only] => [new RestoredKey(key, [ValueOf(only)])],
+            var several =>
+                [new RestoredKey(key, [.. several.OrderBy(sibling => (sibling.Timestamp, sibling.Dot)).Select(ValueOf)])],
+        };
+
+        IEnumerable<Cell> Living(ObjectType type) =>
+            CellsOf(key, held, type).Where(cell => !cell.ToMember().IsExpiredAt(wallMilliseconds));
+    }
+
+    /// <summary>
+    /// Returns the value of a register that the next Paxos round would find, or null if not even a version remains.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="held">The key's state in each copy, or null.</param>
+    public RestoredKey? Merge(Key key, ReadOnlySpan<AcceptorState<RegisterValue>?> held)
+    {
+        var highest = AcceptorState<RegisterValue>.Empty;
+        foreach (var state in held)
+        {
+            if (state?.Since(bucket.CreatedAt) is { } own && own.Accepted > highest.Accepted) highest = own;
+        }
+        if (highest.Value is not { Version: > 0 } value || IsForgotten(highest.Accepted, held)) return null;
+        if (value.Data is not { } data) return new RestoredKey(key, [], value.Version);
+        var part = PackedMembers.Of(value.Type, data) is { } packed ? new RestoredPart(packed.Members!, Source: 0) : null;
+        var shown = new RestoredValue(part is null ? data : default, value.ExpiresAt);
+        return shown.IsPast(wallMilliseconds)
+            ? new RestoredKey(key, [], value.Version + 1)
+            : new RestoredKey(key, [shown], value.Version) { Part = part };
+    }
+
+    /// <summary>
+    /// Merges an object's cells. A version survives unless a copy has seen its write and does not contain it. If all copies
+    /// agree, only one is read.
+    /// </summary>
+    private IEnumerable<Cell> CellsOf(Key key, SiblingSet?[] held, ObjectType type)
+    {
+        if (!Array.Exists(held, state => state?.Cells.CountOf(type) > 0)) return [];
+        var sides = copies.Zip(held, static (copy, state) => (Copy: copy, State: state ?? SiblingSet.Empty))
+            .Where(side => IsOfBucket(side.Copy) && (!side.State.IsEmpty || IsCompletePrimary(side.Copy))).ToList();
+        var name = new BucketKey(bucket.Name, key);
+        if (sides.TrueForAll(side => side.State.StateEquals(sides[0].State)))
+            return sides[0].Copy.ReadCells(name, sides[0].State.Cells, type);
+        var (cells, clock) = (Enumerable.Empty<Cell>(), VersionVector.Empty);
+        foreach (var (copy, state) in sides)
+        {
+            var known = IsCompletePrimary(copy) ? state.Context.Join(SeenBy(copy)) : state.Context;
+            var (ourKnownWrites, theirKnownWrites) =
+                (new KnownWrites(clock, SeenEvents.None), new KnownWrites(known, SeenEvents.None));
+            cells = Cell.Pair(cells, copy.ReadCells(name, state.Cells, type))
+                .Select(pair => Cell.Merge(pair.Ours, ourKnownWrites, pair.Theirs, theirKnownWrites)).OfType<Cell>();
+            clock = clock.Join(known);
+        }
+        return cells;
+    }
+
+    private static VersionVector SeenBy(PartitionCopy primary) => primary.Meta.Watermarks.Join(
+        primary.Meta.Tenure is { } incarnation && primary.LastMinted.Value > 0
+            ? VersionVector.Of(new Dot(incarnation, primary.LastMinted.Value)) : VersionVector.Empty);
+
+    /// <summary>
+    /// Whether a majority has reaped the key. One floor proves nothing: its acceptor may have missed this key and reaped others.
+    /// </summary>
+    private bool IsForgotten(Ballot accepted, ReadOnlySpan<AcceptorState<RegisterValue>?> held)
+    {
+        var without = 0;
+        for (var i = 0; i < held.Length; i++)
+        {
+            if (held[i]?.Value is null && copies[i].Floor.Ballot >= accepted && IsCompletePrimary(copies[i])) without++;
+        }
+        return without > preferenceList.Primaries.Length / 2;
+    }
+
+    /// <summary>
+    /// Removes the siblings that a primary has seen but does not store. They were superseded, or deleted and reaped.
+    /// </summary>
+    private static SiblingSet WithoutForgotten(SiblingSet all, SiblingSet held, PartitionCopy primary)
+    {
+        var kept = Array.FindAll(all.Siblings.ToArray(), sibling => held.Contains(sibling.Dot) || !HasSeen(primary, sibling.Dot));
+        return kept.Length == 0 ? SiblingSet.Empty : SiblingSet.Of(all.Context, kept);
+    }
+
+    private static bool HasSeen(PartitionCopy primary, Dot dot) =>
+        primary.Meta.Watermarks.Covers(dot)
+            || (dot.Incarnation == primary.Meta.Tenure && dot.Counter <= primary.LastMinted.Value);
+
+    private static RestoredValue ValueOf(Sibling sibling) => new(sibling.Value, sibling.ExpiresAt);
+
+    /// <summary>A replica deletes the keys of an emptied or dropped bucket before it raises its fence.</summary>
+    private bool IsOfBucket(PartitionCopy copy) => copy.Meta.Fence >= bucket.CreatedAt;
+
+    private bool IsCompletePrimary(PartitionCopy copy) =>
+        copy.Meta is { Role: ReplicaRole.Primary, IsWhole: true } && preferenceList.Primaries.Contains(copy.Node);
+}

@@ -1,0 +1,41 @@
+using KvStore.Core.Clocks;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Links;
+using KvStore.Node.Membership;
+
+namespace KvStore.Node.Clocks;
+
+/// <summary>
+/// The node's time together with the <see cref="MajorityTime"/> of one partition. It is read several times for each request, so
+/// the majority is computed again only when the ring or a reading has changed. Owned by one actor.
+/// </summary>
+internal sealed class PartitionClock(NodeClock clock, CurrentRing current, Peers peers, PartitionId partition)
+{
+    private Func<NodeId, bool>? _willReport;
+    private ClusterTime? _cluster;
+    private Ring? _ring;
+    private MajorityTime _majority;
+    private long _computedAt;
+
+    public ReplicaTime Now
+    {
+        get
+        {
+            var (cluster, ring, wall, elapsed) = (clock.Cluster, current.Value!, clock.Wall, clock.Elapsed);
+            var now = elapsed.Ticks / TimeSpan.TicksPerMillisecond;
+            // Without a reading the result also depends on the connections.
+            if (_majority.Reached is null || !ReferenceEquals(cluster, _cluster) || !ReferenceEquals(ring, _ring))
+            {
+                _majority = cluster.MajorityOf(
+                    ring.PreferenceList(partition, ring.Replicas).Primaries, peers.Self, _willReport ??= WillReport, now);
+                (_cluster, _ring, _computedAt) = (cluster, ring, now);
+            }
+            return new ReplicaTime(elapsed, cluster.Correct(wall, now)) { Majority = _majority.After(now - _computedAt) };
+        }
+    }
+
+    /// <summary>A release before 0.3.0 never sends its clock.</summary>
+    private bool WillReport(NodeId peer) =>
+        peers.IsLinked(peer) ? peers.ClusterVersionOf(peer) >= ClusterVersion.V4 : peers.IsLinkUsable(peer);
+}

@@ -1,0 +1,27 @@
+using System.Collections.Immutable;
+using KvStore.Core.Identity;
+using KvStore.Core.Membership;
+
+namespace KvStore.Node.Gossip;
+
+/// <summary>
+/// The node descriptions received since this node started. The gossip actor writes the peers' descriptions, and the host writes
+/// this node's own. Readable from any thread.
+/// </summary>
+internal sealed class CurrentDescriptions
+{
+    private volatile ImmutableDictionary<NodeId, NodeDescription> _gossiped = ImmutableDictionary<NodeId, NodeDescription>.Empty;
+    private volatile NodeDescription _own = NodeDescription.None;
+
+    /// <summary>This node's description, which is sent with its next heartbeat.</summary>
+    public NodeDescription Own
+    {
+        get => _own;
+        internal set => _own = value;
+    }
+
+    /// <summary>Returns a node's description, or null if none has been received.</summary>
+    public NodeDescription? Of(NodeId node) => _gossiped.GetValueOrDefault(node);
+
+    internal void Publish(ImmutableDictionary<NodeId, NodeDescription> gossiped) => _gossiped = gossiped;
+}

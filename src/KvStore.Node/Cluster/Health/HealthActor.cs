@@ -1,0 +1,105 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Actors;
+using KvStore.Node.Membership;
+using KvStore.Wire;
+
+namespace KvStore.Node.Health;
+
+/// <summary>
+/// /user/kv/health: probes the peers that delay requests, answers their probes, and publishes the slow nodes of its
+/// <see cref="HealthTable"/>. It never waits for the disk. While no request is unanswered and no node is suspect, it ticks only
+/// once per gossip interval. Parent: the node supervisor. A restart considers all nodes healthy.
+/// </summary>
+internal sealed class HealthActor : ReceiveActor, IWithTimers
+{
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ClusterContext _node;
+    private readonly CurrentHealth _current;
+    private readonly HealthTable _table;
+    private readonly List<PeerActivity> _peers = [];
+    private readonly List<NodeId> _probes = [];
+    private bool _isIdle;
+
+    public HealthActor(ClusterContext node)
+    {
+        (_node, _current) = (node, node.Peers.Health);
+        _table = new HealthTable(node.Self.Id, node.Settings.Timeouts.SlowNode);
+        Receive<Tick>(_ => OnTick());
+        Receive<Wake>(_ => OnWake());
+        Receive<HealthProtocol.Probe>(OnProbe);
+        Receive<HealthProtocol.ProbeReply>(reply => _table.OnProbeReply(reply.From, reply.SentAt, reply.Storage, Now));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    public static Props Props(ClusterContext node) => LocalProps.Of(() => new HealthActor(node));
+
+    protected override void PreStart() => OnTick();
+
+    private void OnProbe(HealthProtocol.Probe probe)
+    {
+        _node.Peers.Link(probe.From).Tell(new HealthProtocol.ProbeReply(_node.Self.Id, probe.SentAt, _node.Disk.Health));
+        // A peer suspects this node, so it checks its own storage too.
+        if (_node.Disk.Health is var own && (own.IsFull || own.Delay > _table.TickInterval)) OnWake();
+    }
+
+    private void OnWake()
+    {
+        if (_isIdle) Timers.StartSingleTimer(Tick.Instance, Tick.Instance, _table.TickInterval);
+        _isIdle = false;
+    }
+
+    private void OnTick()
+    {
+        var now = Now;
+        // Before the links are read, so that a request sent after that is not missed.
+        _current.WakeOnActivity(Self);
+        _peers.Clear();
+        // Nodes of earlier releases do not answer probes.
+        if (_node.Ring.Value is { Level: >= ClusterVersion.V4 } ring)
+        {
+            foreach (var member in ring.Members)
+            {
+                if (_node.Peers.Find(member.Id) is { } peer) _peers.Add(peer.TakeActivity(_node.IsReachable(member.Id)));
+            }
+        }
+        _table.OnTick(_node.Disk.Health, _peers, now, _probes);
+        foreach (var peer in _probes) _node.Peers.Link(peer).Tell(new HealthProtocol.Probe(_node.Self.Id, now));
+        _probes.Clear();
+        if (_table.Slow != _current.Slow) Publish();
+        _isIdle = _table.IsIdle;
+        Timers.StartSingleTimer(
+            Tick.Instance, Tick.Instance, _isIdle ? _node.Settings.Timeouts.GossipInterval : _table.TickInterval);
+    }
+
+    private void Publish()
+    {
+        var (before, after) = (_current.Slow, _table.Slow);
+        _current.Slow = after;
+        Context.System.EventStream.Publish(AvailabilityChanged.Instance);
+        foreach (var node in before.Keys.Union(after.Keys).Order())
+        {
+            if (!after.TryGetValue(node, out var reason)) _log.Info("Node {Node} is no longer slow", node);
+            else if (!before.ContainsKey(node))
+                _log.Warning(
+                    "Node {Node} is slow: {Reason}. Other nodes lead its partitions if they can", node, reason.Describe());
+        }
+    }
+
+    /// <summary>Makes an idle actor tick at its short interval again.</summary>
+    public sealed class Wake : ILocalMessage
+    {
+        public static readonly Wake Instance = new();
+    }
+
+    private sealed class Tick : ILocalMessage
+    {
+        public static readonly Tick Instance = new();
+    }
+}

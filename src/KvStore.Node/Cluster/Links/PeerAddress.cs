@@ -1,0 +1,99 @@
+using Akka.Actor;
+using KvStore.Core.Gossip;
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
+using KvStore.Data;
+
+namespace KvStore.Node.Links;
+
+/// <summary>A peer's address and connection state, which outlive restarts of its link. Readable from any thread.</summary>
+internal sealed class PeerAddress(NodeId node, Address address)
+{
+    private int _restarts = -1;
+    private int _changes;
+    private long _oldestRequestTicks = -1;
+    private bool _hasRefused;
+    private volatile bool _isOpen;
+    private volatile bool _isMute;
+    private volatile bool _isAwaited = true;
+    private volatile Address _address = address;
+
+    public NodeId Node => node;
+
+    /// <summary>The peer's address in the ring. Written only by the node supervisor.</summary>
+    public Address Address
+    {
+        get => _address;
+        internal set => _address = value;
+    }
+
+    /// <summary>
+    /// Whether the handshake has completed and the connection has not broken since. Written only by the link's actor.
+    /// </summary>
+    public bool IsOpen
+    {
+        get => _isOpen;
+        internal set
+        {
+            if (value != _isOpen) Interlocked.Increment(ref _changes);
+            _isOpen = value;
+        }
+    }
+
+    /// <summary>
+    /// The highest cluster version in the peer's last handshake. Written only by the link's actor, before <see cref="IsOpen"/>.
+    /// </summary>
+    internal int MaxClusterVersion { get; set; }
+
+    /// <summary>The process id in the peer's last handshake. Written like <see cref="MaxClusterVersion"/>.</summary>
+    internal ulong Process { get; set; }
+
+    /// <summary>The number of times that the connection has opened or closed.</summary>
+    public int Changes => Volatile.Read(ref _changes);
+
+    /// <summary>
+    /// Whether the first connection is still being established. The peer is not yet considered unreachable, and messages are
+    /// queued. Written only by the link's actor.
+    /// </summary>
+    public bool IsAwaited
+    {
+        get => _isAwaited;
+        internal set => _isAwaited = value;
+    }
+
+    /// <summary>Whether the peer's address is connected but does not reply. Written only by the link's actor.</summary>
+    public bool IsUnresponsive
+    {
+        get => _isMute;
+        internal set => _isMute = value;
+    }
+
+    /// <summary>
+    /// The peer's data set ID and latest start number, which are kept across restarts of this node. Only the peer's link uses it.
+    /// </summary>
+    internal PeerStarts Starts { get; } = new();
+
+    /// <summary>
+    /// Restores <see cref="Starts"/> from disk, so that an older process of the peer, or one with different data, is rejected.
+    /// </summary>
+    internal void Remember(PeerStartRecord last) => Starts.Admit(node, last.DataSet, last.Start, last.Process);
+
+    /// <summary>The send time of the link's oldest unanswered request, or null. Only the link's actor sets it.</summary>
+    internal TimeSpan? OldestRequestAt
+    {
+        get => Volatile.Read(ref _oldestRequestTicks) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
+        set => Volatile.Write(ref _oldestRequestTicks, value?.Ticks ?? -1);
+    }
+
+    /// <summary>Called by the link's actor when the peer has refused a request.</summary>
+    internal void OnRefused() => Volatile.Write(ref _hasRefused, true);
+
+    /// <summary>Returns the link's state for the health actor, and clears the record of refusals.</summary>
+    internal PeerActivity TakeActivity(bool isReachable) =>
+        new(node, Process, isReachable, OldestRequestAt, Interlocked.Exchange(ref _hasRefused, false));
+
+    /// <summary>
+    /// Numbers the links to this peer in this process, from 0, so that a link never accepts replies meant for an earlier one.
+    /// </summary>
+    internal uint NextRestart() => (uint)Interlocked.Increment(ref _restarts);
+}

@@ -1,0 +1,452 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Event;
+using Akka.Remote;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Links;
+using KvStore.Core.Placement;
+using KvStore.Data;
+using KvStore.Node.Actors;
+using KvStore.Node.Disk;
+using KvStore.Node.Gossip;
+using KvStore.Node.Membership;
+using KvStore.Transport.Loop;
+using KvStore.Wire;
+
+namespace KvStore.Node.Links;
+
+/// <summary>
+/// /user/kv/link-NODE: carries all traffic between this node and one peer. Accepts messages for the peer from any local actor,
+/// dispatches incoming messages by type, and routes the replies back. Executes the effects of its <see cref="PeerLink{TAsk}"/>.
+/// Parent: the node supervisor. After a restart it repeats the handshake, and in-flight requests time out.
+/// </summary>
+internal sealed class PeerLinkActor : UntypedActor, IWithTimers
+{
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly IScheduler _clock = Context.System.Scheduler;
+    private readonly PeerIdentity _self;
+    private readonly PeerAddress _peer;
+    private readonly LinkOptions _options;
+    private readonly LinkDispatcher _dispatcher;
+    private readonly LinkCounters _counters;
+    private readonly CurrentRing _ring;
+    private readonly HashSet<byte> _undecodableTypes = [];
+    private readonly MessageBodies _bodies = new();
+    private readonly PeerLink<PendingRequest> _link;
+    private readonly IPeerNetwork _network;
+    private LinkRouter _router;
+    private bool _isPeerStopping;
+    private bool _isBlocked;
+    private readonly List<LinkEffect<PendingRequest>> _effects = [];
+
+    public PeerLinkActor(
+        PeerIdentity self, PeerAddress peer, LinkOptions options, LinkDispatcher dispatcher, LinkCounters counters,
+        IPeerNetwork network, CurrentRing ring)
+    {
+        (_self, _peer, _options, _dispatcher, _counters, _ring) = (self, peer, options, dispatcher, counters, ring);
+        _link = new PeerLink<PendingRequest>(self, peer.Node, options, peer.NextRestart(), peer.Starts);
+        (_network, _router) = (network, NewRouter(network));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private TimeSpan Now => _clock.MonotonicClock;
+
+    private int CurrentClusterVersion => _ring.Value?.Level ?? ClusterVersion.First;
+
+    public static Props Props(
+        PeerIdentity self, PeerAddress peer, LinkOptions options, LinkDispatcher dispatcher, LinkCounters counters,
+        IPeerNetwork network, CurrentRing ring) =>
+        LocalProps.Of(() => new PeerLinkActor(self, peer, options, dispatcher, counters, network, ring));
+
+    /// <summary>Returns the actor name of the link to a node.</summary>
+    public static string NameOf(NodeId node) => $"link-{node}";
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
+        Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
+        Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _options.GreetEvery);
+        _router.Start();
+        _link.Start(Now, _effects);
+        Perform();
+    }
+
+    protected override void PostStop()
+    {
+        (_peer.IsOpen, _peer.IsAwaited, _peer.IsUnresponsive) = (false, false, false);
+        Context.System.EventStream.Unsubscribe(Self);
+        _router.Stop();
+    }
+
+    protected override void OnReceive(object message)
+    {
+        StageMeter.CountMessage(Stage.Link);
+        switch (message)
+        {
+            case Answer answer:
+                OnAnswer(answer);
+                return;
+            case ConnectionMessage received:
+                if (!OnPeer(received.Content))
+                    _log.Warning("{Message} is not a link protocol message", received.Content.GetType().Name);
+                Perform();
+                received.Release();
+                return;
+            case Flush:
+                _link.OnFlush(Now, _effects);
+                break;
+            case LingerElapsed:
+                _link.OnLingerElapsed(Now, _effects);
+                break;
+            case Tick:
+                _router.OnTick();
+                _link.OnTick(Now, _effects);
+                _peer.IsUnresponsive = _link.IsClosed && _router.IsConnected && !_isBlocked;
+                break;
+            case BlockPeers block:
+                OnBlocked(block.From.Contains(_peer.Node));
+                break;
+            case ConnectionEvent.Outdated outdated:
+                if (CurrentClusterVersion < ClusterVersion.V4) outdated.DirectConnection.End();
+                else if (_router.Drain(outdated.DirectConnection)) _link.OnDraining(Now, _effects);
+                break;
+            case ConnectionEvent connectionEvent:
+                if (_router.On(connectionEvent)) OnConnectionLost();
+                break;
+            case Relocated:
+                _router.Stop();
+                _router = NewRouter(_network);
+                _router.Start();
+                _link.OnConnectionLost(Now, _effects);
+                break;
+            case AssociationEvent lost:
+                if (_router.On(lost)) OnConnectionLost();
+                break;
+            case IWireMessage other:
+                if (!OnPeer(other)) OnMessage(other);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+        Perform();
+    }
+
+    private void OnConnectionLost()
+    {
+        _dispatcher.Gossip?.Tell(new GossipActor.ConnectionLost(_peer.Node));
+        _link.OnConnectionLost(Now, _effects);
+    }
+
+    private void OnBlocked(bool isBlocked)
+    {
+        if (isBlocked == _isBlocked) return;
+        _isBlocked = isBlocked;
+        _log.Info("The playground has {What} this node and node {Node}", isBlocked ? "split" : "ended the split of", _peer.Node);
+        if (isBlocked)
+        {
+            _router.Disconnect();
+            OnConnectionLost();
+        }
+        else _router.SendHello();
+    }
+
+    private LinkRouter NewRouter(IPeerNetwork network) => new(_self, _peer, network, _options, Self, _log);
+
+    /// <summary>Handles a link protocol message. Returns false for any other message.</summary>
+    private bool OnPeer(IWireMessage message)
+    {
+        switch (message)
+        {
+            case NodeProtocol.Batch or NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.IdentityRequest when _isBlocked:
+                return true;
+            case NodeProtocol.Batch m:
+                // The end of a crashed process's connection must not disconnect its successor.
+                if (_link.OnBatch(m.Content, Now, _effects)) _router.OnReceived(Sender);
+                return true;
+            case NodeProtocol.Hello m:
+                if (_link.OnHello(IdentityOf(m), CurrentClusterVersion, Now, _effects)) _router.OnHandshake(Sender);
+                return true;
+            case NodeProtocol.Welcome m:
+                if (_router.OnAnswered(Sender, m.Process)) _link.OnWelcome(IdentityOf(m), CurrentClusterVersion, Now, _effects);
+                return true;
+            case NodeProtocol.HelloRejected m:
+                _link.OnHelloRejected(m.Process, m.IsPermanent, m.Reason, _effects);
+                return true;
+            case NodeProtocol.Drain m:
+                if (Sender is PeerConnection connection && _router.OnPeerDrained(connection, m.IsReply))
+                    _link.OnDraining(Now, _effects);
+                return true;
+            case NodeProtocol.IdentityRequest:
+                _link.OnIdentityRequested(Now, _effects);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>Sends a local actor's message to the peer.</summary>
+    private void OnMessage(IWireMessage message)
+    {
+        // The connection is about to close, which would leave a command in flight with an unknown outcome.
+        if (_isPeerStopping && message is ClientProtocol.RunCommand)
+        {
+            Fail(new PendingRequest(Sender, message), Refusal.Unreachable, wasSent: false);
+            return;
+        }
+        var body = _bodies.Encode(message);
+        var pending = new PendingRequest(Sender, message);
+        // IsNobody compares paths, which a reply address would have to build first.
+        var expectsReply = LinkTraffic.ExpectsReply(message) && pending.Requester is not (null or Nobody or DeadLetterActorRef);
+        var admission = expectsReply
+            ? _link.Ask(pending, body, LinkTraffic.BudgetOf(message), Now, _effects)
+            : _link.Tell(body, LinkTraffic.BudgetOf(message), Now, _effects);
+        Perform();
+        if (admission == LinkAdmission.Taken) return;
+        _counters.OnRefused();
+        if (expectsReply) Fail(pending, LinkTraffic.RefusalOf(admission), wasSent: false);
+    }
+
+    private void OnAnswer(Answer answer)
+    {
+        // The outcome of a write must not be replaced by a refusal, which would tell the peer that nothing was stored.
+        var must = answer.Message is ReplicaProtocol.ReplicaStored or ReplicaProtocol.ReplicaRefused;
+        var admission = _link.Answer(answer.Request, _bodies.Encode(answer.Message), must, _effects);
+        Perform();
+        if (admission != LinkAdmission.Busy) return;
+        _counters.OnRefused();
+        Refuse(answer.Request, new ReplicaProtocol.ReplicaRefused(_self.Node, Refusal.Busy, RingEpoch.None));
+        Perform();
+    }
+
+    private void Perform()
+    {
+        // An effect may add more effects: this link replies to an overload itself.
+        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
+        _effects.Clear();
+        if (!_link.HasQueued) _bodies.OnDrained();
+        var oldest = _peer.OldestRequestAt = _link.OldestAskAt;
+        if (oldest is not null) _dispatcher.CurrentHealth.Wake();
+    }
+
+    private void Perform(LinkEffect<PendingRequest> effect)
+    {
+        switch (effect)
+        {
+            case LinkEffect<PendingRequest>.Send send:
+                _counters.OnSent(send.Batch.Items.Length);
+                if (!_router.CopiesOnSend) _bodies.OnShared();
+                _router.Send(new NodeProtocol.Batch(send.Batch));
+                break;
+            case LinkEffect<PendingRequest>.Deliver deliver:
+                Deliver(deliver);
+                break;
+            case LinkEffect<PendingRequest>.Answered answered:
+                OnAnswered(answered.Ask, Decode(answered.Body));
+                break;
+            case LinkEffect<PendingRequest>.SendSoon:
+                _network.TellAfterOthers(Self, Flush.Instance);
+                break;
+            case LinkEffect<PendingRequest>.StartLingerTimer gather:
+                Timers.StartSingleTimer(LingerElapsed.Instance, LingerElapsed.Instance, gather.After);
+                break;
+            case LinkEffect<PendingRequest>.Failed failed:
+                _counters.OnLost();
+                Fail(failed.Ask, Refusal.Unreachable, failed.WasSent);
+                break;
+            case LinkEffect<PendingRequest>.Overload overload:
+                _counters.OnRefused();
+                if (Decode(overload.Body) is not { } request) Refuse(overload.Request, NotUnderstood(overload.Body));
+                else if (LinkTraffic.Refuse(request, _self.Node, Refusal.Busy, wasSent: false) is { } refused)
+                    Refuse(overload.Request, refused);
+                break;
+            case LinkEffect<PendingRequest>.Expired expired:
+                _counters.OnExpired(expired.Items);
+                break;
+            default:
+                PerformConnectionEffect(effect);
+                break;
+        }
+    }
+
+    private void PerformConnectionEffect(LinkEffect<PendingRequest> effect)
+    {
+        switch (effect)
+        {
+            case LinkEffect<PendingRequest>.SendHello or LinkEffect<PendingRequest>.Disconnect when _isBlocked:
+                break;
+            case LinkEffect<PendingRequest>.SendHello:
+                _router.SendHello();
+                break;
+            case LinkEffect<PendingRequest>.Disconnect:
+                if (_router.Disconnect())
+                    _log.Warning(
+                        "Node {Node} at {Address} is connected and does not answer. A new connection is made", _peer.Node,
+                        _peer.Address);
+                break;
+            case LinkEffect<PendingRequest>.Welcome:
+                _router.Reply(Sender,
+                    new NodeProtocol.Welcome(
+                        _self.Cluster, _self.Node, _self.DataSet, _self.Start, _self.Process, _self.MaxClusterVersion,
+                        _self.Features));
+                break;
+            case LinkEffect<PendingRequest>.Refuse refuse:
+                _log.Warning("Rejected the node at {Address}: {Reason}", _peer.Address, refuse.Reason);
+                // Reply to the sender: a copy of the peer's data may be running at an address other than the one in the ring.
+                Sender.Tell(
+                    new NodeProtocol.HelloRejected(_self.Cluster, _self.Node, refuse.Process, refuse.IsPermanent, refuse.Reason));
+                break;
+            case LinkEffect<PendingRequest>.Rejected rejected:
+                Context.Parent.Tell(new Rejected(_peer.Node, rejected.Reason));
+                break;
+            case LinkEffect<PendingRequest>.RequestIdentity:
+                _router.Reply(Sender, new NodeProtocol.IdentityRequest(_self.Cluster, _self.Node));
+                break;
+            case LinkEffect<PendingRequest>.Opened opened:
+                _router.OnOpened(Sender, opened.Peer.Process);
+                _isPeerStopping = false;
+                (_peer.MaxClusterVersion, _peer.Process) = (opened.Peer.MaxClusterVersion, opened.Peer.Process);
+                (_peer.IsOpen, _peer.IsAwaited, _peer.IsUnresponsive) = (true, false, false);
+                _dispatcher.Gossip?.Tell(new GossipActor.Connected(_peer.Node));
+                _dispatcher.PubSub?.Tell(PeersChanged.Instance);
+                _log.Info(
+                    "Connected to node {Node} at {Address} (its start {Start})", _peer.Node, _peer.Address, opened.Peer.Start);
+                SavePeerStart(opened.Peer);
+                break;
+            case LinkEffect<PendingRequest>.Closed closed:
+                _router.OnClosed();
+                (_peer.IsOpen, _peer.IsAwaited) = (false, false);
+                _dispatcher.PubSub?.Tell(PeersChanged.Instance);
+                _log.Info("Not connected to node {Node} at {Address}: {Reason}", _peer.Node, _peer.Address, closed.Reason);
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    /// <summary>
+    /// Persists the peer's data set ID, start number and process ID, so that an older process or a copy of its data is rejected
+    /// even after this node restarts.
+    /// </summary>
+    private void SavePeerStart(PeerIdentity peer) =>
+        _dispatcher.Storage?.Tell(new StorageProtocol.WriteRecord(new StorageProtocol.DataWrite(
+            DataKeys.PeerStart(peer.Node), new PeerStartRecord(peer.DataSet, peer.Start, peer.Process).ToBytes())));
+
+    private void Deliver(LinkEffect<PendingRequest>.Deliver deliver)
+    {
+        if (Decode(deliver.Body) is not { } message)
+        {
+            if (deliver.Kind == LinkItemKind.Ask) Refuse(deliver.Request, NotUnderstood(deliver.Body));
+            return;
+        }
+        if (message is ClientProtocol.ILeaderRequest request) request.StartBy = deliver.Until;
+        else if (message is LogProtocol.RelayedRequest relayed) relayed.Request.StartBy = deliver.Until;
+        else if (message is LeaderProtocol.RoutedRequest routed) routed.StartBy = deliver.Until - routed.ExtraTimeToFinish;
+        var target = _dispatcher.For(message);
+        if (target is null) OnNoRecipient(deliver, message);
+        else
+            target.Tell(
+                message,
+                deliver.Kind == LinkItemKind.Ask
+                    ? new ReplyRef(Self, deliver.Request) { Node = _peer.Node }
+                    : ActorRefs.NoSender);
+    }
+
+    /// <summary>
+    /// Refuses a client request that arrives before the node has fully started, so that it does not time out with an unknown
+    /// outcome.
+    /// </summary>
+    private void OnNoRecipient(LinkEffect<PendingRequest>.Deliver deliver, IWireMessage message)
+    {
+        _log.Debug("No local actor handles {Message}", message.GetType().Name);
+        if (deliver.Kind != LinkItemKind.Ask
+            || message is not (ClientProtocol.IClientRequest or LeaderProtocol.RoutedRequest or LogProtocol.RelayedRequest))
+            return;
+        if (LinkTraffic.Refuse(message, _self.Node, Refusal.Unreachable, wasSent: false) is { } refused)
+            Refuse(deliver.Request, refused);
+    }
+
+    /// <summary>
+    /// Forwards a reply. A request that the peer could not decode was not executed; one whose reply cannot be decoded may have
+    /// been.
+    /// </summary>
+    private void OnAnswered(PendingRequest pending, IWireMessage? answer)
+    {
+        var isStopping = answer is ClientProtocol.CommandDone { Failure: CommandFailure.Stopping };
+        _isPeerStopping |= isStopping;
+        if (LinkTraffic.SuggestsFullDisk(answer))
+        {
+            _peer.OnRefused();
+            _dispatcher.CurrentHealth.Wake();
+        }
+        if (isStopping || answer is null or NodeProtocol.NotUnderstood)
+            Fail(pending, Refusal.Unreachable, wasSent: answer is null);
+        else pending.Requester.Tell(answer, ActorRefs.NoSender);
+    }
+
+    private NodeProtocol.NotUnderstood NotUnderstood(ReadOnlyMemory<byte> request) => new(_self.Node, NumberOf(request));
+
+    private static byte NumberOf(ReadOnlyMemory<byte> body) => body.IsEmpty ? (byte)0 : body.Span[0];
+
+    private void Refuse(LinkRequestId request, IWireMessage refusal) =>
+        _link.Answer(request, WireCodec.EncodeNumbered(refusal), must: true, _effects);
+
+    private void Fail(PendingRequest pending, Refusal refusal, bool wasSent)
+    {
+        if (LinkTraffic.Refuse(pending.Message, _peer.Node, refusal, wasSent) is { } refused)
+            pending.Requester.Tell(refused, ActorRefs.NoSender);
+    }
+
+    /// <summary>Decodes a copy of the bytes, so that a message does not keep its whole batch in memory.</summary>
+    private IWireMessage? Decode(ReadOnlyMemory<byte> body)
+    {
+        try
+        {
+            return WireCodec.DecodeNumbered(body.ToArray());
+        }
+        catch (WireFormatException problem)
+        {
+            // Log once per message type: a node of a later release may keep sending it.
+            if (_undecodableTypes.Add(NumberOf(body)))
+                _log.Warning("A message from {Node} was dropped: {Problem}", _peer.Node, problem.Message);
+            return null;
+        }
+    }
+
+    private static PeerIdentity IdentityOf(NodeProtocol.Hello m) =>
+        new(m.Cluster, m.Node, m.DataSet, m.Start, m.Process, m.MaxClusterVersion, m.Features);
+
+    private static PeerIdentity IdentityOf(NodeProtocol.Welcome m) =>
+        new(m.Cluster, m.Node, m.DataSet, m.Start, m.Process, m.MaxClusterVersion, m.Features);
+
+    /// <summary>Tells the parent that the peer has permanently rejected this process and its data.</summary>
+    public sealed record Rejected(NodeId By, string Reason) : ILocalMessage;
+
+    /// <summary>Sent by the parent when the peer's address has changed.</summary>
+    public sealed class Relocated : ILocalMessage
+    {
+        public static readonly Relocated Instance = new();
+    }
+
+    /// <summary>This node's reply to a request from the peer.</summary>
+    internal sealed record Answer(LinkRequestId Request, IWireMessage Message) : ILocalMessage;
+
+    private readonly record struct PendingRequest(IActorRef Requester, IWireMessage Message);
+
+    private sealed class Flush : ILocalMessage
+    {
+        public static readonly Flush Instance = new();
+    }
+
+    private sealed class LingerElapsed : ILocalMessage
+    {
+        public static readonly LingerElapsed Instance = new();
+    }
+
+    private sealed class Tick : ILocalMessage
+    {
+        public static readonly Tick Instance = new();
+    }
+}

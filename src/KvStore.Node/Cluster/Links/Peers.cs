@@ -1,0 +1,107 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Health;
+
+namespace KvStore.Node.Links;
+
+/// <summary>
+/// The addresses of the other ring members and the link to each. Only the node supervisor writes it, when the ring changes; any
+/// thread may read it.
+/// </summary>
+internal sealed class Peers(string systemName, NodeId self)
+{
+    private readonly ConcurrentDictionary<Address, NodeId> _ids = new();
+    private readonly ConcurrentDictionary<NodeId, PeerAddress> _open = new();
+    private readonly ConcurrentDictionary<NodeId, IActorRef> _links = new();
+
+    public NodeId Self => self;
+
+    /// <summary>This node's view of which nodes are slow.</summary>
+    public CurrentHealth Health { get; } = new();
+
+    /// <summary>Returns the address and connection state of a peer, or null if it is no member.</summary>
+    public PeerAddress? Find(NodeId node) => _open.GetValueOrDefault(node);
+
+    /// <summary>Returns the peer at an address, or null if there is none.</summary>
+    public NodeId? NodeAt(Address address) => _ids.TryGetValue(address, out var node) ? node : null;
+
+    public bool Knows(NodeId node) => _links.ContainsKey(node);
+
+    /// <summary>
+    /// Returns the link to a node. The link delivers each message to the remote actor for its type, and routes the reply to the
+    /// sender. It never blocks: a request that cannot be sent is refused immediately. Messages to a non-member are dropped.
+    /// </summary>
+    public IActorRef Link(NodeId node) => _links.GetValueOrDefault(node, ActorRefs.Nobody);
+
+    /// <summary>
+    /// Returns whether the connection to a node is open. The node may still be slow, or have failed undetected.
+    /// </summary>
+    public bool IsLinked(NodeId node) => _open.TryGetValue(node, out var address) && address.IsOpen;
+
+    /// <summary>
+    /// Returns whether a message sent now may reach a node: its connection is open, or the first one is still being established.
+    /// The latter is needed because requests go to a new member as soon as it is in the ring, possibly before it is connected.
+    /// </summary>
+    public bool IsLinkUsable(NodeId node) => _open.TryGetValue(node, out var address) && (address.IsOpen || address.IsAwaited);
+
+    /// <summary>
+    /// Returns how often the connection to a node has opened or closed. Information from before the last change may be stale.
+    /// </summary>
+    public int ChangesOf(NodeId node) => _open.TryGetValue(node, out var address) ? address.Changes : 0;
+
+    /// <summary>
+    /// Whether some peers are running but none of them replies to this node. Stopped peers do not count, because the first node
+    /// of a cluster to restart has no running peer.
+    /// </summary>
+    public bool IsUnheard => _open.Values.Any(peer => peer.IsUnresponsive) && !_open.Values.Any(peer => peer.IsOpen);
+
+    /// <summary>The address scheme of this actor system, and so of the whole cluster. It shows whether TLS is used.</summary>
+    public string Protocol { get; init; } = "akka.tcp";
+
+    /// <summary>Returns the highest cluster version that the connected peer supports, or 0 if it is not connected.</summary>
+    internal int ClusterVersionOf(NodeId node) =>
+        _open.TryGetValue(node, out var address) && address.IsOpen ? address.MaxClusterVersion : 0;
+
+    internal PeerAddress AddressOf(RingMember member) => new(member.Id, At(member.Address));
+
+    /// <summary>Returns the address of the actor system at HOST:PORT.</summary>
+    internal Address At(string hostAndPort) => Address.Parse($"{Protocol}://{systemName}@{hostAndPort}");
+
+    internal void OnLinkOpened(PeerAddress peer, IActorRef link)
+    {
+        _ids[peer.Address] = peer.Node;
+        _open[peer.Node] = peer;
+        _links[peer.Node] = link;
+    }
+
+    /// <summary>Adopts the members' addresses from a ring, and returns the links to the members whose address changed.</summary>
+    internal IReadOnlyList<IActorRef> Relocate(Ring ring)
+    {
+        var moved = new List<IActorRef>();
+        foreach (var member in ring.Members)
+        {
+            if (!_open.TryGetValue(member.Id, out var peer) || At(member.Address) is not { } now || now.Equals(peer.Address))
+                continue;
+            if (NodeAt(peer.Address) == member.Id) _ids.TryRemove(peer.Address, out _);
+            (peer.Address, _ids[now]) = (now, member.Id);
+            moved.Add(Link(member.Id));
+        }
+        return moved;
+    }
+
+    /// <summary>Removes the peers that are no longer in the ring, and returns their links.</summary>
+    internal IReadOnlyList<IActorRef> Retain(Ring ring)
+    {
+        var gone = new List<IActorRef>();
+        foreach (var (address, node) in _ids)
+        {
+            if (ring.Contains(node)) continue;
+            _ids.TryRemove(address, out _);
+            _open.TryRemove(node, out _);
+            if (_links.TryRemove(node, out var link)) gone.Add(link);
+        }
+        return gone;
+    }
+}

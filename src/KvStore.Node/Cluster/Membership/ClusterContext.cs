@@ -1,0 +1,48 @@
+using Akka.Event;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Accounts;
+using KvStore.Node.Actors;
+using KvStore.Node.Clocks;
+using KvStore.Node.Disk;
+using KvStore.Node.Gossip;
+using KvStore.Node.Links;
+using KvStore.Node.Settings;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Node.Membership;
+
+/// <summary>A node's identity and its view of the cluster.</summary>
+/// <param name="Settings">The node's settings, including its id.</param>
+/// <param name="Self">This node as a current or future ring member.</param>
+/// <param name="Start">The node's start number.</param>
+/// <param name="Disk">The open data set.</param>
+/// <param name="Peers">The other nodes, updated as the ring changes.</param>
+/// <param name="Network">The network that connects to the other nodes.</param>
+internal record ClusterContext(
+    NodeSettings Settings, RingMember Self, NodeStart Start, NodeDisk Disk, Peers Peers, IPeerNetwork Network)
+{
+    /// <summary>Whether the node, rather than the application, joins the actor system to the Akka cluster.</summary>
+    public bool JoinsByItself { get; init; } = true;
+
+    /// <summary>The file system that holds the data directory.</summary>
+    public IFileSystem FileSystem { get; init; } = RealFileSystem.Instance;
+
+    public CurrentRing Ring { get; } = new();
+
+    /// <summary>Created on first use, because it needs <see cref="FileSystem"/>.</summary>
+    public Authenticator Accounts => field ?? LazyInitializer.EnsureInitialized(ref field, () => new Authenticator(
+        Settings.DefaultAccount, Settings.Cluster.Secret, Disk.ActorSystem.Scheduler,
+        new AuditLog(
+            FileSystem, Path.Combine(Settings.Storage.Directory, "audit"), Disk.ActorSystem.Scheduler,
+            Logging.GetLogger(Disk.ActorSystem, typeof(AuditLog)))));
+
+    public CurrentReachability Reachability { get; } = new();
+
+    public NodeClock Clock => NodeClock.Get(Disk.ActorSystem);
+
+    public CurrentDescriptions Descriptions { get; } = new();
+
+    /// <summary>Whether a node is this one, or is linked and not suspected by the failure detector.</summary>
+    public bool IsReachable(NodeId node) => node == Settings.Id || (Peers.IsLinked(node) && Reachability.IsReachable(node));
+}

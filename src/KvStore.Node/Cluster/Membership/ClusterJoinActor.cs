@@ -1,0 +1,136 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using KvStore.Core.Identity;
+using KvStore.Core.Membership;
+using KvStore.Core.Placement;
+using KvStore.Node.Actors;
+using KvStore.Wire;
+
+namespace KvStore.Node.Membership;
+
+/// <summary>
+/// /user/kv/seat: joins this node to the Akka cluster, which is used for client discovery and the partition timers but not for
+/// data placement. It joins through the ring's members, and forms a new cluster only if a majority of them are in none and grant
+/// it their vote (<see cref="BootstrapVote"/>). It does nothing if the application configures seed nodes or joins by itself.
+/// Parent: the node supervisor. The vote survives a restart, because promises are binding.
+/// </summary>
+internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
+{
+    private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(500);
+
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ClusterContext _node;
+    private readonly Cluster _cluster;
+    private readonly BootstrapVote _vote;
+    private readonly List<BootstrapEffect> _effects = [];
+    private bool _hasPromised;
+
+    public ClusterJoinActor(ClusterContext node, BootstrapVote vote)
+    {
+        (_node, _vote, _cluster) = (node, vote, Cluster.Get(Context.System));
+        Receive<Tick>(_ => OnTick());
+        Receive<CurrentRing.RingChanged>(_ => Join());
+        Receive<NodeProtocol.BootstrapRequest>(OnAsked);
+        Receive<NodeProtocol.BootstrapResponse>(answered => Do(() =>
+            _vote.OnAnswered(answered.From, answered.Round, answered.Answer, Now, Ring, _effects)));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    private Ring Ring => _node.Ring.Value!;
+
+    private bool IsMember =>
+        _cluster.SelfMember.Status is not (MemberStatus.Removed or MemberStatus.Down or MemberStatus.Exiting);
+
+    private bool HostFormsCluster => !_cluster.Settings.SeedNodes.IsEmpty || !_node.JoinsByItself;
+
+    /// <param name="node">The node's shared state.</param>
+    /// <param name="now">The monotonic time of the node's start.</param>
+    public static Props Props(ClusterContext node, TimeSpan now)
+    {
+        var vote = new BootstrapVote(node.Self.Id, now, isFirstStart: node.Start.Number == 1);
+        return LocalProps.Of(() => new ClusterJoinActor(node, vote));
+    }
+
+    protected override void PreStart()
+    {
+        if (HostFormsCluster) return;
+        if (_cluster.DowningProvider is EmbeddedDowning { UsesSplitBrainResolver: true })
+            _log.Warning(
+                "This node forms the Akka cluster, and the split-brain resolver will terminate actor systems that are cut "
+                + "off from the majority. To prevent that, pass the NodeStartup in a KvSetup when the actor system is created, "
+                + "and start the node with Kv.Get");
+        Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
+        Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickEvery);
+        Join();
+    }
+
+    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+
+    /// <summary>
+    /// Joins through the other members. This node is omitted, because the first seed node forms a cluster if no other replies.
+    /// </summary>
+    private void Join()
+    {
+        if (IsMember || _cluster.IsTerminated) return;
+        var seeds = Ring.Members.Where(member => member.Id != _node.Self.Id)
+            .Select(member => _node.Peers.AddressOf(member).Address).ToList();
+        if (seeds.Count > 0) _cluster.JoinSeedNodes(seeds);
+    }
+
+    private void OnTick()
+    {
+        if (IsMember)
+        {
+            _vote.OnMember();
+            Timers.CancelAll();
+            return;
+        }
+        // If this node's promise completed the majority, the cluster now exists. Join without waiting for Akka.NET's own retry.
+        if (_hasPromised) Join();
+        _hasPromised = false;
+        Do(() => _vote.OnTick(Now, Ring, IsReachable, _effects));
+    }
+
+    private void OnAsked(NodeProtocol.BootstrapRequest ask)
+    {
+        if (IsMember || HostFormsCluster) _vote.OnMember();
+        var answer = _vote.OnAsked(ask.From, Now);
+        _hasPromised |= answer == BootstrapReply.Granted;
+        Sender.Tell(new NodeProtocol.BootstrapResponse(_node.Self.Id, ask.Round, answer));
+    }
+
+    private bool IsReachable(NodeId node) => _node.Peers.IsLinked(node) && _node.Reachability.IsReachable(node);
+
+    private void Do(Action step)
+    {
+        step();
+        foreach (var effect in _effects) Perform(effect);
+        _effects.Clear();
+    }
+
+    private void Perform(BootstrapEffect effect)
+    {
+        switch (effect)
+        {
+            case BootstrapEffect.RequestVote ask:
+                _node.Peers.Link(ask.To).Tell(new NodeProtocol.BootstrapRequest(_node.Self.Id, ask.Round), Self);
+                break;
+            case BootstrapEffect.FormCluster:
+                _log.Info("Most nodes are in no Akka cluster yet. This node forms it, and the others join");
+                _cluster.Join(_cluster.SelfAddress);
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    private sealed class Tick : ILocalMessage
+    {
+        public static readonly Tick Instance = new();
+    }
+}

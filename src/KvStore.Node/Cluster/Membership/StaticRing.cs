@@ -1,0 +1,106 @@
+using System.Collections.Immutable;
+using KvStore.Core.Binary;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Settings;
+
+namespace KvStore.Node.Membership;
+
+/// <summary>
+/// The ring of a fixed member list: its first and only epoch. Every node with the same settings computes the same one.
+/// </summary>
+internal static class StaticRing
+{
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="buckets">The cluster's initial buckets, or null for the default bucket with the configured quorum and
+    /// placement.</param>
+    public static Ring Of(NodeSettings settings, BucketCatalogue? buckets = null) =>
+        Of(settings, buckets, settings.Cluster.Placement, ClusterVersion.Highest, ClusterId.None);
+
+    /// <summary>
+    /// Returns the cluster's initial ring. Once the data has a cluster id, that id determines the placement, the policy and the
+    /// cluster version, regardless of the current settings.
+    /// </summary>
+    internal static Ring Of(NodeSettings settings, NodeStartup startup, ClusterId joined) =>
+        Of(
+            settings, startup.Buckets, startup.Highest < ClusterVersion.Commands ? KeyPlacement.Key : settings.Cluster.Placement,
+            startup.Highest, joined);
+
+    /// <summary>Returns the initial ring of founders that are not in the settings.</summary>
+    internal static Ring Of(NodeSettings settings, NodeStartup startup, IEnumerable<RingMember> founders) =>
+        Of(settings, startup.Buckets, settings.Cluster.Placement, startup.Highest, ClusterId.None, founders);
+
+    private static Ring Of(
+        NodeSettings settings, BucketCatalogue? buckets, KeyPlacement placement, int highest, ClusterId joined,
+        IEnumerable<RingMember>? founders = null)
+    {
+        founders ??= settings.Cluster.Members.Select(
+            member => RingMember.Of(member.Id, $"{member.Host}:{member.Port}", member.Rack));
+        var members = founders.OrderBy(member => member.Id).ToImmutableArray();
+        var quorum = Quorum.Create(settings.Quorum.N, settings.Quorum.R, settings.Quorum.W, sloppy: settings.Quorum.Sloppy);
+        var policy = buckets is null ? settings.Cluster.Policy : BucketPolicy.Siblings;
+        buckets ??= Placed(BucketCatalogue.New(quorum), placement);
+        var wanted = buckets.Definitions.Max(bucket => bucket.Placement);
+        var founded = Enum.GetValues<KeyPlacement>()
+            .SelectMany(_ => Enumerable.Range(ClusterVersion.First, ClusterVersion.Highest), Founding.Of)
+            .SelectMany(_ => Enum.GetValues<BucketPolicy>(), (founding, other) => founding with { Policy = other })
+            .FirstOrDefault(one => ClusterOf(members, one) == joined, Founding.Of(wanted, highest) with { Policy = policy });
+        if (founded.Policy != BucketPolicy.Siblings) buckets = WithPolicy(buckets, founded.Policy);
+        var ring = RingPlanner.Create(
+            ClusterOf(members, founded), members, settings.Cluster.Partitions, quorum.N,
+            founded.Placement == wanted ? buckets : Placed(buckets, founded.Placement));
+        return new Ring(ring.Cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners, buckets: ring.Buckets)
+        {
+            Level = founded.Level,
+        };
+    }
+
+    private static BucketCatalogue Placed(BucketCatalogue buckets, KeyPlacement placement) =>
+        new([.. buckets.Definitions.Select(bucket => bucket with { Placement = placement })], buckets.Dropped);
+
+    private static BucketCatalogue WithPolicy(BucketCatalogue buckets, BucketPolicy policy) => new(
+        [
+            .. buckets.Definitions.Select(bucket => bucket with
+            {
+                Policy = policy,
+                Quorum = policy == BucketPolicy.Strong ? Quorum.OfMajorities(bucket.Quorum.N, sloppy: false) : bucket.Quorum,
+            }),
+        ],
+        buckets.Dropped);
+
+    /// <summary>
+    /// Derives the cluster id from the members, the placement, the policy and the initial cluster version. The first ring is not
+    /// voted on, so only the id keeps founders with different settings from forming one cluster.
+    /// </summary>
+    private static ClusterId ClusterOf(ImmutableArray<RingMember> members, Founding founding)
+    {
+        ulong high = 0, low = (ulong)founding.Placement + ((ulong)Math.Max(0, founding.Level - ClusterVersion.Commands) << 8);
+        low += (ulong)founding.Policy << 32;
+        foreach (var member in members)
+        {
+            var bytes = new byte[2 * NodeId.Size];
+            member.Id.Write(bytes);
+            BitConverter.TryWriteBytes(bytes.AsSpan(NodeId.Size), low);
+            high = StableHash.Of(bytes);
+            low = high ^ StableHash.Of(bytes.AsSpan(0, NodeId.Size + sizeof(ulong)));
+        }
+        return new ClusterId(high, low);
+    }
+
+    private readonly record struct Founding(KeyPlacement Placement, int Level)
+    {
+        public BucketPolicy Policy { get; init; }
+
+        /// <summary>
+        /// Below version 3, a cluster with placement by key was founded at version 1, and any other at version 2.
+        /// </summary>
+        public static Founding Of(KeyPlacement placement, int highest) =>
+            new(
+                placement,
+                highest >= ClusterVersion.Objects ? Math.Min(highest, ClusterVersion.Highest)
+                : placement == KeyPlacement.Key ? ClusterVersion.First
+                : ClusterVersion.Commands);
+    }
+}

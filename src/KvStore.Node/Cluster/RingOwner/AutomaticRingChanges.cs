@@ -1,0 +1,121 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Handoff;
+using KvStore.Core.Membership;
+using KvStore.Core.Placement;
+using KvStore.Node.Membership;
+using KvStore.Wire;
+
+namespace KvStore.Node.RingOwner;
+
+/// <summary>
+/// Makes the ring changes that need no operator: it drives a committed change to completion by performing the effects of
+/// <see cref="MoveCoordinator"/>, updates this node's address, and raises the cluster version. Owned by the ring owner, and used
+/// only on its thread.
+/// <para>Invariant: only the live member with the lowest id starts moves and raises the version. Two nodes that both consider
+/// themselves that member are harmless, because the ring log decides.</para>
+/// </summary>
+internal sealed class AutomaticRingChanges(
+    RingOwnerContext context, RingLog rings, MoveCoordinator moves, MemberView members, RingProposals proposals,
+    ITimeProvider clock, ILoggingAdapter log)
+{
+    private TimeSpan? _steppedAt;
+    private bool _hasWarnedOfAddress;
+
+    public void OnTick(Ring ring)
+    {
+        Relocate(ring);
+        Raise(ring);
+        AdvanceMoves();
+    }
+
+    /// <summary>Advances the current change, if this node is the move coordinator.</summary>
+    public void AdvanceMoves()
+    {
+        if (rings.Current is not { IsChanging: true } ring || !members.IsMoveCoordinator(ring)) return;
+        Run(effects =>
+        {
+            moves.OnRing(ring, members.IsLive, effects);
+            moves.OnTick(members.IsLive, effects);
+        });
+    }
+
+    public void EndMigration()
+    {
+        if (rings is { Current: { IsMigrating: true } ring, IsProposing: false })
+            proposals.ProposeAutomatic(RingSteps.EndMigration(ring));
+    }
+
+    public void OnFenced(ReplicaProtocol.ReplicaFenced m) =>
+        Run(effects => moves.OnFenced(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
+
+    public void OnFilled(ReplicaProtocol.ReplicaFilled m) =>
+        Run(effects => moves.OnFilled(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
+
+    public void OnStrongDataMoved(ReplicaProtocol.StrongDataMoved m) =>
+        Run(effects => moves.OnStrongDataMoved(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
+
+    private void Run(Action<List<MoveEffect>> step)
+    {
+        var effects = new List<MoveEffect>();
+        step(effects);
+        foreach (var effect in effects) Perform(effect);
+    }
+
+    private void Perform(MoveEffect move)
+    {
+        switch (move)
+        {
+            case MoveEffect.AskFence fence:
+                context.Routes.ReplicasOf(fence.Primary).Tell(new ReplicaProtocol.FenceReplica(fence.Epoch, fence.Partition));
+                break;
+            case MoveEffect.AskFill fill:
+                context.Routes.HandoffOf(fill.Fill.Receiver)
+                    .Tell(new ReplicaProtocol.FillReplica(fill.Epoch, fill.Partition, fill.Fill.Sources));
+                break;
+            case MoveEffect.AskStrongMove strongMove:
+                context.Routes.HandoffOf(strongMove.Primary)
+                    .Tell(new ReplicaProtocol.MoveStrongData(strongMove.Epoch, strongMove.Partition));
+                break;
+            case MoveEffect.Propose when clock.MonotonicClock - _steppedAt < context.MoveStepInterval():
+                // The next tick proposes it again.
+                moves.OnProposalFailed();
+                break;
+            case MoveEffect.Propose propose:
+                _steppedAt = clock.MonotonicClock;
+                proposals.ProposeAutomatic(propose.Ring);
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    /// <summary>
+    /// Proposes this node's new address if it differs from the one in the ring. Clients and nodes that start later find it
+    /// through the ring.
+    /// </summary>
+    private void Relocate(Ring ring)
+    {
+        var address = context.Self.Address;
+        if (rings.IsProposing || ring.Member(members.Self) is not { } known || known.Address == address) return;
+        if (!_hasWarnedOfAddress)
+            log.Warning(
+                "This node is at {Place}, and the ring has it at {Known}. "
+                + "It is not ready until a majority of the nodes has agreed on the new address. "
+                + "If the old address is right, change akka.remote.dot-netty.tcp back and restart the node.",
+                address, known.Address);
+        _hasWarnedOfAddress = true;
+        proposals.ProposeAutomatic(RingSteps.Relocate(ring, members.Self, address));
+    }
+
+    /// <summary>
+    /// Proposes a higher cluster version once every member supports it. An unreachable member prevents this, because it may be
+    /// changing release.
+    /// </summary>
+    private void Raise(Ring ring)
+    {
+        if (!rings.IsProposing && members.IsMoveCoordinator(ring) && RingSteps.Raise(ring, members.HighestOf) is { } next)
+            proposals.ProposeAutomatic(next);
+    }
+}

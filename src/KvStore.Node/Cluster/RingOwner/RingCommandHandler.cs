@@ -1,0 +1,148 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Membership;
+using KvStore.Core.Placement;
+using KvStore.Node.Membership;
+
+namespace KvStore.Node.RingOwner;
+
+/// <summary>
+/// Executes operators' <see cref="RingCommands"/>: it stages and plans changes on this node, and hands valid ones to
+/// <see cref="RingProposals"/>. Owned by the ring owner, and used only on its thread.
+/// <para>Invariants: (1) a command is validated against the current ring before it is proposed; (2) repeating a staged join or
+/// replacement succeeds and changes nothing.</para>
+/// </summary>
+/// <param name="rings">The ring log.</param>
+/// <param name="members">Tells which cluster versions the members support.</param>
+/// <param name="proposals">Proposes a change, and replies when it is settled.</param>
+/// <param name="coordinator">Returns the coordinator, which counts keys, or null until the node serves requests.</param>
+/// <param name="children">Starts children of the ring owner.</param>
+/// <param name="log">The ring owner's log.</param>
+internal sealed class RingCommandHandler(
+    RingLog rings, MemberView members, RingProposals proposals, Func<IActorRef?> coordinator, IActorRefFactory children,
+    ILoggingAdapter log)
+{
+    private readonly StagedChanges _staged = new();
+
+    private RingEpoch Epoch => rings.Current?.Epoch ?? RingEpoch.None;
+
+    public void OnRing(Ring ring) => _staged.OnRing(ring);
+
+    public RingCommands.RingStatus Status()
+    {
+        var (moving, waiting) = (0, 0);
+        foreach (var phase in rings.Current?.Phases ?? [])
+        {
+            if (phase == MovePhase.Waiting) waiting++;
+            else if (phase is not (MovePhase.None or MovePhase.Done)) moving++;
+        }
+        return new RingCommands.RingStatus(rings.Current, _staged.Changes, rings.IsProposing, moving, waiting);
+    }
+
+    public RingCommands.Answered Stage(RingChange change) => ReplyOf(Stage(change, ClusterId.None));
+
+    /// <summary>Stages a change. Returns null on success, or the reason for a refusal.</summary>
+    public RingRefusal? Stage(RingChange change, ClusterId joiningNodeCluster)
+    {
+        if (rings.Current is not { } ring) return RingRefusal.NotMember;
+        if (_staged.Contains(change)) return null; // a joining node repeats its request
+        // The node may have restarted since, at another address or with another release.
+        if (change is RingChange.Join && _staged.JoinOf(change.Node) is { } earlier) _staged.Remove(ring, earlier);
+        var refusal = _staged.Stage(ring, change, joiningNodeCluster);
+        if (refusal is null) log.Info("Staged: {Change}", change);
+        return refusal;
+    }
+
+    public RingCommands.Answered StageReplace(NodeId lost, NodeId joiningNode) =>
+        _staged.HasReplacement(lost, joiningNode) ? ReplyOf(null)
+        : _staged.JoinOf(joiningNode) is { } join ? ReplyOf(_staged.StageReplacement(rings.Current!, lost, join))
+        : Refused(
+            "That node has not asked this one to join. Nothing was changed. "
+            + "Start it with this node in kv-store.cluster.seeds, then try again.");
+
+    public RingCommands.Answered Clear()
+    {
+        _staged.Clear();
+        return ReplyOf(null);
+    }
+
+    public RingCommands.Planned Plan()
+    {
+        if (rings.Current is not { } ring) return new RingCommands.Planned(null, RingRefusalMessages.Of(RingRefusal.NotMember));
+        var refusal = _staged.Plan(ring, partitionBytes: null, out var plan);
+        return new RingCommands.Planned(plan, refusal is { } why ? RingRefusalMessages.Of(why) : "");
+    }
+
+    public void Commit(RingCommands.Commit commit, IActorRef requester)
+    {
+        if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
+        else if (ring.Buckets.Definitions.FirstOrDefault(bucket => PreventsMoves(ring, bucket)) is { } bucket)
+            requester.Tell(CannotMove(ring, bucket.Name, bucket.Quorum.N));
+        else if (ring.IsMigrating)
+            requester.Tell(Refused(
+                "Strong keys are being migrated to the format of this release, and cannot move meanwhile. Nothing was changed. "
+                + "Try again when kv status no longer reports the migration. It needs a majority of each key's primaries."));
+        else if (_staged.Commit(ring, commit.AcceptRisk, out var next) is { } refusal) requester.Tell(ReplyOf(refusal));
+        else if (ring.IsChanging && !CanEndInterruptedChange(next!)) requester.Tell(ReplyOf(RingRefusal.UpgradeNeeded));
+        else Propose(commit, requester, next!);
+    }
+
+    public void Cancel(IActorRef requester)
+    {
+        if (rings.Current is not { IsChanging: true } ring) requester.Tell(ReplyOf(RingRefusal.NothingStaged));
+        else if (RingSteps.Cancel(ring, out var next) is { } refusal) requester.Tell(ReplyOf(refusal));
+        else Propose(RingCommands.Cancel.Instance, requester, next!);
+    }
+
+    public void ChangeBucket(RingCommands.ChangeBucket change, IActorRef requester)
+    {
+        if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
+        else if (ring.IsChanging && change.Change is BucketChange.Create { Policy: BucketPolicy.Strong } strong
+            && strong.Quorum.N != ring.Replicas && ring.Level < ClusterVersion.V4)
+            requester.Tell(CannotMove(ring, strong.Name, strong.Quorum.N));
+        else if (change.Vacant is null && ring.Buckets.UnsettledBy(change.Change) is [_, ..] unsettled
+            && coordinator() is { } counter)
+            children.ActorOf(EmptyDatabasesCheck.Props(counter, unsettled.Select(database => database.Name), change, requester));
+        else if (RingSteps.ChangeBucket(ring, change.Change, out var next, change.Vacant ?? default) is { } refusal)
+            requester.Tell(Refused(refusal.Words));
+        else Propose(change, requester, next!);
+    }
+
+    public void ChangeAccounts(RingCommands.ChangeAccounts change, IActorRef requester)
+    {
+        if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
+        else if (RingSteps.ChangeAccounts(ring, change.Change, out var next) is { } refusal)
+            requester.Tell(Refused(refusal.Message) with { Problem = refusal.Problem });
+        else Propose(change, requester, next!);
+    }
+
+    private void Propose(object command, IActorRef requester, Ring next)
+    {
+        if (!proposals.TryPropose(command, requester, next)) requester.Tell(ReplyOf(RingRefusal.ChangeInProgress));
+    }
+
+    /// <summary>
+    /// Any member may direct the moves, and release 0.2.0 waits for lost members. The members' releases count, not the cluster
+    /// version, which cannot rise during a change.
+    /// </summary>
+    private bool CanEndInterruptedChange(Ring next) =>
+        next.Level >= ClusterVersion.V4
+            || next.Members.All(member => next.IsLost(member.Id) || members.HighestOf(member.Id) >= ClusterVersion.V4);
+
+    /// <summary>
+    /// The voters on a register follow the partition's move phases, which are defined only for the ring's own replica count.
+    /// </summary>
+    private static bool PreventsMoves(Ring ring, BucketDefinition bucket) =>
+        bucket.IsStrong && ring.CopiesOf(bucket) != ring.Replicas;
+
+    private RingCommands.Answered CannotMove(Ring ring, BucketName bucket, int copies) => Refused(
+        $"Bucket '{bucket}' is strong and has {copies} copies, but the ring has {ring.Replicas}. Such keys cannot move. "
+        + "Nothing was changed. Drop this bucket before you change the ring.");
+
+    private RingCommands.Answered ReplyOf(RingRefusal? refusal) =>
+        refusal is { } why ? Refused(RingRefusalMessages.Of(why)) : new(RingCommands.Outcome.Done, "", Epoch);
+
+    private RingCommands.Answered Refused(string message) => new(RingCommands.Outcome.Refused, message, Epoch);
+}

@@ -1,0 +1,81 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Identity;
+using KvStore.Core.Membership;
+using KvStore.Core.Placement;
+using KvStore.Wire;
+
+namespace KvStore.Node.RingOwner;
+
+/// <summary>
+/// Requests the ring from nodes to which there is no link: a joining node contacts its seeds, and a member contacts the members
+/// that it cannot reach. Owned by the ring owner, and used only on its thread.
+/// <para>Invariant: it contacts at most one node in each tick.</para>
+/// </summary>
+internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Func<ulong> nextRandom, ILoggingAdapter log)
+{
+    /// <summary>
+    /// The number of ticks for which a member must be unreachable before it is queried directly, bypassing the links.
+    /// </summary>
+    private const int TicksBeforeQuery = 5;
+
+    /// <summary>The number of unanswered join attempts before the first warning.</summary>
+    private const int AttemptsBeforeWarning = 10;
+
+    private const int AttemptsBetweenWarnings = 60;
+
+    private int _unreachableTicks;
+    private int _unanswered;
+    private bool _hasReply;
+
+    /// <summary>Asks a seed to stage this node's join and to send its current ring.</summary>
+    public void ContactSeed()
+    {
+        if (context.Seeds() is not { Count: > 0 } seeds) return;
+        LogIfUnanswered();
+        var seed = context.Routes.RingAt(seeds[(int)(nextRandom() % (ulong)seeds.Count)]);
+        var joining = context.Self with { Status = RingMemberStatus.Joining };
+        seed.Tell(new NodeProtocol.StageChange(context.Cluster, new RingChange.Join(joining) { Level = context.Highest }));
+        RequestRing(seed, RingEpoch.None);
+    }
+
+    /// <summary>
+    /// Queries unreachable members at their ring addresses, round robin. A node that was removed while it was down has no working
+    /// links, and would otherwise never learn of its removal.
+    /// </summary>
+    public void QueryUnreachable(Ring ring)
+    {
+        var unreachable =
+            ring.Members.Where(member => member.Id != context.Self.Id && !context.Reachability.IsReachable(member.Id)).ToList();
+        _unreachableTicks = unreachable.Count == 0 ? 0 : _unreachableTicks + 1;
+        if (_unreachableTicks <= TicksBeforeQuery) return;
+        RequestRing(context.Routes.RingAt(unreachable[_unreachableTicks % unreachable.Count].Address), ring.Epoch);
+    }
+
+    public void OnReceived(NodeId from)
+    {
+        _unanswered = 0;
+        if (_hasReply || rings.Current is not null) return;
+        _hasReply = true;
+        log.Info("Node {From} answers. This node joins when kv plan and kv commit are run there", from);
+    }
+
+    public void OnSeedReply(NodeProtocol.ChangeAnswered reply)
+    {
+        if (rings.Current is not null || reply.Refusal is null or RingRefusal.AlreadyMember or RingRefusal.ChangeInProgress)
+            return;
+        log.Warning("Node {Node} does not let this node join: {Why}", reply.From, RingRefusalMessages.Of(reply.Refusal.Value));
+    }
+
+    private void RequestRing(IActorRef peer, RingEpoch known) =>
+        peer.Tell(new NodeProtocol.RingLogEnvelope(context.Self.Id, new RingLogMessage.Behind(rings.Cluster, known)));
+
+    private void LogIfUnanswered()
+    {
+        if (_unanswered++ < AttemptsBeforeWarning || (_unanswered - AttemptsBeforeWarning) % AttemptsBetweenWarnings != 1) return;
+        log.Warning(
+            "This node waits to join, and none of kv-store.cluster.seeds answers: {Seeds}. "
+            + "Each must be the HOST:PORT of a member's remoting. It keeps retrying.",
+            string.Join(", ", context.Seeds()));
+    }
+}

@@ -1,0 +1,128 @@
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Core.Membership;
+using KvStore.Core.Placement;
+using KvStore.Node.Membership;
+using KvStore.Wire;
+
+namespace KvStore.Node.RingOwner;
+
+/// <summary>
+/// Makes this node's proposals to the ring log, for operators' commands and for automatic changes, and reports their outcomes.
+/// Owned by the ring owner, and used only on its thread.
+/// <para>Invariants: (1) at most one proposal is in flight, and it is abandoned after a timeout; (2) an operator's proposal
+/// preempts an automatic one, which is proposed again afterwards.</para>
+/// </summary>
+/// <param name="rings">The ring log.</param>
+/// <param name="run">Runs a step of the ring log, and performs its effects.</param>
+/// <param name="members">Tells how many voters are reachable after a timeout.</param>
+/// <param name="confirmations">Replies to decided changes of buckets and accounts.</param>
+/// <param name="onAutomaticFailed">Called when an automatic proposal is refused, abandoned or not decided.</param>
+/// <param name="self">The ring owner, to which a command is sent again.</param>
+/// <param name="timers">The ring owner's timers.</param>
+/// <param name="timeout">The time after which a proposal is abandoned.</param>
+internal sealed class RingProposals(
+    RingLog rings, Action<Action<List<RingLogEffect>>> run, MemberView members, EpochConfirmations confirmations,
+    Action onAutomaticFailed, IActorRef self, ITimerScheduler timers, TimeSpan timeout)
+{
+    /// <summary>How often in a row a command is run again because another change took its epoch.</summary>
+    private const int MaxRepeats = 5;
+
+    private OperatorRequest? _operator;
+    private int _repeats;
+    private bool _isAutomatic;
+
+    private RingEpoch Epoch => rings.Current?.Epoch ?? RingEpoch.None;
+
+    /// <summary>
+    /// Proposes the result of an operator's command, and replies when it is settled. Returns false, and does not reply, if the
+    /// ring log refuses the proposal.
+    /// </summary>
+    public bool TryPropose(object command, IActorRef requester, Ring next)
+    {
+        var request = new OperatorRequest(
+            requester, command, IsRepeatable: rings.Current!.IsChanging || command is RingCommands.ChangeAccounts);
+        if (_isAutomatic && _operator is null) Abandon();
+        var accepted = false;
+        run(effects => accepted = rings.Propose(next, effects));
+        if (!accepted) return false;
+        _operator = request;
+        StartTimer();
+        return true;
+    }
+
+    /// <summary>Proposes a step of the moves, a new address or a higher cluster version.</summary>
+    public void ProposeAutomatic(Ring next)
+    {
+        if (rings.IsProposing)
+        {
+            onAutomaticFailed();
+            return;
+        }
+        _isAutomatic = true;
+        run(effects =>
+        {
+            if (rings.Propose(next, effects)) return;
+            _isAutomatic = false;
+            onAutomaticFailed();
+        });
+        if (_isAutomatic) StartTimer();
+    }
+
+    public void OnSettled(RingLogEffect.ProposalSettled settled)
+    {
+        var isDecided = settled.Outcome == ProposalOutcome.Decided;
+        // The ring that settled this proposal may already have led to the next proposal of a move.
+        if (!rings.IsProposing)
+        {
+            timers.Cancel(GiveUp.Instance);
+            if (_isAutomatic && !isDecided) onAutomaticFailed();
+            _isAutomatic = false;
+        }
+        if (_operator is not var (requester, command, isRepeatable)) return;
+        _operator = null;
+        _repeats = settled.Outcome == ProposalOutcome.Superseded && isRepeatable && _repeats < MaxRepeats ? _repeats + 1 : 0;
+        if (_repeats > 0) self.Tell(command, requester);
+        else if (isDecided && command is RingCommands.ChangeBucket or RingCommands.ChangeAccounts)
+            confirmations.Begin(requester, settled.Proposed);
+        else requester.Tell(settled.Outcome switch
+        {
+            ProposalOutcome.Decided => new RingCommands.Answered(RingCommands.Outcome.Done, "", settled.Proposed.Epoch),
+            ProposalOutcome.Superseded =>
+                new RingCommands.Answered(RingCommands.Outcome.Refused, RingRefusalMessages.Of(RingRefusal.PlanOutdated), Epoch),
+            _ => new RingCommands.Answered(
+                RingCommands.Outcome.Unknown,
+                "The ring changed before this node learned the result. The change may have been made. "
+                + "Look at the ring before you try again.",
+                Epoch),
+        });
+    }
+
+    public void OnTimeout()
+    {
+        Abandon();
+        var ring = rings.Current!;
+        var reachable = ring.Voters().Count(members.IsReachable);
+        _operator?.Requester.Tell(
+            new RingCommands.Answered(RingCommands.Outcome.Unknown, RingRefusalMessages.Undecided(ring, reachable), Epoch));
+        _operator = null;
+    }
+
+    private void StartTimer() => timers.StartSingleTimer(GiveUp.Instance, GiveUp.Instance, timeout);
+
+    private void Abandon()
+    {
+        rings.Abandon();
+        if (_isAutomatic) onAutomaticFailed();
+        _isAutomatic = false;
+    }
+
+    /// <summary>The proposal has timed out.</summary>
+    public sealed class GiveUp : ILocalMessage
+    {
+        public static readonly GiveUp Instance = new();
+    }
+
+    /// <summary>An operator's command whose proposal is not settled yet.</summary>
+    private sealed record OperatorRequest(IActorRef Requester, object Command, bool IsRepeatable);
+}

@@ -1,0 +1,63 @@
+using System.Diagnostics;
+using KvStore.Core.Placement;
+
+namespace KvStore.Node.RingOwner;
+
+/// <summary>The messages that explain why a ring change was refused and what to do. A refusal changes nothing.</summary>
+internal static class RingRefusalMessages
+{
+    public static string Of(RingRefusal refusal) => refusal switch
+    {
+        RingRefusal.ChangeInProgress =>
+            "Another change of the ring is in progress. Nothing was changed. Wait until it ends, or cancel it. "
+            + "If it waits for a node that is lost permanently, run kv remove on that node.",
+        RingRefusal.PlanOutdated =>
+            "The ring has changed since this plan was made. Nothing was changed. Make a new plan.",
+        RingRefusal.AlreadyMember => "That node is a member already. Nothing was changed.",
+        RingRefusal.NotMember =>
+            "That node is not a member of the ring. Nothing was changed. kv ring shows the ids of the members.",
+        RingRefusal.WasRemoved =>
+            "That node was permanently removed from this ring. Nothing was changed. "
+            + "Start it with an empty data directory and a new id.",
+        RingRefusal.OtherCluster =>
+            "That node belongs to another cluster. Nothing was changed. "
+            + "To use it here, start it with an empty data directory and a new id.",
+        RingRefusal.Overlapping =>
+            "A change of that node is staged already. Nothing was changed. Commit or clear what is staged.",
+        RingRefusal.ImpossibleSize => "No node would be left, or there would be too many. Nothing was changed.",
+        RingRefusal.NothingStaged =>
+            "No change is staged and planned at this node. Nothing was changed. Stage a change, then make a plan.",
+        RingRefusal.RiskNotAccepted =>
+            "Acknowledged writes may be lost: too many copies of some partitions are gone. Nothing was changed. "
+            + "Bring a lost node back, or accept the risk (--accept-risk).",
+        RingRefusal.TooLateToCancel =>
+            "Some partitions are served by their new nodes already. Nothing was changed. Let the change finish, "
+            + "then reverse it with a new one. If it waits for a node that is lost permanently, run kv remove on that node.",
+        RingRefusal.TooOld =>
+            "A new node runs an older release than the members, and does not support the cluster version. Nothing was changed. "
+            + "Clear what is staged, and start that node with the release of the members.",
+        RingRefusal.StrongKeysLost =>
+            "Some strong keys cannot move, because half of their copies or more are lost. "
+            + "Nothing was changed. Bring a lost node back. "
+            + "Otherwise drop the strong buckets (kv bucket drop), make the change, and restore them from a backup. "
+            + "If one cannot be dropped, such as that of the tables, restore the backup into a new cluster.",
+        RingRefusal.NoSurvivingPrimary =>
+            "Too many nodes are lost to finish or reverse the current change. Nothing was changed. "
+            + "Bring a lost node back, or stop the other nodes and run kv recover.",
+        RingRefusal.UpgradeNeeded =>
+            "To remove a node during a change, all other nodes must be reachable and run release 0.3.0 or later. "
+            + "Nothing was changed. Upgrade or start them, then commit again.",
+        RingRefusal.Other =>
+            "It was refused for a reason that this release does not know. Nothing was changed. "
+            + "Start this node with the members' release.",
+        _ => throw new UnreachableException(),
+    };
+
+    /// <summary>Explains why a proposal was not decided in time. Suggests recovery only if no majority is reachable.</summary>
+    public static string Undecided(Ring ring, int reachable) =>
+        $"{reachable} of {ring.Voters().Count()} nodes can be reached, and too few voted in time: a change needs a majority. "
+        + "It may still be made. Look at the ring before you try again. "
+        + (reachable < ring.Majority
+            ? "Start the missing nodes. If a majority is lost permanently, use kv recover."
+            : "Check the nodes' logs, and look for a slow or full disk or a slow network.");
+}

@@ -1,9 +1,0 @@
-using KvStore.Wire;
-
-namespace KvStore.Node.Coordination;
-
-/// <summary>
-/// A command that the store itself sends to its node's coordinator, and that may write to an internal bucket. It has no wire
-/// format, so no remote client can send it. The reply is that of the wrapped command.
-/// </summary>
-internal sealed record InternalCommand(ClientProtocol.RunCommand Command) : ILocalMessage;

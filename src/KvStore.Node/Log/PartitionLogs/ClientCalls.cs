@@ -1,0 +1,174 @@
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.SortedRows;
+using KvStore.Core.Strong;
+using KvStore.Core.StrongCalls;
+using KvStore.Node.Announcements;
+using KvStore.Node.Calls;
+using KvStore.Node.Routing;
+using KvStore.Wire;
+
+namespace KvStore.Node.PartitionLogs;
+
+/// <summary>
+/// Translates between clients' requests and the calls of one partition's log. Owned by a <see cref="LogActor"/>.
+/// <para>Invariant: the slot that the coordinator took for a request is released exactly once.</para>
+/// </summary>
+internal sealed class ClientCalls(RequestContext context, ILogExtension? extension, Func<TimeSpan> clock)
+{
+    private int _open;
+    private ulong _seedCounter;
+
+    /// <summary>Returns the call for a request, or null after it has refused the request.</summary>
+    public LogCall? Begin(LogActor.Run run, IActorRef client)
+    {
+        var (request, now) = (run.Request, clock());
+        if (FunctionOf(request, now, out var refusal) is not { } function)
+        {
+            context.LogSlots.Release(1);
+            client.Tell(new ClientProtocol.BadRequest(request.Request, refusal!));
+            return null;
+        }
+        _open++;
+        var identity = request is ClientProtocol.RunCommand command
+            ? new CallIdentity(command.Request, command.Settled, command.IsRepeat)
+            : new CallIdentity(request.Request, Settled: null, ((ClientProtocol.StrongKeyRequest)request).IsRepeat);
+        return new LogCall(function, now + request.Budget)
+        {
+            Identity = run.Relayed is { FirstVersion: > 0 and var version }
+                ? identity with { IsRepeat = false, ProposedVersion = version }
+                : identity,
+            Origin = run.Relayed is null ? CallOrigin.Client : CallOrigin.Member,
+            Tag = new Requester(client, request, now),
+        };
+    }
+
+    public void Reply(LogCall call, LogResult result)
+    {
+        var (client, request, since) = End(call);
+        context.Announcements.OnLogged(request, result);
+        if (result is { Status: RequestResult.Done, Answer: ReplyWithEffects ran })
+            context.OnAcknowledged(request.Key.Bucket, ran.Effects);
+
+        if (call.Function is not RowRequest)
+            context.Requests.OnRegister(result.Status, (result.Answer as StrongCommand.Decided)?.Outcome, clock() - since);
+        if (result.Answer is StrongCommand.WrongType(var mismatch))
+            client.Tell(ClientProtocol.BadRequest.WrongType(request.Request, mismatch.Type) with { Mismatch = mismatch });
+        else if (request is ClientProtocol.StrongKeyRequest) client.Tell(RegisterReply(request, result));
+        else
+            client.Tell(new ClientProtocol.CommandDone(
+                request.Request, result.Status, result.Failure, result.Answer is LogAnswer.Encoded(var reply) ? reply : default));
+    }
+
+    public void Relay(LogEffect.Relay relay, RelayedCalls.Attempt? attempt = null)
+    {
+        var (client, request, _) = End(relay.Call);
+        var identity = relay.Call.Identity;
+        var (budget, isRepeat) = (Times.Longest(relay.Call.Deadline - clock(), TimeSpan.Zero), identity.MayHaveRun);
+        var replyTo = RepeatReply.For(client, request, isRepeat && !relay.Call.Function.IsRead);
+        context.Peers.Link(relay.To).Tell(
+            new LogProtocol.RelayedRequest(
+                request is ClientProtocol.RunCommand command
+                    ? command with { Budget = budget, IsRepeat = isRepeat }
+                    : (ClientProtocol.StrongKeyRequest)request with { Budget = budget, IsRepeat = isRepeat },
+                FirstVersion: identity.IsRepeat ? 0 : identity.ProposedVersion ?? 0),
+            attempt is null ? replyTo : new RelayReply(replyTo, attempt));
+    }
+
+    /// <summary>Takes a slot for a call that has been taken back. If none is free, it fails the call and returns false.</summary>
+    public bool TryResume(LogCall call)
+    {
+        if (context.LogSlots.TryTake())
+        {
+            _open++;
+            return true;
+        }
+        var (client, request, _) = (Requester)call.Tag!;
+        client.Tell(RoutedReplies.NoQuorum(request, call.Failure(CommandFailure.TooFewPrimaries).Status));
+        return false;
+    }
+
+    /// <summary>Releases the slots of the calls that get no reply. Their clients time out.</summary>
+    public void Abandon()
+    {
+        context.LogSlots.Release(_open);
+        _open = 0;
+    }
+
+    private static ClientProtocol.StrongKeyDone RegisterReply(ClientProtocol.ILeaderRequest request, LogResult result)
+    {
+        var reason = result.Failure switch
+        {
+            CommandFailure.Contention => RegisterFailure.Contention,
+            CommandFailure.StaleRing => RegisterFailure.StaleRing,
+            CommandFailure.Forgotten => RegisterFailure.TooManyChangesSince,
+            _ => RegisterFailure.NoMajority,
+        };
+        return new ClientProtocol.StrongKeyDone(request.Request, result.Status switch
+        {
+            RequestResult.Done => ((StrongCommand.Decided)result.Answer!).Outcome,
+            RequestResult.NotDone => new RegisterOutcome.NotDone(reason),
+            RequestResult.Unknown => new RegisterOutcome.Unknown(reason),
+            _ => throw new UnreachableException(),
+        });
+    }
+
+    private IRowFunction? FunctionOf(ClientProtocol.ILeaderRequest request, TimeSpan now, out string? refusal)
+    {
+        refusal = null;
+        if (request is not ClientProtocol.RunCommand run)
+            return new StrongCommand(request.Key, ((ClientProtocol.StrongKeyRequest)request).Command);
+        if (run.Kind == InvocationKind.Rows)
+        {
+            var decoded = RowRequest.Decode(run.Invocation, extension);
+            refusal = RefusalOf(decoded, run.Key);
+            return refusal is null ? decoded : null;
+        }
+        if (run.Kind == InvocationKind.Restore && RestoreCodec.TryRead(run.Invocation, out var batch))
+        {
+            refusal = ReceivedRestoreBatch.Refusal(batch, run, context);
+            return refusal is null ? new StrongRestore(run.Key.Bucket, batch) : null;
+        }
+        if (!ReceivedCommand.TryRead(run, now, out var command, out refusal)) return null;
+        var bucket = context.Ring.Buckets.Find(run.Key.Bucket);
+        if (command.Keys.Length == 1
+            || Array.TrueForAll(command.Keys, key => bucket?.KeepsTogether(run.Key.Key, key.Key) != false))
+            return new StrongCommandFunction(command, context, clock, CommandSeed.Of(run.Request, ++_seedCounter));
+        refusal = "The command's keys do not live together. Nothing was done. Give them the same {tag}.";
+        return null;
+    }
+
+    /// <summary>The coordinator has checked only the key by which the request was routed.</summary>
+    private string? RefusalOf(RowRequest? request, BucketKey routedBy) =>
+        request is null || (request is SortedRequest { PartitionKey: var key } && key != routedBy)
+            ? "The request is damaged, or exceeds the limits of sorted rows. Nothing was done."
+        : (request as SortedRequest)?.BucketEpoch < context.Ring.Buckets.Find(routedBy.Bucket)?.CreatedAt
+            ? $"Bucket '{routedBy.Bucket}' has been emptied or created again. Nothing was done."
+        : null;
+
+    private Requester End(LogCall call)
+    {
+        _open--;
+        context.LogSlots.Release(1);
+        return (Requester)call.Tag!;
+    }
+
+    private sealed record Requester(IActorRef Client, ClientProtocol.ILeaderRequest Request, TimeSpan Since);
+}
+
+/// <summary>The reply address of a relayed call. It drops the reply if the call has been taken back. Thread-safe.</summary>
+internal sealed class RelayReply(IActorRef client, RelayedCalls.Attempt attempt) : MinimalActorRef
+{
+    public override ActorPath Path => client.Path;
+
+    public override IActorRefProvider Provider => ((IInternalActorRef)client).Provider;
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        if (attempt.TryEnd() is not null) client.Tell(message, sender);
+    }
+}

@@ -1,0 +1,416 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Rows;
+using KvStore.Core.Strong;
+using KvStore.Node.Actors;
+using KvStore.Node.Clocks;
+using KvStore.Node.Disk;
+using KvStore.Node.Health;
+using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
+using KvStore.Wire;
+using LogMessage = KvStore.Core.PartitionLogs.LogMessage;
+
+namespace KvStore.Node.PartitionLogs;
+
+/// <summary>
+/// /user/kv/logs/p-N: this node's member of one partition's log. It performs the effects of a <see cref="PartitionLog"/>. It runs
+/// a batch on its own thread if all rows are cached, and otherwise on a reader's. A child of <see cref="LogsActor"/>.
+/// <para>Invariants: (1) the log sees no message from a newer ring than this node's, and no event once it is obsolete; (2) a log
+/// whose state is unreadable does not vote.</para>
+/// </summary>
+internal sealed class LogActor : UntypedActor, IWithTimers
+{
+    /// <summary>
+    /// The maximum number of peers' messages that wait for the disk or a newer ring. Their senders repeat them.
+    /// </summary>
+    private const int MaxHeld = 32;
+
+    private static readonly TimeSpan ReopenAfter = TimeSpan.FromSeconds(10);
+
+    private readonly ILoggingAdapter _logger = Context.GetLogger();
+    private readonly LogContext _context;
+    private readonly PartitionId _partition;
+    private readonly PartitionClock _clock;
+    private readonly ClientCalls _clients;
+    private readonly RelayedCalls _relayed = new();
+    private readonly Func<NodeId, bool> _isReachable;
+    private readonly Queue<(object Message, IActorRef Sender)> _held = new();
+    private LogDisk _disk = null!;
+    private PostponedCalls _postponed = null!;
+    private OutboxCourier _courier = null!;
+    private LogCounter _counter = null!;
+    private PartitionLog? _log;
+    private bool _isOpening;
+    private bool _isUnreadable;
+    private LogView _view;
+    private TimeSpan? _tickAt;
+    private RingEpoch? _sealRequest;
+    private ulong _random;
+
+    public LogActor(LogContext context, PartitionId partition)
+    {
+        (_context, _partition) = (context, partition);
+        var (requests, scheduler) = (context.Requests, Context.System.Scheduler);
+        _clock = new PartitionClock(requests.Clock, requests.Current, requests.Peers, partition);
+        _clients = new ClientCalls(requests, context.Options.Extension, () => scheduler.MonotonicClock);
+        // Reachability comes from gossip, not from link state, so that a reconnecting link does not fail requests.
+        _isReachable = node => node == requests.Self || requests.Reachability.IsReachable(node);
+        _random = requests.Self.Low ^ (ulong)scheduler.Now.UtcTicks ^ ((ulong)partition.Value << 48);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private NodeId Me => _context.Requests.Self;
+
+    public static Props Props(LogContext context, PartitionId partition) => LocalProps.Of(() => new LogActor(context, partition));
+
+    protected override void PreStart()
+    {
+        _counter = new LogCounter(_context, _partition, Self, Timers);
+        Open();
+    }
+
+    protected override void PostStop()
+    {
+        _log?.Close(CommandFailure.Unreachable, erase: false);
+        _clients.Abandon();
+        if (!_relayed.IsEmpty) Context.System.EventStream.Unsubscribe(Self);
+        _courier?.ReportSize(0);
+        _counter?.Reset();
+        _context.Requests.LogSlots.Release(_held.Count(held => held.Message is Run));
+    }
+
+    protected override void OnReceive(object message)
+    {
+        var disk = _context.Disk;
+        _view = new LogView(_context.Requests.Ring, _partition, _clock.Now, Mix64.Finish(++_random), _isReachable)
+        {
+            IsDiskStalled = disk.IsBehind && !disk.IsFull,
+            IsDiskFull = disk.IsFull,
+            IsSlow = _context.Requests.IsSlow,
+        };
+        if (_log?.IsObsolete(_view) == true) Close(CommandFailure.StaleRing, erase: true);
+        Handle(message, Sender);
+        Perform();
+    }
+
+    private void Handle(object message, IActorRef sender)
+    {
+        switch (message)
+        {
+            case Run or LogProtocol.IForLog or ReplicaProtocol.MoveStrongData:
+                OnRequest(message, sender);
+                break;
+            case StorageProtocol.Committed committed when committed.WriterId == _disk.WriterId:
+                for (var count = _disk.OnCommitted(committed.Tag); count > 0; count--) _log?.OnStored(_view);
+                break;
+            case Tick:
+                _tickAt = null;
+                _log?.OnTick(_view);
+                break;
+            case LogJob.Done done when done.Job.Disk == _disk:
+                OnJobDone(done.Job, done.Failure);
+                break;
+            case Tagged reply:
+                if (_courier.OnReply(reply) is var (delivery, isDone)) _log?.OnDelivered(delivery, isDone, _view);
+                else if (!_counter.OnReply(reply)) _postponed.OnReply(reply);
+                break;
+            case LogCounter.Due:
+                _counter.OnDue();
+                break;
+            case PostponedCalls.Retry:
+                _postponed.OnRetry(_view.Now);
+                break;
+            case AvailabilityChanged:
+                foreach (var call in _relayed.TakeBack(_view).Where(_clients.TryResume)) OnCall(call);
+                if (_relayed.IsEmpty) Context.System.EventStream.Unsubscribe(Self);
+                break;
+            case CurrentRing.RingChanged:
+                _counter.Update();
+                _log?.OnTick(_view);
+                ReleaseHeld();
+                break;
+            case StorageProtocol.Settled settled when settled.WriterId == _disk.WriterId:
+                _disk.OnSettled(settled);
+                break;
+            case StorageProtocol.StorageRestarted or Reopen:
+                Close(CommandFailure.Unreachable, erase: false);
+                break;
+        }
+    }
+
+    /// <summary>Begins a session. Its state is read once the writes of earlier sessions have completed.</summary>
+    private void Open()
+    {
+        _disk = new LogDisk(_context, _partition, Self);
+        _postponed = new PostponedCalls(_context, _partition, Self, Timers, call => _log!.OnCall(call, _view));
+        _courier = new OutboxCourier(_context, Self, Timers);
+        (_log, _isOpening, _sealRequest) = (null, true, null);
+        _disk.Begin();
+    }
+
+    private void OnOpened(LogJob.Open opened, RowsUnavailableException? failure)
+    {
+        _isOpening = false;
+        _counter.Reset(opened.Tally);
+        if (failure is not null && !_isUnreadable)
+            _logger.Error(
+                failure, "The log of {Partition} cannot be read. This node does not vote on its strong keys. "
+                + "If this persists, replace the node (kv replace)", _partition);
+        _isUnreadable = failure is not null;
+        if (_isUnreadable) Timers.StartSingleTimer(nameof(Reopen), new Reopen(), ReopenAfter);
+        else if (opened.State is { } state)
+        {
+            _log = NewLog(state, opened.OpenBatch);
+            if (_log.IsObsolete(_view)) Close(CommandFailure.StaleRing, erase: true);
+            else _log.OnTick(_view);
+        }
+        ReleaseHeld();
+    }
+
+    private void Close(CommandFailure reason, bool erase)
+    {
+        _log?.Close(reason, erase);
+        foreach (var call in _postponed.TakeAll()) _clients.Reply(call, call.Failure(reason));
+        foreach (var effect in _log?.Effects ?? [])
+        {
+            if (effect is LogEffect.Store store) Store(store);
+            else if (effect is LogEffect.Reply { Call.Function: not Core.Registers.RegisterImport } reply)
+                _clients.Reply(reply.Call, reply.Result);
+            else if (effect is LogEffect.Relay relay) Relay(relay);
+        }
+        _courier.ReportSize(0);
+        Open();
+    }
+
+    private PartitionLog NewLog(LogState state, LogBatch? open) =>
+        new(state, open, _context.Requests.Ballots, _context.Fetches, _context.Options);
+
+    private void OnRequest(object message, IActorRef sender)
+    {
+        if (_isOpening || (message as LogProtocol.IForLog)?.Epoch > _view.Ring.Epoch)
+        {
+            if (message is not LogProtocol.IForLog || _held.Count < MaxHeld) _held.Enqueue((message, sender));
+            return;
+        }
+        if (_log is null && !_isUnreadable && _view.Ring.LogsSince is { } since && _view.List.IsPrimary(Me))
+            _log = NewLog(new LogState(since), open: null);
+        switch (message)
+        {
+            case Run run when _clients.Begin(run, sender) is { } call:
+                OnCall(call);
+                break;
+            case LogProtocol.LogEnvelope envelope when envelope.Epoch >= _view.Ring.LogsSince:
+                _log?.OnMessage(envelope.From, envelope.Message, _view);
+                break;
+            case ReplicaProtocol.MoveStrongData request:
+                _sealRequest = request.Epoch;
+                _log?.OnSealRequested(request.Epoch, _view);
+                break;
+            case LogProtocol.InspectKey inspect:
+                OnInspect(inspect.Key, sender);
+                break;
+        }
+    }
+
+    private void OnCall(LogCall call)
+    {
+        if ((_isUnreadable || _view.IsDiskFull) && call.Origin == CallOrigin.Client && Substitute() is { } other)
+            Relay(new LogEffect.Relay(call, other));
+        else if (_log is null)
+            _clients.Reply(call, call.Failure(_isUnreadable ? CommandFailure.TooFewPrimaries : CommandFailure.StaleRing));
+        else if (call.Function.MayStoreValue && _context.Requests.LacksDiskSpace(_view.List, _view.IsDiskFull))
+            _clients.Reply(call, call.Failure(CommandFailure.TooFewPrimaries));
+        else _log.OnCall(call, _view);
+    }
+
+    private void Relay(LogEffect.Relay relay)
+    {
+        // Before the target's health is read, so that no change is missed.
+        if (_relayed.IsEmpty) Context.System.EventStream.Subscribe(Self, typeof(AvailabilityChanged));
+        _clients.Relay(relay, _relayed.Add(relay, _view));
+    }
+
+    /// <summary>Returns a primary that can lead without this node's vote, or null.</summary>
+    private NodeId? Substitute()
+    {
+        var others = _view.List.Primaries.Where(node => node != Me && _isReachable(node)).ToList();
+        var slow = _context.Requests.Peers.Health.Slow;
+        if (!_isUnreadable) others.RemoveAll(node => slow.GetValueOrDefault(node) == SlowReason.DiskFull);
+        return others.Count > _view.List.Primaries.Length / 2 ? others.MinBy(slow.ContainsKey) : null;
+    }
+
+    private void OnInspect(BucketKey key, IActorRef requester)
+    {
+        if (_log is null || _view.Ring.Buckets.Find(key.Bucket) is not { IsStrong: true } bucket)
+        {
+            var refusal = _isUnreadable ? Refusal.Unreadable : Refusal.StaleEpoch;
+            requester.Tell(new ReplicaProtocol.ReplicaRefused(Me, refusal, _view.Ring.Epoch));
+            return;
+        }
+        _log.Flush();
+        Perform();
+        _disk.Run(new LogJob.Inspect(_disk, new BucketRows(bucket), key.Key, requester));
+    }
+
+    private void ReleaseHeld()
+    {
+        for (var count = _held.Count; count > 0; count--)
+        {
+            var (message, sender) = _held.Dequeue();
+            OnRequest(message, sender);
+        }
+    }
+
+    private void OnJobDone(LogJob job, RowsUnavailableException? failure)
+    {
+        if (job is LogJob.Open opened) OnOpened(opened, failure);
+        else if (job is LogJob.Inspect inspect)
+            inspect.Requester.Tell(
+                (IWireMessage?)inspect.Reply ?? new ReplicaProtocol.ReplicaRefused(Me, Refusal.Unreadable, _view.Ring.Epoch));
+        else if (job is LogJob.Detached detached) OnRead(detached.Reading, failure);
+        else if (failure is not null) OnUnreadable((job as LogJob.Evaluate)?.Evaluation, failure);
+        else if (job is LogJob.Evaluate evaluate) _log?.OnEvaluated(evaluate.Evaluation, _view);
+        else if (job is LogJob.Serve serve) Send(serve.To, serve.Reply!);
+        else if (job is LogJob.Checksum checksum) _log?.OnChecksum(checksum.Slot, checksum.Result.Hash, _view);
+    }
+
+    private void OnRead(DetachedRead read, RowsUnavailableException? failure)
+    {
+        _log?.OnRead(read, isDone: failure is null);
+        if (failure is not null) OnUnreadable(evaluation: null, failure);
+    }
+
+    private void OnUnreadable(BatchEvaluation? evaluation, RowsUnavailableException failure)
+    {
+        _logger.Warning(
+            "Rows of {Partition} cannot be read: {Reason} Damaged rows are replaced by a copy from another primary", _partition,
+            (failure.InnerException ?? failure).Message);
+        _log?.OnUnreadable(evaluation, failure.Problem, _view);
+    }
+
+    /// <summary>Performs the effects, including those that they cause, and sets the timer.</summary>
+    private void Perform()
+    {
+        if (_log is not { } log) return;
+        for (var i = 0; i < log.Effects.Count; i++) Perform(log.Effects[i]);
+        log.Effects.Clear();
+        _courier.ReportSize(log.OutboxBytes);
+        if (_sealRequest is { } epoch && log.IsSealed(epoch, _view))
+        {
+            _sealRequest = null;
+            _context.Announce(new ReplicaProtocol.StrongDataMoved(Me, _partition, epoch));
+        }
+        if (log.NextTick is not { } next || _tickAt <= next) return;
+        _tickAt = next;
+        Timers.StartSingleTimer(Tick.Instance, Tick.Instance, Times.Longest(next - _view.Now, TimeSpan.FromMilliseconds(1)));
+    }
+
+    private void Perform(LogEffect effect)
+    {
+        switch (effect)
+        {
+            case LogEffect.Send send: Send(send.To, send.Message); break;
+            case LogEffect.Store store: Store(store); break;
+            case LogEffect.Evaluate evaluate: Evaluate(evaluate.Evaluation); break;
+            case LogEffect.Read read: Read(read.Detached); break;
+            case LogEffect.Reply reply: OnReply(reply.Call, reply.Result); break;
+            case LogEffect.Relay relay: Relay(relay); break;
+            case LogEffect.Deliver deliver: _courier.Send(deliver.Delivery); break;
+            case LogEffect.Serve serve: _disk.Run(new LogJob.Serve(_disk, serve, _context.Options)); break;
+            case LogEffect.ComputeChecksum checksum: _disk.Run(new LogJob.Checksum(_disk, checksum.Slot)); break;
+            case LogEffect.RefreshRing refresh:
+                _context.Requests.RingOwner.Tell(new RingCommands.AwaitEpoch(refresh.From, refresh.AtLeast));
+                break;
+            case LogEffect.ChecksumsDiffer difference:
+                _logger.Error(
+                    "The primaries of {Partition} have different rows at slot {Slot}. {Remedy}", _partition, difference.Slot,
+                    difference.IsOutvoted
+                        ? "This node is outvoted, and takes a new copy. Check its disk and memory"
+                        : "No majority agrees, so nothing was changed. Replace the faulty node, or restore a backup");
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    /// <summary>Stored rows have been chosen, so every later read returns them.</summary>
+    private void Store(LogEffect.Store store)
+    {
+        _disk.Store(store);
+        _counter.OnStore(store);
+        if (_context.Requests.Announcements is not { IsInUse: true } announcements) return;
+        foreach (var write in store.Changes.OfType<LogChange.WriteRows>().SelectMany(rows => rows.Writes))
+        {
+            if (write.Kind == RowWriteKind.Put && RowVersion.Of(write.Key, write.Value) is { } state)
+                announcements.OnStored(state, _context.Requests.Clock.Now);
+        }
+    }
+
+    private void OnReply(LogCall call, LogResult result)
+    {
+        if (result.Answer is Postponed reason) _postponed.Add(call, reason, _view.Ring);
+        else if (!_postponed.OnImported(call, result)) _clients.Reply(call, result);
+    }
+
+    private void Send(NodeId to, LogMessage message) =>
+        _context.Requests.Peers.Link(to)
+            .Tell(new LogProtocol.LogEnvelope(_view.Ring.Epoch, _partition, Me, message), ActorRefs.NoSender);
+
+    private void Evaluate(BatchEvaluation evaluation)
+    {
+        try
+        {
+            if (evaluation.Scans) _disk.Run(new LogJob.Evaluate(_disk, evaluation));
+            else
+            {
+                evaluation.Run(_disk.Cached);
+                _log!.OnEvaluated(evaluation, _view);
+            }
+        }
+        catch (RowsUnavailableException)
+        {
+            _disk.Run(new LogJob.Evaluate(_disk, evaluation));
+        }
+    }
+
+    private void Read(DetachedRead read)
+    {
+        if (!read.Call.Function.Scans && TryReadCached(read)) _log!.OnRead(read, isDone: true);
+        else _disk.Run(new LogJob.Detached(_disk, read) { Snapshot = _context.Disk.Store.Snapshot() });
+    }
+
+    private bool TryReadCached(DetachedRead read)
+    {
+        try
+        {
+            read.Run(_disk.Cached);
+            return true;
+        }
+        catch (RowsUnavailableException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>From the coordinator, which has taken a slot for it: runs a request, and replies to the sender.</summary>
+    /// <param name="Partition">The partition of the request's key.</param>
+    /// <param name="Request">The request.</param>
+    /// <param name="Relayed">The message that enclosed the request, if another member has relayed it.</param>
+    public sealed record Run(
+        PartitionId Partition, ClientProtocol.ILeaderRequest Request, LogProtocol.RelayedRequest? Relayed = null) : ILocalMessage;
+
+    private sealed class Tick : ILocalMessage
+    {
+        public static readonly Tick Instance = new();
+    }
+
+    private sealed class Reopen : ILocalMessage;
+}

@@ -1,0 +1,27 @@
+using Akka.Actor;
+using KvStore.Core.PartitionLogs;
+using KvStore.Node.Calls;
+using KvStore.Node.Disk;
+using KvStore.Wire;
+
+namespace KvStore.Node.PartitionLogs;
+
+/// <summary>The immutable dependencies that the logs of one node share.</summary>
+/// <param name="Requests">The coordinator's context.</param>
+/// <param name="Disk">Serves the reads that need no disk access.</param>
+/// <param name="Storage">The storage actor, which serves writes and all other reads.</param>
+/// <param name="Options">The limits and delays.</param>
+internal sealed record LogContext(RequestContext Requests, NodeDisk Disk, IActorRef Storage, LogOptions Options)
+{
+    private const int MaxFetches = 8;
+
+    /// <summary>Returns the coordinator, which starts after the logs.</summary>
+    public required Func<IActorRef?> Coordinator { get; init; }
+
+    /// <summary>Sends a message to the ring owners of all members.</summary>
+    public required Action<IWireMessage> Announce { get; init; }
+
+    public required OutboxMetrics Outboxes { get; init; }
+
+    public FetchBudget Fetches { get; } = new(MaxFetches);
+}

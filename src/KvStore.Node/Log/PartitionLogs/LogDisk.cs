@@ -1,0 +1,102 @@
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Rows;
+using KvStore.Data;
+using KvStore.Node.Disk;
+
+namespace KvStore.Node.PartitionLogs;
+
+/// <summary>
+/// One session of a log with the storage actor: it turns stores into engine writes, and counts their completions in order. Owned
+/// by a <see cref="LogActor"/>, which starts a new session whenever it opens its log.
+/// </summary>
+internal sealed class LogDisk(LogContext context, PartitionId partition, IActorRef self)
+{
+    /// <summary>
+    /// The maximum number of batches to delete individually. A range delete slows every later read of the engine.
+    /// </summary>
+    private const int FewBatches = 64;
+
+    private readonly HashSet<long> _completedEarly = [];
+    private long _generation;
+    private long _issued;
+    private long _completed;
+
+    public IActorRef Self => self;
+
+    public PartitionId Partition => partition;
+
+    public LogKeys Keys { get; } = new(partition);
+
+    public long WriterId { get; } = context.Disk.NextLife();
+
+    /// <summary>Reads the rows without blocking.</summary>
+    public StoredLog Cached => field ??= new StoredLog(context.Disk.Store, Keys) { MayBlock = false };
+
+    /// <summary>Waits for the writes of earlier sessions. The storage actor's reply goes to <see cref="OnSettled"/>.</summary>
+    public void Begin() => context.Storage.Tell(new StorageProtocol.Settle(self, WriterId));
+
+    public void OnSettled(StorageProtocol.Settled settled)
+    {
+        _generation = settled.Generation;
+        Run(new LogJob.Open(this, new RowTally(context.Options.Extension)));
+    }
+
+    public void Run(LogJob job) => context.Storage.Tell(job);
+
+    public void Store(LogEffect.Store store)
+    {
+        var writes = new List<StorageProtocol.DataWrite>(8);
+        foreach (var change in store.Changes) Add(change, writes);
+        writes.Add(new(Keys.State, store.State?.Encode()));
+        context.Storage.Tell(
+            new StorageProtocol.Commit(
+                new StorageProtocol.WriteTicket(self, WriterId, _generation, ++_issued), writes, store.Synced));
+    }
+
+    /// <summary>
+    /// Returns the number of stores that have completed with this one. A store without a sync may be reported before an earlier
+    /// one.
+    /// </summary>
+    public int OnCommitted(long tag)
+    {
+        if (tag != _completed + 1)
+        {
+            _completedEarly.Add(tag);
+            return 0;
+        }
+        _completed++;
+        while (_completedEarly.Remove(_completed + 1)) _completed++;
+        return (int)(_completed - tag + 1);
+    }
+
+    private void Add(LogChange change, List<StorageProtocol.DataWrite> writes)
+    {
+        switch (change)
+        {
+            case LogChange.WriteRows rows:
+                for (var i = 0; i < rows.Writes.Count; i++) writes.Add(WriteOf(rows.Writes[i]));
+                break;
+            case LogChange.PutBatch put:
+                writes.Add(new(Keys.Batch(put.Slot), put.Batch.Encoded));
+                break;
+            case LogChange.DeleteBatches old when old.Last - old.First >= FewBatches:
+                writes.Add(new(Keys.Batch(old.First), Value: null, Keys.Batch(old.Last + 1)));
+                break;
+            case LogChange.DeleteBatches old:
+                for (var slot = old.First; slot <= old.Last; slot++) writes.Add(new(Keys.Batch(slot), Value: null));
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    private StorageProtocol.DataWrite WriteOf(RowWrite write) => write.Kind switch
+    {
+        RowWriteKind.Put => new(Keys.Row(write.Key), write.Value),
+        RowWriteKind.Delete => new(Keys.Row(write.Key), Value: null),
+        _ => new(Keys.Row(write.Key), Value: null, Keys.Row(write.Value.Span)),
+    };
+}

@@ -1,0 +1,143 @@
+using Akka.Actor;
+using KvStore.Core;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Rows;
+using KvStore.Core.Strong;
+using KvStore.Data;
+using KvStore.Node.Disk;
+using KvStore.Storage;
+using KvStore.Wire;
+
+namespace KvStore.Node.PartitionLogs;
+
+/// <summary>A read of a partition's log on a thread that may block. Its result is a <see cref="LogJob.Done"/>.</summary>
+/// <param name="disk">The session of the log that asks. Results of an earlier session are ignored.</param>
+internal abstract class LogJob(LogDisk disk) : DiskJob(disk.Self, disk.Partition)
+{
+    public LogDisk Disk => disk;
+
+    protected virtual bool FillsCache => false;
+
+    protected sealed override (object, long) Run(LsmStore store)
+    {
+        try
+        {
+            var (isDone, bytes) = Read(new StoredLog(store, disk.Keys, Snapshot) { FillsCache = FillsCache });
+            return (isDone ? new Done(this, Failure: null) : this, bytes);
+        }
+        // The log waits for a result, so even an unexpected failure must produce one.
+        catch (Exception failure) when (failure is not InvariantViolationException)
+        {
+            return (new Done(this, failure as RowsUnavailableException ?? new(RowsProblem.ReadFailed, failure)), 0);
+        }
+    }
+
+    /// <summary>Runs a step, and keeps its result in the job.</summary>
+    protected abstract (bool IsDone, long BackgroundBytes) Read(ILogReader log);
+
+    public sealed record Done(LogJob Job, RowsUnavailableException? Failure) : ILocalMessage;
+
+    public sealed class Open(LogDisk disk, RowTally tally) : LogJob(disk)
+    {
+        public override bool Scans => false;
+
+        public RowTally Tally => tally;
+
+        public LogState? State { get; private set; }
+
+        public LogBatch? OpenBatch { get; private set; }
+
+        protected override (bool, long) Read(ILogReader log)
+        {
+            State = log.ReadState();
+            OpenBatch = State is { Accepted.IsNone: false } ? log.ReadBatch(State.Applied.Slot + 1) : null;
+            if (State is not null) tally.Load(log);
+            return (true, 0);
+        }
+    }
+
+    public sealed class Evaluate(LogDisk disk, BatchEvaluation evaluation) : LogJob(disk)
+    {
+        public BatchEvaluation Evaluation => evaluation;
+
+        public override bool Scans => evaluation.Scans || evaluation.MayRunLong;
+
+        protected override bool FillsCache => true;
+
+        protected override (bool, long) Read(ILogReader log)
+        {
+            evaluation.Run(log);
+            return (true, 0);
+        }
+    }
+
+    /// <summary>Its creator takes the snapshot, because the read need not wait for the stores in flight.</summary>
+    public sealed class Detached(LogDisk disk, DetachedRead read) : LogJob(disk)
+    {
+        public DetachedRead Reading => read;
+
+        public override bool Scans => read.Call.Function.Scans;
+
+        protected override bool FillsCache => true;
+
+        protected override (bool, long) Read(ILogReader log)
+        {
+            read.Run(log);
+            return (true, 0);
+        }
+    }
+
+    public sealed class Serve(LogDisk disk, LogEffect.Serve request, LogOptions options) : LogJob(disk)
+    {
+        public override bool NeedsSnapshot => true;
+
+        public NodeId To => request.To;
+
+        public LogMessage.Fetched? Reply { get; private set; }
+
+        protected override (bool, long) Read(ILogReader log)
+        {
+            Reply = LogSource.Serve(log, request.Request, request.MayBeginCopy, options);
+            return (true, Reply.Page?.Rows.Sum(row => (long)row.Key.Length + row.Value.Length) ?? 0);
+        }
+    }
+
+    public sealed class Checksum(LogDisk disk, ulong slot) : LogJob(disk)
+    {
+        private const int StepBytes = 256 << 10;
+
+        public override bool NeedsSnapshot => true;
+
+        public ulong Slot => slot;
+
+        public RowChecksum Result { get; private set; } = RowChecksum.Start;
+
+        protected override (bool, long) Read(ILogReader log)
+        {
+            Result = Result.Continue(log, StepBytes);
+            return (Result.Next is null, Result.Next is null ? 0 : StepBytes);
+        }
+    }
+
+    public sealed class Inspect(LogDisk disk, BucketRows bucket, Key key, IActorRef requester) : LogJob(disk)
+    {
+        public override bool Scans => false;
+
+        public override bool NeedsSnapshot => true;
+
+        public IActorRef Requester => requester;
+
+        public LogProtocol.KeyInspected? Reply { get; private set; }
+
+        protected override (bool, long) Read(ILogReader log)
+        {
+            var state = log.ReadState();
+            var record = log.TryGet(bucket.Record(key), out var bytes) ? StrongRecord.Decode(bytes) : default(StrongRecord?);
+            Reply = new LogProtocol.KeyInspected(
+                state?.Applied.Slot ?? 0, state?.IsComplete ?? true,
+                record is var (value, replies) ? StrongCopy.Of(value, replies.ChangedAt) : null);
+            return (true, 0);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using KvStore.Core.Calls;
+using KvStore.Tables.Definitions;
+using KvStore.Tables.Errors;
+using KvStore.Tables.Expressions;
+using KvStore.Tables.Requests;
+using KvStore.Tables.Restoring;
+using KvStore.Tables.Values;
+
+namespace KvStore.Node.Tables;
+
+/// <summary>Writes the tables of a backup. Their items are ordinary writes, which also build the indexes. Thread-safe.</summary>
+internal sealed class TableRestore(TableService tables)
+{
+    public async Task<bool> HasTables() => (await tables.ListTables(after: null, limit: 1)).Names.Count > 0;
+
+    /// <summary>Returns the outcome for each item.</summary>
+    /// <exception cref="TableException">The batch may be incomplete, and can be repeated.</exception>
+    public async Task<RestoreOutcome[]> Write(ItemBatch batch)
+    {
+        var saved = batch.Table;
+        // While a table of that name is being deleted, the creation fails and the batch is repeated.
+        if (await tables.FindTable(saved.Name) is { Status: not TableStatus.Deleting } existing) CheckKey(existing, saved);
+        else if (batch.Mode != ItemBatchMode.Check) await tables.CreateTable(saved);
+        return batch.Mode == ItemBatchMode.Check
+            ? []
+            : await TableFailures.WhenAllWritten(batch.Items.Select(item => Write(batch, item)));
+    }
+
+    private static void CheckKey(TableDefinition existing, TableDefinition saved)
+    {
+        if (existing.Key == saved.Key) return;
+        throw TableException.Validation(
+            $"table '{saved.Name}' has another key in the cluster than in the backup, and was not changed. Delete it first.");
+    }
+
+    /// <summary>Only the table's key is checked, because an item that is older than an index need not fit that index.</summary>
+    private async Task<RestoreOutcome> Write(ItemBatch batch, Item item)
+    {
+        var saved = batch.Table;
+        var isAbsent = new Expression(Operator.NotExists, new Expression(DocumentPath.Of(saved.Key.Partition.Name)));
+        var put = new PutItemRequest(saved.Name, item);
+        var (result, _) = await tables.WriteItem(put with { Condition = new Condition(isAbsent) }, KeyIn);
+        if (result.Error is null) return RestoreOutcome.Restored;
+        if (batch.Mode == ItemBatchMode.Keep) return RestoreOutcome.Kept;
+        await tables.WriteItem(put, KeyIn);
+        return RestoreOutcome.Replaced;
+
+        ItemKey KeyIn(TableDefinition table)
+        {
+            CheckKey(table, saved);
+            return table.Key.KeyOf(item)!.Value;
+        }
+    }
+}

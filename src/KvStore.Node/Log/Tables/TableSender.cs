@@ -1,0 +1,139 @@
+using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
+using KvStore.Core.Routing;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Node.RingOwner;
+using KvStore.Node.Routing;
+using KvStore.Tables.Calls;
+using KvStore.Tables.Transactions;
+using KvStore.Wire;
+
+namespace KvStore.Node.Tables;
+
+/// <summary>
+/// Sends calls on tables to their partitions' leaders through this node's coordinator, as often as <see cref="RequestAttempts"/>
+/// decides. Thread-safe; one for each node.
+/// </summary>
+/// <param name="context">The coordinator's context.</param>
+/// <param name="coordinator">The coordinator.</param>
+/// <param name="process">A number that no other process has.</param>
+internal sealed class TableSender(RequestContext context, IActorRef coordinator, ulong process) : ITableSender
+{
+    /// <summary>For callers that start over with a new call, such as after a change of the table.</summary>
+    private static readonly RetrySchedule Retries = new(MaxAttempts: int.MaxValue, ImmediateRetries: 2, MaxDoublings: 4);
+
+    /// <summary>Other calls are idempotent, so they need no request id of their own.</summary>
+    private static readonly RequestId AnyRequest = new(1, 1);
+
+    /// <summary>Each partition has its own session, so that a stuck one does not make the others keep their replies.</summary>
+    private readonly SessionNumbers?[] _sessions = new SessionNumbers?[context.Ring.PartitionCount];
+
+    private readonly Lock _gate = new();
+    private Task? _bucketCreation;
+    private ulong _transactions;
+
+    public int PartitionCount => _sessions.Length;
+
+    public bool HasReceipts => context.Ring.Level >= ClusterVersion.V5;
+
+    public TimeSpan Now => context.Alarms.Now;
+
+    public TimeSpan NewDeadline() => Now + context.Timeouts.Request;
+
+    public TransactionId NewTransactionId() => new(context.Clock.Now, process, Interlocked.Increment(ref _transactions));
+
+    public async Task<CallReply> Send(PartitionId partition, TableCall call, TimeSpan deadline)
+    {
+        if (context.Ring.Buckets.Find(TableBucket.Name) is null) await CreateBucketOnce();
+        var session = call is RecordedCall ? LazyInitializer.EnsureInitialized(ref _sessions[partition.Value]) : null;
+        var (key, encoded) = (PartitionKeys.Of(partition, PartitionCount), call.Encode());
+        var id = session is null ? AnyRequest : new RequestId(process + (ulong)partition.Value, session.Begin());
+        try
+        {
+            var kind = session is null ? RequestKind.IdempotentTableCall : RequestKind.RecordedTableCall;
+            var attempts = new RequestAttempts(kind, deadline);
+            IWireMessage? reply = null;
+            while (attempts.Begin(Now) is { } budget)
+            {
+                var command = attempts.CommandFor(new(id, key, encoded, budget) { Settled = session?.Settled ?? 0 }, budget);
+                reply = await Ask(coordinator, new InternalCommand(command), budget + RequestAttempts.Grace) as IWireMessage;
+                if (attempts.OnReply(RoutedReplies.KindOf(reply), Now) is not { } pause) break;
+                await Delay(pause);
+            }
+            if (reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) return new CallReply(done.Answer);
+            throw attempts.MayHaveRun ? TableFailures.Unknown() : TableFailures.NotDone(reply);
+        }
+        finally
+        {
+            session?.End(id.Sequence);
+        }
+    }
+
+    public async Task<bool> Pause(int attempts, TimeSpan deadline)
+    {
+        var pause = Retries.PauseAfter(attempts);
+        if (Now + pause >= deadline) return false;
+        await Delay(pause);
+        return true;
+    }
+
+    private Task Delay(TimeSpan pause) =>
+        pause > TimeSpan.Zero ? new PendingReply(context.Alarms, coordinator, pause).Reply : Task.CompletedTask;
+
+    private Task<object> Ask(IActorRef recipient, object request, TimeSpan timeout)
+    {
+        var pending = new PendingReply(context.Alarms, recipient, timeout);
+        recipient.Tell(request, pending);
+        return pending.Reply;
+    }
+
+    private Task CreateBucketOnce()
+    {
+        lock (_gate) return _bucketCreation is { IsCompleted: false } running ? running : _bucketCreation = CreateBucket();
+    }
+
+    private async Task CreateBucket()
+    {
+        if (context.Ring.Level < ClusterVersion.V4) throw TableFailures.OldCluster(context.Ring.Level);
+        var deadline = NewDeadline();
+        for (var attempts = 1; ; attempts++)
+        {
+            var change = new RingCommands.ChangeBucket(TableBucket.CreationIn(context.Ring.Buckets));
+            var reply = await Ask(context.RingOwner, change, deadline - Now);
+            if (context.Ring.Buckets.Find(TableBucket.Name) is not null) return;
+            if (!await Pause(attempts, deadline)) throw TableFailures.NoBucket((reply as RingCommands.Answered)?.Message);
+        }
+    }
+
+    /// <summary>A reply address that completes a task with the first message, or with an alarm after the timeout.</summary>
+    private sealed class PendingReply : MinimalActorRef
+    {
+        private readonly TaskCompletionSource<object> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly Alarms _alarms;
+        private readonly IActorRef _recipient;
+        private readonly Alarm? _timeout;
+
+        public PendingReply(Alarms alarms, IActorRef recipient, TimeSpan timeout)
+        {
+            (_alarms, _recipient) = (alarms, recipient);
+            alarms.Set(ref _timeout, timeout, this);
+        }
+
+        public Task<object> Reply => _reply.Task;
+
+        public override ActorPath Path => _recipient.Path / "table-call";
+
+        public override IActorRefProvider Provider => ((IInternalActorRef)_recipient).Provider;
+
+        protected override void TellInternal(object message, IActorRef? sender)
+        {
+            _alarms.Cancel(_timeout);
+            _reply.TrySetResult(message);
+        }
+    }
+}

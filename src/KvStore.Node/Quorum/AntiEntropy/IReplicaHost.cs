@@ -1,0 +1,81 @@
+using KvStore.Core.AntiEntropy;
+using KvStore.Core.Clocks;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Replication;
+using KvStore.Node.Disk;
+using KvStore.Wire;
+
+namespace KvStore.Node.AntiEntropy;
+
+/// <summary>
+/// The services that a replica actor provides to the exchanges and reap rounds that it hosts. All calls and callbacks run on that
+/// actor's thread.
+/// </summary>
+internal interface IReplicaHost
+{
+    NodeId Self { get; }
+
+    PartitionId Partition { get; }
+
+    /// <summary>The other primaries, both old and new while the partition moves.</summary>
+    IReadOnlyList<NodeId> OtherPrimaries { get; }
+
+    /// <summary>The other primaries that are not declared lost. An incomplete replica must compare with each of them.</summary>
+    IEnumerable<NodeId> SurvivingPeers { get; }
+
+    Replica Replica { get; }
+
+    /// <summary>The replica's pending effects. They are performed after the current message has been handled.</summary>
+    List<ReplicaEffect> Effects { get; }
+
+    ReplicaTime Now { get; }
+
+    BackgroundPace Pace { get; }
+
+    /// <summary>Returns a number that this node has never used, in this or any earlier process.</summary>
+    ulong NewNumber();
+
+    /// <summary>Registers a call to the replica. The callback receives its result (stored, answered or refused) once.</summary>
+    CallId Call(Action<ReplicaEffect> done);
+
+    /// <summary>Lists the matching keys. Unreadable keys are reported to the replica before the callback runs.</summary>
+    void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done);
+
+    /// <summary>
+    /// Reads a page as <see cref="StorageProtocol.ListDue"/> describes. Unreadable keys are reported to the replica before the
+    /// callback runs.
+    /// </summary>
+    void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done);
+
+    /// <summary>Adds at least one entry to the due index, in order with the stores.</summary>
+    void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null);
+
+    /// <summary>Removes an entry from the due index, in order with the stores.</summary>
+    void RemoveDue(DueKey entry);
+
+    /// <summary>Sends a message to another node's replica of this partition, with this actor as the sender.</summary>
+    void Send(NodeId node, IWireMessage message);
+
+    /// <summary>
+    /// Sends a request to another node's replica of this partition. The reply, if any, is passed to <paramref name="done"/>.
+    /// </summary>
+    void Ask(NodeId node, IWireMessage message, Action<object> done);
+
+    /// <summary>Discards the callbacks of all pending requests to other nodes.</summary>
+    void ClearPendingRequests();
+
+    /// <summary>Returns true if the connection to a node is open.</summary>
+    bool IsLinked(NodeId node);
+
+    /// <summary>Performs <see cref="Effects"/>, and calls back once the metadata that they save is stored.</summary>
+    void WhenStored(Action done);
+
+    /// <summary>Publishes an event on this node's event stream.</summary>
+    void Publish(object fact);
+
+    /// <summary>Runs an action after a delay, unless the timer is restarted or stopped first.</summary>
+    void StartTimer(object timer, TimeSpan after, Action action);
+
+    void StopTimer(object timer);
+}

@@ -1,0 +1,232 @@
+using System.Diagnostics;
+using KvStore.Core.AntiEntropy;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Replication;
+using KvStore.Node.Disk;
+using KvStore.Node.Settings;
+using KvStore.Wire;
+
+namespace KvStore.Node.AntiEntropy;
+
+/// <summary>
+/// Runs one replica's exchanges, as initiator and as responder, by performing the effects of <see cref="ExchangeSession"/> and
+/// <see cref="ExchangeResponder"/>. Owned by the replica actor whose hash tree they compare, and used only on its thread.
+/// </summary>
+internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings settings)
+{
+    private const int MaxResponding = 16;
+
+    private readonly Dictionary<ulong, Side> _initiated = [];
+    private readonly Dictionary<(NodeId From, ulong Session), Side> _responding = [];
+
+    /// <summary>Begins an exchange; <see cref="Ended"/> follows.</summary>
+    public void Begin(Start start)
+    {
+        var replica = host.Replica;
+        var session = new ExchangeSession(replica.ConfirmedFence, replica.Tree, replica.SeenClaim, settings.Exchange);
+        var side = new Side(start.Peer, start.Session)
+        {
+            IsInitiator = true, OnListed = session.OnListed, OnRead = session.OnRead, OnMerged = session.OnMerged,
+            OnMessage = session.OnMessage, OnRecheck = session.OnRecheck, OnTimeout = session.OnTimeout,
+        };
+        _initiated.Add(start.Session, side);
+        Run(side, session.Start);
+    }
+
+    /// <summary>Handles a message from the other side of an exchange.</summary>
+    public void OnStep(ReplicaProtocol.ExchangeStep step)
+    {
+        if (IsResponse(step.Step))
+        {
+            if (_initiated.TryGetValue(step.Session, out var initiated) && initiated.Peer == step.From)
+                Run(initiated, effects => initiated.OnMessage(step.Step, effects));
+            return;
+        }
+        if (!_responding.TryGetValue((step.From, step.Session), out var side))
+        {
+            if (step.Step is not ExchangeMessage.Open) return;
+            if (_responding.Count >= MaxResponding)
+            {
+                Send(
+                    step.From, step.Session,
+                    new ExchangeMessage.Declined(ExchangeEnd.Busy, host.Replica.Fence) { Step = step.Step.Step });
+                return;
+            }
+            _responding.Add((step.From, step.Session), side = NewResponder(step));
+        }
+        Run(side, effects => side.OnMessage(step.Step, effects));
+    }
+
+    /// <summary>Reports the exchanges that this replica started as failed, when its actor stops.</summary>
+    public void OnStopped()
+    {
+        foreach (var side in _initiated.Values)
+            host.Publish(new Ended(new ExchangePair(host.Partition, side.Peer), true, ExchangeEnd.Failed, 0, 0));
+    }
+
+    /// <summary>Ends all exchanges, because what they have seen belongs to a past epoch.</summary>
+    public void EndAll()
+    {
+        foreach (var side in _initiated.Values.Concat(_responding.Values).ToList())
+            OnEnd(side, new ExchangeEffect.End(ExchangeEnd.StaleEpoch, 0, 0));
+    }
+
+    private static bool IsResponse(ExchangeMessage step) =>
+        step is ExchangeMessage.Opened or ExchangeMessage.Declined or ExchangeMessage.Sums or ExchangeMessage.Listed
+            or ExchangeMessage.Pushed or ExchangeMessage.Pulled or ExchangeMessage.Failed;
+
+    private Side NewResponder(ReplicaProtocol.ExchangeStep opening)
+    {
+        var replica = host.Replica;
+        var responder = new ExchangeResponder(
+            replica.Tree, () => host.Replica.SeenClaim, replica.ConfirmedFence, host.NewNumber(), settings.Exchange);
+        return new Side(opening.From, opening.Session)
+        {
+            OnListed = responder.OnListed,
+            OnRead = responder.OnRead,
+            OnMerged = responder.OnMerged,
+            OnMessage = responder.OnMessage,
+            OnRecheck = _ => { },
+            OnTimeout = effects => effects.Add(new ExchangeEffect.End(ExchangeEnd.Timeout, 0, 0)),
+        };
+    }
+
+    private void Run(Side side, Action<List<ExchangeEffect>> step)
+    {
+        if (side.HasEnded) return;
+        host.StartTimer(side, settings.Timeout, () => Run(side, side.OnTimeout));
+        var effects = new List<ExchangeEffect>();
+        step(effects);
+        foreach (var effect in effects) Perform(side, effect);
+    }
+
+    private void Perform(Side side, ExchangeEffect effect)
+    {
+        switch (effect)
+        {
+            case ExchangeEffect.Send send:
+                Send(side.Peer, side.Session, send.Message);
+                break;
+            case ExchangeEffect.StartRecheck recheck:
+                host.StartTimer(side.RecheckTimer, recheck.After, () => Run(side, side.OnRecheck));
+                break;
+            case ExchangeEffect.ListKeys list:
+                host.List(ListingFilter.Of(list), entries => Run(side, effects => side.OnListed(entries, effects)));
+                break;
+            case ExchangeEffect.ReadStates read:
+                Read(read.Keys, states => SendPaced(side, states));
+                break;
+            case ExchangeEffect.Merge merge:
+                Merge(merge.States, held => Run(side, effects => side.OnMerged(held, effects)));
+                break;
+            case ExchangeEffect.Forget forget:
+                host.Replica.OnForget(CallId.None, host.Replica.Fence, forget.Key, forget.Hash, host.Now, host.Effects);
+                break;
+            case ExchangeEffect.RaiseWatermarks raise:
+                host.Replica.OnExchangeCompleted(side.Peer, raise.ByPeer, host.SurvivingPeers, host.Effects);
+                break;
+            case ExchangeEffect.End end:
+                OnEnd(side, end);
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    /// <summary>Continues the exchange with the states that it is about to send, once the node's pace allows them.</summary>
+    private void SendPaced(Side side, IReadOnlyList<KeyState>? states)
+    {
+        var delay = host.Pace.Take(BackgroundWork.Transfer, states?.Sum(StateBatchLimit.SizeOf) ?? 0);
+        if (delay == TimeSpan.Zero || delay >= settings.Timeout / 2) Continue();
+        else host.StartTimer(new object(), delay, Continue);
+
+        void Continue() => Run(side, effects => side.OnRead(states, effects));
+    }
+
+    private void OnEnd(Side side, ExchangeEffect.End end)
+    {
+        side.HasEnded = true;
+        host.StopTimer(side);
+        host.StopTimer(side.RecheckTimer);
+        if (side.IsInitiator) _initiated.Remove(side.Session);
+        else _responding.Remove((side.Peer, side.Session));
+        host.Publish(
+            new Ended(
+                new ExchangePair(host.Partition, side.Peer), side.IsInitiator, end.Outcome, end.KeysSent, end.KeysReceived));
+    }
+
+    private void Send(NodeId to, ulong session, ExchangeMessage message) =>
+        host.Send(to, new ReplicaProtocol.ExchangeStep(host.Self, host.Partition, session, message));
+
+    /// <summary>Reads the states of keys, omitting absent ones. The result is null if any is unreadable.</summary>
+    private void Read(IReadOnlyList<BucketKey> keys, Action<IReadOnlyList<KeyState>?> done)
+    {
+        var (states, waiting, failed) = (new List<KeyState>(), keys.Count, false);
+        foreach (var key in keys)
+        {
+            var call = host.Call(answer =>
+            {
+                if (answer is not ReplicaEffect.Answered { Answer: { Kind: not ReadReplyKind.Unreadable } read }) failed = true;
+                else if (!read.Set.IsEmpty) states.Add(new KeyState(key, read.Set));
+                if (--waiting == 0) done(failed ? null : states);
+            });
+            host.Replica.OnRead(call, host.Replica.Fence, key, host.Now, host.Effects);
+        }
+        if (keys.Count == 0) done(states);
+    }
+
+    /// <summary>Merges states into the replica. The result is the merged states, or null if any could not be stored.</summary>
+    private void Merge(IReadOnlyList<KeyState> states, Action<IReadOnlyList<KeyState>?> done)
+    {
+        var (held, waiting) = (new List<KeyState>(), states.Count);
+        foreach (var state in states)
+        {
+            var call = host.Call(answer =>
+            {
+                if (answer is ReplicaEffect.Stored stored) held.Add(new KeyState(state.Key, stored.Held ?? state.Set));
+                if (--waiting == 0) done(held.Count == states.Count ? held : null);
+            });
+            host.Replica.OnMerge(call, host.Replica.Fence, state.Key, state.Set, fallbackFor: null, host.Now, host.Effects);
+        }
+        if (states.Count == 0) done(held);
+    }
+
+    /// <summary>Compares this partition with another primary. <see cref="Ended"/> follows.</summary>
+    public sealed record Start(PartitionId Partition, NodeId Peer, ulong Session) : ILocalMessage;
+
+    /// <summary>Published on the event stream when an exchange has ended on this node.</summary>
+    public sealed record Ended(ExchangePair Pair, bool WasInitiator, ExchangeEnd Outcome, long Sent, long Received)
+        : ILocalMessage;
+
+    /// <summary>
+    /// Published on the event stream when a local replica may lack data, and must compare with every other primary.
+    /// </summary>
+    public sealed record ReplicaIncomplete(PartitionId Partition) : ILocalMessage;
+
+    /// <summary>This replica's side of one exchange.</summary>
+    private sealed class Side(NodeId peer, ulong session)
+    {
+        public NodeId Peer => peer;
+
+        public ulong Session => session;
+
+        public object RecheckTimer { get; } = new();
+
+        public bool IsInitiator { get; init; }
+
+        public bool HasEnded { get; set; }
+
+        public required Action<ExchangeMessage, List<ExchangeEffect>> OnMessage { get; init; }
+
+        public required Action<IReadOnlyList<KeyHash>, List<ExchangeEffect>> OnListed { get; init; }
+
+        public required Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnRead { get; init; }
+
+        public required Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnMerged { get; init; }
+
+        public required Action<List<ExchangeEffect>> OnRecheck { get; init; }
+
+        public required Action<List<ExchangeEffect>> OnTimeout { get; init; }
+    }
+}

@@ -1,0 +1,205 @@
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Core.Calls;
+using KvStore.Core.Deletes;
+using KvStore.Core.Identity;
+using KvStore.Core.Replication;
+using KvStore.Node.Disk;
+using KvStore.Node.Hints;
+using KvStore.Node.Replication;
+using KvStore.Node.Settings;
+using KvStore.Wire;
+
+namespace KvStore.Node.AntiEntropy;
+
+/// <summary>
+/// Drops a fallback's copies safely. Before the first drop, a primary must adopt all dots that the fallback has minted; otherwise
+/// the tombstones that name the fallback could never be reaped. This class performs the effects of <see cref="RetireRound"/>, and
+/// responds to the rounds of other nodes. Owned by the replica actor, and used only on its thread.
+/// <para>Invariants: (1) one round runs at a time, with one state in flight; (2) a drop waits until a round has succeeded. Drops
+/// beyond <see cref="MaxWaiting"/>, and those lost in a restart, are left to <c>CleanupActor</c>.</para>
+/// </summary>
+internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings settings)
+{
+    private const int MaxWaiting = 100_000;
+    private static readonly TimeSpan PushBudget = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<BucketKey, (ReplicaMessages.DropCopy Drop, IActorRef Hints)> _waiting = [];
+    private readonly Queue<RetireEffect.Push> _pushes = new();
+    private readonly object _retry = new();
+    private RetireRound? _round;
+    private int _rounds;
+    private bool _isPushing;
+
+    /// <summary>
+    /// Drops a copy at once if there is nothing to retire. Otherwise notifies <paramref name="hints"/> after the retirement, and
+    /// that actor requests the drop again unless it has a new hint for the key by then.
+    /// </summary>
+    public void Drop(ReplicaMessages.DropCopy drop, IActorRef hints)
+    {
+        if (host.Replica.IsRetired || host.Replica.Role == ReplicaRole.Primary) DropNow(drop, hints);
+        else if (_waiting.Count < MaxWaiting)
+        {
+            _waiting[drop.Key] = (drop, hints);
+            StartRound();
+        }
+    }
+
+    /// <summary>
+    /// Replies to a fallback that wants this replica to adopt its dots, with the events that this replica has seen.
+    /// </summary>
+    public void OnSeenRequest(ReplicaProtocol.AskSeen ask, IActorRef requester)
+    {
+        if (host.Replica.OnSeenRequest(ask.Epoch, host.Effects) is var (primaryIncarnation, seen))
+            requester.Tell(new ReplicaProtocol.SeenReply(host.Self, host.Partition, primaryIncarnation, seen));
+        else
+            Refuse(requester);
+    }
+
+    /// <summary>Adopts a fallback's dots, after the fallback has sent all states that this replica lacked.</summary>
+    public void OnAdopt(ReplicaProtocol.AdoptOrigins adopt, IActorRef requester)
+    {
+        if (host.Replica.TryAdopt(adopt.Epoch, adopt.PrimaryIncarnation, adopt.Origins, host.Effects))
+            host.WhenStored(() => requester.Tell(new ReplicaProtocol.OriginsAdopted(host.Self, host.Partition)));
+        else
+            Refuse(requester);
+    }
+
+    private void Refuse(IActorRef requester) =>
+        requester.Tell(new ReplicaProtocol.ReplicaRefused(host.Self, Refusal.NotReady, host.Replica.Fence));
+
+    /// <summary>Starts a round if drops are waiting, or releases them if there is nothing left to retire.</summary>
+    private void StartRound()
+    {
+        if (_round is not null || _waiting.Count == 0) return;
+        if (host.Replica.IsRetired || host.Replica.Role == ReplicaRole.Primary)
+        {
+            ReportRetired();
+            return;
+        }
+        var origins = host.Replica.ToRetire;
+        var primaries = host.OtherPrimaries.Where(host.IsLinked).ToList();
+        if (origins.IsEmpty || primaries.Count == 0)
+        {
+            RetryLater(); // a write is still in flight, or no primary is connected
+            return;
+        }
+        _round = new RetireRound(host.Replica.Fence, primaries[_rounds++ % primaries.Count], origins);
+        host.StartTimer(this, settings.Timeout, () => Run(round => round.OnFailed));
+        Run(round => round.Start);
+    }
+
+    private void RetryLater() => host.StartTimer(_retry, settings.RetryAfter, StartRound);
+
+    private void ReportRetired()
+    {
+        var drops = _waiting.Values.ToArray();
+        _waiting.Clear();
+        foreach (var (drop, hints) in drops) hints.Tell(new HintActor.CopyRetired(drop));
+    }
+
+    private void DropNow(ReplicaMessages.DropCopy drop, IActorRef hints)
+    {
+        var call = host.Call(_ =>
+        {
+            if (host.Replica.IsRetired) return;
+            // A dot was minted before the drop ran, so the copy remains. If it does not, the retry has nothing to drop.
+            _waiting[drop.Key] = (drop, hints);
+            RetryLater();
+        });
+        host.Replica.OnDrop(call, host.Replica.Fence, drop.Key, drop.Hash, ifRetired: true, host.Now, host.Effects);
+    }
+
+    private void Run(Func<RetireRound, Action<List<RetireEffect>>> step)
+    {
+        if (_round is not { } round) return;
+        var effects = new List<RetireEffect>();
+        step(round)(effects);
+        foreach (var effect in effects) Perform(round, effect);
+    }
+
+    private void Perform(RetireRound round, RetireEffect effect)
+    {
+        switch (effect)
+        {
+            case RetireEffect.RequestSeen ask:
+                Ask(round, ask.Primary, new ReplicaProtocol.AskSeen(ask.Epoch, host.Partition), (answer, followUps) =>
+                {
+                    if (answer is ReplicaProtocol.SeenReply seen) round.OnSeen(seen.PrimaryIncarnation, seen.Seen, followUps);
+                    else round.OnFailed(followUps);
+                });
+                break;
+            case RetireEffect.ListKeys:
+                host.List(ListingFilter.Where(round.Needs), entries =>
+                    RunIf(round, followUps => round.OnListed(entries.Select(entry => entry.Key), followUps)));
+                break;
+            case RetireEffect.Push push:
+                _pushes.Enqueue(push);
+                PushNext(round);
+                break;
+            case RetireEffect.Adopt adopt:
+                var message = new ReplicaProtocol.AdoptOrigins(
+                    adopt.Epoch, host.Partition, adopt.PrimaryIncarnation, adopt.Origins);
+                Ask(round, adopt.Primary, message, (answer, followUps) =>
+                {
+                    if (answer is ReplicaProtocol.OriginsAdopted) round.OnAdopted(followUps);
+                    else round.OnFailed(followUps);
+                });
+                break;
+            case RetireEffect.Retired retired:
+                host.Replica.OnRetired(retired.Origins);
+                break;
+            case RetireEffect.End end:
+                End(end.IsRetired);
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    /// <summary>
+    /// Sends the next state. A key that is gone by then was dropped by a change of role, which makes the round obsolete.
+    /// </summary>
+    private void PushNext(RetireRound round)
+    {
+        if (_isPushing || !_pushes.TryDequeue(out var push)) return;
+        _isPushing = true;
+        var call = host.Call(answer =>
+        {
+            if (_round != round) return;
+            if (answer is not ReplicaEffect.Answered { Answer: { Kind: ReadReplyKind.Found } read })
+            {
+                Run(_ => round.OnFailed);
+                return;
+            }
+            var store = new ReplicaProtocol.StoreReplica(
+                push.Epoch, host.Partition, push.Key, read.Set, FallbackFor: null, PushBudget);
+            Ask(round, push.Primary, store, (stored, followUps) =>
+            {
+                _isPushing = false;
+                if (stored is ReplicaProtocol.ReplicaStored) round.OnStored(push.Key, followUps);
+                else round.OnFailed(followUps);
+                PushNext(round);
+            });
+        });
+        host.Replica.OnRead(call, host.Replica.Fence, push.Key, host.Now, host.Effects);
+    }
+
+    private void Ask(RetireRound round, NodeId primary, IWireMessage message, Action<object, List<RetireEffect>> answered) =>
+        host.Ask(primary, message, answer => RunIf(round, followUps => answered(answer, followUps)));
+
+    private void RunIf(RetireRound round, Action<List<RetireEffect>> step)
+    {
+        if (_round == round) Run(_ => step);
+    }
+
+    private void End(bool isRetired)
+    {
+        (_round, _isPushing) = (null, false);
+        _pushes.Clear();
+        host.ClearPendingRequests();
+        host.StopTimer(this);
+        if (isRetired) StartRound();
+        else RetryLater();
+    }
+}

@@ -1,0 +1,42 @@
+using Akka.Actor;
+using KvStore.Node.Actors;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>
+/// Starts quorum requests in the coordinator's newest <see cref="AggregateActor"/>, and replaces that actor when it is full or
+/// has accepted requests for <see cref="OpenFor"/>. Owned by the coordinator actor, which passes it its alarms.
+/// </summary>
+internal sealed class Aggregates(IActorContext coordinator, Alarms alarms)
+{
+    private static readonly TimeSpan OpenFor = TimeSpan.FromMilliseconds(100);
+
+    private (IActorRef Actor, AggregateRequests Requests)? _newest;
+    private Alarm? _sealing;
+    private long _started;
+
+    public void Start(QuorumRequest request)
+    {
+        while (_newest is not var (actor, open) || !open.TryAdd(request, actor))
+        {
+            Seal();
+            var requests = new AggregateRequests();
+            _newest = (coordinator.ActorOf(AggregateActor.Props(requests), $"quorum-{++_started}"), requests);
+            alarms.Set(ref _sealing, OpenFor, coordinator.Self);
+        }
+        request.Self.Tell(AggregateActor.Start.Instance, ActorRefs.NoSender);
+    }
+
+    public void OnAlarm(Alarm alarm)
+    {
+        if (alarm == _sealing) Seal();
+    }
+
+    public void Stop() => alarms.Cancel(_sealing);
+
+    private void Seal()
+    {
+        _newest?.Actor.Tell(AggregateActor.Seal.Instance, ActorRefs.NoSender);
+        _newest = null;
+    }
+}

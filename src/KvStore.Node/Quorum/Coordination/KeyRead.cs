@@ -1,0 +1,123 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
+using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
+using KvStore.Core.Placement;
+using KvStore.Core.Routing;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>
+/// Reads one key before a batch runs. The result is the merged state of R complete primaries or, if fewer are reachable, of a
+/// sloppy quorum where the bucket allows one. There is no read repair, because the batch's change is sent to every primary. Owned
+/// by a <see cref="BatchRead"/>.
+/// <para>
+/// After a failover, R replies may not settle whether a repeated command has run (<see cref="EarlierAttempts"/>). The read then
+/// waits briefly for the other healthy primaries, as it does for <see cref="CommandBatch.ReadsAllPrimaries"/>.
+/// </para>
+/// </summary>
+internal sealed class KeyRead(
+    RequestContext context, PreferenceList preferenceList, Quorum quorum, CommandBatch batch, BatchKey key, TimeSpan timeout)
+    : ReadDriver(context, preferenceList, key.Name, timeout)
+{
+    private readonly bool _needsAll = batch.ReadsAllPrimaries;
+    private List<Witness>? _witnesses;
+
+    /// <summary>The states that the outcome may lack: late ones, and those of incomplete primaries.</summary>
+    private List<SiblingSet>? _furtherStates;
+    private Alarm? _lateReplies;
+    private bool _isSloppy;
+
+    /// <summary>Null while the read is in flight.</summary>
+    public GetResult? Outcome { get; private set; }
+
+    protected override ImmutableArray<RequestId> Repeats => batch.Repeats;
+
+    protected override BucketName Bucket => batch.Bucket.Name;
+
+    protected override Mandate? Mandate => batch.Mandate;
+
+    private bool AsksAll => _needsAll || !Repeats.IsEmpty;
+
+    public void Start(IActorRef self) =>
+        StartRead(self, _isSloppy ? quorum : quorum.Strict, AsksAll ? int.MaxValue : quorum.R, monotonic: false);
+
+    public override bool OnMessage(object message)
+    {
+        if (message is ReplicaProtocol.ReplicaRead read && AsksAll)
+        {
+            var report = new Witness(read.Node, read.IntactFor);
+            (_witnesses ??= []).Add(key.AddPeerReplies(report, read.Answers, read.ConflictAge, batch.Calls, Node.Alarms.Now));
+            if ((_lateReplies is not null && !read.Answers.IsEmpty)
+                || (_needsAll && read.Answer.Kind == ReadReplyKind.Found && PreferenceList.IsPrimary(read.Node)))
+                (_furtherStates ??= []).Add(read.Answer.Set);
+        }
+        if (_lateReplies is null) return base.OnMessage(message);
+        if (TrySettleRepeats() || message == _lateReplies) Finish(GetResult.Done);
+        return true;
+    }
+
+    public override void Stop()
+    {
+        base.Stop();
+        Node.Alarms.Cancel(_lateReplies);
+    }
+
+    protected override void OnOutcome(GetOutcome outcome)
+    {
+        if (outcome.Result == GetResult.QuorumImpossible && !_isSloppy && quorum.Sloppy)
+        {
+            _isSloppy = true;
+            Start(Self);
+            return;
+        }
+        key.ReservedBy = ReservedBy;
+        key.PeerStates = outcome.State.Cells.IsLarge ? [.. States] : outcome.State.IsEmpty ? [] : [outcome.State];
+        if (outcome.Result != GetResult.Done || _witnesses is null || TrySettleRepeats())
+        {
+            Finish(outcome.Result);
+            return;
+        }
+        Stop();
+        Node.Alarms.Set(ref _lateReplies, Node.Timeouts.SlowNode, Self);
+    }
+
+    /// <summary>Records which repeated commands have had no effect. Returns false if a further reply could show more.</summary>
+    private bool TrySettleRepeats()
+    {
+        var (witnesses, now) = (_witnesses!, Node.Alarms.Now);
+        var unknown = batch.Calls
+            .Where(call => call.EarlierAttempts is not null && !call.Function.OnlyReads)
+            .Where(call => !key.PeerReplies.Exists(reply => reply.Request == call.Request))
+            .ToList();
+        key.NeverApplied =
+        [
+            .. unknown.Where(call => call.EarlierAttempts!.IsCoveredBy(witnesses, PreferenceList, now))
+                .Select(static call => call.Request),
+        ];
+        return (!_needsAll && key.NeverApplied.Length == unknown.Count) || PreferenceList.Primaries.All(
+            node => witnesses.Exists(witness => witness.Node == node) || !Node.IsReachable(node) || Node.IsSlow(node));
+    }
+
+    private void AddStates(List<SiblingSet> states)
+    {
+        foreach (var state in states)
+        {
+            if (!key.PeerStates.Any(known => known.Dominates(state))) key.PeerStates = key.PeerStates.Add(state);
+        }
+    }
+
+    private void Finish(GetResult result)
+    {
+        if (_furtherStates is not null) AddStates(_furtherStates);
+        Outcome = result;
+        Stop();
+    }
+}

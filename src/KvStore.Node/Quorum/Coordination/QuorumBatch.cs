@@ -1,0 +1,222 @@
+using Akka.Actor;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
+using KvStore.Core.Placement;
+using KvStore.Node.Actors;
+using KvStore.Node.Announcements;
+using KvStore.Node.Calls;
+using KvStore.Node.Hints;
+using KvStore.Node.Leaders;
+using KvStore.Node.Replication;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>
+/// Runs one batch: reads from R primaries if necessary (<see cref="BatchRead"/>), has the local replica run the commands,
+/// replicates the change, and replies to all callers after W acknowledgments.
+/// <para>It notifies its leader when the callers have their replies, and finishes when every primary has the change or a
+/// hint.</para>
+/// </summary>
+internal sealed class QuorumBatch : WriteDriver
+{
+    private readonly CommandBatch _batch;
+    private readonly IActorRef _leader;
+    private readonly TimeSpan _startedAt;
+    private readonly bool _reads;
+    private BatchRead? _read;
+    private TimeSpan? _confirmedAt;
+    private TimeSpan _sentAt;
+    private bool _hasReplied;
+    private bool _changesNothing;
+    private bool _isReplicaDone;
+
+    public QuorumBatch(RequestContext context, PreferenceList preferenceList, CommandBatch batch, bool reads, IActorRef leader)
+        : base(
+            context, preferenceList, QuorumOf(batch, context.Alarms.Now - context.StartedAt), batch.Bucket.Name, batch.Mandate) =>
+        (_batch, _reads, _leader, _startedAt) = (batch, reads, leader, Now);
+
+    private TimeSpan Remaining =>
+        _batch.Deadline - Now is var left && left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
+
+    public override void OnStart()
+    {
+        if (_reads)
+        {
+            _confirmedAt = Now;
+            _read = new BatchRead(Node, PreferenceList, Quorum, _batch, Self);
+            ContinueRead(_read);
+        }
+        else
+        {
+            Write();
+        }
+    }
+
+    public override void OnEnded()
+    {
+        _read?.Stop();
+        base.OnEnded();
+        // After a failure the callers time out, and the leader continues with the next batch.
+        if (!_hasReplied) _leader.Tell(new Ended(_batch, IsDone: false, ConfirmedAt: null));
+    }
+
+    public override void OnMessage(object message)
+    {
+        switch (message)
+        {
+            case Tagged { Tag: >= 0 } tagged:
+                // A primary may reply after the read quorum was reached.
+                if (_read is null) break;
+                _read.OnMessage(tagged);
+                ContinueRead(_read);
+                break;
+            case ReplicaMessages.ReplicaMinted when _batch.States.IsEmpty:
+                OnUnchanged();
+                break;
+            case ReplicaProtocol.ReplicaStored when _changesNothing:
+                // The replica's final message for a batch that changes nothing.
+                _isReplicaDone = true;
+                if (_hasReplied) IsFinished = true;
+                break;
+            default:
+                base.OnMessage(message);
+                break;
+        }
+    }
+
+    protected override void Mint(PutEffect.Mint mint) => Node.ReplicaOf(Node.Self, PreferenceList.Partition, mint.Epoch)
+        .Tell(new ReplicaMessages.RunBatch(mint.Epoch, PreferenceList.Partition, _batch), Self);
+
+    protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
+        new(send.Epoch, PreferenceList.Partition, _batch.States[0].Key, _batch.States[0].Set, send.FallbackFor, Remaining)
+        {
+            Answers = _batch.Answers,
+            Others = _batch.States[1..],
+            OnlyRemoves = !_batch.MayStoreValue,
+            Term = TermOf(send),
+        };
+
+    protected override void KeepHint(NodeId primary, SiblingSet written)
+    {
+        foreach (var (key, set) in _batch.States)
+            Node.Hints.Tell(new HintActor.KeepHint(primary, PreferenceList.Partition, key, set.ValueBytes()));
+    }
+
+    protected override void Reply(PutOutcome outcome)
+    {
+        Node.Announcements.OnBatch(_batch, outcome, PreferenceList);
+        if (outcome.Result != RequestResult.Done) Fail(outcome.Result, FailureOf(outcome));
+        else Succeed(outcome.Tally.Primaries >= Quorum.Among(PreferenceList.Primaries.Length).R ? _sentAt : null);
+    }
+
+    /// <summary>
+    /// Returns the batch's quorum. In a term, R is raised to a majority: only a majority is sure to include a primary that has
+    /// promised any newer term.
+    /// </summary>
+    private static Quorum QuorumOf(CommandBatch batch, TimeSpan sinceStart) =>
+        TermlessBatchScheduler.QuorumOf(batch.Bucket, sinceStart) is var quorum && batch.Mandate is null
+            ? quorum
+            : quorum.ReadingMajority;
+
+    /// <summary>Replies to a batch that has changed nothing, once its term, if it has one, is known to be current.</summary>
+    private void OnUnchanged()
+    {
+        _changesNothing = true;
+        if (Mandate is null || _reads || _batch.IsVoid) Succeed(_confirmedAt);
+        else CheckTerm(OnTermChecked);
+    }
+
+    private void OnTermChecked(bool isCurrent)
+    {
+        if (isCurrent) Succeed(confirmedAt: null);
+        else Fail(RequestResult.NotDone, CommandFailure.Unreachable);
+        if (_isReplicaDone) IsFinished = true;
+    }
+
+    private void ContinueRead(BatchRead read)
+    {
+        if (Mandate is { IsRevoked: true })
+        {
+            Abort(CommandFailure.Unreachable);
+            return;
+        }
+        read.StartMore(Remaining);
+        if (read.Outcome is not { } outcome) return;
+        read.Stop();
+        (PreferenceList, _read) = (read.PreferenceList, null);
+        if (outcome == CommandFailure.None) Write();
+        else Abort(outcome);
+    }
+
+    private void Write()
+    {
+        // The read phase may have seen a ring in which this node, which is leaving, is not responsible for the keys.
+        if (Mandate?.IsValidFor(PreferenceList) == false
+            || (!PreferenceList.IsPrimary(Node.Self) && !PreferenceList.Fallbacks.Contains(Node.Self)))
+        {
+            Abort(CommandFailure.StaleRing);
+            return;
+        }
+        _sentAt = Now;
+        StartWrite(Remaining, primariesFirst: true, origin: Node.Self);
+    }
+
+    private CommandFailure FailureOf(PutOutcome outcome) => outcome.Refusal switch
+    {
+        Refusal.TooLarge => CommandFailure.TooLarge,
+        Refusal.StaleEpoch => CommandFailure.StaleRing,
+        Refusal.NotReady or Refusal.Busy when outcome.Result == RequestResult.NotDone => CommandFailure.Unreachable,
+        Refusal.Unreachable when Mandate is not null => CommandFailure.Unreachable,
+        _ => CommandFailure.TooFewPrimaries,
+    };
+
+    /// <summary>Ends a batch whose write has not started.</summary>
+    private void Abort(CommandFailure failure)
+    {
+        Fail(RequestResult.NotDone, failure);
+        IsFinished = true;
+    }
+
+    /// <summary>Sends each caller the result of its command. The leader queues the postponed calls again.</summary>
+    private void Succeed(TimeSpan? confirmedAt)
+    {
+        if (_hasReplied) return;
+        foreach (var queued in _batch.Calls)
+        {
+            if (queued is not LeaderCall { Postponement: null } call) continue;
+            if (call.Effects is { } effects) Node.OnAcknowledged(_batch.Bucket.Name, effects);
+            call.Tell();
+        }
+
+        OnReplied(RequestResult.Done, confirmedAt);
+    }
+
+    private void Fail(RequestResult result, CommandFailure failure)
+    {
+        if (_hasReplied) return;
+        foreach (var call in _batch.Calls)
+            ((LeaderCall)call).Tell(call.Postponement is null ? result : RequestResult.NotDone, _batch.FailureOf(call, failure));
+        OnReplied(result, confirmedAt: null);
+    }
+
+    private void OnReplied(RequestResult result, TimeSpan? confirmedAt)
+    {
+        _hasReplied = true;
+        Node.Requests.OnBatch(result, Now - _startedAt);
+        _leader.Tell(new Ended(_batch, result == RequestResult.Done, confirmedAt));
+    }
+
+    /// <summary>To the leader: the callers have their replies, and the next batch on these keys may start.</summary>
+    /// <param name="Batch">The batch.</param>
+    /// <param name="IsDone">Whether its change, if any, was acknowledged.</param>
+    /// <param name="ConfirmedAt">The time at which it sent its quorum read, or a write that R primaries acknowledged; otherwise
+    /// null. The local replica was current then, so the leader may skip the quorum read of these keys for a short time.</param>
+    internal sealed record Ended(CommandBatch Batch, bool IsDone, TimeSpan? ConfirmedAt) : ILocalMessage;
+}
+
+/// <summary>From a leader to the coordinator: runs a batch in the present aggregate actor.</summary>
+internal sealed record StartBatch(QuorumBatch Batch) : ILocalMessage;

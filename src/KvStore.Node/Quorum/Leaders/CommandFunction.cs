@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+using System.Runtime.InteropServices;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Calls;
+using KvStore.Core.Clocks;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
+using KvStore.Core.Transactions;
+using KvStore.Node.Calls;
+
+namespace KvStore.Node.Leaders;
+
+/// <summary>Adapts a command to the function that a batch runs on its keys. Owned by one call.</summary>
+/// <param name="command">The command.</param>
+/// <param name="inputs">The command's context, except for the time.</param>
+internal sealed class CommandFunction(ReceivedCommand command, CommandContext inputs) : IPartFunction
+{
+    private int _evaluations;
+
+    /// <summary>The time of the first run that missed keys. Later runs keep it, because key names may derive from it.</summary>
+    private long? _now;
+
+    public ImmutableArray<BucketKey> Keys { get; private set; } = ImmutableCollectionsMarshal.AsImmutableArray(command.Keys);
+
+    public bool MayStoreValue => command.Command.MayStoreValue;
+
+    public bool OnlyReads => command.Command.IsRead;
+
+    public ImmutableArray<BucketKey> MissingKeys { get; private set; } = [];
+
+    /// <summary>A transaction that has run replies with a list.</summary>
+    public bool IsApplied { get; private set; }
+
+    /// <summary>The effects of the last run; null if there are none.</summary>
+    public CommandEffects? Effects { get; private set; }
+
+    public long Time { get; private set; }
+
+    /// <summary>Adopts the keys and the time of a reservation's trial run, so that the next run uses the same keys.</summary>
+    public void Continue(Reservation reserved) => (Keys, _now) = ([.. Keys.Union(reserved.BucketKeys)], reserved.Time);
+
+    public ReadOnlyMemory<byte> Pin(ReadOnlyMemory<byte> commands, ReadOnlySpan<KeyContent> found) =>
+        command.Command is Transaction part && found[0].Members is { } list && ListMove.Pin(part, list) is { } pinned
+            ? InvocationCodec.Encode(pinned)
+            : commands;
+
+    public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)
+    {
+        var values = new KeyValue?[found.Length];
+        for (var i = 0; i < values.Length; i++) values[i] = ToKeyValue(found[i]);
+        var names = Keys.AsSpan(0, found.Length);
+        Time = _now ?? time.WallMilliseconds;
+        var result = command.Run(names, values, inputs with { Now = Time, Majority = time.Majority }, _evaluations + 1);
+        (MissingKeys, Effects, IsApplied) = (result.MissingKeys, result.Effects, result.Reply is Reply.List);
+        if (!MissingKeys.IsEmpty) (Keys, _now, _evaluations) = ([.. names, .. MissingKeys], Time, _evaluations + 1);
+        for (var i = 0; i < values.Length; i++)
+        {
+            if (values[i] is { } after) changes[i] = ContentOf(after);
+        }
+
+        return result.Answer;
+    }
+
+    private static KeyValue ToKeyValue(in KeyContent found) => new(found.Exists, found.Bytes, found.ExpiresAt)
+    {
+        Stamp = found.ChangeToken,
+        Type = found.Members?.Type ?? ObjectType.Bytes,
+        Members = found.Members,
+        History = found.History,
+    };
+
+    private KeyContent ContentOf(in KeyValue after) => new(after.Exists, after.Bytes, after.ExpiresAt)
+    {
+        Members = after.Members,
+        History = after.History,
+        MayTouch = inputs.Level >= ClusterVersion.V5,
+    };
+}

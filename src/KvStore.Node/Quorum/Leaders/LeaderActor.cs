@@ -1,0 +1,279 @@
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Commands;
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Elections;
+using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
+using KvStore.Core.Placement;
+using KvStore.Core.Routing;
+using KvStore.Core.Transactions;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Node.Coordination;
+using KvStore.Transport.Loop;
+using KvStore.Wire;
+
+namespace KvStore.Node.Leaders;
+
+/// <summary>
+/// /user/kv/coordinator/leader-N: forms batches from the commands of one partition that this node leads.
+/// Commands that are bound to a term go to its <see cref="TermBatchScheduler"/>, and all others to its
+/// <see cref="TermlessBatchScheduler"/>.
+/// <para>A child of the coordinator. If it fails, its commands time out at their senders, and the next command starts a new
+/// actor.</para>
+/// </summary>
+internal sealed class LeaderActor : UntypedActor
+{
+    private readonly RequestContext _context;
+    private readonly PartitionId _partition;
+    private readonly LeaderCapacity.Share _slots;
+    private readonly TermlessBatchScheduler _termless;
+    private readonly TermBatchScheduler _inTerm = new();
+    private readonly List<LeaderEffect> _effects = [];
+    private readonly Dictionary<(NodeId By, NodeId For), IActorRef> _requesters = [];
+    private readonly Func<NodeId, bool> _isReachable;
+    private readonly Func<TimeSpan> _clock;
+    private Ring? _ring;
+    private PreferenceList _preferenceList = null!;
+    private Alarm? _alarm;
+    private ulong _seedCounter;
+    private int _closed;
+
+    public LeaderActor(RequestContext context, PartitionId partition, LeaderCapacity.Share slots)
+    {
+        (_context, _partition, _slots, _isReachable) = (context, partition, slots, context.Reaches);
+        _clock = () => context.Alarms.Now;
+        _termless = new TermlessBatchScheduler(context.Self);
+    }
+
+    private TimeSpan Now => _context.Alarms.Now;
+
+    public static Props Props(RequestContext context, PartitionId partition, LeaderCapacity.Share slots) =>
+        LocalProps.Of(() => new LeaderActor(context, partition, slots));
+
+    protected override void PostStop()
+    {
+        _context.Alarms.Cancel(_alarm);
+        _slots.Close();
+    }
+
+    protected override void OnReceive(object message)
+    {
+        StageMeter.CountMessage(Stage.Coordinator);
+        switch (message)
+        {
+            case Run run:
+                OnRun(run);
+                break;
+            case QuorumBatch.Ended m:
+                OnBatchEnded(m.Batch, m.IsDone, m.ConfirmedAt);
+                break;
+            case ReplicaProtocol.LeadershipRequest m:
+                _requesters[(m.From, m.For)] = Sender;
+                _termless.OnAsked(m.From, m.For, m.Number, m.Unreachable, View(), _effects);
+                break;
+            case ReplicaProtocol.LeadershipYielded m:
+                _termless.OnYielded(m.Node, m.For, m.Number, View(), _effects);
+                break;
+            case ReplicaProtocol.ReplicaRefused m:
+                _termless.OnYieldFailed(m.Node, m.Refusal == Refusal.Unreachable, View(), _effects);
+                break;
+            case Alarm alarm:
+                if (alarm != _alarm) break;
+                _termless.OnTick(View(), _effects);
+                _inTerm.OnTick(View(), _effects);
+                break;
+            case CloseLeader:
+                _termless.OnClose(View(), _effects);
+                _inTerm.OnClose(_effects);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
+        _effects.Clear();
+    }
+
+    private void OnRun(Run run)
+    {
+        var request = run.Request;
+        if (request.Kind == InvocationKind.Restore && RestoreCodec.TryRead(request.Invocation, out var batch))
+        {
+            if (ReceivedRestoreBatch.Refusal(batch, request, _context) is { } refusal) Refuse(request, refusal);
+            else Call(run, [.. batch.Keys.Select(key => request.Key with { Key = key.Key })], batch);
+        }
+        else if (request.Kind == InvocationKind.TransactionStep)
+        {
+            OnStep(run);
+        }
+        else if (!ReceivedCommand.TryRead(request, Now, out var command, out var error))
+        {
+            Refuse(request, error);
+        }
+        else if (!AreLocal(command, run.Bucket))
+        {
+            Refuse(request, "The keys of the command are not stored together. Nothing was done.");
+        }
+        else
+        {
+            Call(run, command.Keys, new CommandFunction(command, InputsOf(run, CommandSeed.Of(request.Request, ++_seedCounter))));
+        }
+    }
+
+    private void OnStep(Run run)
+    {
+        var request = run.Request;
+        if (TransactionStep.Decode(request.Invocation) is { } step
+            && new StepFunction(step, request.Key, run.Bucket, (commands, committed) => PartOf(run, step, commands, committed)) is
+                { Keys: { IsEmpty: false } keys } function)
+            Call(run, [.. keys], function);
+        else Refuse(request, "The transaction is damaged, or its bucket has just changed. Nothing was done.");
+    }
+
+    /// <summary>Runs on the replica's thread if the transaction is committed. Such a part has no deadline.</summary>
+    private CommandFunction? PartOf(Run run, TransactionStep step, ReadOnlyMemory<byte> commands, Reservation? committed)
+    {
+        var deadline = committed is null ? run.Deadline : TimeSpan.MaxValue;
+        if (!ReceivedCommand.TryRead(run.Request.Key, commands, deadline, out var command, out _)
+            || !AreLocal(command, run.Bucket))
+            return null;
+        // The trial run and the real one use the same random number.
+        var inputs = InputsOf(run, CommandSeed.Of(step.Transaction, (ulong)_partition.Value));
+        var part = new CommandFunction(command, inputs with { IsCommitted = committed is not null });
+        if (committed is not null) part.Continue(committed);
+        return part;
+    }
+
+    /// <summary>Whether all keys of a command are in this partition.</summary>
+    private bool AreLocal(ReceivedCommand command, BucketDefinition bucket) => command.Keys.Length == 1 || Array.TrueForAll(
+        command.Keys,
+        key => bucket.KeepsTogether(command.Keys[0].Key, key.Key)
+            || _context.Ring.PartitionOf(bucket.TokenOf(key.Key)) == _partition);
+
+    private CommandContext InputsOf(Run run, ulong seed) => new(Now: 0, seed, _context.MaxValueBytes, _clock)
+    {
+        Level = _context.Ring.Level,
+        Cursors = _context.Cursors,
+        Placement = run.Bucket.Placement,
+        ReceiversOf = _context.ReceiversOf,
+        RecordsChanges = _context.WantsChanges(run.Bucket.Name),
+        IsolatedWriter = run.Mandate is null ? IsolatedWriters.NumberOf(_context.Self, _context.Ring, run.Bucket.Quorum) : 0,
+    };
+
+    private void Call(Run run, BucketKey[] keys, IKeyFunction function)
+    {
+        var request = run.Request;
+        var call = new LeaderCall(request, function, run.Deadline, Sender)
+        {
+            IsRepeat = request.IsRepeat || run.EarlierAttempts is not null,
+            // EarlierAttempts lists only the router's attempts. If the client has also retried, its earlier attempts are not
+            // listed, so the leader cannot prove that the command had no effect.
+            EarlierAttempts = request.IsRepeat ? null : run.EarlierAttempts,
+            Mandate = run.Mandate,
+            StartBy = request.StartBy ?? run.Deadline,
+            Settled = request.Settled,
+        };
+        if (run.Mandate is null) _termless.OnCall(keys, run.Bucket, call, View(), _effects);
+        else _inTerm.OnCall(keys, run.Bucket, call, View(), _effects);
+    }
+
+    private void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? confirmedAt)
+    {
+        _slots.Release(isDone ? batch.Calls.Count(static call => call.Postponement is null) : batch.Calls.Count);
+        if (batch.Mandate is null) _termless.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
+        else _inTerm.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
+    }
+
+    private void Refuse(ClientProtocol.RunCommand request, string error)
+    {
+        _slots.Release(1);
+        Sender.Tell(new ClientProtocol.BadRequest(request.Request, error));
+    }
+
+    private LeaderView View()
+    {
+        if (_context.Ring is var ring && ring != _ring)
+            (_ring, _preferenceList) = (ring, ring.PreferenceList(_partition, ring.Replicas));
+        var reachabilityVersion = _context.Reachability.Opinion.Version << 32;
+        foreach (var primary in _preferenceList.OldPrimaries) reachabilityVersion += (uint)_context.Peers.ChangesOf(primary);
+        return new LeaderView(_preferenceList, reachabilityVersion, _isReachable, Now);
+    }
+
+    /// <summary>
+    /// Starts a batch, unless its bucket was dropped or emptied meanwhile: its commands must not change the new contents.
+    /// Also refuses a batch without a term once a majority is reachable again, because it would compete with the elected leader.
+    /// </summary>
+    private void Begin(CommandBatch commandBatch, bool reads)
+    {
+        var needsTerm = commandBatch.Mandate is null && Mandate.IsRequired(_ring!, _preferenceList, commandBatch.Bucket.Quorum)
+            && new PartitionView(_preferenceList, _isReachable, _context.IsSlow, Now).ReachesMajority;
+        if (!needsTerm && _ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
+        {
+            // Batches are counted under the label "turn", which is kept for compatibility.
+            _context.Requests.OnStarted("turn");
+            var preferenceList = _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N);
+            Context.Parent.Tell(new StartBatch(new QuorumBatch(_context, preferenceList, commandBatch, reads, Self)));
+            return;
+        }
+        foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);
+        OnBatchEnded(commandBatch, isDone: false, confirmedAt: null);
+    }
+
+    private void Perform(LeaderEffect effect)
+    {
+        switch (effect)
+        {
+            case LeaderEffect.Begin begin:
+                Begin(begin.Batch, begin.Reads);
+                break;
+            case LeaderEffect.Refuse refuse:
+                _slots.Release(1);
+                ((LeaderCall)refuse.Call).Tell(RequestResult.NotDone, refuse.Failure);
+                break;
+            case LeaderEffect.RequestYield ask:
+                _context.Peers.Link(ask.Node).Tell(
+                    new ReplicaProtocol.LeadershipRequest(
+                        _preferenceList.Epoch, _partition, _context.Self, ask.For, ask.Number, ask.Unreachable));
+                break;
+            case LeaderEffect.Yield yield:
+                if (_requesters.Remove((yield.Node, yield.For), out var requester))
+                    requester.Tell(new ReplicaProtocol.LeadershipYielded(_context.Self, _partition, yield.For, yield.Number));
+                break;
+            case LeaderEffect.StartTimer timer:
+                _context.Alarms.Set(ref _alarm, timer.After, Self);
+                break;
+            case LeaderEffect.Closed:
+                // Both _termless and _inTerm report this.
+                if (++_closed == 2) Context.Parent.Tell(LeaderClosed.Instance);
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    /// <summary>
+    /// From the coordinator: runs the command here. The sender receives <see cref="ClientProtocol.CommandDone"/>.
+    /// </summary>
+    public sealed record Run(ClientProtocol.RunCommand Request, BucketDefinition Bucket, TimeSpan Deadline) : ILocalMessage
+    {
+        /// <inheritdoc cref="Arrival.Mandate"/>
+        public Mandate? Mandate { get; init; }
+
+        /// <inheritdoc cref="Arrival.EarlierAttempts"/>
+        public EarlierAttempts? EarlierAttempts { get; init; }
+    }
+
+    /// <summary>From the coordinator: finishes the batches in flight. The reply is <see cref="LeaderClosed"/>.</summary>
+    public sealed class CloseLeader : ILocalMessage
+    {
+        public static readonly CloseLeader Instance = new();
+    }
+
+    public sealed class LeaderClosed : ILocalMessage
+    {
+        public static readonly LeaderClosed Instance = new();
+    }
+}

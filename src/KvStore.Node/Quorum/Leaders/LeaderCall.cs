@@ -1,0 +1,24 @@
+using Akka.Actor;
+using KvStore.Commands;
+using KvStore.Core.Calls;
+using KvStore.Core.Leaders;
+using KvStore.Core.Transactions;
+using KvStore.Wire;
+
+namespace KvStore.Node.Leaders;
+
+/// <summary>A command that is queued at its leader, with the client that awaits the reply.</summary>
+internal sealed class LeaderCall(ClientProtocol.RunCommand request, IKeyFunction function, TimeSpan deadline, IActorRef client)
+    : BatchCall(request.Request, function, deadline)
+{
+    /// <summary>The effects of the command if it has run in its batch; otherwise null.</summary>
+    public CommandEffects? Effects => Result != RequestResult.Done ? null
+        : (Function is StepFunction step ? step.HasAppliedPart ? step.Part : null : Function) is CommandFunction command
+            ? command.Effects
+            : null;
+
+    public void Tell() => client.Tell(new ClientProtocol.CommandDone(Request, Result, Failure, Answer));
+
+    public void Tell(RequestResult result, CommandFailure failure) =>
+        client.Tell(new ClientProtocol.CommandDone(Request, result, failure, default));
+}

@@ -1,0 +1,575 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.AntiEntropy;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Clocks;
+using KvStore.Core.Elections;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Data;
+using KvStore.Node.Actors;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.Clocks;
+using KvStore.Node.Counting;
+using KvStore.Node.Disk;
+using KvStore.Node.Listing;
+using KvStore.Node.Transactions;
+using KvStore.Transport.Loop;
+using KvStore.Wire;
+using static KvStore.Node.Replication.ReplicaMessages;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>
+/// /user/kv/replicas/p-N: this node's replica of one partition. It admits each message and passes it to its
+/// <see cref="Core.Replication.Replica"/>, whose effects <see cref="ReplicaDriver"/> performs. Reads that need no disk access run
+/// inline, and all other I/O goes to the storage actor. A child of <see cref="ReplicasActor"/>.
+/// <para>A bounded number of requests wait while the metadata is loaded or the keys of a dropped bucket are deleted. Further
+/// requests, and all requests once the actor is closing, are rejected as "not ready".</para>
+/// <para>A restart of this actor or of the storage actor ends the calls in flight with an unknown outcome, and reloads the
+/// metadata after all earlier storage requests. Storage replies to requests from before the restart are ignored.</para>
+/// </summary>
+internal sealed class ReplicaActor : UntypedActor, IWithTimers
+{
+    /// <summary>The number of pages in which a large partition is listed.</summary>
+    private const int PagesOfLarge = 16;
+
+    private static readonly TimeSpan ExpireEvery = TimeSpan.FromSeconds(1);
+
+    private readonly ReplicaContext _context;
+    private readonly PartitionId _partition;
+    private readonly ReplicaCalls _calls = new();
+    private readonly ReplicaLifecycle _lifecycle;
+    private readonly ReplicaDisk _disk;
+    private readonly PartitionCounts _counts;
+    private readonly NameIndex _names;
+    private readonly ReplicaDriver _driver;
+    private readonly ReplicaReporter _reporter;
+    private readonly ReplicaHost _host;
+    private readonly ReplicaExchanges _exchanges;
+    private readonly ReplicaReaping _reaping;
+    private readonly ReplicaRetirement _retirement;
+    private readonly ReplicaFetches _fetches;
+    private readonly CellSources _sources;
+    private PreferenceList? _primaries;
+    private bool _isExpiryScheduled;
+
+    public ReplicaActor(ReplicaContext context, PartitionId partition)
+    {
+        (_context, _partition) = (context, partition);
+        var (nodeClock, events) = (NodeClock.Get(Context.System), Context.System.EventStream);
+        var clock = new PartitionClock(nodeClock, context.Current, context.Peers, partition);
+        _lifecycle = new ReplicaLifecycle(Self);
+        _disk = new ReplicaDisk(context, partition, Self);
+        _counts = new PartitionCounts(context, partition, Self, nodeClock, DataKeys.StateCounts(partition), _disk.Write);
+        _names = new NameIndex(context, partition, _disk, (records, done) => _host!.Write(records, done));
+        _driver = new ReplicaDriver(context, partition, _disk, _counts, _names, _calls, clock, BeginFetch, Context.GetLogger());
+        _reporter = new ReplicaReporter(partition, context.Disk, Context.Parent, events);
+        _host = new ReplicaHost(
+            context, partition, _driver, _disk, _calls, new ReplicaHost.Owner(Self, Timers, events, Perform, WhenOpen));
+        _exchanges = new ReplicaExchanges(_host, context.Settings.AntiEntropy);
+        _reaping = new ReplicaReaping(_host, context.Settings.AntiEntropy);
+        _retirement = new ReplicaRetirement(_host, context.Settings.AntiEntropy);
+        _fetches = new ReplicaFetches(_host, context, Self, _host.WritePages);
+        _sources = new CellSources(_host, context.Disk.Store);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private Replica Replica => _driver.Replica;
+
+    private List<ReplicaEffect> Effects => _driver.Effects;
+
+    private ReplicaTime Now => _driver.Now;
+
+    public static Props Props(ReplicaContext context, PartitionId partition) =>
+        LocalProps.Of(() => new ReplicaActor(context, partition));
+
+    protected override void PreStart() => Open();
+
+    protected override void PostStop()
+    {
+        _exchanges.OnStopped();
+        _reaping.Abort();
+        _sources.ReleaseAll();
+        base.PostStop();
+    }
+
+    protected override void OnReceive(object message)
+    {
+        StageMeter.CountMessage(Stage.Replica);
+        switch (message)
+        {
+            case ReplicaProtocol.ReadReplica m: OnRead(m); break;
+            case ReplicaProtocol.StoreReplica m: OnStore(m); break;
+            case StorageProtocol.Committed m when m.WriterId == _disk.WriterId: OnCommitted(m.Tag); break;
+            case MintReplica m: OnMint(m); break;
+            case Verdict m: OnVerdict(m); break;
+            case RunBatch m: OnBatch(m); break;
+            case StorageProtocol.Logged m when m.WriterId == _disk.WriterId: OnLogged(m.Tag); break;
+            case StorageProtocol.Loaded m when m.WriterId == _disk.WriterId: OnLoaded(m); break;
+            default: OnRareMessage(message); break;
+        }
+    }
+
+    /// <summary>Separate from the messages of reads and writes, because its closures are allocated on entry.</summary>
+    private void OnRareMessage(object message)
+    {
+        switch (message)
+        {
+            case ReplicaProtocol.ListReplica m: OnList(m); break;
+            case StorageProtocol.Scanned m when m.WriterId == _disk.WriterId: OnScanned(m); break;
+            case StorageProtocol.ReplicaOpened m when m.WriterId == _disk.WriterId: OnOpened(m); break;
+            case NamesRead m when m.WriterId == _disk.WriterId && !_lifecycle.IsClosing: _names.OnRead(m); break;
+            case StorageProtocol.StorageRestarted: Open(); break;
+            case CloseReplica: OnClose(); break;
+            case FollowRing: WhenOpen(ApplyRing); break;
+            case ReplicaProtocol.CountReplica m: OnCount(m); break;
+            case CountMessage m: _counts.Handle(m); break;
+            case ReplicaProtocol.AskCells m: OnCellsRequest(m); break;
+            case ReplicaProtocol.FenceReplica m: OnFence(m); break;
+            case LeaderProtocol.RequestPreVote m: OnPreVote(m); break;
+            case LeaderProtocol.PromiseTerm m: OnPromise(m); break;
+            case ExpireOverdue: OnExpireOverdue(); break;
+            case HandoffMessages.PrepareSource m: OnPrepareSource(m); break;
+            case HandoffMessages.StoreStreamed m: OnStoreStreamed(m); break;
+            case HandoffMessages.MarkFilled m: OnMarkFilled(m); break;
+            case ReplicaExchanges.Start m: OnStartExchange(m); break;
+            case ReplicaProtocol.ExchangeStep step: WhenOpen(() => _exchanges.OnStep(step)); break;
+            case ReplicaReaping.Start m: OnStartReaping(m); break;
+            case ReplicaProtocol.AskReap ask: WhenOpen(() => _reaping.OnProposed(ask, Sender)); break;
+            case ReplicaProtocol.CommitReap commit: WhenOpen(() => _reaping.OnCommitted(commit)); break;
+            case DropCopy drop: WhenOpen(() => _retirement.Drop(drop, Sender)); break;
+            case ReplicaProtocol.AskSeen ask: WhenOpen(() => _retirement.OnSeenRequest(ask, Sender)); break;
+            case ReplicaProtocol.AdoptOrigins adopt: WhenOpen(() => _retirement.OnAdopt(adopt, Sender)); break;
+            case Tagged { Tag: < 0 } reply: WhenOpen(() => _fetches.OnAnswer(reply)); break;
+            case Tagged reply: _host.OnReply(reply); break;
+            case StorageProtocol.Listed m when m.WriterId == _disk.WriterId: _host.OnListed(m); break;
+            case StorageProtocol.DueListed m when m.WriterId == _disk.WriterId: _host.OnDueListed(m); break;
+            case ReplicaHost.Due due: WhenOpen(due.Action); break;
+            case AntiEntropyActor.ReportIfIncomplete: WhenOpen(_reporter.RepeatIncomplete); break;
+            default: Unhandled(message); break;
+        }
+    }
+
+    private void Open()
+    {
+        _lifecycle.BeginOpening();
+        _host.OnOpening();
+        _fetches.Forget();
+        _sources.ReleaseAll();
+        _reaping.Abort();
+        _counts.OnOpening();
+        _disk.Open();
+    }
+
+    private void OnOpened(StorageProtocol.ReplicaOpened opened)
+    {
+        _lifecycle.EndOpening();
+        var meta = opened.Meta ?? _context.Ring.InitialMeta(_partition, _context.Self);
+        _disk.Generation = opened.Generation;
+        foreach (var write in opened.StagedPageDeletes) _disk.Write(write);
+        _counts.OnOpened(opened.Counts, opened.Totals);
+        _names.OnOpened(opened.HasNameIndex);
+        if (_driver.IsStarted) _driver.Reopen(meta);
+        else Begin(meta, opened);
+        Replica.CachedReplies.MarkIncomplete(Now.Now);
+        Replica.Reserved.Load(opened.Reservations);
+        _primaries = PreferenceListIn(_context.Ring);
+        Perform();
+        // Apply a ring from a disaster recovery (a new generation) that arrived while the replica was not open, because no second
+        // notification is sent.
+        if (_context.Ring.Epoch.Generation > Replica.Fence.Generation) WhenOpen(ApplyRing);
+        _lifecycle.ReleaseQueued();
+    }
+
+    private void Begin(ReplicaMeta meta, StorageProtocol.ReplicaOpened opened)
+    {
+        var stoppedCleanly = opened.Meta is not null && _context.Disk.TakesOver(_partition);
+        var tree = ReplicaDisk.TreeOf(opened.Tree, stoppedCleanly);
+        var pages = new StoredPages(_context.Disk.Store, _context.Self, _partition)
+        {
+            BeforeDiskRead = EventLoop.BeforeBlocking,
+        };
+        var replica = new Replica(_partition, meta, stoppedCleanly, tree, _context.Options, _context.Retries) { Pages = pages };
+        _driver.Start(replica, stoppedCleanly ? null : meta.Tenure);
+    }
+
+    private void OnMint(MintReplica m)
+    {
+        if (!Admits(m, isWrite: true, m.Write.IsDelete)) return;
+        Replica.OnCoordinate(_calls.Add(Sender), m.Epoch, m.Key, m.Write, m.FallbackFor, Now, Effects);
+        Perform();
+    }
+
+    private void OnBatch(RunBatch m)
+    {
+        if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && !m.Batch.MayStoreValue)) return;
+        Replica.OnBatch(_calls.Add(Sender), m.Epoch, m.Batch, Now, Effects);
+        Perform();
+    }
+
+    private void OnStore(ReplicaProtocol.StoreReplica m)
+    {
+        if (!Admits(m, isWrite: true, m.OnlyRemoves || (IsDeleted(m.Set) && m.Others.All(static other => IsDeleted(other.Set)))))
+            return;
+        var (call, from) = (_calls.Add(Sender), new Replicated(m.Term, m.Answers));
+        if (m.Others.IsEmpty) Replica.OnMerge(call, m.Epoch, m.Key, m.Set, m.FallbackFor, Now, Effects, from);
+        else
+            Replica.OnMergeMultiKey(
+                call, m.Epoch, [new KeyState(m.Key, m.Set), .. m.Others], m.FallbackFor, from, Now, Effects);
+        Perform();
+    }
+
+    private void OnRead(ReplicaProtocol.ReadReplica m)
+    {
+        if (!Admits(m, isWrite: false) || !AdmitsTerm(m)) return;
+        if (m.Repeats.IsEmpty && m.RepeatedWrite.IsNone && Replica.CanReadDirectly(m.Epoch, m.Key)
+            && _disk.TryRead(m.Key) is { } held)
+        {
+            Sender.Tell(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.ReadReplyOf(m.Key, held)));
+            return;
+        }
+        var call = _calls.Add(Sender);
+        if (!m.Repeats.IsEmpty || !m.RepeatedWrite.IsNone) _calls.AddRepeats(call, m);
+        Replica.OnRead(call, m.Epoch, m.Key, Now, Effects);
+        Perform();
+    }
+
+    /// <summary>
+    /// Returns true if a leader's read may run now. A read of a superseded term is refused. Otherwise the replica first promises
+    /// the term durably and finishes the calls of lower terms, and then handles the read again.
+    /// </summary>
+    private bool AdmitsTerm(ReplicaProtocol.ReadReplica read)
+    {
+        if (read.Term.IsNone || Replica.IsConfirmed(read.Term)) return true;
+        if (read.Term < Replica.Promised) return Refuse(Refusal.StaleTerm);
+        ReadAfterPromise(read);
+        return false;
+    }
+
+    private void ReadAfterPromise(ReplicaProtocol.ReadReplica read)
+    {
+        var (self, sender) = (Self, Sender);
+        var call = _calls.Add(result =>
+        {
+            if (result is not ReplicaEffect.Refused refused) self.Tell(read, sender);
+            else sender.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, refused.Refusal, refused.Fence));
+        });
+        Replica.OnPromise(call, read.Term, Effects);
+        Perform();
+    }
+
+    private void OnPreVote(LeaderProtocol.RequestPreVote m)
+    {
+        if (!Admits(m, isWrite: false)) return;
+        var view =
+            new PartitionView(PreferenceListIn(_context.Ring), _context.IsReachable, _context.Peers.Health.IsSlow, Now.Now);
+        var vote = PreVote.Of(Replica.Promised, view) with
+        {
+            IsDiskStalled = _context.Disk.Health.Delay >= _context.Settings.Timeouts.SlowNode,
+        };
+        Sender.Tell(new LeaderProtocol.PreVoteCast(_context.Self, _partition, m.Round, vote));
+    }
+
+    private void OnPromise(LeaderProtocol.PromiseTerm m)
+    {
+        if (!Admits(m, isWrite: false)) return;
+        Replica.OnPromise(_calls.Add(Sender), m.Term, Effects);
+        Perform();
+    }
+
+    /// <summary>Also runs while the replica closes or deletes buckets, because both wait for the proposals to end.</summary>
+    private void OnVerdict(Verdict m)
+    {
+        if (_lifecycle.IsOpening) return;
+        Replica.OnVerdict(m.Proposal, m.Value, Now, Effects);
+        Perform();
+    }
+
+    private void OnExpireOverdue()
+    {
+        _isExpiryScheduled = false;
+        if (_lifecycle.IsOpening) return;
+        Replica.ExpireProposals(Now, Effects);
+        var buckets = _context.Ring.Buckets;
+        foreach (var overdue in Replica.Reserved.CheckOverdue(held => held.IsValidIn(buckets.Find(held.Bucket))))
+            Context.System.EventStream.Publish(new TransactionsActor.Overdue(overdue));
+        Perform();
+    }
+
+    /// <summary>Lists keys if this replica is a complete primary. A reader does the scan and replies.</summary>
+    private void OnList(ReplicaProtocol.ListReplica m)
+    {
+        if (!Admits(m, isWrite: false)) return;
+        if (Replica.RefusesListing(m.Epoch) is var refusal and not Refusal.None) Refuse(refusal);
+        else if (_context.Ring.Buckets.Find(m.Bucket) is not { } bucket) Refuse(Refusal.StaleEpoch);
+        else if (bucket.IsStrong) Refuse(Refusal.NotReady);
+        else
+        {
+            // Without an index, each page scans the partition. It is then listed in few pages, however small the requested size.
+            // That also holds for an indexed partition that has shrunk, because the other primaries may have no index.
+            var (isIndexed, keys) = (_names.IsComplete, Replica.Tree.Keys);
+            var max = isIndexed && keys >= _context.Options.IndexedFromKeys
+                ? m.Max
+                : (int)Math.Clamp(keys / PagesOfLarge, m.Max, WireLimits.MaxPage);
+            _context.Storage.Tell(
+                new StorageProtocol.ListNames(Sender, _context.Self, m, bucket, max, Now.WallMilliseconds)
+                {
+                    IsIndexed = isIndexed,
+                });
+        }
+    }
+
+    /// <summary>
+    /// Counts keys if this replica is a complete primary. Only a node that serves from registers asks for strong keys.
+    /// </summary>
+    private void OnCount(ReplicaProtocol.CountReplica m)
+    {
+        if (!Admits(m, isWrite: false)) return;
+        if (Replica.RefusesListing(m.Epoch) is var refusal and not Refusal.None) Refuse(refusal);
+        else if (_context.Ring.Buckets.Find(m.Bucket) is { IsStrong: true }) Refuse(Refusal.NotReady);
+        else _counts.Handle(new CountMessage.Asked(m, Sender));
+    }
+
+    private void OnCellsRequest(ReplicaProtocol.AskCells ask)
+    {
+        var requester = Sender;
+        if (!_lifecycle.IsOpen) Refuse(Refusal.NotReady);
+        // A change may be replicated before it is stored, but a snapshot contains it only afterwards.
+        else if (ask.Hash == 0 && Replica.IsStoring(ask.Key)) _host.WritePages(ask.Key, new PageBatch(), Reply);
+        else WhenOpen(Reply);
+
+        void Reply() => requester.Tell(_sources.Answer(ask));
+    }
+
+    private void OnFence(ReplicaProtocol.FenceReplica m)
+    {
+        if (_lifecycle.IsClosing || _context.Ring.Epoch < m.Epoch) return; // this node's role in that epoch is not known yet
+        if (!_lifecycle.IsOpening) ApplyRing();
+        if (!_lifecycle.IsOpen)
+        {
+            // A joining node's replica is created by its first fence. The move coordinator would retry only at its next tick.
+            _lifecycle.TryQueue(m, Sender);
+            return;
+        }
+        Replica.OnFence(_calls.Add(Sender), m.Epoch, _context.Ring.RoleOf(_partition, _context.Self), Effects);
+        Perform();
+    }
+
+    private void OnPrepareSource(HandoffMessages.PrepareSource m)
+    {
+        if (_lifecycle.IsOpen && Replica.ConfirmedFence >= m.Epoch && Replica.Meta.IsWhole)
+            Sender.Tell(new HandoffMessages.SourceReady(m.Generation, Replica.Meta.Watermarks.Join(Replica.Origins)));
+    }
+
+    private void OnStoreStreamed(HandoffMessages.StoreStreamed m)
+    {
+        if (!Admits(m, isWrite: true)) return;
+        Replica.OnStreamed(_calls.Add(Sender), m.Epoch, m.Key, m.Set, m.SeenBySource, Now, Effects);
+        Perform();
+    }
+
+    private void OnMarkFilled(HandoffMessages.MarkFilled m)
+    {
+        if (!_lifecycle.IsOpen || Replica.Fence < m.Epoch || Replica.Role != ReplicaRole.Primary) return;
+        var isFilled = Replica.OnFilled(m.Seen, _context.Ring.StreamsSuffice(_partition, _context.Self), Effects);
+        Perform();
+        if (isFilled) Sender.Tell(new HandoffMessages.MarkedFilled(m.Epoch));
+    }
+
+    private void OnStartExchange(ReplicaExchanges.Start start)
+    {
+        if (!IfOpen(() => _exchanges.Begin(start)))
+            _host.Publish(new ReplicaExchanges.Ended(new ExchangePair(_partition, start.Peer), true, ExchangeEnd.Failed, 0, 0));
+    }
+
+    private void OnStartReaping(ReplicaReaping.Start start)
+    {
+        if (!IfOpen(() => _reaping.Begin(start))) start.ReplyTo.Tell(new ReplicaReaping.Ended(_partition, 0, 0));
+    }
+
+    /// <summary>
+    /// Returns true if a request may run now. Otherwise it is queued until the replica is open, or rejected without any change.
+    /// </summary>
+    private bool Admits(object request, bool isWrite, bool isDelete = false)
+    {
+        if (_lifecycle.IsClosing) return Refuse(Refusal.NotReady);
+        if (!_lifecycle.IsOpening) ApplyRing();
+        if (!_lifecycle.IsOpen)
+        {
+            if (!_lifecycle.TryQueue(request, Sender)) Refuse(Refusal.NotReady);
+            return false;
+        }
+        if (!isWrite || !_context.Disk.IsBehind || (isDelete && _context.Disk.IsFull)) return true;
+        StorageMetrics.CountBusy();
+        return Refuse(Refusal.Busy);
+    }
+
+    /// <summary>
+    /// Returns true if a state has no live value. Such a state is small, and frees the space of the value that it replaces.
+    /// </summary>
+    private static bool IsDeleted(SiblingSet set)
+    {
+        foreach (var sibling in set.Siblings)
+        {
+            if (!sibling.IsTombstone && !sibling.IsTotal) return false;
+        }
+        return true;
+    }
+
+    private bool Refuse(Refusal refusal)
+    {
+        var fence = _driver.IsStarted ? Replica.Fence : RingEpoch.None;
+        Sender.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, fence));
+        return false;
+    }
+
+    /// <summary>Like <see cref="IfOpen"/>, for messages that may be ignored while the replica is not open.</summary>
+    private void WhenOpen(Action action) => IfOpen(action);
+
+    /// <summary>
+    /// Runs an action if the replica is open, and returns false otherwise. It first applies the current ring, because a replica
+    /// without client requests learns of a new ring only here. It would otherwise reject exchanges, and keep data that it does
+    /// not own, forever.
+    /// </summary>
+    private bool IfOpen(Action action)
+    {
+        if (!_lifecycle.IsOpen) return false;
+        ApplyRing();
+        if (!_lifecycle.IsOpen) return false;
+        action();
+        Perform();
+        return true;
+    }
+
+    /// <summary>
+    /// Applies the current ring; earlier epochs are rejected from then on. Called for each request, at the cost of a comparison.
+    /// If the ring has dropped or emptied buckets, new requests wait, requests in flight finish, and the keys are deleted on
+    /// disk. The fence is raised last, so the deletion is repeated after a crash.
+    /// </summary>
+    private void ApplyRing()
+    {
+        var ring = _context.Ring;
+        if (_lifecycle.IsDeleting || ring.Epoch <= Replica.Fence) return;
+        if (ring.Buckets.GoneSince(Replica.Fence) is { } gone)
+        {
+            _lifecycle.BeginDeletion(ring, gone);
+            _exchanges.EndAll();
+            _reaping.Abort();
+            EndFetches();
+        }
+        else RaiseFence(ring);
+        Perform();
+    }
+
+    private void RaiseFence(Ring ring)
+    {
+        // A departed primary may be the only one that has accepted a command.
+        if (_primaries?.HasSamePrimaries(PreferenceListIn(ring)) != true) Replica.CachedReplies.MarkIncomplete(Now.Now);
+        _primaries = PreferenceListIn(ring);
+        Replica.OnFence(
+            CallId.None, ring.Epoch, ring.RoleOf(_partition, _context.Self), Effects,
+            ring.IsOnlyPrimary(_partition, _context.Self));
+    }
+
+    private PreferenceList PreferenceListIn(Ring ring) => ring.PreferenceList(_partition, ring.Replicas);
+
+    private void OnBucketsDeleted()
+    {
+        var ring = _lifecycle.EndDeletion();
+        Replica.OnBucketsGone(Effects);
+        RaiseFence(ring);
+        Perform();
+        _lifecycle.ReleaseQueued();
+    }
+
+    private void BeginFetch(CellFetch fetch)
+    {
+        if (_lifecycle.IsOpen) _fetches.Begin(fetch);
+        else Replica.OnFetchFailed(fetch, Now, Effects);
+    }
+
+    /// <summary>Ends all fetches and releases all snapshots. Neither may outlive a bucket's keys or this actor.</summary>
+    private void EndFetches()
+    {
+        _fetches.EndAll();
+        _sources.ReleaseAll();
+    }
+
+    private void OnLogged(long tag)
+    {
+        if (!ReplicaDisk.IsStore(tag)) return;
+        Replica.OnLogged(new StoreTicket(tag), Effects);
+        Perform();
+    }
+
+    private void OnCommitted(long tag)
+    {
+        if (ReplicaDisk.IsStore(tag)) _driver.OnStored(new StoreTicket(tag));
+        else if (tag == _disk.ClosingTag) OnClosed();
+        else if (tag == _disk.DeletingTag) OnBucketsDeleted();
+        else if (!_host.OnCommitted(tag)) _driver.OnMetaSynced(tag);
+        Perform();
+    }
+
+    private void OnLoaded(StorageProtocol.Loaded m)
+    {
+        Replica.OnLoaded(m.Name, m.Result, Now, Effects);
+        Perform();
+    }
+
+    private void OnScanned(StorageProtocol.Scanned piece)
+    {
+        if (_driver.OnScanned(piece)) Perform();
+    }
+
+    private void OnClose()
+    {
+        _lifecycle.BeginClosing();
+        if (_lifecycle.IsOpening)
+        {
+            // Nothing has changed since the replica began to open, so there is nothing to save.
+            Context.Stop(Self);
+            return;
+        }
+        _reaping.Abort();
+        EndFetches();
+        Perform();
+    }
+
+    private void OnClosed()
+    {
+        Context.Parent.Tell(new ReplicaClosed(_partition));
+        Context.Stop(Self);
+    }
+
+    /// <summary>
+    /// Performs the pending effects. Once no call is in flight, starts a pending deletion of buckets or a pending shutdown.
+    /// </summary>
+    private void Perform()
+    {
+        _driver.Perform();
+        if (!_isExpiryScheduled && (Replica.HasProposals || (!Replica.Reserved.IsEmpty && Replica.Role == ReplicaRole.Primary)))
+        {
+            _isExpiryScheduled = true;
+            Timers.StartSingleTimer(ExpireOverdue.Instance, ExpireOverdue.Instance, ExpireEvery);
+        }
+        _reporter.Report(Replica, isReady: !_disk.HasUnsyncedMeta);
+        if (_lifecycle.IsOpen) _names.BuildIfLarge(Replica.Tree.Keys);
+        if (_lifecycle.IsOpen || Replica.PendingCalls > 0) return;
+        if (_lifecycle.TakeDeletion() is { } gone)
+        {
+            _counts.Invalidate(gone);
+            _disk.DeleteBuckets(gone, _names.IsMaintained);
+        }
+        else if (_lifecycle.IsClosing && !_lifecycle.IsDeleting && _disk.ClosingTag == 0)
+        {
+            _counts.Save();
+            _disk.Close(Replica);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Node.Announcements;
+using KvStore.Node.Disk;
+using KvStore.Node.Links;
+using KvStore.Node.Membership;
+using KvStore.Node.Settings;
+using KvStore.Wire;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>The immutable dependencies that the replicas of one node share.</summary>
+/// <param name="Settings">The node's settings.</param>
+/// <param name="Current">The current ring. It is set before any replica starts.</param>
+/// <param name="Start">Identifies this start of the node; it is part of every dot.</param>
+/// <param name="Disk">Serves the reads that need no disk access.</param>
+/// <param name="Storage">The storage actor, which serves writes and all other reads.</param>
+internal sealed record ReplicaContext(
+    NodeSettings Settings, CurrentRing Current, NodeStart Start, NodeDisk Disk, IActorRef Storage)
+{
+    public NodeId Self => Settings.Id;
+
+    /// <summary>The current ring.</summary>
+    public Ring Ring => Current.Value!;
+
+    /// <summary>Returns true if this node is a primary of the partition in the current ring.</summary>
+    public bool IsPrimary(PartitionId partition) =>
+        Ring is var ring && ring.PreferenceList(partition, ring.Replicas).IsPrimary(Self);
+
+    /// <summary>This node's acknowledgment of a write, which is always the same.</summary>
+    public ReplicaProtocol.ReplicaStored Stored => field ??= new(Self, Disk.AcknowledgesDurable);
+
+    /// <summary>The other nodes.</summary>
+    public required Peers Peers { get; init; }
+
+    /// <summary>This node's current view of reachability, which the replicas report in their pre-votes.</summary>
+    public Func<NodeId, bool> IsReachable { get; init; } = static _ => true;
+
+    /// <summary>Lets requests reach a replica without going through its parent.</summary>
+    public ReplicaTable Table { get; init; } = new(Current);
+
+    public NodeAnnouncements Announcements { get; init; } = new();
+
+    public ReplicaOptions Options { get; init; } = new();
+
+    public RetryMemory Retries { get; } = new(Settings.Memory.RetryBytes);
+}

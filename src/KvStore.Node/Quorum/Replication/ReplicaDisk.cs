@@ -1,0 +1,305 @@
+using Akka.Actor;
+using KvStore.Core;
+using KvStore.Core.AntiEntropy;
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Hints;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Replication;
+using KvStore.Core.Transactions;
+using KvStore.Data;
+using KvStore.Node.Disk;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>
+/// Translates a replica's disk effects into messages to the storage actor: it builds the records, and matches replies to
+/// requests. Owned by one <see cref="ReplicaActor"/>. A session is the period from one <c>Open</c> to the next.
+/// <para>Invariants: (1) within a session, messages are sent in the order of the effects; (2) a restart of either actor starts a
+/// new session, which ignores replies to the previous one; (3) a synced metadata write (an incarnation, a lease of dot counters
+/// or a fence) either becomes durable or is written again in the next session.</para>
+/// </summary>
+internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition, IActorRef self)
+{
+    /// <summary>
+    /// A placeholder for the keys in unreadable blocks, whose names are unknown. No client can write it, because its bucket is
+    /// internal.
+    /// </summary>
+    public static readonly BucketKey Hole = new(BucketName.Create("kv.damaged"), Key.Of("unknown"));
+
+    private readonly SortedDictionary<long, ReplicaEffect> _unsynced = [];
+    private readonly Dictionary<long, (StorageProtocol.Scan Request, HashTree Tree)> _scans = [];
+    private readonly List<StorageProtocol.DataWrite> _batch = [];
+    private long _lastTag;
+    private bool _lastReadMissedCache;
+
+    /// <summary>The replica's actor.</summary>
+    public IActorRef Owner => self;
+
+    /// <summary>The id of the current session. Every request carries it, and every reply returns it.</summary>
+    public long WriterId { get; private set; }
+
+    /// <summary>Identifies the storage actor's instance that last opened the replica; changes when it restarts.</summary>
+    public long Generation { get; set; }
+
+    /// <summary>The incarnation that the last BeginIncarnation made durable.</summary>
+    public Incarnation BegunIncarnation { get; private set; }
+
+    /// <summary>The tag of <see cref="Close"/>, or 0 before it is called.</summary>
+    public long ClosingTag { get; private set; }
+
+    /// <summary>The tag of the last <see cref="DeleteBuckets"/>, or 0 if there was none.</summary>
+    public long DeletingTag { get; private set; }
+
+    /// <summary>
+    /// Returns true if a reply's tag (correlation ID) belongs to a <see cref="Store"/>. All other requests have negative tags.
+    /// </summary>
+    public static bool IsStore(long tag) => tag > 0;
+
+    /// <summary>
+    /// Returns the initial hash tree: the one saved by the last clean shutdown, or an empty one of about the right size for a
+    /// scan to fill.
+    /// </summary>
+    public static HashTree TreeOf(byte[]? stored, bool stoppedCleanly)
+    {
+        if (stored is null || !HashTree.TryRead(stored, out var tree))
+            return new HashTree(HashTree.DepthFor(0), isComplete: false);
+        return stoppedCleanly ? tree : new HashTree(HashTree.DepthFor(tree.Keys), isComplete: false);
+    }
+
+    /// <summary>Starts a new session. The storage actor first completes all earlier requests.</summary>
+    public void Open()
+    {
+        WriterId = context.Disk.NextLife();
+        _scans.Clear();
+        context.Storage.Tell(new StorageProtocol.OpenReplica(self, WriterId, partition, DataKeys.StateCounts(partition)));
+    }
+
+    /// <summary>
+    /// Returns the key's state if it is readable without blocking. Otherwise returns null, and the caller must call
+    /// <see cref="TryLoad"/> for the same key next, which skips the lookup that has just missed.
+    /// </summary>
+    public SiblingSet? TryRead(BucketKey name)
+    {
+        _lastReadMissedCache = !TryLoadCached(name, out var result);
+        return _lastReadMissedCache ? null : result.Set;
+    }
+
+    /// <summary>
+    /// Loads the key's state if that does not block. Otherwise returns false, and a reader replies with Loaded.
+    /// </summary>
+    public bool TryLoad(BucketKey name, out LoadResult result)
+    {
+        (var missedCache, _lastReadMissedCache, result) = (_lastReadMissedCache, false, default);
+        if (!missedCache && TryLoadCached(name, out result)) return true;
+        context.Storage.Tell(new StorageProtocol.Load(self, WriterId, partition, name, DataKeys.State(partition, name)));
+        return false;
+    }
+
+    /// <param name="store">The state to write.</param>
+    /// <param name="derived">The counts and index entries that change with it.</param>
+    /// <param name="wantsLogged">Whether a caller waits for the write to reach the commit log.</param>
+    /// <param name="wallMilliseconds">The current time, for hint records.</param>
+    public void Store(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived, bool wantsLogged, long wallMilliseconds)
+    {
+        var (wasDue, due) = (DueKey.Of(store.Key, store.Before ?? SiblingSet.Empty), DueKey.Of(store.Key, store.Set));
+        if (wasDue == due && _batch.Count == 0 && IsOneSmallRecord(store))
+        {
+            context.Storage.Tell(
+                new StorageProtocol.CommitState(TicketOf(store.Ticket.Value, wantsLogged), partition, store.Key, store.Set)
+                {
+                    Derived = derived,
+                });
+            return;
+        }
+        // In a conditional expression, null would be converted to an empty value instead of an absent one.
+        ReadOnlyMemory<byte>? bytes = null;
+        if (!store.Set.IsEmpty) bytes = BytesOf(store.Set);
+        _batch.Add(new StorageProtocol.DataWrite(DataKeys.State(partition, store.Key), bytes));
+        _batch.AddRange(derived);
+        if (wasDue is { } removed && wasDue != due) _batch.Add(DueRecord(removed, isPresent: false));
+        if (due is { } added && wasDue != due) _batch.Add(DueRecord(added, isPresent: true));
+        if (store.Pages is { } pages) _batch.AddRange(WritesOf(store.Key, pages));
+        for (var i = 0; i < store.FallbackFor.Count; i++)
+        {
+            var hint = new HintRecord(wallMilliseconds, bytes?.Length ?? 0, Counts: true).ToBytes();
+            _batch.Add(
+                new StorageProtocol.DataWrite(DataKeys.Hint(new HintId(store.FallbackFor[i], partition, store.Key)), hint));
+        }
+        if (store.HasMoreInBatch) return;
+        Send(store.Ticket.Value, [.. _batch], synced: false, wantsLogged);
+        _batch.Clear();
+    }
+
+    /// <summary>Writes the metadata in order with the stores, without a sync.</summary>
+    public void SaveMeta(ReplicaMeta meta) => Send(LastMeta = --_lastTag, [MetaRecord(meta)], synced: false);
+
+    /// <summary>Writes any other record in order with the stores, without a sync.</summary>
+    public void Write(StorageProtocol.DataWrite record)
+    {
+        if (_batch.Count > 0) _batch.Add(record);
+        else Send(--_lastTag, [record], synced: false);
+    }
+
+    /// <summary>Writes at least one record in order with the stores; returns the tag of the Committed that follows.</summary>
+    public long Write(StorageProtocol.DataWrite[] records)
+    {
+        Send(--_lastTag, records, synced: false);
+        return _lastTag;
+    }
+
+    /// <summary>Writes pages in order with the stores; returns the tag of the Committed that follows.</summary>
+    public long Write(BucketKey name, PageBatch pages)
+    {
+        // The storage actor does not reply to an empty batch. Page 0 never exists, so deleting it is harmless.
+        var nothing = new StorageProtocol.DataWrite(DataKeys.Page(partition, name, 0), Value: null);
+        Send(--_lastTag, [.. WritesOf(name, pages).DefaultIfEmpty(nothing)], synced: false);
+        return _lastTag;
+    }
+
+    /// <summary>
+    /// Adds or removes entries in the index of deleted and expiring keys, in order with the stores. Returns the tag of the
+    /// Committed reply.
+    /// </summary>
+    public long WriteDue(IEnumerable<DueKey> entries, bool arePresent)
+    {
+        Send(--_lastTag, [.. entries.Select(entry => DueRecord(entry, arePresent))], synced: false);
+        return _lastTag;
+    }
+
+    /// <summary>The tag of the last <see cref="SaveMeta"/>.</summary>
+    public long LastMeta { get; private set; }
+
+    /// <summary>Makes an incarnation, a lease, a fence or a promise durable, regardless of the sync setting.</summary>
+    public void SyncMeta(ReplicaEffect effect, ReplicaMeta meta)
+    {
+        if (effect is ReplicaEffect.BeginIncarnation begin)
+        {
+            BegunIncarnation = Incarnation.Of(context.Self, context.Start.Number, context.Disk.NextTenure());
+            meta = meta with { Tenure = BegunIncarnation, LeaseEnd = begin.LeaseBlock };
+        }
+        else if (effect is ReplicaEffect.ExtendLease extend && meta.Tenure == extend.Incarnation)
+        {
+            meta = meta with { LeaseEnd = extend.End };
+        }
+        _unsynced.Add(--_lastTag, effect);
+        Send(_lastTag, [MetaRecord(meta)], synced: true);
+    }
+
+    /// <summary>Whether any metadata write is not yet durable.</summary>
+    public bool HasUnsyncedMeta => _unsynced.Count > 0;
+
+    /// <summary>
+    /// Removes and returns the effect whose metadata a commit made durable, or returns null for any other tag.
+    /// </summary>
+    public ReplicaEffect? TakeSynced(long tag)
+    {
+        _unsynced.Remove(tag, out var effect);
+        return effect;
+    }
+
+    /// <summary>Removes and returns the metadata writes that were not confirmed as durable in the previous session.</summary>
+    public IReadOnlyList<ReplicaEffect> TakeUnsynced()
+    {
+        var unsynced = _unsynced.Values.ToArray();
+        _unsynced.Clear();
+        return unsynced;
+    }
+
+    /// <summary>Starts a scan that fills a tree. The scan sees all writes that were sent before it.</summary>
+    /// <returns>The tag of the scan's replies.</returns>
+    public long Scan(HashTree tree, Incarnation? incarnation)
+    {
+        var scan = new StorageProtocol.Scan(self, WriterId, --_lastTag, partition, incarnation);
+        foreach (var (tag, _) in _scans.Where(earlier => scan.Supersedes(earlier.Value.Request)).ToList()) _scans.Remove(tag);
+        _scans.Add(scan.Tag, (scan, tree));
+        context.Storage.Tell(scan);
+        return scan.Tag;
+    }
+
+    public HashTree? TreeOfScan(long tag) => _scans.GetValueOrDefault(tag).Tree;
+
+    public void EndScan(long tag) => _scans.Remove(tag);
+
+    /// <summary>
+    /// Durably deletes the states of dropped or emptied buckets; Committed follows. Registers are left to the acceptors, which
+    /// may already have voted in a new bucket of the same name.
+    /// </summary>
+    /// <param name="gone">The buckets.</param>
+    /// <param name="hasNameIndex">Whether to delete their entries in the name index too.</param>
+    public void DeleteBuckets(GoneBuckets gone, bool hasNameIndex)
+    {
+        // The records of transactions may belong to buckets that remain.
+        var names = gone.AllButThese ? gone.Names.Add(TransactionKeys.Bucket).Sort() : gone.Names;
+        var ranges = gone.AllButThese
+            ? DataKeys.StatesOfOthers(partition, names).Concat(DataKeys.PagesOfOthers(partition, names))
+                .Concat(DataKeys.DueOfOthers(partition, names))
+            : names.SelectMany(name =>
+                new[] { DataKeys.StatesOf(partition, name), DataKeys.PagesOf(partition, name), DataKeys.DueOf(partition, name) });
+        if (hasNameIndex)
+            ranges = ranges.Concat(gone.AllButThese
+                ? DataKeys.NamesOfOthers(partition, names)
+                : names.Select(name => DataKeys.NamesOf(partition, name)));
+        Send(
+            DeletingTag = --_lastTag,
+            [.. ranges.Select(range => new StorageProtocol.DataWrite(range.Begin, Value: null, range.End))], synced: true);
+    }
+
+    /// <summary>Saves the metadata and the hash tree for the next start; Committed follows.</summary>
+    public void Close(Replica replica)
+    {
+        ReadOnlyMemory<byte>? tree = null;
+        if (replica.Tree.IsComplete)
+        {
+            var bytes = new byte[replica.Tree.SerializedSize];
+            replica.Tree.Write(bytes);
+            tree = bytes;
+        }
+        _unsynced.Clear();
+        Send(
+            ClosingTag = --_lastTag, [MetaRecord(replica.Meta), new StorageProtocol.DataWrite(DataKeys.Tree(partition), tree)],
+            synced: true);
+    }
+
+    private bool TryLoadCached(BucketKey name, out LoadResult result)
+    {
+        Span<byte> key = stackalloc byte[DataKeys.StateSize(name)];
+        DataKeys.WriteState(key, partition, name);
+        return context.Disk.TryLoad(key, out result);
+    }
+
+    /// <summary>A large object does not qualify, because only this actor may read its pages.</summary>
+    private static bool IsOneSmallRecord(ReplicaEffect.Store store) =>
+        store is { Pages: null, HasMoreInBatch: false, FallbackFor.Count: 0, Set: { IsEmpty: false, Cells.IsLarge: false } }
+        && SiblingSetCodec.MaxSize(store.Set) <= StorageProtocol.CommitState.MaxBytes;
+
+    private IEnumerable<StorageProtocol.DataWrite> WritesOf(BucketKey name, PageBatch pages)
+    {
+        if (pages.DeletesFrom is { } first)
+            yield return new(DataKeys.Page(partition, name, first), Value: null, DataKeys.Page(partition, name, long.MaxValue));
+        if (pages.BeginsStaging) yield return new(DataKeys.StagingMark(partition, name), ReadOnlyMemory<byte>.Empty);
+        if (pages.EndsStaging) yield return new(DataKeys.StagingMark(partition, name), Value: null);
+        foreach (var (page, bytes) in pages.Pages)
+            yield return new(DataKeys.Page(partition, name, page), bytes is null ? default(ReadOnlyMemory<byte>?) : bytes);
+    }
+
+    private static ReadOnlyMemory<byte> BytesOf(SiblingSet set)
+    {
+        var size = SiblingSetCodec.MaxSize(set);
+        Invariant.Check(size <= Array.MaxLength);
+        var bytes = new byte[(int)size];
+        return bytes.AsMemory(0, SiblingSetCodec.Write(bytes, set));
+    }
+
+    private StorageProtocol.DataWrite DueRecord(DueKey entry, bool isPresent) =>
+        new(DataKeys.Due(partition, entry), isPresent ? ReadOnlyMemory<byte>.Empty : default(ReadOnlyMemory<byte>?));
+
+    private StorageProtocol.DataWrite MetaRecord(ReplicaMeta meta) => new(DataKeys.Meta(partition), ReplicaMetaCodec.Write(meta));
+
+    private void Send(long tag, StorageProtocol.DataWrite[] writes, bool synced, bool wantsLogged = false) =>
+        context.Storage.Tell(new StorageProtocol.Commit(TicketOf(tag, wantsLogged), writes, synced));
+
+    private StorageProtocol.WriteTicket TicketOf(long tag, bool wantsLogged) => new(self, WriterId, Generation, tag, wantsLogged);
+}

@@ -1,0 +1,166 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.AntiEntropy;
+using KvStore.Core.Cells;
+using KvStore.Core.Clocks;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Node.Actors;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.Disk;
+using KvStore.Wire;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>
+/// Sends the requests of a replica's background work (exchanges, reap rounds, retirements and fetches) to storage and to other
+/// nodes, and matches the replies to their callbacks. Owned by the replica actor, and used only on its thread.
+/// <para>Invariants: (1) a callback runs at most once; (2) callbacks that wait for storage are discarded when the replica
+/// reopens; (3) requests to other nodes have positive tags, because <see cref="ReplicaFetches"/> uses the negative ones.</para>
+/// </summary>
+/// <param name="context">The node's replica context.</param>
+/// <param name="partition">The replica's partition.</param>
+/// <param name="driver">Holds the replica and its effects.</param>
+/// <param name="disk">Receives the writes.</param>
+/// <param name="calls">Assigns the ids of calls.</param>
+/// <param name="actor">The actor that runs the callbacks.</param>
+internal sealed class ReplicaHost(
+    ReplicaContext context, PartitionId partition, ReplicaDriver driver, ReplicaDisk disk, ReplicaCalls calls,
+    ReplicaHost.Owner actor) : IReplicaHost
+{
+    private readonly Dictionary<long, Action<IReadOnlyList<KeyHash>>> _listings = [];
+    private readonly Dictionary<long, Action<StorageProtocol.DueListed>> _dueListings = [];
+    private readonly Dictionary<long, Action<object>> _pendingRequests = [];
+    private readonly Dictionary<long, Action> _whenStored = [];
+    private long _lastListing;
+    private long _lastRequestTag;
+
+    public NodeId Self => context.Self;
+
+    public PartitionId Partition => partition;
+
+    public IReadOnlyList<NodeId> OtherPrimaries => [.. context.Ring.OtherPrimaries(partition, Self)];
+
+    public IEnumerable<NodeId> SurvivingPeers => context.Ring.SurvivingPrimaries(partition).Where(node => node != Self);
+
+    public Replica Replica => driver.Replica;
+
+    public List<ReplicaEffect> Effects => driver.Effects;
+
+    public ReplicaTime Now => driver.Now;
+
+    public BackgroundPace Pace => context.Disk.Pace;
+
+    public ulong NewNumber() => (ulong)context.Start.Number << 40 | (ulong)context.Disk.NextLife();
+
+    public CallId Call(Action<ReplicaEffect> done) => calls.Add(done);
+
+    public void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done)
+    {
+        _listings.Add(++_lastListing, done);
+        context.Storage.Tell(new StorageProtocol.ListStates(actor.Self, disk.WriterId, _lastListing, partition, filter));
+    }
+
+    public void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done)
+    {
+        _dueListings.Add(++_lastListing, done);
+        context.Storage.Tell(new StorageProtocol.ListDue(actor.Self, disk.WriterId, _lastListing, partition, dueBy, from));
+    }
+
+    public void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null)
+    {
+        var tag = disk.WriteDue(entries, arePresent: true);
+        if (stored is not null) _whenStored.Add(tag, stored);
+    }
+
+    public void RemoveDue(DueKey entry) => disk.WriteDue([entry], arePresent: false);
+
+    /// <summary>Writes pages of a large object, and calls back when they are readable, if the replica is open then.</summary>
+    public void WritePages(BucketKey key, PageBatch pages, Action done) =>
+        _whenStored.Add(disk.Write(key, pages), () => actor.WhenOpen(done));
+
+    /// <summary>Writes records in order with the stores, and calls back when they are readable.</summary>
+    public void Write(StorageProtocol.DataWrite[] records, Action done)
+    {
+        // The storage actor does not reply to an empty batch.
+        if (records.Length == 0) done();
+        else _whenStored.Add(disk.Write(records), done);
+    }
+
+    public void WhenStored(Action done)
+    {
+        actor.Perform();
+        _whenStored.Add(disk.LastMeta, done);
+    }
+
+    public void Send(NodeId node, IWireMessage message) => context.Peers.Link(node).Tell(message, actor.Self);
+
+    public void Ask(NodeId node, IWireMessage message, Action<object> done)
+    {
+        _pendingRequests.Add(++_lastRequestTag, done);
+        context.Peers.Link(node).Tell(message, new TaggedRef(actor.Self, _lastRequestTag));
+    }
+
+    public void ClearPendingRequests() => _pendingRequests.Clear();
+
+    public bool IsLinked(NodeId node) => context.Peers.IsLinked(node);
+
+    public void Publish(object fact) => actor.Events.Publish(fact);
+
+    public void StartTimer(object timer, TimeSpan after, Action action) =>
+        actor.Timers.StartSingleTimer(timer, new Due(action), after);
+
+    public void StopTimer(object timer) => actor.Timers.Cancel(timer);
+
+    public void OnOpening()
+    {
+        _whenStored.Clear();
+        _listings.Clear();
+        _dueListings.Clear();
+    }
+
+    /// <summary>Runs the callback that waits for a commit. Returns false if there is none.</summary>
+    public bool OnCommitted(long tag)
+    {
+        if (!_whenStored.Remove(tag, out var done)) return false;
+        done();
+        return true;
+    }
+
+    public void OnListed(StorageProtocol.Listed listed)
+    {
+        if (!_listings.Remove(listed.Tag, out var done)) return;
+        driver.ReportDamage(listed.Unreadable, listed.HasHoles);
+        done(listed.Entries);
+        actor.Perform();
+    }
+
+    public void OnDueListed(StorageProtocol.DueListed listed)
+    {
+        if (!_dueListings.Remove(listed.Tag, out var done)) return;
+        actor.WhenOpen(() =>
+        {
+            driver.ReportDamage(listed.Unreadable, listed.HasHoles);
+            done(listed);
+        });
+    }
+
+    public void OnReply(Tagged reply)
+    {
+        if (_pendingRequests.Remove(reply.Tag, out var done)) actor.WhenOpen(() => done(reply.Answer));
+    }
+
+    /// <summary>The services of the replica actor.</summary>
+    /// <param name="Self">Receives the replies.</param>
+    /// <param name="Timers">The actor's timers.</param>
+    /// <param name="Events">The node's event stream.</param>
+    /// <param name="Perform">Performs the replica's pending effects.</param>
+    /// <param name="WhenOpen">Runs an action and performs its effects. Does nothing unless the replica is open.</param>
+    public sealed record Owner(
+        IActorRef Self, ITimerScheduler Timers, EventStream Events, Action Perform, Action<Action> WhenOpen);
+
+    /// <summary>A timer has expired.</summary>
+    public sealed record Due(Action Action) : ILocalMessage;
+}

@@ -1,0 +1,274 @@
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Actors;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.Disk;
+using KvStore.Node.Links;
+using KvStore.Node.Membership;
+using KvStore.Wire;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>
+/// /user/kv/replicas: the parent of this node's replicas. It forwards each request to the replica of its partition, unless the
+/// sender found that replica in the <see cref="ReplicaTable"/>. For a partition of which this node is not a primary, the replica
+/// is created when the first copy arrives. A failed replica restarts from its state on disk. An invariant violation is escalated,
+/// and stops the node.
+/// </summary>
+internal sealed class ReplicasActor : ReceiveActor, IWithTimers
+{
+    /// <summary>The maximum number of requests that wait for a newer ring. Further requests are rejected.</summary>
+    private const int MaxHeld = 10_000;
+
+    private static readonly TimeSpan ClosingTimeout = TimeSpan.FromSeconds(8);
+
+    /// <summary>Longer than gossip takes to deliver a ring whose direct announcement was lost.</summary>
+    private static readonly TimeSpan HoldingTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly ReplicaContext _context;
+    private readonly AcceptorProps _acceptorProps;
+    private readonly IActorRef?[] _replicas;
+    private readonly IActorRef?[] _acceptors;
+    private readonly Queue<(ReplicaProtocol.IReplicaRequest Request, IActorRef Requester, TimeSpan Since)> _held = new();
+    private readonly HashSet<PartitionId> _awaited = [];
+    private readonly HashSet<IActorRef> _closing = [];
+    private RingEpoch _servedAt;
+    private IActorRef? _readyRequester;
+    private IActorRef? _closeRequester;
+    private bool _isClean = true;
+
+    public ReplicasActor(ReplicaContext context, AcceptorProps acceptorProps)
+    {
+        (_context, _acceptorProps, _servedAt) = (context, acceptorProps, context.Ring.Epoch);
+        _replicas = context.Table.Begin(context.Ring.PartitionCount);
+        _acceptors = new IActorRef?[context.Ring.PartitionCount];
+        foreach (var partition in context.Ring.PartitionsOf(context.Self, context.Ring.Replicas))
+        {
+            ReplicaOf(partition);
+            _awaited.Add(partition);
+        }
+        // The most frequent messages are matched first.
+        Receive<ReplicaProtocol.ReadReplica>(
+            read => ReplicaOf(read.Partition).Forward(read), read => HasValidPartition(read) && !IsAhead(read));
+        Receive<ReplicaProtocol.StoreReplica>(
+            store => ReplicaOf(store.Partition).Forward(store), store => HasValidPartition(store) && !IsAhead(store));
+        Receive<ReplicaMessages.MintReplica>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaMessages.RunBatch>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaProtocol.IReplicaRequest>(Hold, IsAhead);
+        Receive<CurrentRing.RingChanged>(changed => OnRing(changed.Ring));
+        Receive<HoldTimedOut>(_ => ReleaseHeld());
+        Receive<ReplicaProtocol.FenceReplica>(_ => { }, IsTooEarly);
+        Receive<ReplicaProtocol.IReplicaRequest>(request => TargetOf(request).Forward(request), HasValidPartition);
+        Receive<HandoffMessages.PrepareSource>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<HandoffMessages.StoreStreamed>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<HandoffMessages.MarkFilled>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaMessages.DropCopy>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaReaping.Start>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<AntiEntropyActor.ReportIfIncomplete>(request =>
+        {
+            foreach (var replica in Context.GetChildren()) replica.Tell(request);
+        });
+        Receive<ReplicaMessages.ReplicaReady>(OnReady);
+        Receive<GetReady>(_ =>
+        {
+            _readyRequester = Sender;
+            ReplyIfReady();
+        });
+        Receive<StorageProtocol.StorageRestarted>(restarted =>
+        {
+            foreach (var replica in Context.GetChildren()) replica.Tell(restarted);
+        });
+        Receive<CloseReplicas>(_ => OnClose());
+        Receive<ReplicaMessages.ReplicaClosed>(_ => { _closing.Remove(Sender); });
+        Receive<Terminated>(OnTerminated);
+        Receive<CloseTimedOut>(_ => ReportClosed(isClean: false));
+    }
+
+    /// <summary>Describes the actor that holds a partition's registers until they are migrated.</summary>
+    public delegate Props AcceptorProps(ReplicaContext context, PartitionId partition, IActorRef replica);
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    public static Props Props(ReplicaContext context, AcceptorProps acceptorProps) =>
+        LocalProps.Of(() => new ReplicasActor(context, acceptorProps));
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(StorageProtocol.StorageRestarted));
+        Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
+    }
+
+    protected override void PostStop()
+    {
+        _context.Table.End();
+        Context.System.EventStream.Unsubscribe(Self);
+    }
+
+    protected override SupervisorStrategy SupervisorStrategy() => KvSupervision.OfParts;
+
+    /// <summary>
+    /// Returns true if the request should be held: its sender has a newer ring, which will reach this node soon.
+    /// </summary>
+    private bool IsAhead(ReplicaProtocol.IReplicaRequest request) =>
+        HasValidPartition(request) && EpochOf(request) > _context.Ring.Epoch && _held.Count < MaxHeld;
+
+    /// <summary>
+    /// Returns true for a fence whose ring has not arrived, so that this node's role in it is unknown. The fence is held, and the
+    /// ring usually follows within milliseconds. If it does not, the sender retries.
+    /// </summary>
+    private bool IsTooEarly(ReplicaProtocol.IReplicaRequest request) =>
+        request is ReplicaProtocol.FenceReplica fence && fence.Epoch > _context.Ring.Epoch;
+
+    /// <summary>
+    /// Holds a request until its ring arrives, because a rejection would leave the outcome of a write unknown. The sender has its
+    /// own deadline, and tries other nodes if the wait is long.
+    /// </summary>
+    private void Hold(ReplicaProtocol.IReplicaRequest request)
+    {
+        if (_held.Count == 0) Timers.StartSingleTimer(HoldTimedOut.Instance, HoldTimedOut.Instance, HoldingTimeout);
+        _held.Enqueue((request, Sender, Now));
+    }
+
+    /// <summary>
+    /// Releases the requests whose ring has arrived, and those that have waited too long, which their replica rejects.
+    /// </summary>
+    private void ReleaseHeld()
+    {
+        var now = Now; // read once, so that the timer below never gets a negative delay
+        Timers.Cancel(HoldTimedOut.Instance);
+        for (var count = _held.Count; count > 0; count--)
+        {
+            var held = _held.Dequeue();
+            if (EpochOf(held.Request) > _context.Ring.Epoch && now - held.Since < HoldingTimeout) _held.Enqueue(held);
+            else if (!IsTooEarly(held.Request)) TargetOf(held.Request).Tell(held.Request, held.Requester);
+        }
+        if (_held.TryPeek(out var next))
+            Timers.StartSingleTimer(HoldTimedOut.Instance, HoldTimedOut.Instance, next.Since + HoldingTimeout - now);
+    }
+
+    /// <summary>
+    /// Notifies the replicas of deleted buckets or a new generation, which nothing else announces to them. During a move, the
+    /// move coordinator makes them apply the ring.
+    /// </summary>
+    private void OnRing(Ring ring)
+    {
+        if (ring.Buckets.GoneSince(_servedAt) is not null || ring.Epoch.Generation > _servedAt.Generation)
+            foreach (var replica in Context.GetChildren()) replica.Tell(ReplicaMessages.FollowRing.Instance);
+        _servedAt = ring.Epoch;
+        ReleaseHeld();
+    }
+
+    private static RingEpoch EpochOf(ReplicaProtocol.IReplicaRequest request) => request switch
+    {
+        ReplicaProtocol.StoreReplica store => store.Epoch,
+        ReplicaProtocol.ReadReplica read => read.Epoch,
+        ReplicaProtocol.ListReplica list => list.Epoch,
+        ReplicaProtocol.CountReplica count => count.Epoch,
+        ReplicaProtocol.PrepareRegister prepare => prepare.Epoch,
+        ReplicaProtocol.AcceptRegister accept => accept.Epoch,
+        ReplicaProtocol.ReadRegister read => read.Epoch,
+        LogProtocol.ExportRegisters export => export.Epoch,
+        ReplicaProtocol.RaiseFloor raise => raise.Epoch,
+        ReplicaProtocol.FenceReplica fence => fence.Epoch,
+        _ => RingEpoch.None,
+    };
+
+    private IActorRef TargetOf(ReplicaProtocol.IReplicaRequest request) => request switch
+    {
+        ReplicaProtocol.PrepareRegister or ReplicaProtocol.AcceptRegister or ReplicaProtocol.ReadRegister =>
+            AcceptorOf(request.Partition),
+        ReplicaProtocol.ForgetRegister or ReplicaProtocol.RaiseFloor or ReplicaProtocol.DropRegisters =>
+            AcceptorOf(request.Partition),
+        LogProtocol.ExportRegisters => AcceptorOf(request.Partition),
+        ReplicaProtocol.FenceReplica => _acceptors[request.Partition.Value] ?? ReplicaOf(request.Partition),
+        _ => ReplicaOf(request.Partition),
+    };
+
+    private IActorRef ReplicaOf(PartitionId partition) =>
+        _replicas[partition.Value] ??= Context.ActorOf(ReplicaActor.Props(_context, partition), partition.ToString());
+
+    private IActorRef AcceptorOf(PartitionId partition) =>
+        _acceptors[partition.Value] ??= Context.ActorOf(
+            _acceptorProps(_context, partition, ReplicaOf(partition)), $"a-{partition.Value}");
+
+    private bool HasValidPartition(ReplicaProtocol.IReplicaRequest request) => request.Partition.Value < _replicas.Length;
+
+    private void OnReady(ReplicaMessages.ReplicaReady ready)
+    {
+        _awaited.Remove(ready.Partition);
+        ReplyIfReady();
+    }
+
+    private void ReplyIfReady()
+    {
+        if (_awaited.Count > 0) return;
+        _readyRequester?.Tell(Ready.Instance);
+        _readyRequester = null;
+    }
+
+    private void OnClose()
+    {
+        if (_closeRequester is not null) return;
+        _closeRequester = Sender;
+        Timers.StartSingleTimer(CloseTimedOut.Instance, CloseTimedOut.Instance, ClosingTimeout);
+        foreach (var replica in Context.GetChildren())
+        {
+            _closing.Add(replica);
+            Context.Watch(replica);
+            replica.Tell(ReplicaMessages.CloseReplica.Instance);
+        }
+        if (_closing.Count == 0) ReportClosed(isClean: true);
+    }
+
+    /// <summary>
+    /// Marks the shutdown as unclean if a replica stopped without confirming its writes, so that the next start checks the data.
+    /// </summary>
+    private void OnTerminated(Terminated terminated)
+    {
+        if (_closing.Remove(terminated.ActorRef)) _isClean = false;
+        if (!Context.GetChildren().Any()) ReportClosed(_isClean);
+    }
+
+    private void ReportClosed(bool isClean)
+    {
+        _closeRequester?.Tell(new ReplicasClosed(isClean));
+        _closeRequester = null;
+        Timers.CancelAll();
+    }
+
+    /// <summary>Requests a <see cref="Ready"/> reply once every replica of this node accepts requests.</summary>
+    public sealed class GetReady : ILocalMessage
+    {
+        public static readonly GetReady Instance = new();
+    }
+
+    public sealed class Ready : ILocalMessage
+    {
+        public static readonly Ready Instance = new();
+    }
+
+    /// <summary>
+    /// Part of a graceful shutdown: closes all replicas. The reply is <see cref="ReplicasClosed"/>, within a bounded time.
+    /// </summary>
+    public sealed class CloseReplicas : ILocalMessage
+    {
+        public static readonly CloseReplicas Instance = new();
+    }
+
+    /// <param name="IsClean">Whether every replica finished its work and saved its state.</param>
+    public sealed record ReplicasClosed(bool IsClean) : ILocalMessage;
+
+    private sealed class HoldTimedOut : ILocalMessage
+    {
+        public static readonly HoldTimedOut Instance = new();
+    }
+
+    private sealed class CloseTimedOut : ILocalMessage
+    {
+        public static readonly CloseTimedOut Instance = new();
+    }
+}

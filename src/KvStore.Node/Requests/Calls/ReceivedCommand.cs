@@ -1,0 +1,103 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Transport.Loop;
+using KvStore.Wire;
+
+namespace KvStore.Node.Calls;
+
+/// <summary>A command that its leader has received and parsed. Immutable.</summary>
+internal sealed class ReceivedCommand(Command command, Invocation invocation, BucketKey[] keys, TimeSpan deadline)
+{
+    private static readonly Reply.Error TooLate = new(
+        "TRYAGAIN", "the command timed out behind earlier commands; nothing was changed, try again");
+
+    private static readonly Func<TimeSpan>? ProcessorTime = ThreadClock.IsSupported ? ThreadClock.Read : null;
+
+    public Command Command => command;
+
+    /// <summary>The command's distinct declared keys. The first is the key by which it was routed.</summary>
+    public BucketKey[] Keys => keys;
+
+    /// <summary>Parses the request, or returns the reason why it is rejected.</summary>
+    public static bool TryRead(
+        ClientProtocol.RunCommand request, TimeSpan now, [NotNullWhen(true)] out ReceivedCommand? received,
+        [NotNullWhen(false)] out string? error) =>
+        TryRead(request.Key, request.Invocation, now + request.Budget, out received, out error);
+
+    public static bool TryRead(
+        BucketKey routedBy, ReadOnlyMemory<byte> encoded, TimeSpan deadline, [NotNullWhen(true)] out ReceivedCommand? received,
+        [NotNullWhen(false)] out string? error)
+    {
+        (received, error) = (null, null);
+        if (!InvocationCodec.TryRead(encoded, out var invocation)) error = "The command is damaged. Nothing was done.";
+        else if (!CommandTable.TryParse(invocation, out var command, out var parseError)) error = parseError.Text;
+        else if (KeysOf(command, invocation, routedBy) is { } keys)
+            received = new ReceivedCommand(command, invocation, keys, deadline);
+        else error = $"{invocation.Name} has too many keys, or a key is empty or too long. Nothing was done.";
+        return received is not null;
+    }
+
+    /// <summary>Evaluates the command once.</summary>
+    /// <param name="names">The command's <see cref="Keys"/>, followed by those that earlier evaluations have missed.</param>
+    /// <param name="values">The value of each key. On return, the new value, or null if it is unchanged.</param>
+    /// <param name="at">The command's other inputs, such as the time.</param>
+    /// <param name="evaluation">The number of this evaluation, from 1.</param>
+    public CommandResult Run(ReadOnlySpan<BucketKey> names, Span<KeyValue?> values, CommandContext at, int evaluation = 1) =>
+        command is KeyCommand one && !at.RecordsChanges
+            ? ResultOf(Run(one, ref values[0], at))
+            : RunTogether(names, values, at, evaluation);
+
+    private static CommandResult ResultOf(Reply reply, CommandEffects? effects = null)
+    {
+        var bytes = new ArrayBufferWriter<byte>(32);
+        ReplyCodec.Write(bytes, reply);
+        return new CommandResult(reply, bytes.WrittenMemory, effects);
+    }
+
+    private static Reply Run(KeyCommand one, ref KeyValue? values, CommandContext at)
+    {
+        var decision = one.Run(values!.Value, at);
+        values = decision.Change?.After(values.Value);
+        return decision.Answer;
+    }
+
+    private CommandResult RunTogether(ReadOnlySpan<BucketKey> names, Span<KeyValue?> values, CommandContext at, int evaluation)
+    {
+        // Each script has a time limit, but a batch may contain thousands of scripts, so check the deadline before each.
+        var isLate = command is not KeyCommand && at.Clock?.Invoke() >= deadline;
+        var (first, all) = (keys[0], new KeyValues { Undeclared = new UndeclaredKeys(keys[0].Key.Memory) });
+        for (var i = 0; i < names.Length; i++) all.Add(names[i].Key.Memory, values[i]!.Value);
+        at = at with { Database = Databases.NumberOf(first.Bucket), ProcessorTime = ProcessorTime };
+        var answer = isLate ? TooLate : all.Run(command, invocation, at);
+        var missing = all.Undeclared.Missing;
+        if (missing.Count > 0
+            && (evaluation >= UndeclaredKeys.MaxEvaluations || names.Length + missing.Count > BatchLimits.MaxKeys))
+        {
+            values.Clear();
+            return ResultOf(UndeclaredKeys.TooMany);
+        }
+
+        for (var i = 0; i < names.Length; i++) values[i] = all.ChangeOf(names[i].Key.Memory);
+        return ResultOf(answer, all.EffectsOrNull) with
+        {
+            MissingKeys = [.. missing.Select(name => first with { Key = Key.Create(name) })],
+        };
+    }
+
+    private static BucketKey[]? KeysOf(Command command, Invocation invocation, BucketKey first)
+    {
+        if (command is KeyCommand) return [first];
+        var keys = new List<BucketKey>();
+        foreach (var name in command.KeysIn(invocation).Prepend(first.Key.Memory).Distinct(BytesComparer.Instance))
+        {
+            if (keys.Count == BatchLimits.MaxKeys || !Key.TryCreate(name, out var key, out _)) return null;
+            keys.Add(first with { Key = key });
+        }
+        return [.. keys];
+    }
+}

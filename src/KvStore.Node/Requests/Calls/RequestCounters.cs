@@ -1,0 +1,130 @@
+using System.Diagnostics.Metrics;
+using KvStore.Core.Calls;
+using KvStore.Core.Objects;
+using KvStore.Core.StrongCalls;
+using KvStore.Node.Calls;
+using KvStore.Node.Disk;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>
+/// Counts the requests that a node has coordinated, and reports them by kind to the meter "KvStore.Requests". Thread-safe.
+/// </summary>
+public sealed class RequestCounters
+{
+    private static readonly Meter Meter = new("KvStore.Requests");
+
+    private static readonly Counter<long> StartedRequests = Meter.CreateCounter<long>(
+        "kv.requests.started", "{request}", "Requests coordinated here, by kind");
+
+    private static readonly Counter<long> RefusedRequests = Meter.CreateCounter<long>(
+        "kv.requests.refused", "{request}", "Requests rejected before they started: busy, or invalid");
+
+    private static readonly Histogram<double> Duration = Meter.CreateHistogram(
+        "kv.requests.duration", "s", "From a request's admission to its reply, by kind and outcome",
+        advice: new InstrumentAdvice<double>
+        {
+            HistogramBucketBoundaries =
+                [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5],
+        });
+
+    private static readonly Histogram<int> Siblings = Meter.CreateHistogram(
+        "kv.requests.siblings", "{version}",
+        "Versions that a read found, including deletes: more than 10 indicates conflicting writers",
+        advice: new InstrumentAdvice<int> { HistogramBucketBoundaries = [0, 1, 2, 5, 10, 20, 50, 100] });
+
+    private static readonly Histogram<long> Size = Meter.CreateHistogram(
+        "kv.requests.size", "By", "Bytes of all the versions that a read found",
+        advice: new InstrumentAdvice<long>
+        {
+            HistogramBucketBoundaries = [64, 256, 1_024, 4_096, 16_384, 65_536, 262_144, 1_048_576, 8_388_608],
+        });
+
+    private static readonly Counter<long> Repairs = Meter.CreateCounter<long>(
+        "kv.read_repairs", "{replica}", "Replicas that a read found stale and repaired");
+
+    private static readonly Counter<long> WonElections = Meter.CreateCounter<long>(
+        "kv.leader.elections", "{term}", "Terms that this node has won: after a start, a ring change or a failover");
+
+    private long _started;
+    private long _elections;
+
+    /// <summary>The request latencies of the whole process, which is also the scope of the meter.</summary>
+    internal static LatencyBuckets Times { get; } = new();
+
+    /// <summary>The number of requests and batches of commands that were started.</summary>
+    public long Started => Interlocked.Read(ref _started);
+
+    /// <summary>The number of terms that this node has won.</summary>
+    internal long Elections => Interlocked.Read(ref _elections);
+
+    /// <summary>Receives the latencies of client requests.</summary>
+    internal BackgroundPace? Pace { get; init; }
+
+    internal void OnElected()
+    {
+        Interlocked.Increment(ref _elections);
+        WonElections.Add(1);
+    }
+
+    internal void OnStarted(string kind)
+    {
+        Interlocked.Increment(ref _started);
+        StartedRequests.Add(1, new KeyValuePair<string, object?>("kind", kind));
+    }
+
+    internal static void OnRefused(string reason)
+    {
+        if (reason == "busy") Times.OnFailed();
+        RefusedRequests.Add(1, new KeyValuePair<string, object?>("reason", reason));
+    }
+
+    internal void OnRead(GetOutcome outcome, TimeSpan took)
+    {
+        OnReplied("get", outcome.Result switch
+        {
+            GetResult.Done => "done",
+            GetResult.Timeout => "timeout",
+            _ => "failed",
+        }, took);
+        if (outcome.Result != GetResult.Done || !Siblings.Enabled) return;
+        Siblings.Record(ObjectView.Flatten(outcome.State).Count);
+        Size.Record(outcome.State.ValueBytes());
+    }
+
+    internal void OnWritten(RequestResult result, TimeSpan took) => OnReplied("put", LabelOf(result), took);
+
+    /// <summary>Records the rewrite of a strong key during a move, which is itself background work.</summary>
+    internal static void OnRewrite(RequestResult result, TimeSpan took) => Record("register", LabelOf(result), took);
+
+    internal void OnRegister(RequestResult result, object? answer, TimeSpan took) =>
+        OnReplied("register", answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result), took);
+
+    /// <summary>Records that a batch has replied to all its commands.</summary>
+    internal void OnBatch(RequestResult result, TimeSpan took) => OnReplied("turn", LabelOf(result), took);
+
+    internal static void OnRepair() => Repairs.Add(1);
+
+    private static string LabelOf(RequestResult result) => result switch
+    {
+        RequestResult.Done => "done",
+        RequestResult.NotDone => "not_done",
+        _ => "unknown",
+    };
+
+    private void OnReplied(string kind, string outcome, TimeSpan took)
+    {
+        Pace?.OnRequest(took);
+        Record(kind, outcome, took);
+    }
+
+    private static void Record(string kind, string outcome, TimeSpan took)
+    {
+        Times.OnAnswered(took);
+        if (outcome is not ("done" or "mismatch")) Times.OnFailed();
+        if (Duration.Enabled)
+            Duration.Record(
+                took.TotalSeconds, new KeyValuePair<string, object?>("kind", kind),
+                new KeyValuePair<string, object?>("outcome", outcome));
+    }
+}

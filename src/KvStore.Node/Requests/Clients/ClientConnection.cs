@@ -1,0 +1,86 @@
+using System.Buffers;
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Health;
+using KvStore.Node.Coordination;
+using KvStore.Node.Memory;
+using KvStore.Transport.Connections;
+using KvStore.Wire;
+
+namespace KvStore.Node.Clients;
+
+/// <summary>
+/// The node's end of a client's direct connection. Forwards requests to the coordinator, and sends messages told to this ref back
+/// to the client. It answers pings itself, and refuses the requests that it reads after their deadline. After a large request, it
+/// stops reading until the node has memory for another. Thread-safe.
+/// </summary>
+/// <param name="connection">The connection.</param>
+/// <param name="coordinator">The actor that handles the requests.</param>
+/// <param name="accepts">Selects the messages that are allowed on this connection.</param>
+/// <param name="time">The node's clock and timers.</param>
+/// <param name="storage">Returns the state of the node's storage.</param>
+/// <param name="memory">The node's memory for requests.</param>
+/// <param name="log">The node's log.</param>
+internal sealed class ClientConnection(
+    DirectConnection connection, IActorRef coordinator, Func<IWireMessage, bool> accepts, IScheduler time,
+    Func<StorageHealth> storage, RequestMemory memory, ILoggingAdapter log)
+    : MinimalActorRef
+{
+    private readonly LargeRequests _large = new(memory.Open(), time.Advanced);
+    private bool _hasWarned;
+
+    public override ActorPath Path { get; } = coordinator.Path / "line";
+
+    public override IActorRefProvider Provider => ((IInternalActorRef)coordinator).Provider;
+
+    /// <summary>Reads requests until either side closes the connection.</summary>
+    public async Task Read()
+    {
+        log.Debug("A client connection has closed: {0}", await connection.Read(OnFrame, _large.WaitForRoom));
+        _large.Close();
+    }
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        if (message is IWireMessage reply) Reply(reply);
+    }
+
+    private void Reply(IWireMessage reply) => connection.Send(WireCodec.EncodeTransient(reply));
+
+    /// <summary>Decodes a copy of the pooled frame, because a written value stays in memory for a long time.</summary>
+    private void OnFrame(ArraySegment<byte> frame)
+    {
+        ReadOnlyMemory<byte> bytes = frame.ToArray();
+        ArrayPool<byte>.Shared.Return(frame.Array!);
+        try
+        {
+            var message = WireCodec.DecodeNumbered(bytes);
+            var timed = message as ClientConnectionProtocol.Timed;
+            if (timed is not null) message = WireCodec.DecodeNumbered(bytes = timed.Request);
+            var now = time.MonotonicClock;
+            if (message is ClientConnectionProtocol.Ping ping)
+                Reply(new ClientConnectionProtocol.Pong(ping.SentAt, now, storage()));
+            else if (!accepts(message)) Drop($"{message.GetType().Name} is not a request");
+            else if (timed is null) coordinator.Tell(message, _large.Charge(this, bytes.Length));
+            else if (now < timed.StartBy)
+                coordinator.Tell(ClientDeadline.Apply(message, timed.StartBy, now), _large.Charge(this, bytes.Length));
+            else
+            {
+                RequestCounters.OnRefused("expired");
+                Reply(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
+            }
+        }
+        catch (WireFormatException problem)
+        {
+            if (ClientFilter.NotUnderstood(bytes) is { } reply) Reply(reply);
+            else Drop(problem.Message);
+        }
+    }
+
+    /// <summary>Warns once for each connection, so that a client cannot fill the log.</summary>
+    private void Drop(string reason)
+    {
+        if (!_hasWarned) log.Warning("A message of the client at {0} was dropped: {1}", connection.Channel.Remote, reason);
+        _hasWarned = true;
+    }
+}

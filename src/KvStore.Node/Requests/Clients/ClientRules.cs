@@ -1,0 +1,104 @@
+using KvStore.Commands.Accounts;
+using KvStore.Core.Accounts;
+using KvStore.Core.Announcements;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
+using KvStore.Core.SortedRows;
+using KvStore.Core.StrongCalls;
+using KvStore.Node.Accounts;
+using KvStore.Wire;
+using static KvStore.Wire.ClientProtocol;
+
+namespace KvStore.Node.Clients;
+
+/// <summary>
+/// The right that each message of a client needs, and the part of each reply that it may see.
+/// <para>Invariant: a message without a rule is refused.</para>
+/// </summary>
+internal static class ClientRules
+{
+    private static readonly string OnlyForNodes =
+        DenialText.OfRequest("Only nodes may send this request. Nothing was changed. Use KvStore's client.");
+
+    /// <summary>Returns the error for a request that must not run, or null.</summary>
+    /// <param name="login">The client's login.</param>
+    /// <param name="request">The request. A script in it is replaced by one that carries the rights.</param>
+    public static string? Refusal(Login login, ref IWireMessage request) => request switch
+    {
+        Get get => Need(login, Access.ToKey(Role.Read, get.Key)),
+        Put put when put.ForwardedAtEpoch == RingEpoch.None => Need(login, Access.ToKey(Role.Write, put.Key)),
+        RunCommand run when run.ForwardedAtEpoch == RingEpoch.None => RefusalOf(login, run, ref request),
+        StrongKeyRequest strong when strong.ForwardedAtEpoch == RingEpoch.None =>
+            Need(login, Access.ToKey(strong.Command is RegisterCommand.Get ? Role.Read : Role.Write, strong.Key)),
+        GetRing or AnnouncementProtocol.Watch { Ends: true } => Need(login, Access.Of(Role.Read)),
+        ListKeys list => Need(login, Access.InBucket(Role.Read, list.Bucket)),
+        AnnouncementProtocol.Watch { Interest: { Kind: InterestKind.Key } watched } =>
+            Need(login, Access.ToKey(Role.Read, watched.Bucket, watched.Name.Span)),
+        AnnouncementProtocol.Watch watch => Need(login, Access.InBucket(Role.Read, watch.Interest.Bucket)),
+        ChangeBucket { Change: BucketChange.Empty { Placement: null, WithDatabases: false } empty } =>
+            Need(login, Access.ToWholeBucket(Role.Write, empty.Name)),
+        ChangeBucket => Need(login, Access.Of(Role.Admin)),
+        _ => OnlyForNodes,
+    };
+
+    /// <summary>Removes the keys and buckets that the rights do not cover from the reply to a request.</summary>
+    public static IWireMessage Visible(Rights rights, IWireMessage request, IWireMessage reply) => (request, reply) switch
+    {
+        (ListKeys list, KeysListed { Outcome: var page } listed) => listed with
+        {
+            Outcome = page with
+            {
+                Keys = page.Keys.RemoveAll(key => !rights.Allows(Access.ToKey(Role.Read, list.Bucket, key.Key.Span))),
+            },
+        },
+        (_, AnnouncementProtocol.Watched watched) => watched with
+        {
+            Changes = watched.Changes.RemoveAll(change => !rights.Allows(Access.ToKey(Role.Read, change.Key))),
+        },
+        (_, RingReply { Ring: var ring }) when !rights.Buckets.IsAll => new RingReply(Visible(rights, ring)),
+        _ => reply,
+    };
+
+    /// <summary>Every ring has the default bucket, so its settings stay visible.</summary>
+    private static Ring Visible(Rights rights, Ring ring)
+    {
+        var buckets = new BucketCatalogue(
+            ring.Buckets.Definitions.RemoveAll(bucket => IsHidden(bucket.Name)),
+            ring.Buckets.Dropped.RemoveAll(bucket => IsHidden(bucket.Name)));
+        return new Ring(
+            ring.Cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners, ring.NextOwners, ring.Phases, ring.Removed,
+            buckets)
+        {
+            Level = ring.Level,
+            StrongEpochs = ring.StrongEpochs,
+        };
+
+        bool IsHidden(BucketName name) => name != BucketName.Default && !rights.Allows(Access.InBucket(Role.Read, name));
+    }
+
+    private static string? RefusalOf(Login login, RunCommand run, ref IWireMessage request)
+    {
+        if (run.Kind == InvocationKind.Restore) return Need(login, Access.Of(Role.Admin));
+        if (run.Kind == InvocationKind.Rows) return RefusalOfRows(login, run);
+        if (CommandRights.Authorize(login.Rights, login.Account, run.Key, run.Invocation, out var toSend) is { } refusal)
+            return refusal.Denial == Denial.None ? refusal.Message : DenialText.OfRequest(refusal.Message);
+        if (!toSend.Equals(run.Invocation)) request = run with { Invocation = toSend };
+        return null;
+    }
+
+    /// <summary>
+    /// Rows are not keys, and a journal's write also changes its indexes, so they need the whole bucket. A request names its
+    /// bucket itself, and the routing key must agree.
+    /// </summary>
+    private static string? RefusalOfRows(Login login, RunCommand run) =>
+        !RowRequest.IsOpenToClients(run.Invocation) ? OnlyForNodes
+        : login.Rights.IsUnrestricted ? null
+        : RowRequest.Decode(run.Invocation) is SortedRequest rows && rows.PartitionKey == run.Key
+            ? Need(login, Access.ToWholeBucket(rows.IsRead ? Role.Read : Role.Write, run.Key.Bucket))
+        : "The command is damaged. Nothing was done.";
+
+    private static string? Need(Login login, Access access) =>
+        login.Refusal(access) is { } refusal ? DenialText.OfRequest(refusal) : null;
+}

@@ -1,0 +1,95 @@
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Core.Elections;
+using KvStore.Core.Identity;
+using KvStore.Node.Calls;
+using KvStore.Node.Links;
+using KvStore.Node.RingOwner;
+using KvStore.Wire;
+
+namespace KvStore.Node.Routing;
+
+/// <summary>
+/// Performs the effects of each partition's <see cref="Election"/>, and holds the terms that this node has won. Owned by the
+/// coordinator actor, and used only on its thread.
+/// </summary>
+internal sealed class Candidacies(RequestContext context, IActorRef coordinator)
+{
+    /// <summary>The number of lookups of one partition that await a result. Older ones have been repeated since.</summary>
+    private const int MaxLookups = 256;
+
+    private readonly Dictionary<PartitionId, (Election Election, Queue<(IActorRef Sender, NodeId Via)> Lookups)> _partitions = [];
+    private readonly List<ElectionEffect> _effects = [];
+    private readonly PartitionViews _views = new(context);
+
+    /// <summary>Returns the mandate for a term, or null if this node cannot lead in it.</summary>
+    public Mandate? Find(PartitionId partition, Term term) =>
+        _partitions.TryGetValue(partition, out var known) && known.Election.Mandate is { } mandate && mandate.Term == term
+        && _views.Of(partition) is var view && mandate.IsValidFor(view.PreferenceList) && view.ReachesMajority
+            ? mandate
+            : null;
+
+    public void OnLookup(LeaderProtocol.FindLeader lookup, IActorRef sender)
+    {
+        if (lookup.Partition.Value >= context.Ring.PartitionCount) return;
+        if (lookup.Candidate != context.Self)
+        {
+            if (lookup.Via == context.Self) context.Peers.Link(lookup.Candidate).Tell(lookup, sender);
+            return;
+        }
+        if (lookup.Epoch > context.Ring.Epoch)
+        {
+            // The primaries may differ in that ring. The sender asks again.
+            if (sender is ReplyRef peer) context.RingOwner.Tell(new RingCommands.EpochSeen(peer.Node, lookup.Epoch));
+            return;
+        }
+        if (!_partitions.TryGetValue(lookup.Partition, out var known))
+            _partitions.Add(lookup.Partition, known = (new Election(context.Self), new()));
+        if (known.Lookups.Count == MaxLookups) known.Lookups.Dequeue();
+        known.Lookups.Enqueue((sender, lookup.Via));
+        known.Election.OnLookup(lookup.MinTerm, _views.Of(lookup.Partition), _effects);
+        Perform(lookup.Partition);
+    }
+
+    public void OnPreVote(LeaderProtocol.PreVoteCast cast)
+    {
+        if (!_partitions.TryGetValue(cast.Partition, out var known)) return;
+        known.Election.OnPreVote(cast.Node, cast.Round, cast.Vote, _views.Of(cast.Partition), _effects);
+        Perform(cast.Partition);
+    }
+
+    public void OnPromised(LeaderProtocol.TermPromised promised)
+    {
+        if (!_partitions.TryGetValue(promised.Partition, out var known)) return;
+        known.Election.OnPromised(promised.Node, promised.Term, _views.Of(promised.Partition), _effects);
+        Perform(promised.Partition);
+    }
+
+    private void Perform(PartitionId partition)
+    {
+        foreach (var effect in _effects) Perform(effect, partition);
+        _effects.Clear();
+    }
+
+    private void Perform(ElectionEffect effect, PartitionId partition)
+    {
+        switch (effect)
+        {
+            case ElectionEffect.Poll poll:
+                context.ReplicasOf(poll.Node).Tell(new LeaderProtocol.RequestPreVote(partition, poll.Round), coordinator);
+                break;
+            case ElectionEffect.RequestPromise request:
+                context.ReplicasOf(request.Node).Tell(new LeaderProtocol.PromiseTerm(partition, request.Term), coordinator);
+                break;
+            case ElectionEffect.Won:
+                context.Requests.OnElected();
+                break;
+            case ElectionEffect.Reply reply:
+                while (_partitions[partition].Lookups.TryDequeue(out var lookup))
+                    lookup.Sender.Tell(new LeaderProtocol.LeaderFound(partition, context.Self, lookup.Via, reply.Result));
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+}

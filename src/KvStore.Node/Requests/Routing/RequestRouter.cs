@@ -1,0 +1,157 @@
+using System.Diagnostics;
+using Akka.Actor;
+using KvStore.Core.Calls;
+using KvStore.Core.Elections;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Routing;
+using KvStore.Core.StrongCalls;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Node.Links;
+using KvStore.Wire;
+
+namespace KvStore.Node.Routing;
+
+/// <summary>
+/// Performs the effects of each partition's <see cref="PartitionRoute"/>. Owned by the coordinator actor, and used only on its
+/// thread.
+/// </summary>
+/// <param name="context">The coordinator's context.</param>
+/// <param name="coordinator">The coordinator actor, which receives the router's replies and alarms and passes them to it.</param>
+/// <param name="runHere">Handles an attempt whose first hop is this node.</param>
+/// <param name="runWithoutTerm">Handles a client's request for which no leader can be elected.</param>
+internal sealed class RequestRouter(
+    RequestContext context, IActorRef coordinator, Action<LeaderProtocol.RoutedRequest, IActorRef> runHere,
+    Action<RoutedClientCall> runWithoutTerm)
+{
+    private readonly PartitionRoute?[] _routes = new PartitionRoute?[context.Ring.PartitionCount];
+    private readonly SortedSet<int> _ticking = [];
+    private readonly List<RouteEffect> _effects = [];
+    private readonly PartitionViews _views = new(context);
+    private Ring _ring = context.Ring;
+    private Alarm? _alarm;
+
+    /// <summary>The number of requests that wait for a leader or a retry.</summary>
+    public int Waiting => _ticking.Count == 0 ? 0 : _ticking.Sum(partition => _routes[partition]!.Waiting);
+
+    public void Route(ClientProtocol.ILeaderRequest request, PartitionId partition, bool isStrong, IActorRef client)
+    {
+        var view = ViewOf(partition);
+        var deadline = request.StartBy ?? view.Now + request.Budget;
+        var call = new RoutedClientCall(request, partition, client, view.Now, deadline)
+        {
+            // A strong key deduplicates a StrongKeyRequest write only against its last RegisterValue.MaxRecent changes, so a
+            // delayed attempt could be applied a second time.
+            AllowsConcurrentAttempts = request is not ClientProtocol.StrongKeyRequest { Command: not RegisterCommand.Get },
+            IsStrong = isStrong,
+        };
+        (_routes[partition.Value] ??= new PartitionRoute()).OnCall(call, view, _effects);
+        Perform(partition, view.Now);
+    }
+
+    public void OnAttemptFailed(AttemptRef.Failed failed)
+    {
+        var (partition, view) = (failed.Call.Partition, ViewOf(failed.Call.Partition));
+        failed.Call.LastReply = failed.Reply;
+        // A call from before a restart of the coordinator has no route.
+        (_routes[partition.Value] ??= new PartitionRoute()).OnAttemptFailed(failed.Call, failed.Failure, view, _effects);
+        Perform(partition, view.Now);
+    }
+
+    public void OnLeaderFound(LeaderProtocol.LeaderFound found)
+    {
+        if (_routes.ElementAtOrDefault(found.Partition.Value) is not { } route) return;
+        var view = ViewOf(found.Partition);
+        route.OnLookupResult(found.Candidate, found.Via, found.Result, view, _effects);
+        Perform(found.Partition, view.Now);
+    }
+
+    public void OnAvailabilityChanged()
+    {
+        foreach (var partition in context.Ring.Partitions)
+        {
+            var view = ViewOf(partition);
+            // An unused route notes the loss of its majority too, so that a later call does not wait for a reconnect.
+            if (_routes[partition.Value] is null && view.ReachesMajority) continue;
+            (_routes[partition.Value] ??= new PartitionRoute()).OnAvailabilityChanged(view, _effects);
+            Perform(partition, view.Now);
+        }
+    }
+
+    public void OnAlarm(Alarm alarm)
+    {
+        if (alarm != _alarm) return;
+        _alarm = null;
+        foreach (var partition in _ticking.Select(static number => new PartitionId(number)).ToArray())
+        {
+            var view = ViewOf(partition);
+            _routes[partition.Value]!.OnTick(view, _effects);
+            Perform(partition, view.Now);
+        }
+    }
+
+    public void Stop() => context.Alarms.Cancel(_alarm);
+
+    private PartitionView ViewOf(PartitionId partition)
+    {
+        if (context.Ring is var ring && !ReferenceEquals(ring, _ring)) OnRing(ring);
+        return _views.Of(partition);
+    }
+
+    private void OnRing(Ring ring)
+    {
+        foreach (var partition in ring.Partitions)
+        {
+            if (!ring.PreferenceList(partition, ring.Replicas).HasSamePrimaries(_ring.PreferenceList(partition, _ring.Replicas)))
+                (_routes[partition.Value] ??= new PartitionRoute()).OnPrimariesChanged(context.Alarms.Now);
+        }
+        _ring = ring;
+    }
+
+    private void Perform(PartitionId partition, TimeSpan now)
+    {
+        foreach (var effect in _effects) Perform(effect, partition, now);
+        _effects.Clear();
+        if (_routes[partition.Value]!.NeedsTick) _ticking.Add(partition.Value);
+        else _ticking.Remove(partition.Value);
+        if (_ticking.Count > 0 && _alarm is null) context.Alarms.Set(ref _alarm, PartitionRoute.TickInterval, coordinator);
+    }
+
+    private void Perform(RouteEffect effect, PartitionId partition, TimeSpan now)
+    {
+        switch (effect)
+        {
+            case RouteEffect.Send { Call: RoutedClientCall call }:
+                Send(call, now);
+                break;
+            case RouteEffect.Lookup lookup:
+                (lookup.Via == context.Self ? coordinator : context.Peers.Link(lookup.Via)).Tell(
+                    new LeaderProtocol.FindLeader(context.Ring.Epoch, partition, lookup.Candidate, lookup.Via, lookup.MinTerm),
+                    coordinator);
+                break;
+            case RouteEffect.NoLeader { Call: RoutedClientCall { MayHaveRun: false } call }:
+                runWithoutTerm(call);
+                break;
+            case RouteEffect.NoLeader { Call: RoutedClientCall call }:
+                // An earlier attempt may have taken effect. Report an unknown outcome, as for a lost connection, so that the
+                // client can retry under the same request ID.
+                call.Reply(LinkTraffic.Refuse(call.Request, context.Self, Refusal.Unreachable, wasSent: true)!);
+                break;
+            case RouteEffect.Fail { Call: RoutedClientCall call }:
+                call.Reply(RoutedReplies.Failed(call));
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    private void Send(RoutedClientCall call, TimeSpan now)
+    {
+        var routed = new LeaderProtocol.RoutedRequest(
+            call.Term, call.EarlierLeaders, call.Deadline - call.ArrivedAt, call.Deadline - now, call.Request);
+        var replyTo = new AttemptRef(coordinator, call, call.Attempts);
+        if (call.Via == context.Self) runHere(routed, replyTo);
+        else context.Peers.Link(call.Via).Tell(routed, replyTo);
+    }
+}

@@ -1,0 +1,271 @@
+using Akka.Configuration;
+using KvStore.Commands.Keys;
+using KvStore.Core.Accounts;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Links;
+using KvStore.Core.Placement;
+
+namespace KvStore.Node.Settings;
+
+/// <summary>The validated settings of a node: section <c>kv-store</c>, except for the listeners.</summary>
+public sealed record NodeSettings(
+    NodeId Id, ClusterSettings Cluster, QuorumSettings Quorum, TimeoutSettings Timeouts, LimitSettings Limits,
+    StorageSettings Storage)
+{
+    /// <summary>Section <c>kv-store.links</c>.</summary>
+    public required LinkOptions Links { get; init; }
+
+    /// <summary>Section <c>kv-store.hints</c>.</summary>
+    public required HintSettings Hints { get; init; }
+
+    /// <summary>Section <c>kv-store.anti-entropy</c>.</summary>
+    public required AntiEntropySettings AntiEntropy { get; init; }
+
+    /// <summary>Section <c>akka.remote.dot-netty.tcp</c>.</summary>
+    public required RemotingSettings Remoting { get; init; }
+
+    internal MemoryBudget Memory { get; init; } = MemoryBudget.Automatic(null, ProcessMemory.Available, isStandalone: false);
+
+    internal EventClasses KeyspaceEvents { get; init; }
+
+    internal DefaultAccountMode DefaultAccount { get; init; }
+
+    /// <exception cref="SettingsException">The settings are invalid. The message lists every error.</exception>
+    public static NodeSettings Read(Config config)
+    {
+        var reader = new SettingsReader(config);
+        var settings = Read(reader);
+        reader.ThrowIfAny();
+        return settings;
+    }
+
+    /// <summary>Reads the settings and leaves any errors in the reader. The result is valid only if there are none.</summary>
+    public static NodeSettings Read(SettingsReader reader)
+    {
+        var cluster = ClusterSettings.Read(reader);
+        var memory = MemoryBudget.Read(reader);
+        var settings = new NodeSettings(
+            ReadId(reader), cluster, QuorumSettings.Read(reader), TimeoutSettings.Read(reader), LimitSettings.Read(reader),
+            StorageSettings.Read(reader, memory))
+        {
+            Memory = memory,
+            KeyspaceEvents = ReadKeyspaceEvents(reader),
+            DefaultAccount = ReadDefaultAccount(reader),
+            Links = LinkSettings.Read(reader, memory),
+            Hints = HintSettings.Read(reader, memory),
+            AntiEntropy = AntiEntropySettings.Read(reader),
+            Remoting = RemotingSettings.Read(reader),
+        };
+        if (!settings.Id.IsNone && cluster.Members.Count > 0 && cluster.Members.All(member => member.Id != settings.Id))
+            reader.Mistake("kv-store.node.id", "is not in kv-store.cluster.members");
+        return settings;
+    }
+
+    /// <summary>The same settings, with the data directory taken relative to a folder.</summary>
+    public NodeSettings Under(string folder) =>
+        this with { Storage = Storage with { Directory = Path.Combine(folder, Storage.Directory) } };
+
+    /// <summary>Returns the same settings with the node id from the data directory.</summary>
+    /// <exception cref="SettingsException">The id is not in the member list.</exception>
+    public NodeSettings Of(NodeId id) =>
+        Cluster.Members.Count == 0 || Cluster.Members.Any(member => member.Id == id)
+            ? this with { Id = id }
+            : throw new SettingsException([$"kv-store.cluster.members: does not have this node, {id}"]);
+
+    internal static DefaultAccountMode ReadDefaultAccount(SettingsReader reader)
+    {
+        const string path = "kv-store.accounts.default";
+        var text = reader.Text(path);
+        if (text is "on" or "true") return DefaultAccountMode.On;
+        if (text is "off" or "false") return DefaultAccountMode.Off;
+        if (text != "auto" && reader.AreGood(path)) reader.Mistake(path, $"'{text}' is not auto, on or off");
+        return DefaultAccountMode.Auto;
+    }
+
+    private static EventClasses ReadKeyspaceEvents(SettingsReader reader)
+    {
+        const string path = "kv-store.node.notify-keyspace-events";
+        if (EventClassNames.TryParse(reader.Text(path), out var classes) is { } wrong) reader.Mistake(path, wrong.TrimEnd('.'));
+        return classes;
+    }
+
+    /// <summary>Reads the node id. Returns none if the data directory is to supply it.</summary>
+    private static NodeId ReadId(SettingsReader reader)
+    {
+        const string path = "kv-store.node.id";
+        var text = reader.Text(path);
+        if (text.Length == 0) return NodeId.None;
+        if (!NodeId.TryParse(text, out var id)) reader.Mistake(path, "must be 32 hexadecimal digits, not all 0, or empty");
+        return id;
+    }
+}
+
+/// <summary>Section <c>kv-store.cluster</c>.</summary>
+public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<MemberAddress> Members, string Secret)
+{
+    /// <summary>The members that a node without a ring contacts to join, as HOST:PORT.</summary>
+    public IReadOnlyList<string> Seeds { get; init; } = [];
+
+    /// <summary>The failure domain of a joining node.</summary>
+    public string Rack { get; init; } = "";
+
+    /// <summary>The key placement of a new cluster's default bucket.</summary>
+    public KeyPlacement Placement { get; init; } = KeyPlacement.Tag;
+
+    /// <summary>The policy of a new cluster's default bucket.</summary>
+    public BucketPolicy Policy { get; init; } = BucketPolicy.Siblings;
+
+    /// <summary>The highest cluster version that this node allows, or null for no limit.</summary>
+    public int? MaxLevel { get; init; }
+
+    /// <summary>The number of nodes with which a cluster forms in an application's Akka.NET cluster; 0 if it does not.</summary>
+    internal int InitialNodes { get; init; }
+
+    /// <summary>Whether such a node joins an existing cluster without an operator's commit.</summary>
+    internal bool JoinsAutomatically { get; init; }
+
+    /// <summary>The lost member whose place such a node takes, as HOST:PORT or the start of its id; empty for none.</summary>
+    internal string Replaces { get; init; } = "";
+
+    private const int MinSecret = 16;
+
+    internal static ClusterSettings Read(SettingsReader reader)
+    {
+        const string path = "kv-store.cluster.members";
+        var partitions = reader.Int("kv-store.cluster.partitions", Ring.MinPartitions, PartitionId.MaxCount);
+        if (reader.AreGood("kv-store.cluster.partitions") && !int.IsPow2(partitions))
+            reader.Mistake("kv-store.cluster.partitions", $"{partitions} is not a power of two");
+        var members = new List<MemberAddress>();
+        foreach (var text in reader.Texts(path))
+        {
+            if (!MemberAddress.TryParse(text, out var member, out var error)) reader.Mistake(path, error);
+            else if (members.Any(other => other.Id == member.Id)) reader.Mistake(path, $"{member.Id} is there twice");
+            else members.Add(member);
+        }
+        const string seedsPath = "kv-store.cluster.seeds";
+        var seeds = reader.Texts(seedsPath);
+        foreach (var seed in seeds)
+            if (!SeedAddress.IsGood(seed, out var error)) reader.Mistake(seedsPath, error);
+        var initialNodes = ReadInitialNodes(reader, hasAddresses: members.Count + seeds.Count > 0);
+        if (members.Count == 0 && seeds.Count == 0 && initialNodes == 0)
+            reader.Mistake(
+                path,
+                "is empty, and so is kv-store.cluster.seeds. "
+                + "The first nodes of a cluster need members, a node that joins later needs seeds");
+        return new ClusterSettings(reader.Text("kv-store.cluster.name"), partitions, members, ReadSecret(reader))
+        {
+            Seeds = [.. seeds],
+            InitialNodes = initialNodes,
+            JoinsAutomatically = reader.Flag("kv-store.cluster.join-automatically"),
+            Replaces = reader.Text("kv-store.cluster.replaces"),
+            Rack = reader.Text("kv-store.node.rack"),
+            Placement = ReadPlacement(reader),
+            Policy = ReadPolicy(reader),
+            MaxLevel = reader.Int("kv-store.node.max-cluster-version", 0, ClusterVersion.Most) is > 0 and var clusterVersion
+                ? clusterVersion : null,
+        };
+    }
+
+    private static int ReadInitialNodes(SettingsReader reader, bool hasAddresses)
+    {
+        const string path = "kv-store.cluster.initial-nodes";
+        var count = reader.Int(path, 0, Ring.MaxMembers);
+        if (count > 0 && reader.IsStandalone)
+            reader.Mistake(path, "applies only to embedded nodes. Use kv-store.cluster.members or seeds");
+        else if (count > 0 && hasAddresses)
+            reader.Mistake(path, "takes the place of kv-store.cluster.members and seeds. Leave those empty");
+        // A founder that has lost its data would be taken for a new one, whose empty replicas are complete.
+        else if (count > 0 && reader.Text("kv-store.node.id").Length > 0)
+            reader.Mistake(path, "makes each node generate its id. Leave kv-store.node.id empty");
+        return count;
+    }
+
+    private static KeyPlacement ReadPlacement(SettingsReader reader)
+    {
+        const string path = "kv-store.cluster.placement";
+        var placement = PlacementNames.Find(reader.Text(path));
+        if (placement is null && reader.AreGood(path)) reader.Mistake(path, $"must be {PlacementNames.All}");
+        return placement ?? KeyPlacement.Tag;
+    }
+
+    private static BucketPolicy ReadPolicy(SettingsReader reader)
+    {
+        const string path = "kv-store.cluster.policy";
+        var policy = PolicyNames.Find(reader.Text(path));
+        if (policy is null && reader.AreGood(path)) reader.Mistake(path, $"must be {PolicyNames.All}");
+        return policy ?? BucketPolicy.Siblings;
+    }
+
+    private static string ReadSecret(SettingsReader reader)
+    {
+        const string path = "kv-store.cluster.secret";
+        var secret = reader.Text(path);
+        if (secret.Length is > 0 and < MinSecret)
+            reader.Mistake(path, $"has {secret.Length} characters, and needs at least {MinSecret}, or none");
+        return secret;
+    }
+}
+
+/// <summary>Section <c>kv-store.quorum</c>.</summary>
+public sealed record QuorumSettings(int N, int R, int W, bool Sloppy)
+{
+    internal static QuorumSettings Read(SettingsReader reader)
+    {
+        var quorum = new QuorumSettings(
+            reader.Int("kv-store.quorum.n", 1, Ring.MaxReplicas),
+            reader.Int("kv-store.quorum.r", 1, Ring.MaxReplicas),
+            reader.Int("kv-store.quorum.w", 1, Ring.MaxReplicas),
+            reader.Flag("kv-store.quorum.sloppy"));
+        if (reader.AreGood("kv-store.quorum.n", "kv-store.quorum.r") && quorum.R > quorum.N)
+            reader.Mistake("kv-store.quorum.r", $"is {quorum.R}, and cannot be more than n, which is {quorum.N}");
+        if (reader.AreGood("kv-store.quorum.n", "kv-store.quorum.w") && quorum.W > quorum.N)
+            reader.Mistake("kv-store.quorum.w", $"is {quorum.W}, and cannot be more than n, which is {quorum.N}");
+        return quorum;
+    }
+}
+
+/// <summary>Section <c>kv-store.timeouts</c>.</summary>
+public sealed record TimeoutSettings(TimeSpan Request, TimeSpan Replica, TimeSpan Hedge, TimeSpan GossipInterval)
+{
+    /// <summary>The delay after which a node counts as slow.</summary>
+    internal TimeSpan SlowNode { get; init; } = TimeSpan.FromMilliseconds(250);
+
+    internal static TimeoutSettings Read(SettingsReader reader)
+    {
+        var timeouts = new TimeoutSettings(
+            reader.Duration("kv-store.timeouts.request", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(1)),
+            reader.Duration("kv-store.timeouts.replica", TimeSpan.FromMilliseconds(5), TimeSpan.FromMinutes(1)),
+            reader.Duration("kv-store.timeouts.hedge", TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1)),
+            reader.Duration("kv-store.timeouts.gossip-interval", TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(1)))
+        {
+            SlowNode = reader.Duration("kv-store.timeouts.slow-node", TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(1)),
+        };
+        if (reader.AreGood("kv-store.timeouts.request", "kv-store.timeouts.replica") && timeouts.Replica > timeouts.Request)
+            reader.Mistake(
+                "kv-store.timeouts.replica",
+                $"{timeouts.Replica} cannot be longer than kv-store.timeouts.request ({timeouts.Request})");
+        if (reader.AreGood("kv-store.timeouts.replica", "kv-store.timeouts.hedge") && timeouts.Hedge > timeouts.Replica)
+            reader.Mistake(
+                "kv-store.timeouts.hedge",
+                $"{timeouts.Hedge} cannot be longer than kv-store.timeouts.replica ({timeouts.Replica})");
+        return timeouts;
+    }
+}
+
+/// <summary>Section <c>kv-store.limits</c>.</summary>
+public sealed record LimitSettings(int ValueBytes, int RequestsInFlight)
+{
+    /// <summary>
+    /// The maximum of <see cref="ValueBytes"/>. Three such values, from three sides of a network partition, fit in one replicated
+    /// state.
+    /// </summary>
+    public const int LargestString = Core.Calls.RestoreBatch.MaxValueBytes;
+
+    /// <summary>The default of <see cref="ValueBytes"/>. Earlier releases accept it in plain .NET writes.</summary>
+    public const int LargestValue = 4 * 1024 * 1024;
+
+    internal static LimitSettings Read(SettingsReader reader) => new(
+        (int)reader.Bytes("kv-store.limits.value-bytes", 1, LargestString),
+        reader.Int("kv-store.limits.requests-in-flight", 1, 1_000_000));
+}

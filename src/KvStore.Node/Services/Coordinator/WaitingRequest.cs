@@ -1,0 +1,66 @@
+using Akka.Actor;
+using KvStore.Core.Placement;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Node.Membership;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordinator;
+
+/// <summary>
+/// Holds one request while the cluster version is too low to serve it (<see cref="VersionGate"/>). A child of the coordinator. It
+/// returns the request to the coordinator when the version has risen, or else refuses it with the reason.
+/// </summary>
+internal sealed class WaitingRequest : ReceiveActor, IWithTimers
+{
+    /// <summary>The part of its budget that a request may wait. The rest is for running it, or delivering the refusal.</summary>
+    private const double ShareOfBudget = 0.75;
+
+    private readonly RequestContext _context;
+    private readonly ClientProtocol.IClientRequest _request;
+    private readonly IActorRef _client;
+    private readonly TimeSpan _began = Now;
+
+    public WaitingRequest(RequestContext context, ClientProtocol.IClientRequest request, IActorRef client)
+    {
+        (_context, _request, _client) = (context, request, client);
+        Receive<CurrentRing.RingChanged>(_ => ResumeIfRaised());
+        Receive<ReceiveTimeout>(_ =>
+        {
+            var why = context.WhyNotServing() ?? "Try again.";
+            client.Tell(ClientProtocol.BadRequest.Temporary(request.Request, $"The node is not ready; nothing was done. {why}"));
+            Context.Stop(Self);
+        });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    public static Props Props(RequestContext context, ClientProtocol.IClientRequest request, IActorRef client) =>
+        LocalProps.Of(() => new WaitingRequest(context, request, client));
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
+        Timers.StartSingleTimer(nameof(ReceiveTimeout), ReceiveTimeout.Instance, _request.Budget * ShareOfBudget);
+        ResumeIfRaised();
+    }
+
+    protected override void PostStop()
+    {
+        Context.System.EventStream.Unsubscribe(Self);
+        Context.Parent.Tell(RequestEnded.Instance);
+    }
+
+    private void ResumeIfRaised()
+    {
+        if (!VersionGate.IsOpen(_context.Ring)) return;
+        var rest = _request.Budget - (Now - _began);
+        Context.Parent.Tell(new Resumed(_request, rest > TimeSpan.Zero ? rest : TimeSpan.Zero), _client);
+        Context.Stop(Self);
+    }
+
+    /// <summary>A request that may run now, with its remaining budget.</summary>
+    public sealed record Resumed(ClientProtocol.IClientRequest Request, TimeSpan Budget) : ILocalMessage;
+}

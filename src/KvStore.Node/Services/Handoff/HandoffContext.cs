@@ -1,0 +1,50 @@
+using Akka.Actor;
+using KvStore.Core.Handoff;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Disk;
+using KvStore.Node.Links;
+using KvStore.Node.Membership;
+using KvStore.Node.Registers;
+using KvStore.Wire;
+
+namespace KvStore.Node.Handoff;
+
+/// <summary>The immutable dependencies of a node's handoff actors.</summary>
+/// <param name="Self">This node.</param>
+/// <param name="Disk">Its data set.</param>
+/// <param name="Storage">The storage actor.</param>
+/// <param name="Replicas">The parent of this node's replicas.</param>
+/// <param name="Ring">The current ring.</param>
+/// <param name="NodeOf">Returns the actor that accepts any message for another node.</param>
+/// <param name="RingOwner">This node's ring owner actor.</param>
+internal sealed record HandoffContext(
+    NodeId Self, NodeDisk Disk, IActorRef Storage, IActorRef Replicas, CurrentRing Ring, Func<NodeId, IActorRef> NodeOf,
+    IActorRef RingOwner)
+{
+    /// <summary>The bytes of cells up to which a stream carries a large object itself, instead of its digest.</summary>
+    public int MaxStreamedObjectBytes { get; init; }
+
+    public LogTable Logs { get; init; } = new();
+
+    /// <summary>Sends a message to the ring owners of all members, because any of them may be coordinating the move.</summary>
+    public void Announce(IWireMessage fact)
+    {
+        foreach (var member in Ring.Value!.Members)
+            (member.Id == Self ? RingOwner : NodeOf(member.Id)).Tell(fact, ActorRefs.NoSender);
+    }
+
+    /// <summary>
+    /// Creates the props of an actor that rewrites one strong key with the given preference list. The actor
+    /// sends <see cref="RegisterRewriteActor.RewriteDone"/> to the given reference and stops.
+    /// </summary>
+    public required Func<PreferenceList, RegisterRewriteActor.Rewrite, IActorRef, Props> OperationOn { get; init; }
+
+    public HandoffOptions Options { get; init; } = new() { Timeout = TimeSpan.FromSeconds(3) };
+
+    /// <summary>The delay before a rejected item of a batch is retried.</summary>
+    public TimeSpan RetryPause { get; init; } = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The time that a batch waits for the replica's reply before its fill restarts from the progress on disk.</summary>
+    public TimeSpan StoreTimeout { get; init; } = WireLimits.MaxBudget;
+}

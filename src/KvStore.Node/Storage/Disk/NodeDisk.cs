@@ -1,0 +1,256 @@
+using System.Buffers.Binary;
+using Akka.Actor;
+using KvStore.Core.Binary;
+using KvStore.Core.Causality;
+using KvStore.Core.Counting;
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Data;
+using KvStore.Node.Settings;
+using KvStore.Storage;
+using KvStore.Storage.Iterators;
+
+namespace KvStore.Node.Disk;
+
+/// <summary>
+/// The open data set of an actor system. It is an extension, so that the storage actor and the Akka.Persistence plugins share one
+/// engine. It is opened once, before any of them starts, and closed after the last actor has stopped.
+/// <para>Thread-safe. Writes go through the <see cref="StorageActor"/>. Reads that need no disk access run on the caller's
+/// thread.</para>
+/// </summary>
+public sealed class NodeDisk : IExtension
+{
+    private readonly ActorSystem _system;
+    private readonly bool[] _reopened = new bool[PartitionId.MaxCount];
+    private readonly Lock _rowsGate = new();
+    private RowCounts _rows;
+    private DataSet? _data;
+    private IDisposable? _gauges;
+    private long _lastWriterId;
+    private int _incarnations;
+    private volatile OperationTimer? _writeTimer;
+    private volatile OperationTimer[] _readTimers = [];
+    private volatile bool _isBehind;
+    private volatile bool _isFull;
+    private volatile bool _isBroken;
+
+    internal NodeDisk(ActorSystem system) => (_system, Pace) = (system, new BackgroundPace(system.Scheduler));
+
+    /// <summary>The node's data.</summary>
+    /// <exception cref="InvalidOperationException">The node has not been started in this actor system.</exception>
+    public DataSet Data =>
+        _data ?? throw new InvalidOperationException("No node has been started in this actor system: its data set is not open.");
+
+    public LsmStore Store => Data.Store;
+
+    internal ActorSystem ActorSystem => _system;
+
+    internal BackgroundPace Pace { get; }
+
+    public StorageSettings Settings { get; private set; } = null!;
+
+    /// <summary>Whether acknowledged writes are on disk.</summary>
+    public bool AcknowledgesDurable => Settings.Sync == Durability.Group;
+
+    /// <summary>
+    /// Whether the engine is temporarily not accepting writes. New writes are rejected at once, and those in flight wait.
+    /// </summary>
+    public bool IsBehind
+    {
+        get => _isBehind;
+        internal set => _isBehind = value;
+    }
+
+    /// <summary>
+    /// Whether the engine is behind because its disk is full. It still accepts deletes, which use the reserved space.
+    /// </summary>
+    public bool IsFull
+    {
+        get => _isFull;
+        internal set => _isFull = value;
+    }
+
+    /// <summary>Whether a failure has occurred that a clean-stop marker would hide.</summary>
+    public bool IsBroken
+    {
+        get => _isBroken;
+        internal set => _isBroken = value;
+    }
+
+    /// <summary>The number of keys that each replica last reported, indexed by partition.</summary>
+    public long[] Keys { get; } = new long[PartitionId.MaxCount];
+
+    /// <summary>The data in this node's partition logs.</summary>
+    internal RowCounts Rows
+    {
+        get
+        {
+            lock (_rowsGate) return _rows;
+        }
+    }
+
+    /// <summary>The keys of the replicas, including tombstones, and the strong keys.</summary>
+    internal long AllKeys => Keys.Sum() + Rows.Keys;
+
+    /// <summary>Whether each replica last reported that it may lack keys, indexed by partition.</summary>
+    internal bool[] Incomplete { get; } = new bool[PartitionId.MaxCount];
+
+    /// <summary>The current delays of writes and reads. Reading it never waits for the disk.</summary>
+    internal StorageHealth Health
+    {
+        get
+        {
+            var readDelay = TimeSpan.Zero;
+            foreach (var timer in _readTimers) readDelay = timer.Delay is var delay && delay > readDelay ? delay : readDelay;
+            return new StorageHealth(_writeTimer?.Delay ?? TimeSpan.Zero, readDelay, IsFull)
+            {
+                RecentWrite = _writeTimer?.RecentDuration ?? TimeSpan.Zero,
+            };
+        }
+    }
+
+    public static NodeDisk Get(ActorSystem system) => system.WithExtension<NodeDisk, NodeDiskProvider>();
+
+    /// <summary>Opens the data set. May be called once for each actor system.</summary>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="startup">The inputs that the node's process supplies.</param>
+    /// <param name="mayBeEmpty">Whether an empty directory is treated as new, rather than as lost data.</param>
+    /// <exception cref="DataSetException">The directory does not belong to this node, or must no longer be used.</exception>
+    /// <exception cref="StorageException">The engine failed to open.</exception>
+    public DataSet Open(NodeSettings settings, NodeStartup startup, bool mayBeEmpty = true)
+    {
+        if (_data is not null) throw new InvalidOperationException("A node has been started in this actor system already.");
+        Settings = settings.Storage;
+        var options = settings.Storage.EngineOptions(startup) with
+        {
+            CompactionDelay = bytes => Pace.Take(BackgroundWork.Compaction, bytes),
+        };
+        _data = DataSet.Open(settings.Storage.Directory, options, settings.Id, startup.FreshId, FreshBits(startup), mayBeEmpty);
+        _gauges = StorageMetrics.Observe(this);
+        _system.RegisterOnTermination(Close);
+        return _data;
+    }
+
+    /// <summary>
+    /// Returns a new ID for a writer's session or an instance of the storage actor, so that older messages can be ignored.
+    /// </summary>
+    public long NextLife() => Interlocked.Increment(ref _lastWriterId);
+
+    /// <summary>Returns the next incarnation number of this start, counted across all partitions.</summary>
+    public uint NextTenure() => (uint)Interlocked.Increment(ref _incarnations);
+
+    /// <summary>
+    /// Returns true if a replica may resume from its saved state, which holds only for its first opening after a clean stop.
+    /// The call records that opening.
+    /// </summary>
+    public bool TakesOver(PartitionId partition)
+    {
+        var first = !_reopened[partition.Value];
+        _reopened[partition.Value] = true;
+        return first && Data.IsUnbroken;
+    }
+
+    /// <summary>Loads the state of a key if that needs no disk access. Returns false otherwise.</summary>
+    public bool TryLoad(ReadOnlySpan<byte> key, out LoadResult result)
+    {
+        var sink = new Copy();
+        try
+        {
+            var answer = Store.TryGetCached(key, null, ref sink);
+            result = answer == CachedLookup.Found ? ResultOf(sink.Bytes) : LoadResult.Absent;
+            StorageMetrics.Count(answer);
+            return answer != CachedLookup.NotCached;
+        }
+        catch (StorageException)
+        {
+            // Corruption or an I/O error must never be reported as an absent key.
+            result = LoadResult.Unreadable;
+            return true;
+        }
+    }
+
+    /// <summary>Loads the state of a key. May block on the disk.</summary>
+    public LoadResult Load(ReadOnlySpan<byte> key)
+    {
+        try
+        {
+            var sink = new Copy();
+            return Store.Get(key, null, ref sink) ? ResultOf(sink.Bytes) : LoadResult.Absent;
+        }
+        catch (StorageException)
+        {
+            // As above, the replica must learn that the key is unreadable.
+            return LoadResult.Unreadable;
+        }
+    }
+
+    /// <summary>Reads a raw record. The bytes are null if there is none.</summary>
+    /// <param name="mayWait">Whether the call may block on the disk.</param>
+    public RecordLookup TryReadRecord(ReadOnlySpan<byte> key, bool mayWait, out byte[]? bytes)
+    {
+        var sink = new Copy();
+        bytes = null;
+        try
+        {
+            var answer = mayWait
+                ? Store.Get(key, null, ref sink) ? CachedLookup.Found : CachedLookup.NotFound
+                : Store.TryGetCached(key, null, ref sink);
+            if (answer == CachedLookup.Found) bytes = sink.Bytes;
+            return answer == CachedLookup.NotCached ? RecordLookup.NeedsDisk : RecordLookup.Done;
+        }
+        catch (StorageException)
+        {
+            return RecordLookup.Unreadable;
+        }
+    }
+
+    internal void AddRows(RowCounts change)
+    {
+        lock (_rowsGate) _rows = _rows.Plus(change);
+    }
+
+    /// <summary>Starts to compress new tables once no node can go back to a release that cannot read them.</summary>
+    internal void OnClusterVersion(int version)
+    {
+        if (version >= ClusterVersion.V4) Store.SetCompression(Settings.Compressions.Deeper, Settings.Compressions.Level0);
+    }
+
+    /// <summary>Sets the timers from which <see cref="Health"/> is read. Called whenever the storage actor starts.</summary>
+    internal void UseTimers(OperationTimer writes, OperationTimer[] reads) => (_writeTimer, _readTimers) = (writes, reads);
+
+    /// <summary>Closes the data set. Idempotent.</summary>
+    internal void Close()
+    {
+        _gauges?.Dispose();
+        _data?.Dispose();
+    }
+
+    /// <summary>
+    /// Returns the id of a new data set. It includes the time, so that it differs from the node's earlier data sets.
+    /// </summary>
+    private ulong FreshBits(NodeStartup startup)
+    {
+        Span<byte> bytes = stackalloc byte[NodeId.Size + sizeof(long)];
+        startup.FreshId.Write(bytes);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[NodeId.Size..], _system.Scheduler.Now.UtcTicks);
+        return StableHash.Of(bytes);
+    }
+
+    private static LoadResult ResultOf(byte[] bytes) =>
+        SiblingSetCodec.TryRead(bytes, out var set) ? new LoadResult(set) : LoadResult.Unreadable;
+
+    private struct Copy : IValueSink
+    {
+        public byte[] Bytes;
+
+        public void Accept(ReadOnlySpan<byte> value) => Bytes = value.ToArray();
+    }
+}
+
+/// <summary>The extension id of <see cref="NodeDisk"/>.</summary>
+internal sealed class NodeDiskProvider : ExtensionIdProvider<NodeDisk>
+{
+    public override NodeDisk CreateExtension(ExtendedActorSystem system) => new(system);
+}

@@ -1,0 +1,353 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Causality;
+using KvStore.Data;
+using KvStore.Node.Actors;
+using KvStore.Node.Counting;
+using KvStore.Node.Listing;
+using KvStore.Node.Settings;
+using KvStore.Storage;
+using KvStore.Transport.Loop;
+using KvStore.Wire;
+
+namespace KvStore.Node.Disk;
+
+/// <summary>
+/// /user/kv/storage: performs this node's writes. It gathers the writes in its mailbox into one batch, submits the batch to the
+/// engine, and gathers the next one during the sync, so it never blocks. Reads that need the disk go to its readers and
+/// scanners, which have their own dispatchers.
+/// <para>A child of the node supervisor. A failed sync stops the node. After any other failure the actor restarts, and the
+/// outcome of the writes in flight is unknown: see <see cref="StorageProtocol.StorageRestarted"/>.</para>
+/// <para>Invariants: (1) a writer's records reach the log in the order of its messages; (2) a commit addressed to an earlier
+/// instance (generation) of this actor is ignored; (3) an action passed to <see cref="WhenSettled"/> runs when all of its
+/// writer's earlier writes have completed and are visible, and none of its later ones are.</para>
+/// </summary>
+internal sealed class StorageActor : UntypedActor, IWithTimers
+{
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan DiskFullPause = TimeSpan.FromMilliseconds(250);
+
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly EventLoop? _loop = EventLoop.Of(Context.System);
+    private readonly NodeDisk _disk;
+    private readonly IActorRef _self = Context.Self;
+    private readonly IActorRef[] _readers, _scanners;
+    private readonly OperationTimer[] _readTimers;
+    private readonly long _generation;
+    private readonly Progress _progress = new(new OperationTimer(Context.System.Scheduler));
+    private readonly WriteBatch _gathered = new();
+    private readonly byte[] _stateBuffer = new byte[StorageProtocol.CommitState.MaxBytes];
+    private readonly List<StorageProtocol.WriteTicket> _tickets = [];
+    private readonly Queue<Settling> _settling = new();
+    private readonly Dictionary<IActorRef, Queue<object>> _held = [];
+    private long _submitted;
+    private bool _synced;
+    private bool _isTimed;
+    private bool _submitQueued;
+    private bool _isClosed;
+
+    public StorageActor(NodeDisk disk)
+    {
+        (_disk, _generation) = (disk, disk.NextLife());
+        _readTimers = [.. Enumerable.Range(0, disk.Settings.Readers).Select(_ => new OperationTimer(Context.System.Scheduler))];
+        _readers = [.. _readTimers.Select((timer, i) =>
+            Context.ActorOf(ReaderActor.Props(disk, timer).WithDispatcher(StorageSettings.ReaderDispatcher), $"reader-{i + 1}"))];
+        _scanners = [.. Enumerable.Range(1, disk.Settings.Readers).Select(number =>
+            Context.ActorOf(ScannerActor.Props(disk).WithDispatcher(StorageSettings.ScanDispatcher), $"scanner-{number}"))];
+        disk.UseTimers(_progress.Timer, _readTimers);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(NodeDisk disk) => LocalProps.Of(() => new StorageActor(disk));
+
+    protected override SupervisorStrategy SupervisorStrategy() => KvSupervision.OfParts;
+
+    /// <summary>
+    /// Submits a synced write as a barrier. Once it completes, so have all writes submitted before the failure.
+    /// </summary>
+    protected override void PostRestart(Exception reason)
+    {
+        _log.Error(reason, "Storage has restarted. The outcome of the writes that were in flight is unknown");
+        _disk.IsBehind = _disk.IsFull = false;
+        _gathered.Put(DataKeys.Generation, BitConverter.GetBytes(_generation));
+        _synced = true;
+        Submit();
+        WhenSettled(_self, () => Context.System.EventStream.Publish(new StorageProtocol.StorageRestarted(_generation)));
+    }
+
+    protected override void OnReceive(object message)
+    {
+        StageMeter.CountMessage(Stage.Storage);
+        switch (message)
+        {
+            case StorageProtocol.TicketedWrite commit: OnCommit(commit); break;
+            case SubmitGathered: Submit(); break;
+            case StorageProtocol.Load load: ReadKey(load.Partition.Value, load); break;
+            case StorageProtocol.ReadRecord read: ReadKey(read.Partition.Value, read); break;
+            case StorageProtocol.WriteRecord record when !_isClosed: Gather([record.Write]); break;
+            case Retry: OnRetry(); break;
+            case BatchEnded ended: OnBatchEnded(ended); break;
+            case StorageProtocol.ListStates list: ScannerOf(list.Partition.Value).Tell(list); break;
+            case StorageProtocol.ListDue list: ScannerOf(list.Partition.Value).Tell(list); break;
+            case StorageProtocol.ListNames list: ScannerOf(list.Request.Partition.Value).Tell(list); break;
+            case ReadNames { From: not null } read: ScannerOf(read.Partition.Value).Tell(read); break;
+            case DiskJob { NeedsSnapshot: false } job: Start(job); break;
+            case StorageProtocol.CloseDisk: OnClose(Sender); break;
+            default: OnOrderedRead(message); break;
+        }
+    }
+
+    /// <summary>Handles the requests that must see their sender's earlier writes.</summary>
+    private void OnOrderedRead(object message)
+    {
+        switch (message)
+        {
+            case StorageProtocol.OpenReplica open:
+                WhenSettled(open.ReplyTo, () => ReaderOf(open.Partition.Value).Tell(new ReaderActor.Open(open, _generation)));
+                break;
+            case StorageProtocol.Scan scan:
+                WhenSettled(scan.ReplyTo, () =>
+                    ScannerOf(scan.Partition.Value).Tell(new ScannerActor.ScanSnapshot(scan, _disk.Store.Snapshot())));
+                break;
+            case Recounts.Request recount:
+                WhenSettled(recount.ReplyTo, () =>
+                    ScannerOf(recount.Partition.Value).Tell(new Recounts.AtSnapshot(recount, _disk.Store.Snapshot())));
+                break;
+            case ReadNames read:
+                WhenSettled(read.ReplyTo, () => ScannerOf(read.Partition.Value).Tell(read));
+                break;
+            case DiskJob job:
+                WhenSettled(job.ReplyTo, () =>
+                {
+                    job.Snapshot = _disk.Store.Snapshot();
+                    Start(job);
+                });
+                break;
+            case StorageProtocol.Settle settle:
+                WhenSettled(settle.ReplyTo, () => settle.ReplyTo.Tell(new StorageProtocol.Settled(settle.WriterId, _generation)));
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private IActorRef ReaderOf(int partition) => _readers[partition % _readers.Length];
+
+    private IActorRef ScannerOf(int partition) => _scanners[partition % _scanners.Length];
+
+    private void Start(DiskJob job)
+    {
+        if (job.Scans) ScannerOf(job.Partition.Value).Tell(job);
+        else ReadKey(job.Partition.Value, job);
+    }
+
+    /// <summary>Passes a read of one key to its reader. It is timed from here, because it may wait behind others.</summary>
+    private void ReadKey(int partition, object read)
+    {
+        _readTimers[partition % _readers.Length].Begin();
+        ReaderOf(partition).Tell(read);
+    }
+
+    private void OnCommit(StorageProtocol.TicketedWrite commit)
+    {
+        if (commit.Ticket.Generation != _generation || _isClosed) return;
+        if (_held.Count > 0 && _held.TryGetValue(commit.Ticket.ReplyTo, out var held)) held.Enqueue(commit);
+        else Gather(commit);
+    }
+
+    private void Gather(StorageProtocol.TicketedWrite write)
+    {
+        _tickets.Add(write.Ticket);
+        if (write is StorageProtocol.Commit commit)
+        {
+            _synced |= commit.Synced;
+            Gather(commit.Writes);
+        }
+        else Gather((StorageProtocol.CommitState)write);
+    }
+
+    private void Gather(StorageProtocol.CommitState commit)
+    {
+        Span<byte> key = stackalloc byte[DataKeys.StateSize(commit.Name)];
+        DataKeys.WriteState(key, commit.Partition, commit.Name);
+        _gathered.Put(key, _stateBuffer.AsSpan(0, SiblingSetCodec.Write(_stateBuffer, commit.State)));
+        Gather(commit.Derived);
+    }
+
+    private void Gather(IReadOnlyList<StorageProtocol.DataWrite> writes)
+    {
+        for (var i = 0; i < writes.Count; i++)
+        {
+            var write = writes[i];
+            if (write.End is { } end) _gathered.DeleteRange(write.Key, end);
+            else if (write.Value is { } value) _gathered.Put(write.Key, value.Span);
+            else _gathered.Delete(write.Key);
+        }
+        SubmitSoon();
+    }
+
+    private void SubmitSoon()
+    {
+        if (_gathered.Bytes >= _disk.Settings.GatherBytes) Submit();
+        else if (!_submitQueued)
+        {
+            // The writes that arrive before this message become the batch.
+            _submitQueued = true;
+            if (_loop is null) _self.Tell(SubmitGathered.Instance);
+            else DeferredTell.Tell(_loop, _self, SubmitGathered.Instance);
+        }
+    }
+
+    private void Submit(bool isRetry = false)
+    {
+        _submitQueued &= isRetry;
+        if (_gathered.Count == 0 || (_disk.IsBehind && !_disk.IsFull && !isRetry)) return;
+        var (tickets, self, progress) = (_tickets.ToArray(), _self, _progress);
+        // A batch that the engine does not accept yet is timed from its first attempt.
+        if (!_isTimed) progress.Timer.Begin();
+        _isTimed = true;
+        var options =
+            new WriteOptions { Durability = _synced ? Durability.Group : null, NeverWait = true, UsesReserve = _disk.IsFull };
+        var result = _disk.Store.Submit(
+            _gathered, completion => End(self, progress, tickets, completion), out var isComplete, options);
+        if (!result.IsDone)
+        {
+            Pause(result);
+            return;
+        }
+        StageMeter.CountSystemCall();
+        StorageMetrics.CountBatch(_gathered.Count, _gathered.Bytes);
+        _disk.IsBehind = _disk.IsFull;
+        _submitted++;
+        if (_synced || _disk.AcknowledgesDurable)
+            foreach (var ticket in tickets)
+                if (ticket.WantsLogged) ticket.ReplyTo.Tell(new StorageProtocol.Logged(ticket.WriterId, ticket.Tag));
+        _gathered.Clear();
+        _tickets.Clear();
+        (_synced, _isTimed) = (false, false);
+        if (isComplete) End(self, progress, tickets, new WriteCompletion(result.Sequence, null));
+    }
+
+    /// <summary>
+    /// Completes a batch, on an engine thread or inline if the batch has nothing to wait for. Writers are notified directly, and
+    /// this actor is woken only if it has work to do.
+    /// </summary>
+    private static void End(
+        IActorRef self, Progress progress, StorageProtocol.WriteTicket[] tickets, WriteCompletion completion)
+    {
+        if (completion.IsDone)
+            foreach (var ticket in tickets) ticket.ReplyTo.Tell(new StorageProtocol.Committed(ticket.WriterId, ticket.Tag));
+        progress.Timer.End();
+        Interlocked.Increment(ref progress.Ended);
+        if (!completion.IsDone || Volatile.Read(ref progress.IsAwaited)) self.Tell(new BatchEnded(completion.Failure));
+    }
+
+    private void OnBatchEnded(BatchEnded ended)
+    {
+        if (ended.Failure is { } failure) throw new StoreFailedException("a write could not be made durable", failure);
+        RunSettled();
+    }
+
+    /// <summary>
+    /// Rejects new writes until the engine, which is stalled or out of disk space, accepts the pending ones. On a full disk, the
+    /// writes that were already admitted and any further deletes use the reserved space.
+    /// </summary>
+    private void Pause(WriteResult result)
+    {
+        var becameFull = result.Status == WriteStatus.DiskFull && !_disk.IsFull;
+        if (becameFull) _log.Warning("The disk is full. Writes are refused until there is space. Reads and deletes continue");
+        _disk.IsBehind = true;
+        _disk.IsFull |= becameFull;
+        Timers.StartSingleTimer(
+            Retry.Instance, Retry.Instance,
+            _disk.IsFull ? DiskFullPause : result.RetryAfter > ShortestPause ? result.RetryAfter : ShortestPause);
+        if (becameFull) Submit(isRetry: true);
+    }
+
+    private void OnRetry()
+    {
+        if (_disk.IsFull && !_disk.Store.Statistics().DiskIsFull) _disk.IsBehind = _disk.IsFull = false;
+        Submit(isRetry: true);
+        if (_disk.IsFull) Timers.StartSingleTimer(Retry.Instance, Retry.Instance, DiskFullPause);
+    }
+
+    /// <summary>
+    /// Runs an action once all earlier writes of a writer have completed and are visible. Its later writes are held until then.
+    /// Other writers are not affected.
+    /// </summary>
+    private void WhenSettled(IActorRef writer, Action action)
+    {
+        if (_held.TryGetValue(writer, out var held)) held.Enqueue(action);
+        else Settle(writer, action);
+    }
+
+    private void Settle(IActorRef writer, Action action)
+    {
+        _held.TryAdd(writer, new Queue<object>());
+        _settling.Enqueue(new Settling(writer, _gathered.Count > 0 ? _submitted + 1 : _submitted, action));
+        RunSettled();
+    }
+
+    private void RunSettled()
+    {
+        // The flag is set before the count is read, so a batch that ends in between is either seen here or sends a message.
+        Interlocked.Exchange(ref _progress.IsAwaited, true);
+        while (_settling.TryPeek(out var settled) && Interlocked.Read(ref _progress.Ended) >= settled.Batch)
+        {
+            _settling.Dequeue();
+            settled.Action();
+            Release(settled.Writer);
+        }
+        Volatile.Write(ref _progress.IsAwaited, _settling.Count > 0);
+    }
+
+    /// <summary>Adds a writer's held writes to the batch, up to its next <see cref="WhenSettled"/> action.</summary>
+    private void Release(IActorRef writer)
+    {
+        var held = _held[writer];
+        while (held.TryDequeue(out var next))
+        {
+            if (next is StorageProtocol.TicketedWrite commit)
+            {
+                Gather(commit);
+                continue;
+            }
+            _settling.Enqueue(new Settling(writer, _gathered.Count > 0 ? _submitted + 1 : _submitted, (Action)next));
+            return;
+        }
+        _held.Remove(writer);
+    }
+
+    /// <summary>Writes the clean-stop marker, which is the last write.</summary>
+    private void OnClose(IActorRef sender) => WhenSettled(_self, () =>
+    {
+        _isClosed = true;
+        _disk.Data.MarkCleanStop();
+        sender.Tell(StorageProtocol.DiskClosed.Instance);
+    });
+
+    private sealed class SubmitGathered : ILocalMessage
+    {
+        public static readonly SubmitGathered Instance = new();
+    }
+
+    private sealed class Retry : ILocalMessage
+    {
+        public static readonly Retry Instance = new();
+    }
+
+    private sealed record BatchEnded(Exception? Failure) : ILocalMessage;
+
+    /// <summary>The number of completed batches of one generation. Written by the engine's threads.</summary>
+    private sealed class Progress(OperationTimer timer)
+    {
+        public readonly OperationTimer Timer = timer;
+        public long Ended;
+        public bool IsAwaited;
+    }
+
+    /// <summary>An action to run once the given batch has completed.</summary>
+    private readonly record struct Settling(IActorRef Writer, long Batch, Action Action);
+}

@@ -1,0 +1,92 @@
+using System.Collections.Immutable;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
+using KvStore.Data;
+using KvStore.Node.Disk;
+using KvStore.Storage;
+using KvStore.Wire;
+
+namespace KvStore.Node.Listing;
+
+/// <summary>
+/// Lists one page of a bucket's keys in a partition, in token order. A large partition has a <c>NameIndex</c> in that
+/// order. Otherwise the page scans the bucket's whole range in the partition, and keeps the lowest matching tokens. Owned by a
+/// scanner, for one request.
+/// </summary>
+internal sealed class NameListing(StorageProtocol.ListNames request)
+{
+    /// <summary>Each entry of the index costs a random read, whether or not its key is listed.</summary>
+    private const int MaxEntries = 1024, MaxStateBytes = 16 << 20;
+
+    public IWireMessage Read(LsmStore store)
+    {
+        try
+        {
+            return (request.IsIndexed ? ReadIndex(store) : Scan(store)) is { } page
+                ? new ReplicaProtocol.ReplicaListed(request.Self, page)
+                : Unreadable();
+        }
+        catch (StorageException)
+        {
+            return Unreadable();
+        }
+    }
+
+    /// <summary>Returns null if a record is unreadable.</summary>
+    private KeyPage? ReadIndex(LsmStore store)
+    {
+        var (partition, keys) = (request.Request.Partition, ImmutableArray.CreateBuilder<Key>());
+        var (begin, end) = DataKeys.NamesOf(partition, request.Bucket.Name, request.Request.From.First);
+        var (entries, keyBytes, stateBytes, last) = (0, 0, 0L, default(ScanPosition?));
+        using var index = store.NewIterator(new IterateOptions { LowerBound = begin, UpperBound = end });
+        for (index.SeekToFirst(); index.Valid; index.Next(), entries++)
+        {
+            if (!DataKeys.TryReadName(index.Key, out var name, out var token)) return null;
+            var isFull = keys.Count >= request.Max || entries >= MaxEntries || stateBytes >= MaxStateBytes
+                || keyBytes + name.Key.Length > KeyPageBuilder.MaxBytes;
+            if (isFull && ScanPosition.Of(token) > last) return new KeyPage(keys.DrainToImmutable(), ScanPosition.Of(token));
+            last = ScanPosition.Of(token);
+            if (token != request.Bucket.TokenOf(name.Key) || store.Get(DataKeys.State(partition, name)) is not { } state)
+                continue;
+            if (!TryIsLive(state, out var isLive)) return null;
+            if (isLive) keys.Add(name.Key);
+            (keyBytes, stateBytes) = (keyBytes + name.Key.Length, stateBytes + state.Length);
+        }
+        return new KeyPage(keys.DrainToImmutable(), Next: null);
+    }
+
+    /// <summary>Returns null if a record is unreadable.</summary>
+    private KeyPage? Scan(LsmStore store)
+    {
+        var (partition, bucket) = (request.Request.Partition, request.Bucket);
+        var page = new KeyPageBuilder(request.Request.From, request.Max);
+        var prefix = DataKeys.States(partition, bucket.Name);
+        using var records = store.NewIterator(new IterateOptions { Prefix = prefix, FillCache = false });
+        for (records.SeekToFirst(); records.Valid; records.Next())
+        {
+            if (!DataKeys.TryReadState(records.Key, out _, out var name)) return null;
+            var token = bucket.TokenOf(name.Key);
+            if (!page.Wants(token)) continue;
+            if (!TryIsLive(records.Value.ToArray(), out var isLive)) return null;
+            if (isLive) page.Add(name.Key, token);
+        }
+        return page.Build();
+    }
+
+    private bool TryIsLive(byte[] bytes, out bool isLive)
+    {
+        isLive = false;
+        if (!SiblingSetCodec.TryRead(bytes, out var set)) return false;
+        isLive = SiblingView.LatestShown(set, request.Bucket.Conflicts, request.WallMilliseconds, out _) is { } shown
+            && IsWanted(shown.Type);
+        return true;
+    }
+
+    private bool IsWanted(ObjectType type) => (request.Request.Only ?? type) == type;
+
+    private ReplicaProtocol.ReplicaRefused Unreadable() => new(request.Self, Refusal.Unreadable, request.Request.Epoch);
+}
