@@ -31,6 +31,49 @@ public sealed partial class LayeringSpec
         ["KvStore.Console"] = [],
     };
 
+    /// <summary>The groups of Core and Node, lowest first. Those in one layer are independent; "" is the root.</summary>
+    private static readonly string[][] Layers =
+    [
+        ["Model", "Runtime"], ["Storage"], ["Cluster"], ["Requests"], ["Quorum", "Log"], ["Legacy"], ["Services"], [""],
+    ];
+
+    [Theory]
+    [InlineData("KvStore.Core")]
+    [InlineData("KvStore.Node")]
+    public void A_group_uses_only_the_types_of_lower_groups(string project)
+    {
+        var files = SourceFile.Of(project);
+        Repository.AssertNone(files.Where(f => LayerOf(f) < 0).Select(f => f.Path), "Not in a group (ARCHITECTURE.md):");
+        Repository.AssertNone(WrongReferences(files), "Dependencies between groups point one way (ARCHITECTURE.md):");
+    }
+
+    [Theory]
+    [InlineData("Cluster", "using P.Hints;", "Hint hint;", true)]
+    [InlineData("Log", "using P.Hints;", "[..Hint.All]", true)]
+    [InlineData("Log", "using P.Hints;", "$\"http://{Hint.Max}\"", true)]
+    [InlineData("Log", "using static P.Hints.Hint;", "", true)]
+    [InlineData("Log", "", "Hints.Hint hint;", true)]
+    [InlineData("Log", "", "int Hint;", false)]
+    [InlineData("Log", "using P.Hints;", "other.Hint = \"Hint\"; // Hint", false)]
+    [InlineData("Services", "using P.Hints;", "Hint hint;", false)]
+    public void A_wrong_reference_is_found_however_it_is_written(string group, string usings, string code, bool isWrong)
+    {
+        var hint = new SourceFile("src/P/Quorum/Hints/Hint.cs", "namespace P.Hints;\ninternal sealed record Hint;");
+        var user = new SourceFile($"src/P/{group}/Users/User.cs", $"{usings}\nnamespace P.Users;\n{code}");
+        Assert.Equal(isWrong, WrongReferences([hint, user]).Any());
+    }
+
+    [Theory]
+    [InlineData("KvStore.Core")]
+    [InlineData("KvStore.Node")]
+    public void The_namespace_of_an_internal_type_is_its_folder_without_the_group(string project) =>
+        Repository.AssertNone(
+            from file in SourceFile.Of(project)
+            let expected = string.Join('.', file.Folders.Skip(GroupOf(file).Length == 0 ? 0 : 1).Prepend(project))
+            where !file.HasPublicType && file.Namespace != expected
+            select $"{file.Path}: {expected}",
+            "Use these namespaces:");
+
     [Fact]
     public void A_project_references_only_what_its_layer_allows()
     {
@@ -91,6 +134,20 @@ public sealed partial class LayeringSpec
             select $"{file}: {match.Value}";
         Repository.AssertNone(findings, "Inside KvStore.* such a namespace would be found before the Akka type:");
     }
+
+    private static IEnumerable<string> WrongReferences(List<SourceFile> files) =>
+        from user in files
+        from name in user.Names
+        join declared in files.SelectMany(file => file.Types, (file, type) => (File: file, Type: type))
+            on name.Name equals declared.Type
+        where GroupOf(user) != GroupOf(declared.File) && LayerOf(user) <= LayerOf(declared.File)
+        where user.Reaches(declared.File.Namespace, name.Qualifier)
+        select $"{user.Path} uses {declared.Type} of {declared.File.Path}";
+
+    /// <summary>Embedding starts a node, so it belongs to the root.</summary>
+    private static string GroupOf(SourceFile file) => file.Folders is [] or ["Embedding"] ? "" : file.Folders[0];
+
+    private static int LayerOf(SourceFile file) => Array.FindIndex(Layers, layer => layer.Contains(GroupOf(file)));
 
     [GeneratedRegex("""<ProjectReference\s+Include="([^"]+)"(?![^>]*ReferenceOutputAssembly="false")""")]
     private static partial Regex ProjectReference();
