@@ -26,7 +26,7 @@ public sealed class DueKeySpec
     }
 
     [Fact]
-    public void A_counter_is_due_with_its_head_and_not_while_an_increment_outlives_a_delete()
+    public void A_counter_is_due_at_its_expiry_also_if_an_increment_outlives_a_delete()
     {
         var (primaries, a, b) = new TestReplicaSet();
         b.Merge(a.Run(IncrBy(1), ExpireAt(9_000_000)));
@@ -34,7 +34,7 @@ public sealed class DueKeySpec
         Assert.Equal(0, DueKey.Of(SomeKey, a.Run(Del))?.Second);
         b.Run(IncrBy(1));
         Assert.Equal("1", primaries.Heal());
-        Assert.Null(DueKey.Of(SomeKey, a.State));
+        Assert.Equal(9000, DueKey.Of(SomeKey, a.State)?.Second);
     }
 
     [Fact]

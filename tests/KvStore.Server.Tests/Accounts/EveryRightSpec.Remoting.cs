@@ -252,6 +252,7 @@ public sealed partial class EveryRightSpec
                 Run(SliceOf("own"), new WriteRows(SliceOf("own"), [], [new SortedRow(Value, Value)]).Encode()),
                 Run(strong, new ListStrongKeys(strong.Bucket, default, Max: 10, Only: null).Encode()),
                 Run(strong, new CountStrongKeys(strong.Bucket).Encode()), Run(strong, new FinishImport().Encode()),
+                Run(strong, new CountJournal(strong.Bucket).Encode()),
                 // The beginning of an outbox's delivery.
                 Run(strong, new byte[] { 0x54, 1 }),
             ];
