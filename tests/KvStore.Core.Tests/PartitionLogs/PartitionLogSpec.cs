@@ -97,6 +97,32 @@ public sealed class PartitionLogSpec
     }
 
     [Fact]
+    public void A_member_catches_up_without_a_request_although_the_leader_that_it_missed_has_left()
+    {
+        var (leaving, absent, mover) = (A, C, new LogMover(_world));
+        _world.Isolate(absent);
+        mover.Begin(_world.Nodes.Take(3).Select(node => node == leaving ? _world.Nodes[3].Id : node.Id));
+        // The write follows the seal, at which every old primary would announce it.
+        Move(until: MovePhase.WriteBothReadNew);
+        Add(leaving, 1);
+        _world.Run(2);
+        Move(until: MovePhase.None);
+        _world.Heal();
+        _world.Run(60);
+        _world.AssertMembersAreEqual();
+
+        void Move(MovePhase until)
+        {
+            for (var step = 0; step < 10 && mover.Phase != until; step++)
+            {
+                mover.Step();
+                _world.Run(0.5);
+            }
+            Assert.Equal(until, mover.Phase);
+        }
+    }
+
+    [Fact]
     public void One_node_stays_writable_while_a_second_one_has_no_copy_yet()
     {
         _world = new LogWorld(seed: 1, primaries: 1, LowLimits);

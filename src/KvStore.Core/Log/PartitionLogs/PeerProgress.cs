@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.PartitionLogs;
@@ -10,6 +11,7 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
 {
     private readonly Dictionary<NodeId, LogMessage.Progress> _known = [];
     private readonly Dictionary<NodeId, (LogPosition After, TimeSpan Until)> _fetching = [];
+    private ImmutableArray<NodeId> _members = [];
     private TimeSpan _pause;
 
     /// <summary>The time of the next announcement; null if all members are up to date.</summary>
@@ -73,6 +75,7 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
 
     public void Advance(in LogView view)
     {
+        if (_members != view.List.AllPrimaries) OnMembers(view.List.AllPrimaries, view.Now);
         if (!(view.Now >= NextTick)) return;
         var slot = member.State.Applied.Slot;
         NextTick = null;
@@ -83,6 +86,16 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
             NextTick = view.Now + _pause;
         }
         _pause = options.Doubled(_pause);
+    }
+
+    /// <summary>A member that has left may have been the only one that was announcing, so the others take over.</summary>
+    private void OnMembers(ImmutableArray<NodeId> members, TimeSpan now)
+    {
+        foreach (var former in _members)
+        {
+            if (!members.Contains(former) && member.State.Applied.Slot > 0) AnnounceAt(now);
+        }
+        _members = members;
     }
 
     private bool IsWithin(LogPosition position, long bytes) =>
