@@ -73,10 +73,17 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await _group.UntilConnected();
         Assert.Equal("$before", await Ask(1, "GET", "k"));
 
-        for (var node = 1; node <= 3; node++) await Install(node, NodeBuild.Today.HeldAt(version));
+        Assert.Equal(0, await _group[1].Stop());
+        _group[1].Build = NodeBuild.Today.HeldAt(version);
+        _group[1].Start();
+        Assert.NotEqual(0, await _group[1].Ended());
+        Assert.Contains("forbids raising it", _group[1].Log, StringComparison.Ordinal);
+        _group[1].Build = held;
+        await _group.Restart(1);
+
+        for (var node = 1; node <= 3; node++) await Install(node, NodeBuild.Today.HeldAt(ClusterVersion.Lowest));
         foreach (var node in _group.Nodes) await node.UntilReady();
         Assert.Equal(ClusterVersion.Lowest, await _group[1].Api.Number("status", "level"));
-        Assert.Contains($"max-cluster-version = {version} is treated as 4", _group[1].Log, StringComparison.Ordinal);
         Assert.Equal("$before", await Ask(1, "GET", "k"));
     }
 

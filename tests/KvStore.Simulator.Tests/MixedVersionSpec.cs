@@ -84,7 +84,7 @@ public sealed class MixedVersionSpec
     public void A_node_that_restarts_with_a_version_cap_keeps_the_cluster_version_down_despite_its_earlier_report(
         int seed)
     {
-        // Versions 1 to 3 are treated as 4.
+        // The ring is at version 4, so 1 to 3 are treated as 4.
         var held = $"kv-store.node.max-cluster-version = {seed}";
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3, settings: "kv-store.timeouts.gossip-interval = 5s");
@@ -146,7 +146,7 @@ public sealed class MixedVersionSpec
     [InlineData(ClusterVersion.First, "", Later)]
     [InlineData(ClusterVersion.Commands, "", Later)]
     [InlineData(ClusterVersion.Objects, "", Later)]
-    [InlineData(ClusterVersion.First, "kv-store.node.max-cluster-version = 1", ClusterVersion.Lowest)]
+    [InlineData(ClusterVersion.First, "kv-store.node.max-cluster-version = 4", ClusterVersion.Lowest)]
     public void A_request_waits_until_an_old_ring_is_raised(int version, string settings, int raisedTo)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
@@ -183,6 +183,31 @@ public sealed class MixedVersionSpec
             await cluster.CommitStaged(0, ring => ring.IsLost(lost) || !ring.Contains(lost));
             await Risen(world, cluster, nodes: 3);
             for (var node = 0; node < 3; node++) await Write(cluster, node);
+        });
+    }
+
+    [Theory]
+    [InlineData(ClusterVersion.First)]
+    [InlineData(ClusterVersion.Objects)]
+    public void A_node_that_is_held_below_version_4_refuses_to_start_and_keeps_its_ring(int version)
+    {
+        using var world = new World(SimulationOptions.Draw(1, "levels"));
+        var cluster = new SimulatedCluster(world, nodes: 3);
+        world.Run(async () =>
+        {
+            await Found(cluster, version);
+            var before = cluster.Ring(0)!;
+            for (var node = 1; node < 3; node++) await Restart(cluster, node, Later);
+            cluster.Set(0, $"kv-store.node.max-level = {version}");
+            var refusal = await Assert.ThrowsAsync<NodeStoppedException>(() => Restart(cluster, 0, Later));
+            Assert.Contains("start the previous release again", refusal.Message, StringComparison.Ordinal);
+
+            cluster.Crash(0, Machines.CrashKind.Reset);
+            cluster.Set(0, "");
+            cluster.Install(0, version);
+            await cluster.Start(0);
+            await world.Delay(TimeSpan.FromSeconds(15));
+            Assert.All(Enumerable.Range(0, 3), node => Assert.True(cluster.Ring(node)!.IsSameAs(before)));
         });
     }
 

@@ -45,6 +45,16 @@ internal sealed class CurrentRing
             + "The version cannot be lowered. This node stops with its data intact. Start it without that setting.";
     }
 
+    /// <summary>Published on the event stream for a stored ring that a setting holds below the lowest served version.</summary>
+    public sealed record HeldTooLow(Ring Ring) : ILocalMessage
+    {
+        /// <summary>The message for the operator.</summary>
+        public string Message =>
+            $"{VersionGate.Requirement(Ring.Level)} kv-store.node.max-cluster-version (or max-level) forbids raising it. "
+            + "This node stops with its data intact. To stay at this version, start the previous release again. "
+            + "To upgrade, which cannot be undone, take a cold copy and remove the setting.";
+    }
+
     /// <summary>Published on the event stream when this node is no longer in the ring and has nothing left to serve.</summary>
     public sealed record Excluded(Ring Ring) : ILocalMessage;
 }

@@ -86,6 +86,9 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
 
     private NodeId Me => _context.Self.Id;
 
+    /// <summary>Whether serving the stored ring would require a migration that the operator has ruled out.</summary>
+    private bool IsHeldTooLow => _context.IsHeldBelowLowest && _recovered is { Level: < ClusterVersion.Lowest };
+
     public static Props Props(RingOwnerContext context) => LocalProps.Of(() => new RingOwnerActor(context));
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) =>
@@ -132,6 +135,11 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
             PublishUnsupportedVersion(unsupported);
             return;
         }
+        if (IsHeldTooLow)
+        {
+            Context.System.EventStream.Publish(new CurrentRing.HeldTooLow(_recovered!));
+            return;
+        }
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _context.TickInterval, _context.TickInterval);
         if (_recovered is { } ring) Begin(ring);
         else if (_context.First is { } first) BeginWith(first);
@@ -172,6 +180,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
 
     private void OnEnvelope(NodeProtocol.RingLogEnvelope envelope)
     {
+        if (IsHeldTooLow) return;
         if (envelope.From != Me)
         {
             _sender.OnReceived(envelope.From, Sender);
