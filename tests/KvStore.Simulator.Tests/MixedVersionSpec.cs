@@ -1,6 +1,8 @@
 using System.Text;
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
@@ -209,6 +211,37 @@ public sealed class MixedVersionSpec
             await world.Delay(TimeSpan.FromSeconds(15));
             Assert.All(Enumerable.Range(0, 3), node => Assert.True(cluster.Ring(node)!.IsSameAs(before)));
         });
+    }
+
+    [Theory]
+    [InlineData(ClusterVersion.Objects, 1, true)]
+    [InlineData(ClusterVersion.Objects, 3, true)]
+    [InlineData(Later, 3, false)]
+    public void A_refusal_because_of_a_strong_bucket_says_how_to_save_its_data(int version, int copies, bool needsRollback)
+    {
+        using var world = new World(SimulationOptions.Draw(1, "levels"));
+        var cluster = new SimulatedCluster(world, nodes: 5);
+        world.Run(async () =>
+        {
+            await Found(cluster, version);
+            var ids = Enumerable.Range(0, 5).Select(node => cluster.Node(node)!.Settings.Id).ToArray();
+            await Ask(new RingCommands.ChangeBucket(new BucketChange.Create(
+                BucketName.Create("locks"), BucketPolicy.Strong, Quorum.OfMajorities(copies, sloppy: false))));
+            await Ask(new RingCommands.Stage(new RingChange.Remove(ids[1])));
+            await Ask(new RingCommands.Stage(new RingChange.Remove(ids[2])));
+            var (_, refusal) = await cluster.Node(0)!.RingOwner.Ask<RingCommands.Planned>(
+                RingCommands.Plan.Instance, Timeout.InfiniteTimeSpan);
+            if (copies == 1) refusal = (await Ask(new RingCommands.Commit(false))).Message;
+
+            Assert.Contains("drop", refusal, StringComparison.OrdinalIgnoreCase);
+            Assert.Equal(needsRollback, refusal.Contains("export the bucket first", StringComparison.Ordinal));
+            Assert.Contains(
+                "Back up the survivors", RingRecovery.Refusal(cluster.Ring(0)!, ids[0], ids.Skip(1).ToHashSet()),
+                StringComparison.Ordinal);
+        });
+
+        Task<RingCommands.Answered> Ask(object command) =>
+            cluster.Node(0)!.RingOwner.Ask<RingCommands.Answered>(command, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Starts a new cluster whose nodes support only the given version.</summary>

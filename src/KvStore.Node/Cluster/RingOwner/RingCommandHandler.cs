@@ -72,7 +72,7 @@ internal sealed class RingCommandHandler(
     {
         if (rings.Current is not { } ring) return new RingCommands.Planned(null, RingRefusalMessages.Of(RingRefusal.NotMember));
         var refusal = _staged.Plan(ring, partitionBytes: null, out var plan);
-        return new RingCommands.Planned(plan, refusal is { } why ? RingRefusalMessages.Of(why) : "");
+        return new RingCommands.Planned(plan, refusal is { } why ? RingRefusalMessages.Of(why, ring) : "");
     }
 
     public void Commit(RingCommands.Commit commit, IActorRef requester)
@@ -139,10 +139,10 @@ internal sealed class RingCommandHandler(
 
     private RingCommands.Answered CannotMove(Ring ring, BucketName bucket, int copies) => Refused(
         $"Bucket '{bucket}' is strong and has {copies} copies, but the ring has {ring.Replicas}. Such keys cannot move. "
-        + "Nothing was changed. Drop this bucket before you change the ring.");
+        + "Nothing was changed. Drop this bucket before you change the ring." + RingRefusalMessages.BeforeDrop(ring));
 
     private RingCommands.Answered ReplyOf(RingRefusal? refusal) =>
-        refusal is { } why ? Refused(RingRefusalMessages.Of(why)) : new(RingCommands.Outcome.Done, "", Epoch);
+        refusal is { } why ? Refused(RingRefusalMessages.Of(why, rings.Current)) : new(RingCommands.Outcome.Done, "", Epoch);
 
     private RingCommands.Answered Refused(string message) => new(RingCommands.Outcome.Refused, message, Epoch);
 }

@@ -64,24 +64,27 @@ internal sealed class RingRecovery : IAsyncDisposable
     }
 
     /// <summary>Returns the reason that recovery without the lost nodes is refused, or null if it is allowed.</summary>
-    public string? Refusal(IReadOnlySet<NodeId> lost)
+    public string? Refusal(IReadOnlySet<NodeId> lost) => Refusal(Ring, Node, lost);
+
+    internal static string? Refusal(Ring ring, NodeId self, IReadOnlySet<NodeId> lost)
     {
-        var rest = Ring.Members.Count(member => !lost.Contains(member.Id));
+        var rest = ring.Members.Count(member => !lost.Contains(member.Id));
         if (lost.Count == 0) return "No lost node was given.";
-        if (lost.FirstOrDefault(node => !Ring.Contains(node)) is { IsNone: false } stranger)
+        if (lost.FirstOrDefault(node => !ring.Contains(node)) is { IsNone: false } stranger)
             return $"{stranger} is not a member of the ring.";
-        if (lost.Contains(Node)) return "This node itself was given as lost. Run kv recover on a surviving node.";
-        if (!Ring.Contains(Node)) return "This node is not a member of its ring any more.";
-        if (!DisasterRecovery.IsNeeded(Ring, lost))
-            return $"{rest} of {Ring.Members.Length} members are left, which is a majority. Use kv remove or kv replace instead.";
-        var after = After(lost);
-        var strong = Ring.Buckets.Definitions.FirstOrDefault(bucket =>
-            bucket.IsStrong && !(DisasterRecovery.KeepsStrongKeys(Ring, after, Ring.CopiesOf(bucket))
-                && (!Ring.IsMigratingBucket(bucket) || DisasterRecovery.KeepsStrongKeys(Ring, after, bucket.Quorum.N))));
+        if (lost.Contains(self)) return "This node itself was given as lost. Run kv recover on a surviving node.";
+        if (!ring.Contains(self)) return "This node is not a member of its ring any more.";
+        if (!DisasterRecovery.IsNeeded(ring, lost))
+            return $"{rest} of {ring.Members.Length} members are left, which is a majority. Use kv remove or kv replace instead.";
+        var after = DisasterRecovery.Recover(ring, lost);
+        var strong = ring.Buckets.Definitions.FirstOrDefault(bucket =>
+            bucket.IsStrong && !(DisasterRecovery.KeepsStrongKeys(ring, after, ring.CopiesOf(bucket))
+                && (!ring.IsMigratingBucket(bucket) || DisasterRecovery.KeepsStrongKeys(ring, after, bucket.Quorum.N))));
         return strong is null
             ? null
             : $"Bucket '{strong.Name}' is strong, and the remaining nodes may lack the latest values of its keys. "
-                + "Bring a lost node back, or restore a backup into a new cluster.";
+                + "Bring a lost node back, or run kv backup on the remaining nodes and restore it into a new cluster. "
+                + "Do not wipe them: see \"Back up the survivors\" in docs/operations/disaster-recovery.md.";
     }
 
     /// <summary>Returns the ring that recovery would produce.</summary>

@@ -53,6 +53,16 @@ internal static class RingRefusalMessages
         _ => throw new UnreachableException(),
     };
 
+    /// <summary>Returns the message, with the advice that depends on the ring's version.</summary>
+    public static string Of(RingRefusal refusal, Ring? ring) =>
+        refusal == RingRefusal.StrongKeysLost && ring is not null ? Of(refusal) + BeforeDrop(ring) : Of(refusal);
+
+    /// <summary>Returns what to append to advice to drop a bucket, which a node that serves no requests cannot export.</summary>
+    public static string BeforeDrop(Ring ring) => VersionGate.IsOpen(ring)
+        ? ""
+        : $" This release cannot read a bucket at cluster version {ring.Level}. "
+            + "To keep its data, start the previous release again and export the bucket first.";
+
     /// <summary>Explains why a proposal was not decided in time. Suggests recovery only if no majority is reachable.</summary>
     public static string Undecided(Ring ring, int reachable) =>
         $"{reachable} of {ring.Voters().Count()} nodes can be reached, and too few voted in time: a change needs a majority. "
