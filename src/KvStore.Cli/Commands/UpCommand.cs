@@ -130,6 +130,7 @@ internal static class UpCommand
         ClusterDirectory directory, ClusterLayout cluster, List<LocalNode> missing, CancellationToken cancelled)
     {
         var started = new List<LocalNode>();
+        string? waiting = null;
         try
         {
             directory.WriteNodeFiles(cluster);
@@ -141,7 +142,16 @@ internal static class UpCommand
                 cluster = cluster.With(running);
                 directory.Save(cluster);
             }
-            cluster = await UntilReady(directory, cluster, started, cancelled);
+            try
+            {
+                cluster = await UntilReady(directory, cluster, started, cancelled);
+            }
+            catch (CliException) when (cluster.IsFounded)
+            {
+                // Nodes that wait for a lost member must keep running, so that it can be removed through them.
+                waiting = await DescribeVersionWait(directory, cluster, started, cancelled);
+                if (waiting is null) throw;
+            }
         }
         catch
         {
@@ -155,9 +165,23 @@ internal static class UpCommand
             throw;
         }
 
+        if (waiting is not null) throw new CliException(ExitCode.Failed, waiting);
         cluster = cluster with { IsFounded = true };
         directory.Save(cluster);
         return cluster;
+    }
+
+    /// <summary>Returns the message for nodes that wait for a higher cluster version, or null if none does.</summary>
+    private static async Task<string?> DescribeVersionWait(
+        ClusterDirectory directory, ClusterLayout cluster, List<LocalNode> started, CancellationToken cancelled)
+    {
+        var reasons = await Task.WhenAll(started.Where(node => node.IsAdmitted)
+            .Select(node => NodeProcess.WhyWaitingForVersion(node, directory.KeysOf(cluster), cancelled)));
+        if (Array.Find(reasons, reason => reason is not null) is not { } why) return null;
+        var logs = started.Where(node => !NodeProcess.IsRunning(node))
+            .Select(node => $"\nNode {node.Index} has stopped. Its log:\n{NodeProcess.LogTail(directory, node)}");
+        return $"the cluster serves no requests yet. {why} The waiting nodes keep running; {Installation.Kv} down stops them."
+            + string.Concat(logs);
     }
 
     /// <summary>

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using KvStore.Cli.Nodes;
+using KvStore.Core.Placement;
 
 namespace KvStore.Cli.LocalCluster;
 
@@ -86,6 +87,24 @@ internal static partial class NodeProcess
             $"node {node.Index} was not ready in {ReadyWithin.TotalSeconds} s and was stopped. Its log:\n"
             + $"{LogTail(directory, node)}");
     }
+
+    /// <summary>Returns why a running node waits for a higher cluster version, or null if it does not.</summary>
+    public static async Task<string?> WhyWaitingForVersion(LocalNode node, ClientCredentials keys, CancellationToken cancelled)
+    {
+        using var http = keys.NewClient($"127.0.0.1:{node.HttpPort}", timeout: TimeSpan.FromSeconds(2));
+        var waited = Stopwatch.StartNew();
+        while (IsRunning(node) && waited.Elapsed < ReadyWithin)
+        {
+            if (await WhyNotReady(http, new Uri("/health/ready", UriKind.Relative), cancelled) is not { } reason) return null;
+            if (reason.Length > 0) return IsVersionWait(reason) ? reason : null;
+            await Task.Delay(50, cancelled);
+        }
+        return null;
+    }
+
+    /// <summary>Recognizes the reason by its text, because the status route may require a login.</summary>
+    public static bool IsVersionWait(string reason) => Enumerable.Range(0, ClusterVersion.Lowest)
+        .Any(version => reason.StartsWith(VersionGate.Requirement(version), StringComparison.Ordinal));
 
     public static void AskToStop(LocalNode node)
     {
