@@ -76,7 +76,8 @@ public sealed class ManyKeyCommandsSpec : ActorSpec
             kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
             """);
         var settings = NodeSettings.Read(config);
-        var ring = RingPlanner.Create(new ClusterId(1, 1), [RingMember.Of(Node, "10.0.0.1:4053")], 64, 1);
+        var first = RingPlanner.Create(new ClusterId(1, 1), [RingMember.Of(Node, "10.0.0.1:4053")], 64, 1);
+        var ring = new Ring(first.Cluster, first.Epoch, 1, first.Members, first.Owners) { Level = ClusterVersion.Highest };
         var coordinator = Sys.ActorOf(Props.Create(() => new Coordinator(_counts, valueBytes)));
         var spaces = new KeySpaces(
             new KeyValueGateway(coordinator, settings), new BucketChanges(ActorRefs.Nobody), () => ring, _metrics);
