@@ -1,0 +1,26 @@
+namespace KvStore.Conventions;
+
+/// <summary>The files that may use a banned API. None of them makes a simulated request path depend on the machine.</summary>
+internal static class BanExemptions
+{
+    /// <summary>For each file, a pattern of the only APIs that it may use.</summary>
+    public static readonly IReadOnlyDictionary<string, string> ByFile = new Dictionary<string, string>
+    {
+        // The source that the simulator replaces, and the waits that use it.
+        ["Listeners/Runtime/ListenerRuntime"] = @"TimeProvider\.System|Environment\.TickCount64|Random\.Shared",
+        ["Listeners/Runtime/Waits"] = @"Task\.Delay\(delay, time|\.ConfigureAwait\(ConfigureAwaitOptions",
+        // Secrets must be unpredictable.
+        ["Listeners/Security/NewCredentials"] = "RandomNumberGenerator",
+        // Work that would block the event loop.
+        ["Listeners/Resp/Accounts/AclChanges"] = @"Task\.Run",
+        ["Listeners/Resp/Commands/RdbTransfer"] = @"\.ConfigureAwait\(ConfigureAwaitOptions",
+        ["Listeners/WebUi/Playing/Playground"] = @"Task\.Run",
+        // Threads that do file I/O, and are slowed on purpose.
+        ["Listeners/Http/CheckpointEndpoints"] = @"Thread\.Sleep",
+        ["Listeners/WebUi/Playing/SlowDisk"] = @"Thread\.Sleep",
+        // It only limits the requests that a restore has in flight.
+        ["Listeners/Keys/RestoredKeys"] = @"Parallel\.ForEachAsync",
+        // Hashing does no I/O, despite its namespace.
+        ["Core/Model/Binary/StableHash"] = @"System\.IO\.Hashing",
+    }.ToDictionary(entry => $"src/KvStore.{entry.Key}.cs", entry => entry.Value);
+}

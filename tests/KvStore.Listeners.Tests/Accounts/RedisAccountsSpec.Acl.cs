@@ -1,0 +1,130 @@
+using KvStore.Listeners.Tests.Resp.Announcements;
+using KvStore.Listeners.Tests.Resp.Commands;
+
+namespace KvStore.Listeners.Tests.Accounts;
+
+public sealed partial class RedisAccountsSpec
+{
+    [Theory]
+    [InlineData("+@read", "off resetchannels -@all +@read")]
+    [InlineData("on ~a* %RW~b &c +@read +@write", "on ~a* ~b resetchannels &c -@all +@read +@write")]
+    [InlineData("allkeys allchannels allcommands", "off ~* &* +@all")]
+    [InlineData("~a* &* +@all", "off ~a* &* -@all +@read +@write")]
+    [InlineData("~* &* +@all -@admin", "off ~* &* -@all +@read +@write")]
+    [InlineData("~* &* +@all -@write", "off ~* &* -@all +@read")]
+    [InlineData("~* &* +@all bucket=a bucket=b*", "off ~* &* resetbuckets bucket=a bucket=b* -@all +@read +@write")]
+    [InlineData("on ~* &* +@all bucket=a reset ~k +@read", "off ~k resetchannels -@all +@read")]
+    public void Rules_give_an_account_no_more_than_they_ask_for_and_its_listing_recreates_it(string rules, string listed)
+    {
+        using var admin = node.Redis("admin");
+        foreach (var given in (string[])[rules, listed])
+        {
+            Assert.Equal("+OK", admin.Say($"ACL SETUSER ruled {given}"));
+            Assert.Contains(ReplyTree.Of(admin.Ask("ACL", "LIST")).Items, line => line.Text == $"user ruled {listed}");
+            Assert.Equal(":1", admin.Say("ACL DELUSER ruled ruled nobody"));
+        }
+    }
+
+    [Theory]
+    [InlineData("on", "every account has a role")]
+    [InlineData("+@write", "every account has a role")]
+    [InlineData("+@all +@admin ~a*", "+@admin cannot be limited")]
+    [InlineData("+@all -@dangerous", "modifier '-@dangerous'")]
+    [InlineData("+@all -flushall", "modifier '-flushall'")]
+    [InlineData("+@read +get", "modifier '+get'")]
+    [InlineData("+@all %R~a*", "modifier '%R~a*'")]
+    [InlineData("+@all (~a*", "modifier '(~a*'")]
+    [InlineData("+@all nopass", "modifier 'nopass'")]
+    [InlineData("+@all #abc", "modifier '#(redacted)'")]
+    [InlineData("+@all >short", "modifier '>(redacted)': A password has 8")]
+    [InlineData("+@all mistyped", "modifier '(redacted)': Syntax error")]
+    [InlineData("+@all allkeys ~a", "Adding a pattern after the * pattern")]
+    [InlineData("+@all ~", "A pattern or a certificate name has 1 to")]
+    [InlineData("+@all >a >b >c >d >e", "at most 256 rules, 4 of them passwords")]
+    public void A_rule_that_does_not_map_is_refused_by_name_and_changes_nothing(string rules, string error)
+    {
+        using var admin = node.Redis("admin");
+        Assert.Contains(error, admin.Say($"ACL SETUSER refused {rules}"), StringComparison.Ordinal);
+        Assert.Equal("_$", admin.Say("ACL GETUSER refused"));
+    }
+
+    [Fact]
+    public async Task A_password_is_replaced_without_a_gap_and_appears_nowhere()
+    {
+        await node.Create("rotating", Core.Accounts.Rights.All);
+        using RawRedis monitor = node.Redis("admin"), old = node.Redis("rotating"), renewed = new(node.RedisPort);
+        old.Say("CONFIG SET slowlog-log-slower-than 0");
+        monitor.Say("MONITOR");
+        Assert.Equal("+OK", old.Run("ACL", "SETUSER", "rotating", ">password of rotating", ">hunter-two"));
+        Assert.Equal("+OK", renewed.Say("AUTH rotating hunter-two"));
+        Assert.Equal(2, ReplyTree.Of(old.Ask("ACL", "GETUSER", "rotating")).Items[3].Items.Length);
+        Assert.Equal("+OK", old.Run("ACL", "SETUSER", "rotating", "<password of rotating"));
+        old.AssertClosed();
+
+        string[] lines =
+        [
+            "AUTH hunter-two rotating", "ACL SETUSER >hunter-two", "ACL SETUSER rotating hunter-two", "ACL SETUSR a >hunter-two",
+            "CONFIG SET kv-store.listeners.resp.password hunter-two", "HELLO 2 AUTH rotating hunter-two", "SLOWLOG GET -1",
+            "ACL LOG", "ACL LIST", "CONFIG GET *", "CONFIG SET slowlog-log-slower-than 10000", "ECHO end",
+        ];
+        var shown = lines.Select(renewed.Say).ToList();
+        do shown.Add(monitor.Next());
+        while (!shown[^1].EndsWith("\"end\"", StringComparison.Ordinal));
+        shown.AddRange((await node.Node.Accounts.Audit.Read(1000, _ => true)).Select(entry => $"{entry}"));
+        Assert.DoesNotContain(shown, text => text.Contains("hunter-two", StringComparison.Ordinal));
+        Assert.DoesNotContain(shown, text => text.Contains("password of", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_same_change_from_several_connections_at_once_succeeds_for_each()
+    {
+        using RawRedis one = node.Redis("admin"), other = node.Redis("admin");
+        Assert.All([one, other], redis => redis.Send("ACL", "SETUSER", "twice", "+@read", ">the same password"));
+        Assert.Equal(("+OK", "+OK"), (one.Next(), other.Next()));
+        Assert.Single(node.Node.Accounts.Catalogue.Find("twice")!.Passwords);
+        Assert.All([one, other], redis => redis.Send("ACL", "DELUSER", "twice"));
+        Assert.Equal([":0", ":1"], new[] { one.Next(), other.Next() }.Order());
+    }
+
+    [Fact]
+    public async Task Administrative_commands_are_audited_also_when_denied_or_queued()
+    {
+        await node.Create("audited", Core.Accounts.Rights.All);
+        using var redis = node.Redis("audited");
+        Assert.All(
+            "SELECT 9;FLUSHDB;FLUSHDB NOW;GET a;MULTI;CONFIG SET slowlog-max-len 128;EXEC;ACL SETUSER audited -@admin;MONITOR"
+                .Split(';'),
+            line => redis.Say(line));
+        Assert.Equal(
+            [
+                "redis acl setuser audited -@admin: done", "redis config set slowlog-max-len 128: done",
+                "redis flushdb bucket db9: done", "redis flushdb bucket db9: refused", "redis monitor : denied",
+            ],
+            (await node.Node.Accounts.Audit.Read(100, entry => entry.Account == "audited"))
+                .Select(entry => $"{entry.Port} {entry.Action} {entry.Detail}: {entry.Outcome}").Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void ACL_describes_accounts_and_denials_as_Redis_does()
+    {
+        using RawRedis admin = node.Redis("admin"), limited = node.Redis("key-reader");
+        admin.Say("ACL LOG RESET");
+        Assert.All(["GET a", "GET a", "DEL own"], line => limited.Say(line));
+        Assert.Equal(
+            ["1 command toplevel del key-reader", "2 key toplevel a key-reader"],
+            ReplyTree.Of(admin.Ask("ACL", "LOG")).Items
+                .Select(entry => string.Join(' ', entry.Items.Chunk(2).Take(5).Select(field => field[1].Text))));
+        Assert.Equal("+OK", admin.Say("ACL DRYRUN key-reader GET own"));
+        Assert.Equal("$User key-reader has no permissions to access the 'a' key", admin.Say("ACL DRYRUN key-reader MGET own a"));
+        Assert.Equal("$User reader has no permissions to run the 'set' command", admin.Say("ACL DRYRUN reader SET a b"));
+        Assert.Equal("-ERR wrong number of arguments for 'get' command", admin.Say("ACL DRYRUN reader GET"));
+        Assert.Matches(
+            @"^\*\[\$flags \*\[\$on\] \$passwords \*\[\$\w{8}\] \$commands \$-@all \+@read \$keys \$~own\* \$channels \$&\* ",
+            admin.Say("ACL GETUSER key-reader"));
+        Assert.Equal("*[$read $write $admin]", limited.Say("ACL CAT"));
+        Assert.Contains("$config|set ", limited.Say("ACL CAT admin"), StringComparison.Ordinal);
+        Assert.Matches("^.[0-9a-f]{64}.[0-9a-f]{2}$", limited.Say("ACL GENPASS") + limited.Say("ACL GENPASS 5"));
+        Assert.Equal("-ERR The 'default' user cannot be removed", admin.Say("ACL DELUSER default"));
+        Assert.StartsWith("-ERR ACL SAVE is not offered", admin.Say("ACL SAVE"), StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,30 @@
+namespace KvStore.Listeners.Tests.Http;
+
+/// <summary>Tests ring changes over HTTP, on a single-node cluster.</summary>
+public sealed class RingEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
+{
+    [Theory]
+    [InlineData("6f1d")]
+    [InlineData("6F1D3C5A")]
+    [InlineData("6f1d3c5a8e7b4290a1c3e5f708192a3b")]
+    public async Task A_node_is_named_by_four_or_more_digits_of_its_id(string id)
+    {
+        using (var staged = await node.Send("POST", $"/v1/ring/leave?id={id}")) Assert.Equal(200, (int)staged.StatusCode);
+        Assert.Contains(
+            "\"staged\":[\"leave 6f1d3c5a\"],\"newcomers\":[]", (await node.Get("/v1/ring")).Body, StringComparison.Ordinal);
+        using var cleared = await node.Send("POST", "/v1/ring/clear");
+        Assert.Equal(200, (int)cleared.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("6f1")]
+    [InlineData("ffff")]
+    public async Task An_unknown_node_name_changes_nothing(string id)
+    {
+        using var refused = await node.Send("POST", $"/v1/ring/replace?id=6f1d&by={id}");
+        Assert.Equal(400, (int)refused.StatusCode);
+        Assert.Contains(
+            "does not identify exactly one node. Nothing was changed.", await refused.Content.ReadAsStringAsync(),
+            StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Net;
+using System.Text.RegularExpressions;
+using KvStore.Core.Identity;
+using KvStore.Listeners.Settings;
+using KvStore.Node.Settings;
+
+namespace KvStore.Listeners.Tests.Settings;
+
+/// <summary>Checks that docker/compose.yaml and docker/node.conf together configure five nodes of one ring.</summary>
+public sealed partial class ContainerSpec
+{
+    private static readonly string Docker = Path.Combine(RepositoryRoot(), "docker");
+
+    [Fact]
+    public void Every_node_of_the_composed_cluster_is_one_of_its_founders_and_open_only_behind_TLS_and_a_password()
+    {
+        var compose = File.ReadAllText(Path.Combine(Docker, "compose.yaml"));
+        var shared = Common().Matches(compose).Select(Variable).ToList();
+        var own = Own().Matches(compose).ToList();
+        var nodes = own.ConvertAll(node => Read([.. shared, new("KV_STORE__NODE__ID", node.Groups["id"].Value)]));
+
+        Assert.Equal(5, nodes.Count);
+        Assert.All(nodes, node => Assert.Equal(nodes[0].Node.Cluster.Members, node.Node.Cluster.Members));
+        Assert.Equal(nodes[0].Node.Cluster.Members.Select(member => member.Id), nodes.Select(node => node.Node.Id));
+        Assert.Equal(
+            own.Select(node => (node.Groups["host"].Value, 4053)),
+            nodes[0].Node.Cluster.Members.Select(member => (member.Host, member.Port)));
+        Assert.All(nodes, node =>
+            Assert.Equal((IPAddress.Any, "secret"), (node.Listeners.Resp.Endpoint.Address, node.Listeners.Resp.Password)));
+        Assert.All(nodes, node => Assert.Empty(node.Listeners.Exposed));
+    }
+
+    [Fact]
+    public void No_service_looks_for_the_image_in_a_registry()
+    {
+        var lines = File.ReadLines(Path.Combine(Docker, "compose.yaml")).Select(line => line.Trim())
+            .Where(line => !line.StartsWith('#')).ToList();
+        var afterImages = lines
+            .Where((_, number) => number > 0 && lines[number - 1].StartsWith("image:", StringComparison.Ordinal)).ToList();
+
+        Assert.NotEmpty(afterImages);
+        Assert.All(afterImages, line => Assert.Equal("pull_policy: never", line));
+    }
+
+    [Fact]
+    public void Kubernetes_restarts_no_pod_on_an_update_and_lets_a_pod_wait_a_day_to_join()
+    {
+        var file = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "kubernetes", "kvstore.yaml"));
+        var probe = StartupProbe().Match(file);
+        int Number(string name) => int.Parse(probe.Groups[name].Value, CultureInfo.InvariantCulture);
+
+        Assert.Contains("updateStrategy: { type: OnDelete }", file, StringComparison.Ordinal);
+        Assert.True(probe.Success);
+        Assert.True(TimeSpan.FromSeconds(Number("period") * Number("failures")) >= TimeSpan.FromDays(1));
+    }
+
+    [Fact]
+    public void Composed_nodes_start_after_a_reboot_and_every_container_limits_its_memory()
+    {
+        var compose = File.ReadAllText(Path.Combine(Docker, "compose.yaml"));
+        var pod = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "kubernetes", "kvstore.yaml"));
+
+        Assert.Contains("\n  restart: unless-stopped", compose, StringComparison.Ordinal);
+        Assert.Contains("\n  mem_limit: ", compose, StringComparison.Ordinal);
+        Assert.Matches(@"requests: \{.* memory: (\w+) \}, limits: \{ memory: \1 \}", pod);
+    }
+
+    private static (NodeSettings Node, ListenerSettings Listeners) Read(IEnumerable<KeyValuePair<string, string>> environment)
+    {
+        var reader = NodeConfiguration.Load(
+            Path.Combine(Docker, "node.conf"), environment, ["akka.remote.dot-netty.tcp.enable-ssl=on"]).NewReader();
+        var settings = (NodeSettings.Read(reader), ListenerSettings.Read(reader));
+        reader.ThrowIfAny();
+        return settings;
+    }
+
+    private static KeyValuePair<string, string> Variable(Match match)
+    {
+        var value = match.Groups["value"].Value;
+        return new(match.Groups["name"].Value, value.StartsWith("${KV_PASSWORD", StringComparison.Ordinal) ? "secret" : value);
+    }
+
+    private static string RepositoryRoot()
+    {
+        var folder = AppContext.BaseDirectory;
+        while (!File.Exists(Path.Combine(folder, "KvStore.sln"))) folder = Path.GetDirectoryName(folder)!;
+        return folder;
+    }
+
+    [GeneratedRegex("^  (?<name>KV_STORE__[A-Z0-9_]+): (?<value>.+)$", RegexOptions.Multiline)]
+    private static partial Regex Common();
+
+    [GeneratedRegex("KV_STORE__NODE__ID: (?<id>[0-9a-f]{32}), AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: (?<host>n[0-9])")]
+    private static partial Regex Own();
+
+    [GeneratedRegex("startupProbe: .* periodSeconds: (?<period>[0-9]+), failureThreshold: (?<failures>[0-9]+)")]
+    private static partial Regex StartupProbe();
+}
