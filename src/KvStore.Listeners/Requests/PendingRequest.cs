@@ -38,7 +38,9 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     internal void Start(RequestSender sender, ClientProtocol.IClientRequest request, CancellationToken cancelled)
     {
         var now = sender.Timeouts.Now;
-        (_sender, _request, _cancelled) = (sender, request, cancelled);
+        _sender = sender;
+        _request = request;
+        _cancelled = cancelled;
         // Each attempt of a plain request has the full budget.
         _attempts = request is ClientProtocol.RunCommand
             ? new RequestAttempts(RequestKind.Command, now + request.Budget)
