@@ -36,7 +36,7 @@ internal sealed class LockContenders : IAsyncDisposable
             if (_processes.Exists(process => process.HasExited)) Assert.Fail($"a contender has ended:\n{Errors}");
             return Task.FromResult(Count(mode, word) >= times);
         },
-        $"'{mode} {word}' is reply {times} times");
+        $"'{mode} {word}' occurs {times} times");
 
     /// <summary>Kills the processes. Their output remains available.</summary>
     public ValueTask DisposeAsync()

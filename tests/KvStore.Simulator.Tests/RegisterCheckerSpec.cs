@@ -32,7 +32,7 @@ public sealed class RegisterCheckerSpec
     public void A_value_whose_write_was_reported_as_not_done_is_detected() => Assert.Single(
         RegisterChecker.Check(
             [Call(0, 1, PutOf("a"), new RegisterOutcome.NotDone(RegisterFailure.NoMajority)), Get(2, 3, "a", 1)]),
-        Is("reply not to be done"));
+        Is("reported as not done"));
 
     [Fact]
     public void A_compare_and_set_that_succeeds_on_an_unexpected_version_is_detected() =>

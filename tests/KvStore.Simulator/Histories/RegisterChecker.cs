@@ -48,7 +48,7 @@ internal static class RegisterChecker
             var writer = Array.Find(calls, call => call.Writes is { } written && written.Span.SequenceEqual(data.Span));
             if (writer is null) yield return $"{key}: nobody has written what version {version.Key} holds";
             else if (writer.Outcome is RegisterOutcome.Mismatch or RegisterOutcome.NotDone)
-                yield return $"{key}: version {version.Key} is what was said not to be done: {writer}";
+                yield return $"{key}: version {version.Key} has a write that was reported as not done: {writer}";
         }
     }
 }
