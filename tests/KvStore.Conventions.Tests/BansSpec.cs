@@ -83,7 +83,8 @@ public sealed partial class BansSpec
         where pattern.IsMatch(BanExemptions.ByFile.TryGetValue(file, out var exempt) ? Regex.Replace(code, exempt, "") : code)
         select $"{file}:{line.Index + 1}: {line.Item.Trim()}";
 
-    private static bool NotOurOwn(string finding) => !finding.StartsWith("tests/KvStore.Conventions.Tests/", StringComparison.Ordinal);
+    private static bool NotOurOwn(string finding) =>
+        !finding.StartsWith("tests/KvStore.Conventions.Tests/", StringComparison.Ordinal);
 
     private static string WithoutCommentsAndStrings(string line) =>
         CommentsAndStrings().Replace(line, m => m.Value.StartsWith('/') ? "" : "\"\"");
