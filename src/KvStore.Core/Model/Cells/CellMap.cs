@@ -162,6 +162,8 @@ internal sealed class CellMap
     internal CellNode RootAt(int index)
     {
         if (_roots[index] is { } root) return root;
+        // The process shares None. A tree cached there would change how the pages of every later sorted set are split.
+        if (CountOf(ObjectType.SortedSet) == 0) return CellNode.Empty;
         Cell[] scored = [.. All(ObjectType.SortedSet).Select(Scored)];
         Array.Sort(scored, static (a, b) => a.Name.Span.SequenceCompareTo(b.Name.Span));
         return _roots[index] = new CellNode.Leaf(scored);
