@@ -297,7 +297,7 @@ internal sealed class SimulatedCluster
             Highest = node.Highest,
             ReplicaOptions = ReplicaOptions,
             LogOptions = LogOptions,
-            FileSystem = node.Files,
+            FileSystem = new TracedFileSystem(node.Files, _world, node.Machine.Index),
             Scheduler = () => new SimulatedEngineScheduler(process),
             Network = _ => _world.Network.RouteOf(process, Port),
         };

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Hashing;
 using System.Runtime.InteropServices;
 
 namespace KvStore.Simulator.Worlds;
@@ -38,6 +39,14 @@ internal sealed class SimulationTrace(TextWriter? text)
         }
         Fold(time, machine, StepKind.Message, actor, type.Hash);
         text?.WriteLine($"{Line(time, machine, StepKind.Message, actor)} {type.Name}");
+    }
+
+    /// <summary>Records the bytes that a node wrote to a file within a step.</summary>
+    public void Write(TimeSpan time, int machine, string path, ReadOnlySpan<byte> bytes)
+    {
+        var hash = XxHash3.HashToUInt64(bytes);
+        Fold(time, machine, StepKind.Write, path, hash);
+        text?.WriteLine($"{Line(time, machine, StepKind.Write, path)} {bytes.Length} bytes, hash {hash:x16}");
     }
 
     public static ulong HashOf(ReadOnlySpan<char> name)

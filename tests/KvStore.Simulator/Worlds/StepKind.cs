@@ -20,4 +20,7 @@ internal enum StepKind
 
     /// <summary>A crash, network partition or pause starts or ends.</summary>
     Fault,
+
+    /// <summary>A node writes to a file, as part of a step.</summary>
+    Write,
 }

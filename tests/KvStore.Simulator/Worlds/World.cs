@@ -125,6 +125,8 @@ internal sealed class World : IDisposable
 
     internal void TraceMessage(int machine, string actor, Type message) => _trace.Message(Now, machine, actor, message);
 
+    internal void TraceWrite(int machine, string path, ReadOnlySpan<byte> bytes) => _trace.Write(Now, machine, path, bytes);
+
     /// <param name="machine">The machine's index; negative for a network fault.</param>
     /// <param name="what">The description of the fault.</param>
     internal void TraceFault(int machine, string what) => _trace.Step(Now, machine, StepKind.Fault, what);
