@@ -1,8 +1,11 @@
+using System.Reflection;
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Node.Calls;
+using KvStore.Node.PartitionLogs;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
@@ -32,7 +35,7 @@ public sealed class FrozenRelaySpec : IDisposable
             await _cluster.Connected();
             var primaries = _cluster.Ring(0)!.PreferenceList(Counter, 3).Primaries;
             var nodes = Enumerable.Range(0, 3).OrderBy(node => primaries.IndexOf(_cluster.Node(node)!.Settings.Id)).ToArray();
-            for (var round = 0; round < 8; round++) await Freeze(nodes[0], nodes[1 + round % 2], afterMs: 30 + 7 * round);
+            for (var round = 0; round < 8; round++) await Freeze(nodes[0], nodes[1 + round % 2], afterMs: 10 + 7 * round);
             await Increment(nodes[0], session: 1, isRouted: true);
             Assert.Equal(Enumerable.Range(1, _counts.Count).Select(count => $"{count}").Order(), _counts.Order());
         });
@@ -42,6 +45,8 @@ public sealed class FrozenRelaySpec : IDisposable
     {
         _isStopped = false;
         var clients = Task.WhenAll(Enumerable.Range(1, 3).Select(session => KeepIncrementing(leader, session, isRouted: true)));
+        // The later member preempts the earlier one, which backs off and relays.
+        await _world.Delay(TimeSpan.FromMilliseconds(50));
         var others = Task.WhenAll(Enumerable.Range(4, 3).Select(session => KeepIncrementing(rival, session, isRouted: false)));
         await _world.Delay(TimeSpan.FromMilliseconds(afterMs));
         _cluster.Machine(rival).Pause();
@@ -63,10 +68,23 @@ public sealed class FrozenRelaySpec : IDisposable
         var id = new RequestId((ulong)session, ++_requests);
         var command = InvocationCodec.Encode(new Invocation("INCR", ["n"u8.ToArray()]));
         var request = new ClientProtocol.RunCommand(id, Counter, command, TimeSpan.FromSeconds(5)) { Settled = id.Sequence - 1 };
-        var reply = await _cluster.Coordinator(node)!.Ask<ClientProtocol.CommandDone>(
-            isRouted ? request : new LogProtocol.RelayedRequest(request), Timeout.InfiniteTimeSpan);
+        var reply = await (isRouted
+            ? _cluster.Coordinator(node)!.Ask<ClientProtocol.CommandDone>(request, Timeout.InfiniteTimeSpan)
+            : RunAtLog(node, request));
         Assert.Equal(RequestResult.Done, reply.Result);
         Assert.True(ReplyCodec.TryRead(reply.Answer, out var answer));
         _counts.AddRange(CommandSession.TextsOf(answer));
+    }
+
+    /// <summary>Gives a log a call such as a former leader still holds. No message does that without an election.</summary>
+    private Task<ClientProtocol.CommandDone> RunAtLog(int node, ClientProtocol.RunCommand request)
+    {
+        const BindingFlags hidden = BindingFlags.NonPublic | BindingFlags.Instance;
+        var cell = ((ActorRefWithCell)_cluster.Coordinator(node)!).Underlying;
+        var coordinator = typeof(ActorCell).GetProperty("Actor", hidden)!.GetValue(cell)!;
+        var context = (RequestContext)coordinator.GetType().GetField("_context", hidden)!.GetValue(coordinator)!;
+        Assert.True(context.LogSlots.TryTake());
+        var run = new LogActor.Run(context.Ring.PartitionOf(Counter), request);
+        return context.Logs.For(run.Partition).Ask<ClientProtocol.CommandDone>(run, Timeout.InfiniteTimeSpan);
     }
 }

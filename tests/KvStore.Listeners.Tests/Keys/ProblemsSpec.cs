@@ -61,6 +61,7 @@ public sealed class ProblemsSpec : ActorSpec
 
     [Theory]
     [InlineData("DEL refused", "TRYAGAIN")]
+    [InlineData("DEL refused refused-too", "TRYAGAIN")]
     [InlineData("DEL refused k", "UNKNOWN")]
     public async Task A_leaders_refusal_of_one_key_is_reported_and_hides_no_unknown_outcome(string command, string code) =>
         Assert.Equal(code, (await ErrorOf(command)).Code);
@@ -134,7 +135,7 @@ public sealed class ProblemsSpec : ActorSpec
             Receive<ClientProtocol.RunCommand>(
                 run => Sender.Tell(new ClientProtocol.CommandDone(
                     run.Request, RequestResult.Done, CommandFailure.None, refusal.WrittenMemory)),
-                run => run.Key.Key == Key.Of("refused"));
+                run => run.Key.Key.Span.StartsWith("refused"u8));
             Receive<ClientProtocol.RunCommand>(run => Sender.Tell(new ClientProtocol.CommandDone(
                 run.Request, RequestResult.Unknown, CommandFailure.TooFewPrimaries, default)));
         }

@@ -55,7 +55,7 @@ public sealed class ListMoveSpec
     [Theory]
     [InlineData("next")]
     [InlineData("job")]
-    public void A_pop_that_recovery_repeats_removes_no_second_element(string next) => Run(async (_, cluster) =>
+    public void Recovery_after_the_pop_removes_no_second_element(string next) => Run(async (_, cluster) =>
     {
         var (from, to) = await CrashLeaderAfterOneCopy(cluster, ascends: false, next, awaitsPop: true);
         // As a repair can, copy the list without the end of its reservation.
