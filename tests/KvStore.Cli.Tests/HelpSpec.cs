@@ -34,8 +34,11 @@ public sealed class HelpSpec
     [MemberData(nameof(Every))]
     public void The_help_fits_100_columns(string path)
     {
-        // The manual's path depends on the installation.
-        var lines = HelpOf(path == "kv" ? "" : path).TakeWhile(line => line != "Manual:").ToList();
+        // The paths of the manual and of the script depend on the installation.
+        var invocation = $"  {Installation.Kv} ";
+        var lines = HelpOf(path == "kv" ? "" : path).TakeWhile(line => line != "Manual:")
+            .Select(line => line.StartsWith(invocation, StringComparison.Ordinal) ? $"  ./kv {line[invocation.Length..]}" : line)
+            .ToList();
         Assert.Contains("Examples:", lines);
         Assert.All(lines, line => Assert.True(line.Length <= 100, line));
     }
