@@ -26,7 +26,7 @@ internal static class Program
             Faults.FaultsBenchmark.Run),
         new(
             "requests",
-            "rate, latency and cost of requests beside 0.2.0, Redis, Valkey, Kvrocks and dynalite, and the cost by stage",
+            "rate, latency and cost of requests beside 0.3.0, Redis, Valkey, Kvrocks and dynalite, and the cost by stage",
             Requests.RequestsBenchmark.Run),
         new(
             "capacity", "space, memory, rate and restart with a million keys and with ten million, in 512 MiB for each node",

@@ -6,9 +6,9 @@ namespace KvStore.Benchmarks.Requests;
 /// </summary>
 internal static class LastRelease
 {
-    public const string Name = "0.2.0";
+    public const string Name = "0.3.0";
 
-    private const string Commit = "534fd6f";
+    private const string Commit = "60b50ff4";
 
     public static string App => Path.Combine(Folder, "artifacts", "bin", "KvStore.Server", "release");
 
