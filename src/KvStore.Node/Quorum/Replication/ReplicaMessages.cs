@@ -18,6 +18,14 @@ internal static class ReplicaMessages
     public sealed record MintReplica(
         RingEpoch Epoch, PartitionId Partition, BucketKey Key, WriteRequest Write, NodeId? FallbackFor) : ILocalMessage;
 
+    /// <summary>Writes that this node coordinates as a primary. Each entry gets all replies of its message.</summary>
+    public sealed record MintKeys(MintReplica[] Entries) : BatchProtocol.IReplicaBatch, ILocalMessage
+    {
+        public int Count => Entries.Length;
+
+        public PartitionId PartitionOf(int index) => Entries[index].Partition;
+    }
+
     /// <summary>Runs a batch, and handles its change as <see cref="MintReplica"/> does a write. Local only.</summary>
     public sealed record RunBatch(RingEpoch Epoch, PartitionId Partition, CommandBatch Batch) : ILocalMessage;
 

@@ -1,0 +1,53 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Wire;
+
+/// <summary>
+/// The messages that carry many reads or writes, across partitions, to the replicas of one node. Sent to other nodes only from
+/// <see cref="ClusterVersion.V5"/>. Their arrays do not change once they are sent.
+/// <para>Each entry means what its message in <see cref="ReplicaProtocol"/> would mean alone. The replies arrive in one or more
+/// <see cref="EntryReplies"/>, so an entry that must wait delays no other. A bare <see cref="ReplicaProtocol.ReplicaRefused"/>
+/// applies to all entries that have no reply yet.</para>
+/// </summary>
+internal static class BatchProtocol
+{
+    /// <summary>The limit on the entries of one batch.</summary>
+    public const int MaxEntries = 256;
+
+    /// <summary>Requests for the replicas of one node.</summary>
+    public interface IReplicaBatch
+    {
+        int Count { get; }
+
+        PartitionId PartitionOf(int index);
+    }
+
+    /// <summary>Clients' reads, each like a <see cref="ReplicaProtocol.ReadReplica"/> without a term.</summary>
+    public sealed record ReadKeys(RingEpoch Epoch, TimeSpan Budget, ReadEntry[] Entries) : IReplicaBatch, IWireMessage
+    {
+        public int Count => Entries.Length;
+
+        public PartitionId PartitionOf(int index) => Entries[index].Partition;
+    }
+
+    /// <summary>Small states for a primary, in order. No entry is for a fallback.</summary>
+    public sealed record StoreKeys(ReplicaProtocol.StoreReplica[] Entries) : IReplicaBatch, IWireMessage
+    {
+        public int Count => Entries.Length;
+
+        public PartitionId PartitionOf(int index) => Entries[index].Partition;
+    }
+
+    /// <summary>The replies to some entries of a batch.</summary>
+    public sealed record EntryReplies(NodeId Node, EntryReply[] Replies) : IWireMessage;
+
+    public readonly record struct ReadEntry(PartitionId Partition, BucketKey Key);
+
+    /// <param name="Index">The entry's index in its batch.</param>
+    /// <param name="Message">The reply that the entry would get alone; null if <paramref name="Stored"/> is the reply.</param>
+    /// <param name="Stored">
+    /// The undecoded state of an unreserved key at a complete primary, or no bytes if it does not exist. Never a large object.
+    /// </param>
+    public readonly record struct EntryReply(int Index, object? Message, ReadOnlyMemory<byte> Stored = default);
+}
