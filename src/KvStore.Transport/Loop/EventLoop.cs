@@ -63,6 +63,9 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
 
     public static bool IsSupported => Poller.IsSupported;
 
+    /// <summary>The number of threads that run work at the same time.</summary>
+    public int Threads => _slots;
+
     internal Poller Poller { get; } = new();
 
     private bool HasWork => !_ready.IsEmpty || !_deferred.IsEmpty;

@@ -24,4 +24,7 @@ internal enum Stage
 
     /// <summary>The storage actor, including the engine's log and memtable. Syncs run on a thread of the engine.</summary>
     Storage,
+
+    /// <summary>The partition logs, which serve strong buckets, tables and journals.</summary>
+    Log,
 }
