@@ -44,6 +44,7 @@ internal static class StoredNodes
             files.Put($"/data/{Path.GetFileName(file)}", File.ReadAllBytes(file));
         var config = ConfigurationFactory.ParseString($$"""
             {{File.ReadAllText(Path.Combine(folder, "node.conf"))}}
+            kv-store.node.shards = 2
             kv-store.cluster { partitions = 64, secret = "{{StoredCluster.Secret}}" }
             kv-store.storage { directory = "/data", memtable-bytes = 1 MiB, cache-bytes = 1 MiB, reserve-bytes = 0 b }
             """).WithFallback(ConfigurationFiles.Reference).WithFallback(ConfigurationFactory.Default());

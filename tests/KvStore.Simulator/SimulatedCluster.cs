@@ -332,8 +332,9 @@ internal sealed class SimulatedCluster
     /// <summary>Only sizes differ from the default settings, unless the scenario changes more. The network has no TLS.</summary>
     private Config ConfigOf(Member node) => ConfigurationFactory.ParseString($$"""
         kv-store.node.id = "{{node.Id}}"
-        # The default follows the real machine's memory, on which the steps of a seed must not depend.
+        # The defaults follow the real machine's memory and processors, on which the steps of a seed must not depend.
         kv-store.limits.memory-bytes = 5 GiB
+        kv-store.node.shards = {{1 + (node.Machine.Index % 3)}}
         kv-store.cluster.members = [{{(node.IsFounder ? _members : "")}}]
         kv-store.cluster.seeds = ["{{_nodes[0].Machine.Host}}:{{Port}}"]
         kv-store.cluster { partitions = 64, insecure = on }

@@ -32,6 +32,12 @@ internal sealed class NodeClock : IExtension
     internal long Monotonic => Elapsed.Ticks / TimeSpan.TicksPerMillisecond;
 
     public static NodeClock Get(ActorSystem system) => system.WithExtension<NodeClock, NodeClockProvider>();
+
+    public ClockReading Read()
+    {
+        var (cluster, wall, elapsed) = (_cluster, Wall, Elapsed);
+        return new ClockReading(cluster, elapsed, cluster.Correct(wall, elapsed.Ticks / TimeSpan.TicksPerMillisecond));
+    }
 }
 
 /// <summary>The extension id of <see cref="NodeClock"/>.</summary>

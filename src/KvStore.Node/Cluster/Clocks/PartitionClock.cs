@@ -18,21 +18,22 @@ internal sealed class PartitionClock(NodeClock clock, CurrentRing current, Peers
     private MajorityTime _majority;
     private long _computedAt;
 
-    public ReplicaTime Now
+    public ReplicaTime Now => At(clock.Read());
+
+    public ReplicaTime At(in ClockReading reading)
     {
-        get
-        {
-            var (cluster, ring, wall, elapsed) = (clock.Cluster, current.Value!, clock.Wall, clock.Elapsed);
-            var now = elapsed.Ticks / TimeSpan.TicksPerMillisecond;
-            // Without a reading the result also depends on the connections.
-            if (_majority.Reached is null || !ReferenceEquals(cluster, _cluster) || !ReferenceEquals(ring, _ring))
-            {
-                _majority = cluster.MajorityOf(
-                    ring.PreferenceList(partition, ring.Replicas).Primaries, peers.Self, _willReport ??= WillReport, now);
-                (_cluster, _ring, _computedAt) = (cluster, ring, now);
-            }
-            return new ReplicaTime(elapsed, cluster.Correct(wall, now)) { Majority = _majority.After(now - _computedAt) };
-        }
+        var (ring, now) = (current.Value!, reading.Elapsed.Ticks / TimeSpan.TicksPerMillisecond);
+        // Without a peer's reading the result also depends on the connections.
+        if (_majority.Reached is null || !ReferenceEquals(reading.Cluster, _cluster) || !ReferenceEquals(ring, _ring))
+            Compute(reading.Cluster, ring, now);
+        return new ReplicaTime(reading.Elapsed, reading.Now) { Majority = _majority.After(now - _computedAt) };
+    }
+
+    private void Compute(ClusterTime cluster, Ring ring, long now)
+    {
+        _majority = cluster.MajorityOf(
+            ring.PreferenceList(partition, ring.Replicas).Primaries, peers.Self, _willReport ??= WillReport, now);
+        (_cluster, _ring, _computedAt) = (cluster, ring, now);
     }
 
     /// <summary>A release before 0.3.0 never sends its clock.</summary>

@@ -13,6 +13,10 @@ public sealed record NodeSettings(
     NodeId Id, ClusterSettings Cluster, QuorumSettings Quorum, TimeoutSettings Timeouts, LimitSettings Limits,
     StorageSettings Storage)
 {
+    internal const int MaxShards = 64;
+
+    private const int MaxAutomaticShards = 8;
+
     /// <summary>Section <c>kv-store.links</c>.</summary>
     public required LinkOptions Links { get; init; }
 
@@ -30,6 +34,18 @@ public sealed record NodeSettings(
     internal EventClasses KeyspaceEvents { get; init; }
 
     internal DefaultAccountMode DefaultAccount { get; init; }
+
+    /// <summary>
+    /// The number of replica shards, log shards and coordinators. Partition p belongs to number p % Shards. An automatic number
+    /// is 1 until <see cref="ForThreads"/> has chosen it.
+    /// </summary>
+    internal int Shards
+    {
+        get => ChosenShards ?? 1;
+        init => ChosenShards = value;
+    }
+
+    private int? ChosenShards { get; init; }
 
     /// <exception cref="SettingsException">The settings are invalid. The message lists every error.</exception>
     public static NodeSettings Read(Config config)
@@ -50,6 +66,7 @@ public sealed record NodeSettings(
             StorageSettings.Read(reader, memory))
         {
             Memory = memory,
+            ChosenShards = ReadShards(reader),
             KeyspaceEvents = ReadKeyspaceEvents(reader),
             DefaultAccount = ReadDefaultAccount(reader),
             Links = LinkSettings.Read(reader, memory),
@@ -73,6 +90,10 @@ public sealed record NodeSettings(
             ? this with { Id = id }
             : throw new SettingsException([$"kv-store.cluster.members: does not have this node, {id}"]);
 
+    /// <summary>Returns the same settings, with an automatic number of shards chosen for the threads that run actors.</summary>
+    internal NodeSettings ForThreads(int threads) =>
+        this with { Shards = ChosenShards ?? Math.Clamp(threads / 2, 1, MaxAutomaticShards) };
+
     internal static DefaultAccountMode ReadDefaultAccount(SettingsReader reader)
     {
         const string path = "kv-store.accounts.default";
@@ -81,6 +102,12 @@ public sealed record NodeSettings(
         if (text is "off" or "false") return DefaultAccountMode.Off;
         if (text != "auto" && reader.AreGood(path)) reader.Mistake(path, $"'{text}' is not auto, on or off");
         return DefaultAccountMode.Auto;
+    }
+
+    private static int? ReadShards(SettingsReader reader)
+    {
+        const string path = "kv-store.node.shards";
+        return reader.Text(path) == "auto" ? null : reader.Int(path, 1, MaxShards);
     }
 
     private static EventClasses ReadKeyspaceEvents(SettingsReader reader)
