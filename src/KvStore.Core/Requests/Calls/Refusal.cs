@@ -54,4 +54,9 @@ internal enum Refusal : byte
 
     /// <summary>A transaction has reserved the key. Never sent to another node: the coordinator waits for the release.</summary>
     Reserved = 14,
+
+    /// <summary>
+    /// The replica cannot confirm that a batch which skipped its quorum read ran on current states. Never sent to a client.
+    /// </summary>
+    ConditionFailed = 15,
 }
