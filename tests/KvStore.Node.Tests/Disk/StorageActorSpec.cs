@@ -5,6 +5,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
+using KvStore.Node.Actors;
 using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Storage.Scheduling;
@@ -58,6 +59,49 @@ public sealed class StorageActorSpec : ActorSpec
         _engine.RunAll();
         Assert.Equal(1, ExpectMsg<StorageProtocol.Committed>().Tag);
         Assert.Equal(2, ExpectMsg<StorageProtocol.Committed>().Tag);
+    }
+
+    [Fact]
+    public void The_writers_of_a_shard_share_one_reply_for_each_batch()
+    {
+        IActorRef[] writers = [new ShardWriter(TestActor, "a"), new ShardWriter(TestActor, "b")];
+        var tag = 0;
+        // Later rounds reuse the ticket lists of earlier ones, while other batches are in flight.
+        foreach (var inFlight in (int[])[12, 1, 3])
+        {
+            var first = tag + 1;
+            for (var i = 0; i < inFlight; i++)
+            {
+                SendTogether(CommitOf(writers[0], ++tag, "apple", 1), CommitOf(writers[1], ++tag, "pear", 2));
+                Assert.Equal([tag - 1, tag], ExpectBatch<StorageProtocol.Logged>().Select(logged => (int)logged.Tag));
+            }
+            _engine.RunAll();
+            for (var i = first; i < tag; i += 2)
+                Assert.Equal([i, i + 1], ExpectBatch<StorageProtocol.Committed>().Select(committed => (int)committed.Tag));
+        }
+    }
+
+    [Fact]
+    public void A_scan_keeps_its_place_among_the_writes_of_one_message()
+    {
+        SendTogether(
+            CommitOf(TestActor, 1, "apple", 7), new StorageProtocol.Scan(TestActor, WriterId: 1, Tag: -1, Partition, Tenure),
+            CommitOf(TestActor, 2, "pear", 9));
+        Assert.Equal(1, ExpectMsg<StorageProtocol.Logged>().Tag);
+        _engine.RunAll();
+        Assert.Equal(7UL, FishForMessage<StorageProtocol.Scanned>(_ => true).Highest);
+    }
+
+    [Fact]
+    public void The_bytes_of_a_state_are_read_only_once_it_is_committed()
+    {
+        Commit(TestActor, 1, "fruit", 1);
+        ExpectMsg<StorageProtocol.Logged>();
+        Assert.Equal(RecordLookup.Done, _disk.TryReadState(Partition, NameOf("fruit"), out var bytes));
+        Assert.Null(bytes);
+        _engine.RunAll();
+        Assert.Equal(RecordLookup.Done, _disk.TryReadState(Partition, NameOf("fruit"), out bytes));
+        Assert.Equal(BytesOf(1), bytes);
     }
 
     [Fact]
@@ -211,12 +255,19 @@ public sealed class StorageActorSpec : ActorSpec
         return [.. FishForMessage<StorageProtocol.Listed>(_ => true).Entries.Select(entry => entry.Key.Key.ToString())];
     }
 
-    private void Commit(IActorRef writer, long tag, string key, ulong counter, long? generation = null)
+    private void Commit(IActorRef writer, long tag, string key, ulong counter, long? generation = null) =>
+        _storage.Tell(CommitOf(writer, tag, key, counter, generation));
+
+    private StorageProtocol.Commit CommitOf(IActorRef writer, long tag, string key, ulong counter, long? generation = null)
     {
         var claim = new StorageProtocol.WriteTicket(writer, WriterId: 1, generation ?? _generation, tag, WantsLogged: true);
-        _storage.Tell(
-            new StorageProtocol.Commit(claim, [new StorageProtocol.DataWrite(KeyOf(key), BytesOf(counter))], Synced: false));
+        return new StorageProtocol.Commit(claim, [new StorageProtocol.DataWrite(KeyOf(key), BytesOf(counter))], Synced: false);
     }
+
+    private void SendTogether(params object[] messages) =>
+        _storage.Tell(new MessageBatch([.. messages.Select(message => new Envelope(message, ActorRefs.NoSender))]));
+
+    private IEnumerable<T> ExpectBatch<T>() => ExpectMsg<MessageBatch>().Entries.Select(entry => (T)entry.Message);
 
     private static BucketKey NameOf(string key) => new(BucketName.Default, Key.Of(key));
 
@@ -230,5 +281,14 @@ public sealed class StorageActorSpec : ActorSpec
         var set = SetOf(counter);
         var bytes = new byte[SiblingSetCodec.MaxSize(set)];
         return bytes[..SiblingSetCodec.Write(bytes, set)];
+    }
+
+    private sealed class ShardWriter(IActorRef shard, string name) : MinimalActorRef, IBatchedAddress
+    {
+        public override ActorPath Path { get; } = shard.Path / name;
+
+        public override IActorRefProvider Provider => ((IInternalActorRef)shard).Provider;
+
+        public IActorRef Resolve(ref object message, ref IActorRef? sender) => shard;
     }
 }

@@ -155,20 +155,10 @@ public sealed class NodeDisk : IExtension
     /// <summary>Loads the state of a key if that needs no disk access. Returns false otherwise.</summary>
     public bool TryLoad(ReadOnlySpan<byte> key, out LoadResult result)
     {
-        var sink = new Copy();
-        try
-        {
-            var answer = Store.TryGetCached(key, null, ref sink);
-            result = answer == CachedLookup.Found ? ResultOf(sink.Bytes) : LoadResult.Absent;
-            StorageMetrics.Count(answer);
-            return answer != CachedLookup.NotCached;
-        }
-        catch (StorageException)
-        {
-            // Corruption or an I/O error must never be reported as an absent key.
-            result = LoadResult.Unreadable;
-            return true;
-        }
+        var lookup = TryReadCached(key, out var bytes);
+        if (lookup == RecordLookup.Unreadable) result = LoadResult.Unreadable;
+        else result = bytes is null ? LoadResult.Absent : ResultOf(bytes);
+        return lookup != RecordLookup.NeedsDisk;
     }
 
     /// <summary>Loads the state of a key. May block on the disk.</summary>
@@ -181,7 +171,7 @@ public sealed class NodeDisk : IExtension
         }
         catch (StorageException)
         {
-            // As above, the replica must learn that the key is unreadable.
+            // Corruption or an I/O error must never be reported as an absent key.
             return LoadResult.Unreadable;
         }
     }
@@ -204,6 +194,14 @@ public sealed class NodeDisk : IExtension
         {
             return RecordLookup.Unreadable;
         }
+    }
+
+    /// <summary>Reads a key's encoded state if that needs no disk access. The bytes are null if it has none.</summary>
+    internal RecordLookup TryReadState(PartitionId partition, BucketKey name, out byte[]? bytes)
+    {
+        Span<byte> key = stackalloc byte[DataKeys.StateSize(name)];
+        DataKeys.WriteState(key, partition, name);
+        return TryReadCached(key, out bytes);
     }
 
     internal void AddRows(RowCounts change)
@@ -236,6 +234,23 @@ public sealed class NodeDisk : IExtension
         startup.FreshId.Write(bytes);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[NodeId.Size..], _system.Scheduler.Now.UtcTicks);
         return StableHash.Of(bytes);
+    }
+
+    private RecordLookup TryReadCached(ReadOnlySpan<byte> key, out byte[]? bytes)
+    {
+        var sink = new Copy();
+        bytes = null;
+        try
+        {
+            var answer = Store.TryGetCached(key, null, ref sink);
+            StorageMetrics.Count(answer);
+            bytes = sink.Bytes;
+            return answer == CachedLookup.NotCached ? RecordLookup.NeedsDisk : RecordLookup.Done;
+        }
+        catch (StorageException)
+        {
+            return RecordLookup.Unreadable;
+        }
     }
 
     private static LoadResult ResultOf(byte[] bytes) =>

@@ -15,7 +15,8 @@ namespace KvStore.Node.Disk;
 /// <summary>
 /// /user/kv/storage: performs this node's writes. It gathers the writes in its mailbox into one batch, submits the batch to the
 /// engine, and gathers the next one during the sync, so it never blocks. Reads that need the disk go to its readers and
-/// scanners, which have their own dispatchers.
+/// scanners, which have their own dispatchers. A shard sends the requests of a pass together: see
+/// <see cref="StorageOutbox"/>.
 /// <para>A child of the node supervisor. A failed sync stops the node. After any other failure the actor restarts, and the
 /// outcome of the writes in flight is unknown: see <see cref="StorageProtocol.StorageRestarted"/>.</para>
 /// <para>Invariants: (1) a writer's records reach the log in the order of its messages; (2) a commit addressed to an earlier
@@ -24,6 +25,8 @@ namespace KvStore.Node.Disk;
 /// </summary>
 internal sealed class StorageActor : UntypedActor, IWithTimers
 {
+    private const int MaxSpareTickets = 8;
+
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan DiskFullPause = TimeSpan.FromMilliseconds(250);
 
@@ -37,9 +40,11 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private readonly Progress _progress = new(new OperationTimer(Context.System.Scheduler));
     private readonly WriteBatch _gathered = new();
     private readonly byte[] _stateBuffer = new byte[StorageProtocol.CommitState.MaxBytes];
-    private readonly List<StorageProtocol.WriteTicket> _tickets = [];
+    private readonly MessageBatcher _loggedReplies = new();
+    private readonly Queue<BatchTickets> _submittedTickets = new();
     private readonly Queue<Settling> _settling = new();
     private readonly Dictionary<IActorRef, Queue<object>> _held = [];
+    private BatchTickets _tickets = new();
     private long _submitted;
     private bool _synced;
     private bool _isTimed;
@@ -79,6 +84,13 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     protected override void OnReceive(object message)
     {
         StageMeter.CountMessage(Stage.Storage);
+        if (message is not MessageBatch batch) Handle(message, Sender);
+        else
+            foreach (var entry in batch.Entries) Handle(entry.Message, entry.Sender);
+    }
+
+    private void Handle(object message, IActorRef sender)
+    {
         switch (message)
         {
             case StorageProtocol.TicketedWrite commit: OnCommit(commit); break;
@@ -93,7 +105,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case StorageProtocol.ListNames list: ScannerOf(list.Request.Partition.Value).Tell(list); break;
             case ReadNames { From: not null } read: ScannerOf(read.Partition.Value).Tell(read); break;
             case DiskJob { NeedsSnapshot: false } job: Start(job); break;
-            case StorageProtocol.CloseDisk: OnClose(Sender); break;
+            case StorageProtocol.CloseDisk: OnClose(sender); break;
             default: OnOrderedRead(message); break;
         }
     }
@@ -173,7 +185,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         Span<byte> key = stackalloc byte[DataKeys.StateSize(commit.Name)];
         DataKeys.WriteState(key, commit.Partition, commit.Name);
         _gathered.Put(key, _stateBuffer.AsSpan(0, SiblingSetCodec.Write(_stateBuffer, commit.State)));
-        Gather(commit.Derived);
+        if (commit.Derived.Length > 0) Gather(commit.Derived);
+        else SubmitSoon();
     }
 
     private void Gather(IReadOnlyList<StorageProtocol.DataWrite> writes)
@@ -204,7 +217,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     {
         _submitQueued &= isRetry;
         if (_gathered.Count == 0 || (_disk.IsBehind && !_disk.IsFull && !isRetry)) return;
-        var (tickets, self, progress) = (_tickets.ToArray(), _self, _progress);
+        var (tickets, self, progress) = (_tickets, _self, _progress);
         // A batch that the engine does not accept yet is timed from its first attempt.
         if (!_isTimed) progress.Timer.Begin();
         _isTimed = true;
@@ -221,24 +234,32 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         StorageMetrics.CountBatch(_gathered.Count, _gathered.Bytes);
         _disk.IsBehind = _disk.IsFull;
         _submitted++;
-        if (_synced || _disk.AcknowledgesDurable)
-            foreach (var ticket in tickets)
-                if (ticket.WantsLogged) ticket.ReplyTo.Tell(new StorageProtocol.Logged(ticket.WriterId, ticket.Tag));
+        if (_synced || _disk.AcknowledgesDurable) tickets.ReplyLogged(_loggedReplies);
         _gathered.Clear();
-        _tickets.Clear();
+        _submittedTickets.Enqueue(tickets);
+        _tickets = NextTickets();
         (_synced, _isTimed) = (false, false);
         if (isComplete) End(self, progress, tickets, new WriteCompletion(result.Sequence, null));
+    }
+
+    /// <summary>Returns an empty list, if possible that of a batch that has ended. Batches end in order.</summary>
+    private BatchTickets NextTickets()
+    {
+        var spare = _submittedTickets.Count - (_submitted - Interlocked.Read(ref _progress.Ended));
+        if (spare == 0) return new BatchTickets();
+        for (; spare > MaxSpareTickets; spare--) _submittedTickets.Dequeue();
+        var tickets = _submittedTickets.Dequeue();
+        tickets.Clear();
+        return tickets;
     }
 
     /// <summary>
     /// Completes a batch, on an engine thread or inline if the batch has nothing to wait for. Writers are notified directly, and
     /// this actor is woken only if it has work to do.
     /// </summary>
-    private static void End(
-        IActorRef self, Progress progress, StorageProtocol.WriteTicket[] tickets, WriteCompletion completion)
+    private static void End(IActorRef self, Progress progress, BatchTickets tickets, WriteCompletion completion)
     {
-        if (completion.IsDone)
-            foreach (var ticket in tickets) ticket.ReplyTo.Tell(new StorageProtocol.Committed(ticket.WriterId, ticket.Tag));
+        if (completion.IsDone) tickets.ReplyCommitted(progress.Replies);
         progress.Timer.End();
         Interlocked.Increment(ref progress.Ended);
         if (!completion.IsDone || Volatile.Read(ref progress.IsAwaited)) self.Tell(new BatchEnded(completion.Failure));
@@ -340,10 +361,11 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
 
     private sealed record BatchEnded(Exception? Failure) : ILocalMessage;
 
-    /// <summary>The number of completed batches of one generation. Written by the engine's threads.</summary>
+    /// <summary>The number of completed batches of one generation. Written by one thread at a time, as each ends.</summary>
     private sealed class Progress(OperationTimer timer)
     {
         public readonly OperationTimer Timer = timer;
+        public readonly MessageBatcher Replies = new();
         public long Ended;
         public bool IsAwaited;
     }
