@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Storage.CommitLog;
 using KvStore.Storage.Format;
 using KvStore.Storage.Iterators;
@@ -15,14 +16,14 @@ internal sealed unsafe class MemTable
     private const int MaxWalk = 8;
 
     /// <summary>The number of keys whose searches overlap: about as many as a core has cache misses outstanding.</summary>
-    private const int PrefetchedKeys = 16;
+    private const int GroupSize = 16;
 
     private readonly Arena _arena;
     private readonly PointIndex _index;
     private readonly SkipList _entries;
     private readonly Lock _rangeLock = new();
     private readonly List<RangeTombstone> _ranges = [];
-    private RangeTombstoneSet? _rangeSet;
+    private volatile RangeTombstoneSet? _rangeSet;
     private int _rangeCount;
     private int _holders = 1;
 
@@ -62,16 +63,33 @@ internal sealed unsafe class MemTable
     }
 
     /// <summary>Adds the encoded operations of a batch, under consecutive sequence numbers.</summary>
+    [SkipLocalsInit]
     internal void AddBatch(SequenceNumber sequence, ReadOnlySpan<byte> operations)
     {
+        SkipList.Insertion* group = stackalloc SkipList.Insertion[GroupSize];
+        ulong* hashes = stackalloc ulong[GroupSize];
         while (!operations.IsEmpty)
         {
-            int count = PrefetchFirst(operations);
-            for (; count > 0 && Operations.TryRead(ref operations, out ValueKind kind, out var key, out var value); count--)
+            int count = 0;
+            for (; count < GroupSize && !operations.IsEmpty; sequence += 1)
             {
-                Add(sequence, kind, key, value);
-                sequence += 1;
+                if (!Operations.TryRead(ref operations, out ValueKind kind, out var key, out var value))
+                    throw new InvalidOperationException("A batch ends within an operation.");
+                Count++;
+                LastSequence = sequence;
+                if (kind == ValueKind.RangeDelete)
+                {
+                    AddRange(key, value, sequence);
+                    continue;
+                }
+
+                _index.Prefetch(hashes[count] = KeyHash.Of(key));
+                group[count++] = _entries.Prepare(key, InternalKey.Pack(sequence, kind), value);
             }
+
+            _entries.InsertAll(group, count);
+            for (int i = 0; i < count; i++)
+                _index.Set(hashes[i], group[i].Entry);
         }
     }
 
@@ -106,6 +124,8 @@ internal sealed unsafe class MemTable
     {
         if (RangeCount == 0)
             return RangeTombstoneSet.Empty;
+        if (_rangeSet is { } current)
+            return current;
         lock (_rangeLock)
             return _rangeSet ??= RangeTombstoneSet.Of(_ranges);
     }
@@ -129,23 +149,6 @@ internal sealed unsafe class MemTable
             _arena.FreeAll();
             _index.Free();
         }
-    }
-
-    /// <summary>Prefetches the places of the first operations, and returns their number.</summary>
-    private int PrefetchFirst(ReadOnlySpan<byte> operations)
-    {
-        Span<SkipList.Search> searches = stackalloc SkipList.Search[PrefetchedKeys];
-        int count = 0;
-        fixed (byte* pinned = operations)
-        {
-            ReadOnlySpan<byte> rest = operations;
-            while (count < PrefetchedKeys && Operations.TryRead(ref rest, out _, out var key, out _))
-                searches[count++] = new SkipList.Search(pinned + operations.RangeOf(key).Start.Value, key.Length);
-            if (count > 1)
-                _entries.Prefetch(searches[..count]);
-        }
-
-        return count > 0 ? count : throw new InvalidOperationException("A batch ends within an operation.");
     }
 
     private void AddPoint(ReadOnlySpan<byte> key, ulong trailer, ReadOnlySpan<byte> value)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using KvStore.Storage.Tables;
 
@@ -17,6 +18,10 @@ namespace KvStore.Storage.Memory;
 internal sealed unsafe class SkipList
 {
     private const int MaxHeight = 12;
+
+    /// <summary>The lowest level with so few nodes that they stay in the processor's cache.</summary>
+    private const int CachedLevel = 4;
+
     private readonly Arena _arena;
     private readonly Node* _head;
     private readonly Node*[] _path = new Node*[MaxHeight];
@@ -73,27 +78,37 @@ internal sealed unsafe class SkipList
         return Splice(prefix, key, trailer, value);
     }
 
-    /// <summary>
-    /// Loads the nodes that the insertions of these keys will visit into the processor's cache. A search is a chain of dependent
-    /// cache misses, so the searches advance in turn, and their misses overlap.
-    /// </summary>
-    internal void Prefetch(Span<Search> searches)
+    /// <summary>Creates the node of an entry for <see cref="InsertAll"/>. No reader finds it until then.</summary>
+    internal Insertion Prepare(ReadOnlySpan<byte> key, ulong trailer, ReadOnlySpan<byte> value)
     {
-        foreach (ref Search search in searches)
-        {
-            search.Target.Prefix = PrefixOf(new ReadOnlySpan<byte>(search.Target.Key, search.Target.Length));
-            search.Node = _head;
-            search.Level = _height - 1;
-        }
+        int height = NextHeight();
+        return new Insertion { Entry = NewNode(height, key, value, trailer), Prefix = PrefixOf(key), Height = height };
+    }
 
-        for (int open = searches.Length; open > 0;)
+    /// <summary>
+    /// Like <see cref="Insert"/>, for a few entries. A search is a chain of dependent cache misses, so the searches advance in
+    /// turn, and their misses overlap.
+    /// </summary>
+    internal void InsertAll(Insertion* insertions, int count)
+    {
+        Insertion** open = stackalloc Insertion*[count];
+        for (int i = 0; i < count; i++)
+            SearchCachedLevels(open[i] = insertions + i);
+        for (Insertion** end = open + count; end > open;)
         {
-            for (int i = 0; i < open; i++)
+            for (Insertion** at = open; at < end;)
             {
-                if (!Step(ref searches[i]))
-                    searches[i--] = searches[--open];
+                if (Step(*at))
+                    at++;
+                else
+                    *at = *--end;
             }
         }
+
+        // In reverse, so that ascending keys with one predecessor need not pass each other.
+        for (int i = count - 1; i >= 0; i--)
+            Complete(insertions + i);
+        _last = null;
     }
 
     /// <summary>Returns the first node at or after (key, trailer), or null.</summary>
@@ -148,20 +163,23 @@ internal sealed unsafe class SkipList
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Node* Splice(ulong prefix, ReadOnlySpan<byte> key, ulong trailer, ReadOnlySpan<byte> value)
     {
-        int height = RandomHeight();
-        if (height > _height)
-            Volatile.Write(ref _height, height);
+        int height = NextHeight();
         Node* node = NewNode(height, key, value, trailer);
         for (int level = 0; level < height; level++)
         {
-            Link* before = Node.Links(_path[level], level);
-            *Node.Links(node, level) = *before;
-            Volatile.Write(ref *(nint*)&before->Target, (nint)node);
-            Volatile.Write(ref before->Prefix, prefix);
+            LinkAfter(Node.Links(_path[level], level), node, level, prefix);
             _path[level] = node;
         }
 
         return _last = node;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void LinkAfter(Link* before, Node* node, int level, ulong prefix)
+    {
+        *Node.Links(node, level) = *before;
+        Volatile.Write(ref *(nint*)&before->Target, (nint)node);
+        Volatile.Write(ref before->Prefix, prefix);
     }
 
     private void FindPath(in Target target)
@@ -199,19 +217,92 @@ internal sealed unsafe class SkipList
         }
     }
 
-    /// <summary>Makes one comparison, and prefetches the node of the next. Returns false at the end of the search.</summary>
-    private static bool Step(ref Search search)
+    private void SearchCachedLevels(Insertion* insertion)
     {
-        Link* link = Node.Links(search.Node, search.Level);
-        if (IsBefore(link, in search.Target))
-            search.Node = link->Target;
-        else if (--search.Level < 0)
-            return false;
-        Node* next = Node.Links(search.Node, search.Level)->Target;
+        Node* node = _head;
+        int level = _height - 1;
+        for (; level >= CachedLevel; level--)
+        {
+            node = LastBefore(node, level, insertion);
+            if (level < insertion->Height)
+                Node.Links(insertion->Entry, level)->Target = node;
+        }
+
+        insertion->Before = node;
+        insertion->Level = level;
+    }
+
+    /// <summary>Makes one comparison, and prefetches the node of the next. Returns false at the end of the search.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool Step(Insertion* insertion)
+    {
+        int level = insertion->Level;
+        Link* link = Node.Links(insertion->Before, level);
+        if (Precedes(link, insertion))
+        {
+            link = Node.Links(insertion->Before = link->Target, level);
+        }
+        else
+        {
+            if (level < insertion->Height)
+                Node.Links(insertion->Entry, level)->Target = insertion->Before;
+            if (level == 0)
+                return false;
+            insertion->Level = --level;
+            link--;
+        }
+
+        Node* next = link->Target;
         BlockMemory.Prefetch(next);
         // Most nodes that are reached on a level end there, so this is the end of the compared bytes.
-        BlockMemory.Prefetch((byte*)Node.Links(next, search.Level + 1) + search.Target.Length);
+        BlockMemory.Prefetch((byte*)Node.Links(next, level + 1) + insertion->Entry->KeyLength);
         return true;
+    }
+
+    /// <summary>Links a node whose search has ended. Others of its group may have been linked after its predecessors.</summary>
+    private static void Complete(Insertion* insertion)
+    {
+        Node* node = insertion->Entry;
+        for (int level = 0; level < insertion->Height; level++)
+        {
+            Node* before = LastBefore(Node.Links(node, level)->Target, level, insertion);
+            LinkAfter(Node.Links(before, level), node, level, insertion->Prefix);
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Node* LastBefore(Node* node, int level, Insertion* insertion)
+    {
+        while (Precedes(Node.Links(node, level), insertion))
+            node = Node.Links(node, level)->Target;
+        return node;
+    }
+
+    /// <summary>
+    /// Returns whether a link's target is before a new node. Only for the writer. Keys are compared in words, which is safe
+    /// because a node's key is aligned and its memory ends at a multiple of eight.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool Precedes(Link* link, Insertion* insertion)
+    {
+        if (link->Prefix != insertion->Prefix)
+            return link->Prefix < insertion->Prefix;
+        Node* left = link->Target, right = insertion->Entry;
+        if (left == null)
+            return false;
+        byte* leftKey = (byte*)left + left->KeyOffset, rightKey = (byte*)right + right->KeyOffset;
+        nint shorter = left->KeyLength < right->KeyLength ? left->KeyLength : right->KeyLength;
+        for (nint at = sizeof(ulong); at < shorter; at += sizeof(ulong))
+        {
+            ulong difference = *(ulong*)(leftKey + at) ^ *(ulong*)(rightKey + at);
+            if (difference == 0)
+                continue;
+            nint first = at + (BitOperations.TrailingZeroCount(difference) >> 3);
+            if (first < shorter)
+                return leftKey[first] < rightKey[first];
+        }
+
+        return left->KeyLength != right->KeyLength ? left->KeyLength < right->KeyLength : left->Trailer > right->Trailer;
     }
 
     private Node* LastBefore(in Target target)
@@ -271,7 +362,8 @@ internal sealed unsafe class SkipList
         return node;
     }
 
-    private int RandomHeight()
+    /// <summary>Draws the height of a new node, and raises the list to it.</summary>
+    private int NextHeight()
     {
         _random ^= _random << 13;
         _random ^= _random >> 7;
@@ -279,6 +371,8 @@ internal sealed unsafe class SkipList
         int height = 1;
         for (ulong bits = _random; height < MaxHeight && (bits & 3) == 0; bits >>= 2)
             height++;
+        if (height > _height)
+            Volatile.Write(ref _height, height);
         return height;
     }
 
@@ -304,11 +398,16 @@ internal sealed unsafe class SkipList
             new((byte*)node + node->KeyOffset + node->KeyLength, node->ValueLength);
     }
 
-    /// <summary>A search of <see cref="Prefetch"/> for the place of a key's next entry. The key must be pinned.</summary>
-    internal struct Search(byte* key, int length)
+    /// <summary>
+    /// A new node and the search for its place. Until the node is linked on a level, its link there holds its predecessor. No
+    /// reader follows that link, because levels are linked upward and searched downward.
+    /// </summary>
+    internal struct Insertion
     {
-        internal Target Target = new() { Key = key, Length = length, Trailer = ulong.MaxValue };
-        internal Node* Node;
+        internal Node* Entry;
+        internal ulong Prefix;
+        internal Node* Before;
+        internal int Height;
         internal int Level;
     }
 

@@ -40,8 +40,10 @@ public class MemTableProperties
             return true;
         })).QuickCheckThrowOnFailure();
 
-    [Fact]
-    public void Readers_concurrent_with_a_writer_never_miss_earlier_entries()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(20)]
+    public void Readers_concurrent_with_a_writer_never_miss_earlier_entries(int batchSize)
     {
         using var pool = new ArenaPool(1 << 16, 4);
         var memtable = new MemTable(pool, new FileNumber(1), expectedBytes: 4096);
@@ -71,10 +73,17 @@ public class MemTableProperties
             }
         });
         reader.Start();
-        for (int i = 1; i <= 100_000; i++)
+        var batch = new WriteBatch();
+        for (int i = 1; i <= 100_000; i += batchSize)
         {
-            memtable.Add(new SequenceNumber((ulong)i), ValueKind.Put, KeyOf(i), KeyOf(i));
-            Volatile.Write(ref written, i);
+            batch.Clear();
+            for (int j = i; j < i + batchSize; j++)
+                batch.Put(KeyOf(j), KeyOf(j));
+            if (batchSize == 1)
+                memtable.Add(new SequenceNumber((ulong)i), ValueKind.Put, KeyOf(i), KeyOf(i));
+            else
+                memtable.AddBatch(new SequenceNumber((ulong)i), batch.Operations);
+            Volatile.Write(ref written, i + batchSize - 1);
         }
 
         Volatile.Write(ref stop, true);
