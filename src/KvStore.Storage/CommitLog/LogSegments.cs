@@ -85,6 +85,8 @@ internal sealed class LogSegments : IDisposable
     /// <summary>Returns the segments to sync, in order. The caller passes them to <see cref="Synced"/> afterwards.</summary>
     internal SegmentWriter[] ToSync(bool olderOnly)
     {
+        if (!olderOnly && !OlderNeedSync)
+            return [Current];
         IEnumerable<SegmentWriter> older = _older.Skip(_durableOlder);
         return olderOnly ? [.. older] : [.. older, Current];
     }

@@ -85,18 +85,24 @@ internal sealed class CommitQueue(
         options = options with { NeverWait = true };
         if (admission.Delay(batch.Bytes, options) is { Status: not WriteStatus.Done } held)
             return held;
+        WriteResult result;
         lock (context.Gate)
         {
-            WriteResult result = LogBatch(batch, options);
+            result = LogBatch(batch, options);
             if (!result.IsDone)
                 return result;
             isComplete = mayComplete && _visible >= result.Sequence.Value && _completions.IsIdle;
             if (isComplete)
                 return result;
             _completions.Add(result.Sequence, callback);
-            QueueJob();
-            return result;
+            if (_jobQueued)
+                return result;
+            _jobQueued = true;
         }
+
+        // Outside the gate, on which the woken thread would otherwise spin.
+        context.Scheduler.Enqueue(JobLane.Commit, _job ??= CommitJob);
+        return result;
     }
 
     /// <summary>Syncs the log if any of it is not durable yet. The caller must not hold the gate recursively.</summary>
@@ -283,6 +289,8 @@ internal sealed class CommitQueue(
     /// <summary>Wakes the writers that are due. REQUIRES: the gate is held; it is released meanwhile.</summary>
     private void CallWriters()
     {
+        if (_writers.IsEmpty)
+            return;
         List<WaitingWriters.Waiter> due = _writers.TakeDue(_visible, all: context.Health.Failure is not null);
         Monitor.Exit(context.Gate);
         try

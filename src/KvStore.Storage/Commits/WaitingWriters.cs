@@ -14,6 +14,8 @@ internal sealed class WaitingWriters(StoreContext context)
     private readonly Stack<List<Waiter>> _lists = new();
     private List<Waiter> _waiting = [];
 
+    internal bool IsEmpty => _waiting.Count == 0;
+
     /// <summary>Registers the calling thread as a waiter. It must then call <see cref="Await"/>, outside the gate.</summary>
     internal void Join(SequenceNumber sequence)
     {
